@@ -223,7 +223,7 @@ void AddTry(CLI::App& root, Invocation& parsed) {
       ->excludes("--example");
   AddList(app, "--workload", "NAME", options.workloads, "Test only this workload of the file");
   AddText(app, "--accept", "REASON", options.accept,
-          "Add the bugs that are found to the file's known findings");
+          "Add rules to the file that accept the bugs that are found");
 
   StartGroup(app, "Settings (`stopgap init --reference` lists the file's other keys)");
   AddSettings(app, options.flags);

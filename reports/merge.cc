@@ -251,10 +251,8 @@ void AddUp(Result& result) {
         [](const Figure& one, Figure& sum) { sum.set_value(sum.value() + one.value()); });
   }
   Fold(
-      *result.mutable_known(), [](const KnownReport& one) { return one.id(); },
-      [](const KnownReport& one, KnownReport& sum) {
-        sum.set_schedules(sum.schedules() + one.schedules());
-      });
+      *result.mutable_rules(), [](const RuleUse& one) { return one.match(); },
+      [](const RuleUse& one, RuleUse& sum) { sum.set_runs(sum.runs() + one.runs()); });
 }
 
 }  // namespace reports

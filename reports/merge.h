@@ -39,7 +39,7 @@ absl::StatusOr<Result> MergeShards(std::vector<ShardFile> shards);
 // Reads and merges files. Errors: also those of ReadResult.
 absl::StatusOr<Result> MergeFiles(const std::vector<std::string>& files);
 
-// Adds up the figures and the known findings that occur several times in `result`.
+// Adds up the figures and the rules that occur several times in `result`.
 void AddUp(Result& result);
 
 }  // namespace reports

@@ -16,15 +16,10 @@
 #include "reports/result.h"
 #include "try/config/findings.h"
 #include "try/config/init.h"
+#include "try/results/result.h"
 
 namespace try_ {
 namespace {
-
-std::set<std::string> Mapped(const auto& texts, const auto& function) {
-  std::set<std::string> mapped;
-  for (const std::string& text : texts) mapped.insert(function(text));
-  return mapped;
-}
 
 absl::StatusOr<config::File> BackupExample(bool with_bug) {
   ASSIGN_OR_RETURN(const std::string program,
@@ -37,13 +32,6 @@ absl::StatusOr<config::File> BackupExample(bool with_bug) {
   file.campaign.add_crds(base::Root() + "/examples/controllers/crds.yaml");
   file.campaign.add_apply(base::Root() + "/examples/controllers/task.yaml");
   return file;
-}
-
-reports::KnownReport ReportOf(const config::Known& known) {
-  reports::KnownReport report;
-  report.set_id(known.id());
-  report.set_reason(known.reason());
-  return report;
 }
 
 }  // namespace
@@ -96,81 +84,48 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
   return project;
 }
 
-KnownFindings Project::Known(const Environment& environment) const {
-  const auto expand = [&](const std::string& text) { return environment.Expand(text); };
-  KnownFindings known;
-  for (const config::Known& one : file_.campaign.known())
-    known.push_back({one.id(), Mapped(one.symptoms(), expand), Mapped(one.faults(), expand)});
-  return known;
-}
-
-void Project::ReportKnown(Search& search, const Environment& environment, reports::Result& result) {
-  std::map<std::string, reports::KnownReport> by_id;
-  for (const RunResult& run : search.results()) {
-    for (const size_t at : run.known) {
-      const config::Known& known = file_.campaign.known(static_cast<int>(at));
-      reports::KnownReport& report = by_id.emplace(known.id(), ReportOf(known)).first->second;
-      report.set_schedules(report.schedules() + 1);
-    }
-  }
-  for (const auto& [id, report] : by_id) *result.add_known() = report;
-
-  const auto redact = [&](const std::string& text) { return environment.Redact(text); };
-  for (const KnownFinding& one : NewFindings(search.known(), search.causes(), search.results(),
-                                             search.campaign().name(), search.snapshots())) {
-    KnownFinding finding = {one.id, Mapped(one.symptoms, redact), Mapped(one.faults, redact)};
-    if (absl::c_any_of(search.known(), [&](const auto& known) { return known.id == one.id; })) {
-      result.add_notes(absl::StrCat(
-          finding.id, " is known, but not with: ", absl::StrJoin(finding.symptoms, ", "), "; when ",
-          absl::StrJoin(finding.faults, ", or ")));
-    }
-    const auto same = absl::c_find_if(found_, [&](const KnownFinding& other) {
-      return other.id == finding.id && other.symptoms == finding.symptoms;
-    });
-    if (same == found_.end()) {
-      found_.push_back(std::move(finding));
-    } else {
-      same->faults.merge(finding.faults);
-    }
-  }
-}
-
-std::vector<reports::KnownReport> Project::Gone(const std::vector<reports::Result>& results) const {
+std::vector<reports::RuleUse> Project::UnusedRules(
+    const std::vector<reports::Result>& results) const {
   std::set<std::string> listed;
   for (const reports::Result& result : results) {
     if (!tests_all_ || result.checks().empty() || !result.incomplete().empty() ||
         !result.inconclusive().empty()) {
       return {};
     }
-    for (const reports::KnownReport& known : result.known()) listed.insert(known.id());
-    for (const reports::CauseReport& cause : result.causes()) listed.insert(cause.id());
+    for (const reports::RuleUse& rule : result.rules()) listed.insert(rule.match());
   }
-  std::vector<reports::KnownReport> gone;
-  for (const config::Known& known : file_.campaign.known()) {
-    if (listed.insert(known.id()).second) gone.push_back(ReportOf(known));
+  std::vector<reports::RuleUse> unused;
+  for (const config::Workload& workload : workloads_) {
+    for (const config::Rule& rule : workload.campaign.rules()) {
+      if (const auto report = ReportOf(rule, 0); listed.insert(report.match()).second)
+        unused.push_back(report);
+    }
   }
-  return gone;
+  return unused;
 }
 
-absl::Status Project::Accept(const std::string& reason) const {
-  if (found_.empty()) return absl::OkStatus();
+absl::Status Project::Accept(const std::vector<reports::Result>& results,
+                             const std::string& reason) const {
+  std::vector<std::string> matches;
+  for (const reports::Result& result : results) {
+    for (const reports::CauseReport& bug : result.causes()) {
+      for (const std::string& match : bug.matches()) {
+        if (!absl::c_linear_search(matches, match)) matches.push_back(match);
+      }
+    }
+  }
+  if (matches.empty()) return absl::OkStatus();
   std::fflush(stdout);
   if (reason.empty()) {
-    base::Warn("to record the findings as known, run again with --accept REASON");
+    base::Warn(
+        "--accept REASON adds these rules; remove `fault` from one whose difference is always "
+        "harmless");
     return absl::OkStatus();
   }
-  std::vector<config::Known> added;
-  for (const KnownFinding& finding : found_) {
-    config::Known& known = added.emplace_back();
-    known.set_id(finding.id);
-    known.set_reason(reason);
-    known.mutable_symptoms()->Assign(finding.symptoms.begin(), finding.symptoms.end());
-    known.mutable_faults()->Assign(finding.faults.begin(), finding.faults.end());
-  }
   ASSIGN_OR_RETURN(std::string text, base::ReadFile(file_.name));
-  ASSIGN_OR_RETURN(text, config::WithKnown(text, file_.name, added));
+  ASSIGN_OR_RETURN(text, config::WithRules(text, file_.name, matches, reason));
   RETURN_IF_ERROR(base::WriteFile(file_.name, text));
-  base::Warn(absl::StrCat("added ", reports::Plural(added.size(), "finding"), " to ", file_.name));
+  base::Warn(absl::StrCat("added ", reports::Plural(matches.size(), "rule"), " to ", file_.name));
   return absl::OkStatus();
 }
 

@@ -12,8 +12,6 @@
 #include "try/config/bundle.h"
 #include "try/config/workloads.h"
 #include "try/options.h"
-#include "try/results/environment.h"
-#include "try/search/search.h"
 
 namespace try_ {
 
@@ -32,24 +30,17 @@ class Project {
   const config::Bundle& bundle() const { return bundle_; }
   const std::vector<config::Workload>& workloads() const { return workloads_; }
 
-  // Returns the file's known findings, for SearchOptions::known.
-  KnownFindings Known(const Environment& environment) const;
+  // Returns the rules that are not in `results`, if these come from a complete test.
+  std::vector<reports::RuleUse> UnusedRules(const std::vector<reports::Result>& results) const;
 
-  // Adds the known findings that occurred to `result`, and remembers the new ones for Accept.
-  void ReportKnown(Search& search, const Environment& environment, reports::Result& result);
-
-  // Returns the known findings that are not in `results`, if these come from a complete test.
-  std::vector<reports::KnownReport> Gone(const std::vector<reports::Result>& results) const;
-
-  // Adds the new findings to the file or, if `reason` is empty, prints how to.
-  absl::Status Accept(const std::string& reason) const;
+  // Adds rules for the bugs in `results` to the file or, if `reason` is empty, prints how to.
+  absl::Status Accept(const std::vector<reports::Result>& results, const std::string& reason) const;
 
  private:
   config::File file_;
   config::Bundle bundle_;
   std::vector<config::Workload> workloads_;
   bool tests_all_ = false;  // Whether no flag narrows the search.
-  KnownFindings found_;
 };
 
 }  // namespace try_

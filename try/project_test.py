@@ -160,7 +160,7 @@ class FileTest(ProjectTestCase):
                 (GOOD + "workloads: {a: {generate: [b]}}", "2: workloads.a.generate[0]: expected"),
                 (GOOD + "workloads: {a: {steps: [{delete: a/b, advance: 1h}]}}",
                  "2: workloads.a.steps[0]: expected exactly one of apply, patch"),
-                (GOOD + "known:\n- id: a", "3: known[0]: the key reason is missing")):
+                (GOOD + "rules:\n- match: {}", "3: rules[0]: the key action is missing")):
             with self.subTest(text):
                 self.write({"stopgap.yaml": text})
                 self.assertIn("stopgap.yaml:" + message, self.stopgap(2, "try"))
@@ -179,7 +179,7 @@ class FileTest(ProjectTestCase):
                 ("processes: []", "2: invalid YAML: repeated key processes"),
                 ("a: &a [*a]", "2: invalid YAML"),
                 ("build: exit 1", "2: build: the command failed"),
-                ("ignore:\n- 'A:b'\n- status", "4: status: expected KIND:PATH"),
+                ("rules:\n- {match: {}, action: warn, reason: Why not}", "3: .* needs `check` or"),
                 ("apply: [absent]", "2: apply[0]: absent does not exist"),
                 ("install:\n  kustomize: bad", "3: install.kustomize: kustomize failed: .*absent"),
                 ("install:\n  kustomize: bad\n  set: [a]", "4: install.set: applies only to helm"),
@@ -242,6 +242,7 @@ class FileTest(ProjectTestCase):
     def test_the_documented_file_reaches_the_sandbox(self):
         text = "".join(re.findall(r"```yaml\n(.*?)```", (TREE / "docs/try/project.md").read_text(),
                                   re.DOTALL))
+        text = "".join(text.rsplit("rules:\n", 1))  # The last example continues the list.
         jsonschema.validate(yaml.safe_load(text), SCHEMA)
         self.write({**KUBEBUILDER, "config/samples/database.yaml": TASK, "test/restore.yaml": TASK})
         request, = self.opened(text.replace("go build", "echo"), "--workload=backup")
@@ -371,10 +372,10 @@ class InitTest(ProjectTestCase):
         self.assertFalse((self.root / "stopgap.yaml").exists())
 
 
-class KnownTest(ProjectTestCase):
+class RulesTest(ProjectTestCase):
     def setUp(self):
         super().setUp()
-        self.write({"stopgap.yaml": "# Kept.\nprocesses: [{command: [random-name]}]\nknown: []\n"
+        self.write({"stopgap.yaml": "# Kept.\nprocesses: [{command: [random-name]}]\nrules: []\n"
                     "workloads: {a: {}, b: {steps: [delete: Task/a]}}\n"})
 
     def test_accepted_findings_pass_until_they_are_gone(self):
@@ -383,40 +384,40 @@ class KnownTest(ProjectTestCase):
         self.assertIn("# Kept.", self.read())
         causes = json.loads(self.read("r.json"))["causes"]
         self.assertEqual([(one["number"], one["title"][:8]) for one in causes],
-                         [(1, "a: Extra"), (2, "b: Extra")])
+                         [(1, "a: Job d"), (2, "b: Job d")])
         for suite in junitparser.JUnitXml.fromfile(str(self.root / "r.xml")):
             messages = {one.message[:2] for case in suite for one in case.result}
             self.assertEqual(messages, {suite.name + ":"})
         self.assertIn("BUG 1", self.stopgap(1, "replay", causes[1]["schedule_file"]))
 
         output = self.stopgap(0, "try", "--table=t.md", "--junit=r.xml")
-        self.assertRegex(output, rf"known: {causes[0]['id']} in \d+ schedules: It's: #1\n\n"
-                         "verdict: no new bugs in 2 workloads; .*1 known finding\n")
-        self.assertIn("known finding extra-job-", self.read("t.a.md"))
+        self.assertRegex(output, r"rule used in \d+ runs: It's: #1\n\n"
+                         r"verdict: no bugs in 2 workloads; .*\d rules? used\n")
+        self.assertIn("accepted: It's", self.read("t.a.md"))
         self.assertNotIn("<failure", self.read("r.xml"))
 
         self.edit("random-name", "good")
-        self.assertIn(f"gone: {causes[0]['id']}", self.stopgap(0, "try"))
-        self.assertNotIn("gone", self.stopgap(0, "try", "--workload=a"))
+        self.assertIn("unused rule: It's", self.stopgap(0, "try"))
+        self.assertNotIn("unused", self.stopgap(0, "try", "--workload=a"))
         self.edit("good", "misses")
-        self.assertNotIn("gone", self.stopgap(3, "try"))
+        self.assertNotIn("unused", self.stopgap(3, "try"))
 
     def test_another_fault_or_bug_fails(self):
         self.stopgap(1, "try", "--accept=later", "--workload=a")
         self.edit("the response to", "no response to")
         self.assertRegex(self.stopgap(1, "try", "--accept=also", "--workload=a"),
-                         r"note: extra-job-\w+ is known, but not with: .* the response to")
+                         "faults +the response to")
         self.stopgap(0, "try", "--workload=a")
         self.edit("random-name", "second-crash")
         self.assertIn("BUG 1  Task default/a", self.stopgap(1, "try", "--workload=a"))
 
-    def test_shards_keep_known_findings(self):
+    def test_shards_keep_accepted_findings(self):
         self.write({"b/kustomization.yaml": "resources: [t.yaml]", "b/t.yaml": TASK})
-        self.edit("known:", "install: {kustomize: b}\nknown:")
+        self.edit("rules:", "install: {kustomize: b}\nrules:")
         self.stopgap(1, "try", "--accept=later", "--workload=a")
         for k in (1, 2):
             self.stopgap(3, "try", "--workload=a", f"--shard={k}/2", f"--json={k}.json")
-        self.assertIn("no new bugs; 1 known finding", self.stopgap(0, "merge", "1.json", "2.json"))
+        self.assertIn("no bugs; 1 rule used", self.stopgap(0, "merge", "1.json", "2.json"))
         self.write({"b/t.yaml": TASK.replace("save", "load")})
         self.stopgap(3, "try", "--workload=a", "--shard=2/2", "--json=2.json")
         self.assertIn("in its manifests", self.stopgap(2, "merge", "1.json", "2.json"))
@@ -455,7 +456,7 @@ class KnownTest(ProjectTestCase):
         self.stopgap(1, "try", "--accept=later")
         shard(1)
         shard(2)
-        self.assertIn("verdict: no new bugs in 2", self.stopgap(0, "merge", "1.json", "2.json"))
+        self.assertIn("verdict: no bugs in 2", self.stopgap(0, "merge", "1.json", "2.json"))
 
     def test_an_untestable_workload_fails_every_format(self):
         self.edit("random-name", "misnamed")
@@ -480,9 +481,9 @@ class KustomizeTest(RealTestCase):
         output = self.stopgap(1, "try", "--workload=task-create", "--accept=See issue 123.")
         self.assertIn("RBAC of ServiceAccount tasks/task-operator", output)
         documented = (TREE / "docs/try/project.md").read_text("utf-8")
-        self.assertIn(self.read()[self.read().index("known:"):], documented)
+        self.assertIn(self.read()[self.read().index("rules:"):], documented)
         output = self.stopgap(0, "try", "--workload=task-create", "--apply=config/samples")
-        self.assertIn("verdict: no new bugs; 1 skipped sample; 1 known finding", output)
+        self.assertIn("verdict: no bugs; 1 skipped sample; 1 rule used", output)
         self.edit("workloads:", "invariant:\n- 'size(\"a\") +'\nworkloads:")
         line = self.read().splitlines().index("invariant:") + 2
         self.assertIn(f"stopgap.yaml:{line}: invalid invariant",

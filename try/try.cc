@@ -25,6 +25,7 @@
 #include "reports/render/timeline.h"
 #include "reports/result.h"
 #include "try/config/campaign.h"
+#include "try/oracles/json.h"
 #include "try/pause.h"
 #include "try/project.h"
 #include "try/results/evidence.h"
@@ -91,7 +92,12 @@ std::string ScheduleOf(Search& search, const Cause& cause, const Environment& en
   schedule.scenario = environment.Redact(schedule.scenario);
   schedule.design = kTryDesign;
   config::Campaign campaign = search.campaign();
-  campaign.clear_known();
+  // A replay shows known bugs too.
+  for (int at = campaign.rules_size(); at-- > 0;) {
+    const config::Rule& rule = campaign.rules(at);
+    if (!rule.match().fault().empty() && rule.action() == "ignore")
+      campaign.mutable_rules()->DeleteSubrange(at, 1);
+  }
   for (const auto& [key, value] : config::SettingsOf(campaign))
     schedule.options.emplace_back(key, environment.Redact(value));
   const History& history = search.results()[cause.results[0]].history;
@@ -134,7 +140,6 @@ absl::StatusOr<config::File> CampaignIn(const engine::ScheduleFile& file) {
   const Environment environment({saved.campaign.env().begin(), saved.campaign.env().end()});
   for (auto& [key, value] : settings) value = environment.ExpandJson(value);
   ASSIGN_OR_RETURN(saved, config::ParseSettings(settings, file.file, file.option_lines));
-  saved.campaign.clear_known();
   return saved;
 }
 
@@ -283,8 +288,15 @@ class Tester {
 
   SearchOptions SearchOptionsFor(const config::Campaign& campaign,
                                  const Environment& environment) const {
-    SearchOptions settings = {.pool = pool_, .known = project_.Known(environment)};
+    SearchOptions settings = {.pool = pool_};
     *settings.pool.open.mutable_campaign() = campaign;
+    // Reports, and so the rules that they suggest, show inherited values as ${NAME}.
+    for (config::Rule& rule : *settings.pool.open.mutable_campaign()->mutable_rules()) {
+      config::Match& match = *rule.mutable_match();
+      for (auto* items : {match.mutable_object(), match.mutable_field(), match.mutable_fault()}) {
+        for (std::string& item : *items) item = environment.Expand(item);
+      }
+    }
     settings.pool.open.mutable_environment()->insert(environment.variables().begin(),
                                                      environment.variables().end());
     if (shard_) settings.shard = {shard_->number(), shard_->count()};
@@ -315,14 +327,14 @@ void Publish(const std::string& schedule_dir, Result& result) {
 
 // Prints the summary of several published workloads, writes the files and returns the exit code.
 int Finish(const std::vector<Result>& results, const reports::OutputFiles& outputs,
-           const std::vector<reports::KnownReport>& gone = {},
+           const std::vector<reports::RuleUse>& unused = {},
            const std::optional<reports::Shard>& shard = std::nullopt) {
   const int code = ExitCodeOf(results);
   if (results.size() == 1) {
     return base::FinalExitCode(
         code, results[0].checks().empty() || reports::WriteOutputs(outputs, results[0]));
   }
-  Result all = CombineWorkloads(results, gone);
+  Result all = CombineWorkloads(results, unused);
   reports::Print(SummaryText(results, all));
   if (shard) {
     (*all.mutable_shard() = *shard).set_interrupted(all.campaign().interrupted());
@@ -395,9 +407,8 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
     for (const Cause& cause : search.causes())
       schedules.push_back(ScheduleOf(search, cause, environment));
     Result result = tester.Collect(search, environment, schedules);
-    project.ReportKnown(search, environment, result);
     if (is_single) {
-      for (const reports::KnownReport& gone : project.Gone({result})) *result.add_known() = gone;
+      for (const reports::RuleUse& rule : project.UnusedRules({result})) *result.add_rules() = rule;
     }
     Publish(options.schedule_dir, result);
     if (std::filesystem::path table = options.table; !table.empty() && search.has_begun()) {
@@ -413,8 +424,8 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
     ASSIGN_OR_RETURN(Result result, tester.Test(workload, explore));
     results.push_back(std::move(result));
   }
-  const int code = Finish(results, options.outputs, project.Gone(results), tester.shard());
-  if (can_accept) RETURN_IF_ERROR(project.Accept(options.accept));
+  const int code = Finish(results, options.outputs, project.UnusedRules(results), tester.shard());
+  if (can_accept) RETURN_IF_ERROR(project.Accept(results, options.accept));
   return base::FinalExitCode(code, has_tables);
 }
 

@@ -28,25 +28,29 @@ STOPGAP, STOPGAP_ANYWHERE, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in ra
 
 CHANGED = {"steps": [{"apply": "task-changed.yaml"}]}
 DELETED = {"steps": [{"delete": "Task/default/backup"}]}
+TWICE = "Job default/backup-* was run more than once"
 CRASH = "crashes after"
+KOPF_BUG = {"rules": [{
+    "match": {"check": ["state"], "fault": ['"patch Task *" is temporarily rejected *']},
+    "action": "ignore", "reason": "kopf 1.38 gives up on an object after HTTP 429; 1.45 retries."}]}
 
 # Controller, settings, expected bug title and the fault that exposes it.
 IN_GO = (
-    ("random-name", {}, "Extra Job default/backup-*", CRASH),
+    ("random-name", {}, TWICE, CRASH),
     ("forgotten-error", {}, "Missing ConfigMap default/backup", "the request"),
-    ("retried-create", {}, "Extra Job default/backup-*", "the response to"),
+    ("retried-create", {}, TWICE, "the response to"),
     ("stale-cache", {}, "Task default/backup: status.phase differs", "are delayed"),
-    ("stale-start", {}, "Extra Job default/backup-*", "on a cluster without streaming lists"),
+    ("stale-start", {}, TWICE, "on a cluster without streaming lists"),
     ("exists-is-enough", CHANGED, "ConfigMap default/backup: data.command differs",
      "while the controller is down"),
     ("unreported", CHANGED, "Task default/backup: status", CRASH),
     ("early-release", DELETED, "Extra ConfigMap scripts/backup", CRASH),
     ("noted-too-early", {}, "sh -c save --all", CRASH),
-    ("left-to-others", {}, "Task default/backup: status.phase differs", "; then "),
+    ("left-to-others", {}, "Missing ConfigMap default/backup", "; then "),
 )
 # The same, plus the command and the environment variable that enables the bug.
 OTHERS = (
-    ("left-behind", DELETED, "Extra ConfigMap scripts/backup", CRASH,
+    ("left-behind", {**DELETED, **KOPF_BUG}, "Extra ConfigMap scripts/backup", CRASH,
      ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER"),
     ("missed-events", {}, "Task default/backup: status", "watch on Job is disconnected",
      ["/usr/bin/node", "missed_events.js"], "LISTS_ONCE"),
@@ -99,7 +103,7 @@ class ClusterFaultTest(unittest.TestCase):
                                               {"cluster-fault": ["job-lost"]})
         self.assertEqual(code, 1, output)
         self.assertEqual([bug["title"] for bug in report["causes"]],
-                         ["Extra Job default/backup"])
+                         ["Job default/backup was run more than once"])
 
 
 class InconclusiveTest(unittest.TestCase):
@@ -115,12 +119,13 @@ class InconclusiveTest(unittest.TestCase):
 
     def test_random_binary_state_cannot_be_compared(self):
         stub = """(printf '\\0'; head -c 9 /dev/urandom) >"$STUB_DIR/state.db" """
-        for ignore, expected in (([], 3), (["external:pod/state.db"], 0)):
+        rule = {"match": {"field": [r"pod/state\.db"]}, "action": "ignore", "reason": "A log."}
+        for ignore, expected in (([], 3), ([rule], 0)):
             code, _, output = try_controller(
                 [CONTROLLERS, "random-name"],
-                {"pod-stub": stub, "focus": ["Job: oldObject == null"], "ignore": ignore})
+                {"pod-stub": stub, "focus": ["Job: oldObject == null"], "rules": ignore})
             self.assertEqual(code, expected, output)
-            self.assertEqual("binary file pod/state.db differs" in output, not ignore, output)
+            self.assertEqual(r"file pod/state\.db differs" in output, not ignore, output)
 
     def test_fatal_panic_differs_from_invalid_input(self):
         for line, expected in (("panic: nil map", (3, "inconclusive")), ("usage", (2, None))):
@@ -142,7 +147,7 @@ class EnvironmentTest(unittest.TestCase):
                     ["replay", "1/1.schedule"]):
                 run = subprocess.run([STOPGAP, *arguments], cwd=directory, env=environment,
                                      text=True, check=False, capture_output=True)
-                self.assertIn("Extra Job default/${KEY}-*", run.stdout, run.stderr)
+                self.assertIn("Job default/${KEY}-* was run", run.stdout, run.stderr)
                 self.assertNotIn(secret, run.stdout + run.stderr)
             for name in ("1/1.schedule", "1.json", "1.md"):
                 self.assertNotIn(secret, pathlib.Path(directory, name).read_text("utf-8"))
@@ -177,7 +182,7 @@ class PackageTest(unittest.TestCase):
                 env={"PATH": os.environ["PATH"]},
                 text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(run.returncode, 1, run.stdout)
-        self.assertIn("BUG 1  Extra Job default/backup-*", run.stdout)
+        self.assertIn("BUG 1  " + TWICE, run.stdout)
         self.assertIn("  /stopgap replay ", run.stdout)
 
 

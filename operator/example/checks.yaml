@@ -33,14 +33,19 @@ expect:
   # Two migrations, their history table, and the schema's table.
   - external.findAll("ledger.changes VALUES").size() == 4
 
-# A marked claim without its Job has an unknown outcome (docs/lifecycle/overview.md#outcomes).
-allow-outcome:
-  - 'PtahMigration: object.status.lastRun.outcome == "Unknown"'
-  - >-
-    PtahSchema: !has(object.status.applied) && objects.exists(o, o.kind == "PtahSchemaApproval" &&
-    o.status.conditions.exists(c, c.type == "Consumed" && c.status == "True"))
+rules:
+  - match:
+      check: [state, omitted, kept, late]
+      state:
+        - 'PtahMigration: object.status.lastRun.outcome == "Unknown"'
+        - >-
+          PtahSchema: !has(object.status.applied) && objects.exists(o,
+          o.kind == "PtahSchemaApproval" &&
+          o.status.conditions.exists(c, c.type == "Consumed" && c.status == "True"))
+    action: ignore
+    reason: A marked claim without its Job has an unknown outcome.
 
-# These also hold in the allowed outcomes.
+# These also hold after an unknown outcome (docs/lifecycle/overview.md#outcomes).
 converged-invariant:
   - >-
     objects.all(o, !o.?status.activeOperation.hasValue() &&
@@ -51,6 +56,3 @@ converged-invariant:
   - >-
     PtahMigration: has(object.status.unresolvedRun) ||
     object.status.phase == (external.contains("total numeric") ? "InSync" : "AwaitingApproval")
-
-# Only an Apply changes the database.
-may-repeat: [-resolve-, -verify-, -observe-, -plan-, -history-]

@@ -89,15 +89,20 @@ def campaign(manager, runner, state):
 
 def row_workloads(manager):
     """Returns a workload for each row of the durable-write table."""
-    workloads = {name: {"focus": focus} for name, focus in ROWS.items()}
+    readings = [f"Job *-{name}-*" for name in ("resolve", "verify", "observe", "plan", "history")]
+    repeats = {"match": {"check": ["repeated"], "object": readings}, "action": "ignore",
+               "reason": "Only an Apply changes the database."}
+    workloads = {name: {"focus": focus, "rules": [repeats]} for name, focus in ROWS.items()}
     old = image("executor", "1")
     workloads["retirement"].update({
         "upgrade-from": shlex.join(manager_command(manager, "1")),
         "faults": ["crash"],
-        # The old version's plans remain, and their approvals are stale.
-        "allow-outcome": [
-            f'PtahSchema: object.status.executionBinding.executorImage != "{old}" && '
-            f'objects.exists(o, o.?spec.executorImage.orValue("") == "{old}")']})
+        "rules": [repeats, {
+            "match": {"check": ["state", "omitted", "kept", "late"], "state": [
+                f'PtahSchema: object.status.executionBinding.executorImage != "{old}" && '
+                f'objects.exists(o, o.?spec.executorImage.orValue("") == "{old}")']},
+            "action": "ignore",
+            "reason": "The old version's plans remain, and their approvals are stale."}]})
     return workloads
 
 

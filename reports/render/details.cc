@@ -74,8 +74,15 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   for (const std::string& trigger : cause.other_triggers()) add("also when", trigger);
   add("risk", cause.risk());
   if (!cause.scenario().empty()) add("seen in", ScenarioList(cause));
-  add("also fails", absl::StrJoin(cause.also_violates(), ", "));
+  add(cause.id().empty() ? "also fails" : "elsewhere",
+      absl::StrJoin(cause.also_violates(), cause.id().empty() ? ", " : "; "));
   add("id", cause.id());
+  constexpr int kRulesMax = 2;
+  for (int at = 0; at < std::min(cause.matches_size(), kRulesMax); ++at)
+    add("to accept", "{match: " + cause.matches(at) + ", action: ignore, reason: WHY}",
+        /*is_command=*/true);
+  if (cause.matches_size() > kRulesMax)
+    add("to accept", absl::StrCat("and ", cause.matches_size() - kRulesMax, " more", kWholeList));
   add("replay", cause.replay(), /*is_command=*/true);
   if (!cause.saved_file().empty()) add("log", cause.saved_file(0), /*is_command=*/true);
   add("explain", cause.explain(), /*is_command=*/true);
@@ -104,13 +111,11 @@ std::vector<std::string> NoticesOf(const Result& result) {
     lines.push_back("warning: " +
                     (cause.differences().empty() ? cause.title() : cause.differences(0).text()));
   }
-  for (const KnownReport& known : result.known()) {
-    lines.push_back(known.schedules() == 0
-                        ? absl::StrCat("gone: ", known.id(), " did not occur; if it is fixed, ",
-                                       "remove it from the known findings")
-                        : absl::StrCat("known: ", known.id(), " in ",
-                                       Plural(known.schedules(), "schedule"), ": ",
-                                       known.reason()));
+  for (const RuleUse& rule : result.rules()) {
+    lines.push_back(
+        rule.runs() == 0
+            ? absl::StrCat("unused rule: ", rule.reason(), " ", rule.match())
+            : absl::StrCat("rule used in ", Plural(rule.runs(), "run"), ": ", rule.reason()));
   }
   for (const std::string& note : result.notes()) lines.push_back("note: " + note);
   for (const AssumptionReport& one : result.assumptions()) {

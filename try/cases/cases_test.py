@@ -1,16 +1,22 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on the cases in table.py and checks each verdict and its cause.
 
-    cases_test.py STOPGAP [--keep DIRECTORY] [CASE...] [-- OPTIONS OF TRY]
+    cases_test.py STOPGAP [--keep DIRECTORY] [--rename SEED] [CASE...] [-- OPTIONS OF TRY]
 
 Without names, it runs all cases. With names, it also prints their reports.
+--rename gives the custom kind and fields random names, and checks only the exit codes.
 Exit codes: 0 all results are as expected; 1 one is not; 2 bad input.
 """
 
 import argparse
+import contextlib
 import ctypes
+import dataclasses
 import errno
+import functools
 import json
+import multiprocessing
+import os
 import pathlib
 import re
 import subprocess
@@ -39,22 +45,35 @@ def deny_ptrace():
 
 def check_bugs(case, bugs):
     """Returns why `bugs` (CauseReports as JSON) are not those of `case`, or None."""
-    for bug in bugs:
-        lines = [bug["title"], *(difference["text"] for difference in bug["differences"])]
-        if not any(re.search(case.finding, line) for line in lines):
-            return f"bug '{bug['title']}' does not match '{case.finding}'"
-    if not any(re.search(case.trigger, faults) for bug in bugs for faults in bug["seen_in"]):
-        return f"no bug is triggered by '{case.trigger}'"
+    if len(bugs) != 1:
+        return f"{len(bugs)} findings for one cause"
+    lines = [bugs[0]["title"], *(difference["text"] for difference in bugs[0]["differences"])]
+    if not any(re.search(case.finding, line) for line in lines):
+        return f"bug '{lines[0]}' does not match '{case.finding}'"
+    if not any(re.search(case.trigger, faults) for faults in bugs[0]["seen_in"]):
+        return f"the bug is not triggered by '{case.trigger}'"
     return None
 
 
+def renamed(case, directory):
+    """Returns a case with the names of $RENAME. Writes its objects to `directory`."""
+    import renaming  # It reads the variable.
+
+    for file in HERE.glob("objects/*"):
+        (directory / file.name).write_text(renaming.text(file.read_text("utf-8")), "utf-8")
+    settings = renaming.text(json.dumps(case.settings)).replace('"objects/', f'"{directory}/')
+    return dataclasses.replace(case, settings=(*json.loads(settings), {"env": ["RENAME"]}))
+
+
 def run_case(case, command, directory):
-    """Returns why the result is wrong (or None), and the output. Writes files to `directory`."""
+    """Returns why the result is wrong (or None), the output and the seconds taken."""
+    started = time.monotonic()
     result = directory / f"{case.name}.json"
     result.unlink(missing_ok=True)
+    (directory / case.name).mkdir(exist_ok=True)
     run = subprocess.run(
         [*command, "--json", result, "--schedule-dir", directory / case.name,
-         try_setup.write_config(directory, *case.settings)],
+         try_setup.write_config(directory / case.name, *case.settings)],
         cwd=HERE, text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
         preexec_fn=deny_ptrace if case.deny_ptrace else None)
     (directory / f"{case.name}.txt").write_text(run.stdout, "utf-8")
@@ -62,11 +81,13 @@ def run_case(case, command, directory):
     problem = None
     if run.returncode != expected or not result.exists():
         problem = f"exit code {run.returncode}; expected {expected} and a JSON result"
+    elif "RENAME" in os.environ:
+        pass
     elif not re.search(case.output, run.stdout):
         problem = f"the output does not match '{case.output}'"
     elif case.finding:
         problem = check_bugs(case, json.loads(result.read_text("utf-8"))["causes"])
-    return problem, run.stdout
+    return problem, run.stdout, time.monotonic() - started
 
 
 def parse_arguments():
@@ -75,12 +96,13 @@ def parse_arguments():
     parser.add_argument("stopgap", type=pathlib.Path)
     parser.add_argument("names", nargs="*")
     parser.add_argument("--keep", help="directory for reports and schedules")
+    parser.add_argument("--rename", metavar="SEED", help="use random names")
     parser.add_argument("--clock", help="path of //try/clock, if STOPGAP is Bazel's binary")
     end = [*sys.argv, "--"].index("--")
     options = parser.parse_intermixed_args(sys.argv[1:end])
     if unknown := set(options.names) - set(by_name):
         parser.error(f"unknown case {min(unknown)}; --help lists the cases")
-    options.command = [options.stopgap.absolute(), "try", *sys.argv[end + 1:]]
+    options.command = [options.stopgap.absolute(), "try", "--parallel=1", *sys.argv[end + 1:]]
     options.cases = [by_name[name] for name in options.names] or table.CASES
     return options
 
@@ -89,17 +111,23 @@ def main():
     options = parse_arguments()
     if options.clock:
         try_setup.prepare(options.clock)
+    if options.rename:
+        os.environ["RENAME"] = options.rename
     results = []
-    with tempfile.TemporaryDirectory() as temporary:
+    with contextlib.ExitStack() as stack:
+        temporary = stack.enter_context(tempfile.TemporaryDirectory())
         directory = pathlib.Path(options.keep or temporary).absolute()
         directory.mkdir(parents=True, exist_ok=True)
-        for case in options.cases:
-            started = time.monotonic()
-            problem, output = run_case(case, options.command, directory)
+        if options.rename:
+            options.cases = [renamed(case, directory) for case in options.cases]
+        run = functools.partial(run_case, command=options.command, directory=directory)
+        # One sandbox for each case costs less than two, which would both start an API server.
+        pool = stack.enter_context(multiprocessing.Pool(min(4, len(os.sched_getaffinity(0)))))
+        for case, (problem, output, seconds) in zip(options.cases, pool.imap(run, options.cases)):
             if problem or options.names:
                 print(output)
             status = f"FAILED: {problem}" if problem else "ok"
-            print(f"case {case.name} ({time.monotonic() - started:.0f} s) {status}", flush=True)
+            print(f"case {case.name} ({seconds:.0f} s) {status}", flush=True)
             results.append((case.name, problem and f"{problem}\n{output}"))
     cases.write_xml("cases_test", results)
     return 1 if any(problem for _, problem in results) else 0

@@ -6,7 +6,8 @@ import os
 import sys
 import time
 
-from kube import create, ensure, get, is_terminating, name_of, patch, set_status
+from kube import (TRANSIENT_ERRORS, create, ensure, get, is_terminating, name_of, patch, set_status,
+                  uid_of)
 
 FIXED = sys.argv[2:] == ["fixed"]
 PROCESS_ID = os.urandom(8).hex()
@@ -69,6 +70,25 @@ def is_ready(pod):
 def add_finalizer(app):
     if not is_terminating(app) and not app["metadata"].get("finalizers"):
         patch(app, {"finalizers": ["example.dev/cleanup"]})
+
+
+def take_lease():
+    """Acquires or renews a five-second Lease. Returns whether it succeeded."""
+    metadata = {"annotations": {"renewed": str(time.time())}}
+    try:
+        lease = ensure("Lease", "leader", metadata, spec={"holderIdentity": PROCESS_ID})
+        age = time.time() - float(lease["metadata"]["annotations"]["renewed"])
+        if lease["spec"]["holderIdentity"] != PROCESS_ID and age < 5:
+            return False
+        patch(lease, metadata, spec={"holderIdentity": PROCESS_ID})
+        return True
+    except TRANSIENT_ERRORS:
+        return False
+
+
+def owned_by(app):
+    owner = {"apiVersion": "example.dev/v1", "kind": "App", "name": name_of(app)}
+    return {"ownerReferences": [{**owner, "uid": uid_of(app)}]}
 
 
 def back_up_once(app, metadata=None):

@@ -8,6 +8,7 @@ import sys
 import application_bugs  # noqa: F401
 import common
 import correct  # noqa: F401
+import error_bugs  # noqa: F401
 import history_bugs  # noqa: F401
 import kube
 import phase_bugs  # noqa: F401

@@ -7,8 +7,9 @@ import sys
 import time
 
 import kube
-from common import PROCESS_ID, case, memory, timestamp
-from kube import Retry, call, create, delete, ensure, get, name_of, path, send, set_status, uid_of
+from common import PROCESS_ID, case, digest, memory, owned_by, timestamp, workload_spec
+from kube import (Retry, apply, call, create, delete, ensure, get, name_of, path, send, set_status,
+                  uid_of)
 
 
 @case()
@@ -103,7 +104,7 @@ def fine_expiry(app):
 
 @case()
 def records_origin(app):
-    """Records whether it created or adopted its ConfigMap. Passing requires ignore."""
+    """Records whether it created or adopted its ConfigMap."""
     if "origin" not in memory:
         memory["origin"] = "Adopted" if get("ConfigMap", "settings") else "Created"
     ensure("ConfigMap", "settings")
@@ -122,3 +123,56 @@ def fine_list_watch(app):
         with send("GET", f"{path('ConfigMap')}?watch=true&resourceVersion={version}") as events:
             assert uid_of(json.loads(events.readline())["object"]) == uid_of(made)
     set_status(app, phase="Ready")
+
+
+def ready_condition(app, holds, reason):
+    """Keeps lastTransitionTime unless the status changes, as meta.SetStatusCondition does."""
+    old = app["status"].get("conditions", [{}])[0]
+    since = old["lastTransitionTime"] if old.get("status") == str(holds) else timestamp()
+    return [{"type": "Ready", "status": str(holds), "reason": reason, "lastTransitionTime": since,
+             "observedGeneration": app["metadata"]["generation"]}]
+
+
+@case("Deployment")
+def fine_apply(app):
+    """Applies the cached spec, so a stale restart briefly restores the previous size."""
+    spec = workload_spec(3 - app["spec"]["size"])
+    spec["template"]["metadata"]["annotations"] = {"checksum": digest(app["spec"]["image"])}
+    workload = apply("Deployment", "db", owned_by(app), spec=spec)
+    is_up = workload.get("status", {}).get("readyReplicas") == spec["replicas"]
+    set_status(app, conditions=ready_condition(app, is_up, "Observed"),
+               inventory=[{"name": "db", "uid": uid_of(workload)}])
+
+
+@case()
+def fine_heartbeat(app):
+    """Writes a heartbeat, the time of its next check and the duration of the last one."""
+    began = time.monotonic()
+    ensure("ConfigMap", "settings")
+    if time.time() >= memory.get("due", 0):
+        due = int(time.time()) + 60
+        set_status(app, lastHeartbeatTime=timestamp(), nextCheck=due,
+                   lastDuration=f"{(time.monotonic() - began) * 1000:.3f}ms")
+        memory["due"] = due
+    return memory["due"] - time.time() + 0.01
+
+
+@case()
+def fine_retries(app):
+    """Counts failures, and keeps the last one in the status."""
+    try:
+        ensure("ConfigMap", "settings")
+    except Retry as error:
+        set_status(app, totalFailures=app["status"].get("totalFailures", 0) + 1,
+                   lastFailure={"time": timestamp(), "message": str(error)},
+                   conditions=ready_condition(app, False, "Retrying"))
+        raise
+    set_status(app, conditions=ready_condition(app, True, "Available"))
+
+
+@case()
+def fine_choice(app):
+    """Picks one of two zones at random, and keeps it."""
+    zone = app["status"].get("zone") or ("east", "west")[int(PROCESS_ID, 16) % 2]
+    ensure("ConfigMap", "settings")
+    set_status(app, zone=zone)

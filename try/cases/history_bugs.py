@@ -4,9 +4,9 @@ import base64
 import os
 
 from common import (
-    CLAIM, FIXED, PROCESS_ID, back_up_once, case, digest, encoded, job_spec, memory, timestamp,
-    workload_spec)
-from kube import Retry, delete, ensure, get, name_of, patch, set_status, uid_of
+    CLAIM, FIXED, PROCESS_ID, back_up_once, case, digest, encoded, job_spec, memory, owned_by,
+    pod_spec, timestamp, workload_spec)
+from kube import Retry, delete, ensure, get, name_of, patch, set_status
 
 
 @case()
@@ -41,8 +41,7 @@ def volume_recreated(app):
 @case()
 def hidden_by_delete(app):
     """Creates a duplicate that the garbage collector removes together with the App."""
-    owner = {"apiVersion": "example.dev/v1", "kind": "App", "name": name_of(app)}
-    back_up_once(app, {"ownerReferences": [{**owner, "uid": uid_of(app)}]})
+    back_up_once(app, owned_by(app))
 
 
 @case()
@@ -119,3 +118,48 @@ def marks_late(app):
         set_status(app, phase="Started")
     elif phase == "Marked":
         set_status(app, phase="Started" if get("Job", "step") else "Unknown")
+
+
+@case()
+def unrecorded(app):
+    """Records a migration only in the reconcile that starts it."""
+    is_new = not get("ConfigMap", "migration-1")
+    ensure("ConfigMap", "migration-1")
+    if is_new or FIXED:
+        set_status(app, migrationHistory="migration-1")
+    set_status(app, phase="Ready")
+
+
+@case()
+def new_id(app):
+    """Replaces the identifier of its database on every start."""
+    set_status(app, instanceID=(FIXED and app["status"].get("instanceID")) or PROCESS_ID)
+
+
+@case("ConfigMap")
+def early_sweep(app):
+    """Sweeps the copies before it knows their sources, and then creates them again.
+
+    See kubernetes-retired/hierarchical-namespaces#228.
+    """
+    if not FIXED and not memory:
+        delete(get("ConfigMap", "policy"))
+    memory["sources"] = True
+    ensure("ConfigMap", "policy", data={"allow": "web"})
+
+
+@case("Pod")
+def partial_group(app):
+    """Takes one Pod of a group for both. See volcano-sh/kthena#682."""
+    for group in range(3):
+        if FIXED or not get("Pod", f"group-{group}-entry"):
+            for role in ("entry", "worker"):
+                ensure("Pod", f"group-{group}-{role}", spec=pod_spec())
+
+
+@case()
+def created_once(app):
+    """Creates its other children only together with the first one."""
+    if FIXED or not get("ConfigMap", "main"):
+        for name in ("main", "admin", "ping", "site"):
+            ensure("ConfigMap", name)

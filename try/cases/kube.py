@@ -7,6 +7,8 @@ import re
 import threading
 import time
 
+import renaming
+
 GROUPS = {
     "App": "example.dev/v1", "Deployment": "apps/v1", "StatefulSet": "apps/v1", "Job": "batch/v1",
     "Lease": "coordination.k8s.io/v1",
@@ -20,7 +22,11 @@ wake = threading.Event()
 
 
 class Retry(Exception):
-    """The reconcile failed and should be retried."""
+    """The reconcile failed and should be retried. `code` is the HTTP status, if there is one."""
+
+    def __init__(self, text, code=0):
+        super().__init__(text)
+        self.code = code
 
 
 TRANSIENT_ERRORS = (Retry, OSError, http.client.HTTPException)
@@ -28,11 +34,14 @@ TRANSIENT_ERRORS = (Retry, OSError, http.client.HTTPException)
 
 def path(kind, name=""):
     root = f"/apis/{GROUPS[kind]}" if kind in GROUPS else "/api/v1"
-    return f"{root}/namespaces/{NAMESPACE}/{kind.lower()}s/{name}".rstrip("/")
+    plural = (renaming.KIND if kind == "App" else kind).lower() + "s"
+    return f"{root}/namespaces/{NAMESPACE}/{plural}/{name}".rstrip("/")
 
 
 def send(method, url, body=None, server=SERVER):
-    content_type = "application/merge-patch+json" if method == "PATCH" else "application/json"
+    form = "apply-patch+yaml" if "fieldManager" in url else "merge-patch+json"
+    content_type = "application/" + (form if method == "PATCH" else "json")
+    body = renaming.body(url, body)
     connection = http.client.HTTPConnection(server)
     connection.request(method, url, body and json.dumps(body), {"Content-Type": content_type})
     return connection.getresponse()
@@ -45,8 +54,8 @@ def call(method, url, body=None, ignore=None, server=SERVER):
     if response.status == ignore:
         return None
     if response.status >= 400:
-        raise Retry(f"{method} {url}: {response.status} {text.decode()[:300]}")
-    return json.loads(text)
+        raise Retry(f"{method} {url}: {response.status} {text.decode()[:300]}", response.status)
+    return renaming.body(url, json.loads(text))
 
 
 def name_of(obj):
@@ -89,6 +98,12 @@ def patch(obj, meta=None, subresource="", **fields):
     obj.update(call("PATCH", url, {"metadata": meta, **fields}))
 
 
+def apply(kind, name, meta=None, subresource="", **fields):
+    body = {"apiVersion": GROUPS.get(kind, "v1"), "kind": kind,
+            "metadata": {"name": name, **(meta or {})}, **fields}
+    return call("PATCH", f"{path(kind, name)}{subresource}?fieldManager=operator&force=true", body)
+
+
 def set_status(app, **fields):
     if any(app["status"].get(name) != value for name, value in fields.items()):
         patch(app, subresource="/status", status=fields)
@@ -113,7 +128,7 @@ def inform(kind, listed):
                 event = json.loads(line)
                 if event.get("type", "ERROR") == "ERROR":
                     break
-                obj = event["object"]
+                obj = renaming.body(path(kind), event["object"])
                 objects = {**cache[kind], name_of(obj): obj}
                 if event["type"] == "DELETED":
                     del objects[name_of(obj)]

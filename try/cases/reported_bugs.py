@@ -7,7 +7,7 @@ import time
 
 import kube
 from common import (CLAIM, CLOUD, FIXED, PROCESS_ID, add_finalizer, case, digest, encoded, is_ready,
-                    job_spec, log_damage, memory, pod_spec, timestamp, workload_spec)
+                    job_spec, log_damage, memory, pod_spec, take_lease, timestamp, workload_spec)
 from kube import (Retry, cache, create, delete, ensure, get, is_terminating, list_objects, name_of,
                   patch, set_status, uid_of)
 
@@ -193,20 +193,6 @@ def upgrade_renames(app):
     log_damage(len(list_objects("Job")) > 1, "two Jobs for one step")
     if job["status"].get("succeeded"):
         set_status(app, phase="Done")
-
-
-def take_lease():
-    """Acquires or renews a five-second Lease. Returns whether it succeeded."""
-    metadata = {"annotations": {"renewed": str(time.time())}}
-    try:
-        lease = ensure("Lease", "leader", metadata, spec={"holderIdentity": PROCESS_ID})
-        age = time.time() - float(lease["metadata"]["annotations"]["renewed"])
-        if lease["spec"]["holderIdentity"] != PROCESS_ID and age < 5:
-            return False
-        patch(lease, metadata, spec={"holderIdentity": PROCESS_ID})
-        return True
-    except kube.TRANSIENT_ERRORS:
-        return False
 
 
 @case()

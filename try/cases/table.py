@@ -1,8 +1,8 @@
 """The settings of `stopgap try` for each case, and the expected result.
 
 Settings supply inputs such as the workload, a Role or external state. They must not describe the
-bug. The exceptions are two-down, whose availability requirement only a user can state, and the
-cases that test a setting.
+bug. The exceptions are two-down, whose availability requirement only a user can state, the
+correct controllers that need a rule, and the cases that test a setting.
 """
 
 import dataclasses
@@ -14,10 +14,14 @@ class Case:
 
     name: str
     settings: tuple  # Dictionaries with the keys of stopgap.yaml.
-    finding: str = ""  # Pattern for every bug's title or differences. If empty, the case passes.
+    finding: str = ""  # Pattern for the only bug's title or differences. If empty, the case passes.
     trigger: str = ""  # Pattern for a fault sequence that exposes a bug.
     output: str = ""  # Pattern for the printed report.
     deny_ptrace: bool = False
+
+
+def rule(action="ignore", **match):
+    return {"rules": [{"match": match, "action": action, "reason": "It is intended."}]}
 
 
 PYTHON = "/usr/bin/python3 -SB"
@@ -27,9 +31,9 @@ DELETE = {"steps": [{"delete": "App/shop/main"}]}
 RECREATE = {"steps": [{"delete": "App/shop/main"}, {"apply": "objects/app.yaml"}]}
 ONE_POD_DOWN = 'objects.filter(o, o.kind == "Pod" && has(o.metadata.deletionTimestamp)).size() < 2'
 CLAIM_DELETED = "PersistentVolumeClaim shop/data is (deleted needlessly|stuck in deletion)"
-CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data"  # See oracles/stale_leaks.h.
+CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data"
 PRUNED = {"cluster-fault": ["jobs-pruned"], "focus": ["Job: oldObject == null"]}
-UNKNOWN = {"allow-outcome": ['App: object.status.phase == "Unknown"']}
+UNKNOWN = rule(check=["state", "omitted"], state=['App: object.status.phase == "Unknown"'])
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
 UPGRADE = {"upgrade-from": f"RELEASE=old {PYTHON} controller.py upgrade-renames"}
 APP = {"app-stub": f"exec {PYTHON} app.py", "apply": ["objects/service.yaml"]}
@@ -52,8 +56,8 @@ def bug(name, finding, trigger, *options, controller=None, **fields):
             Case(f"{name}-fixed", campaign(controller, *options, variant="fixed"), **fields))
 
 
-def fine(name):
-    return Case(name, campaign(name))
+def fine(name, *options):
+    return Case(name, campaign(name, *options))
 
 
 CASES = (
@@ -66,7 +70,7 @@ CASES = (
     *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
     *bug("marks-late", "Job shop/step.*more than once", 'crashes after "create Job',
          PRUNED, UNKNOWN, output="focused on 1 of"),
-    fine("fine-version"),
+    fine("fine-version", rule(field=["status.attempts"])),
     fine("fine-order"),
     *bug("rolls-deployment", "Deployment shop/db.*rolled needlessly", "crashes"),
     *bug("claim-mounted", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED),
@@ -76,17 +80,16 @@ CASES = (
     *bug("two-down", "deletionTimestamp.*size", 'crashes after "delete Pod shop/db-0',
          CHANGE, {"invariant": [ONE_POD_DOWN]}),
     *bug("half-scaled", "App shop/main.*status.step", 'crashes after "patch StatefulSet', CHANGE),
-    *bug("missing-verb", "(?i)update.*configmap", "crashes", {"apply": ["objects/role.yaml"]}),
+    *bug("missing-verb", "cannot update configmaps", "crashes", {"apply": ["objects/role.yaml"]}),
     *bug("upgrade-renames", "Job shop/(main-)?exit", 'old version.*"create Job shop/exit', UPGRADE),
-    Case("upgrade-may-repeat", campaign("upgrade-renames", UPGRADE, {
-        "may-repeat": ["exit"], "faults": ["crash"],
-        "allow-outcome": ['objects.filter(o, o.kind == "Job").size() == 2']})),
+    Case("upgrade-may-repeat", campaign("upgrade-renames", UPGRADE, {"faults": ["crash"]},
+                                        rule(check=["repeated", "extra"], object=["Job *exit"]))),
     *bug("address-twice", "App shop/another.*status", "crashes",
          {"steps": [{"apply": "objects/another.yaml"}]}),
-    fine("fine-counter"),
-    fine("fine-holder"),
+    fine("fine-counter", rule(field=["status.starts"])),
+    fine("fine-holder", rule(field=["status.holder"])),
     fine("fine-time"),
-    fine("fine-history"),
+    fine("fine-history", rule(field=["status.history"])),
     fine("fine-backoff"),
     *bug("volume-recreated", CLAIM_DELETED, "crashes"),
     *bug("hidden-by-delete", *EXTRA_BACKUP, DELETE),
@@ -94,7 +97,8 @@ CASES = (
     *bug("copies-diverge", "Secret shop/.*password", 'crashes after "create Secret shop/server'),
     *bug("digest-diverges", "Secret shop/login.*ConfigMap shop/users", "crashes"),
     *bug("version-copied", "ConfigMap shop/reload.*data.source",
-         'crashes after "patch ConfigMap shop/settings', CHANGE),
+         'crashes after "patch ConfigMap shop/settings', CHANGE,
+         rule(field=["metadata.annotations"])),
     *bug("read-error", "Secret shop/login.*password", "reads of Secret"),
     *bug("default-password", "Secret shop/login.*password", 'crashes after "create ServiceAccount'),
     *bug("random-ids", "(?i)external", "crashes", cloud("random"), controller="cloud-leak"),
@@ -133,9 +137,31 @@ CASES = (
     fine("fine-expiry"),
     Case("outcome-not-allowed", campaign("marks-late", PRUNED, variant="fixed"),
          "Job shop/step|status.phase"),
-    Case("may-repeat", campaign("marks-late", PRUNED, {"may-repeat": ["step"]})),
+    Case("may-repeat", campaign("marks-late", PRUNED,
+                                rule(check=["repeated"], object=["Job *step"]))),
     Case("without-ignore", campaign("records-origin"), "status.origin", "crashes"),
-    Case("with-ignore", campaign("records-origin", {"ignore": ["App:status.origin"]})),
+    Case("with-ignore", campaign("records-origin", rule(field=["status.origin"]))),
+    *bug("unrecorded", "status.migrationHistory is not set", 'crashes after "create ConfigMap'),
+    *bug("new-id", "status.instanceID loses", "crashes"),
+    *bug("early-sweep", "ConfigMap shop/policy is deleted needlessly", "crashes"),
+    *bug("partial-group", "Pod shop/group-.-worker is missing", "crashes",
+         {"faults": ["crash", "lost-request"]}),
+    *bug("created-once", "ConfigMap shop/.* is missing", "crashes", {"faults": ["crash"]}),
+    *bug("response-fails", "SchedulingFailure", "is lost"),
+    *bug("cloud-4xx", "status.severity", "PUT Service.*HTTP 403", APP),
+    *bug("conflict-dropped", "ConfigMap shop/settings data.image", "another writer", CHANGE),
+    *bug("own-write-cache", "ConfigMap shop/slice", "another actor deletes", CHANGE),
+    fine("never-repairs"),
+    Case("must-repair", campaign("never-repairs", {"faults": ["deleted-child"]},
+                                 rule("fail", check=["state"], when=["never-repaired"])),
+         "ConfigMap shop/settings is missing", "another actor deletes"),
+    *bug("status-skipped", "status.(phase|observedGeneration)", "crashes", CHANGE),
+    *bug("lease-abandoned", "status.observedGeneration", "cannot renew", CHANGE,
+         {"faults": ["lost-lease"]}),
+    fine("fine-apply", CHANGE),
+    fine("fine-heartbeat"),
+    fine("fine-retries", rule(field=["status.totalFailures", "status.lastFailure"])),
+    fine("fine-choice"),
     Case("cronjob", ({
         "apply": ["objects/cronjob.yaml"],
         "expect": ["CronJob: has(object.status.lastSuccessfulTime)"],

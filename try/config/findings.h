@@ -1,4 +1,4 @@
-// Extends the key `known` of a project file.
+// Writes rules in the syntax of a project file.
 
 #ifndef TRY_CONFIG_FINDINGS_H_
 #define TRY_CONFIG_FINDINGS_H_
@@ -11,10 +11,15 @@
 
 namespace try_::config {
 
-// Returns the `text` of a project file with further entries, keeping its comments and layout.
+// Returns a flow mapping on one line.
+std::string MatchText(const Match& match);
+
+// Returns the `text` of a project file with a first rule that ignores each of `matches`, which are
+// from MatchText. It keeps the file's comments and layout.
 // Errors: InvalidArgument if the text is invalid, or in a flow style that does not allow this.
-absl::StatusOr<std::string> WithKnown(const std::string& text, const std::string& name,
-                                      const std::vector<Known>& added);
+absl::StatusOr<std::string> WithRules(const std::string& text, const std::string& name,
+                                      const std::vector<std::string>& matches,
+                                      const std::string& reason);
 
 }  // namespace try_::config
 

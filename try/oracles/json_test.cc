@@ -12,11 +12,7 @@ TEST(JsonTest, PrintsSortedKeysAndExactIntegers) {
 
 TEST(JsonTest, ToleratesUnexpectedTypes) {
   const Json object = *ParseJson(R"({"list": [1], "number": 7})");
-  EXPECT_EQ(FindField(object, "list", "name"), nullptr);
-  EXPECT_EQ(FindField(object, "missing", "name"), nullptr);
   EXPECT_EQ(StringField(object, "number"), "");
-  EXPECT_EQ(ScalarText(object["number"]), "7");
-  EXPECT_EQ(ScalarText(object["list"]), "");
 }
 
 TEST(JsonTest, RejectsMalformedInput) {

@@ -1,17 +1,30 @@
-// Learns which names and values are random or periodic by comparing runs without faults.
+// Learns by experiment which names and values vary without any fault. Runs are reproducible, so
+// a part that changes when one input does derives from that input.
 
 #ifndef TRY_ORACLES_LEARN_H_
 #define TRY_ORACLES_LEARN_H_
 
-#include <vector>
+#include <string>
 
 #include "try/oracles/snapshot.h"
-#include "try/sandbox/run.h"
+#include "try/sandbox/runner.h"
 
 namespace try_ {
 
-// Sets the mask of `snapshots`. `runs` are converged runs from one snapshot, at least one.
-void LearnMask(const std::vector<const RunRecord*>& runs, SnapshotStore& snapshots);
+// These shifts change the seconds and minutes of a time, and four digits of a version.
+inline constexpr uint32_t kSkippedSeconds = 67, kSkippedVersions = 1111;
+
+// Returns the first variation of the reference run. It has other entropy, and takes no shortcuts.
+inline RunRequest RunWithoutShortcuts(const std::string& start) {
+  return {.snapshot = start, .seed = 1, .avoids_shortcuts = true};
+}
+
+void PrefetchExperiments(const std::string& start, Runner& runner);
+
+// Executes the experiments and sets the mask of `snapshots`. `start` is the ID of the initial
+// snapshot. A part is masked only if it takes three values in three runs; otherwise it is a choice.
+void LearnMask(const RunRecord& reference, const std::string& start, Runner& runner,
+               SnapshotStore& snapshots);
 
 }  // namespace try_
 

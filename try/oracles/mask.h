@@ -1,58 +1,68 @@
-// Describes the names and values that vary without any fault. learn.h derives it from the reference
-// runs, and SnapshotStore applies it.
+// Replaces the parts of an object that vary without any fault by symbols. learn.h finds them.
+// try/sandbox/sandbox.proto defines the paths of fields.
 
 #ifndef TRY_ORACLES_MASK_H_
 #define TRY_ORACLES_MASK_H_
 
-#include <compare>
-#include <cstddef>
 #include <map>
-#include <set>
 #include <string>
+#include <vector>
+
+#include "try/oracles/pattern.h"
+#include "try/oracles/text.h"
+#include "try/sandbox/run.h"
 
 namespace try_ {
 
-// A name or line with a random, nonempty middle part.
-struct Pattern {
-  std::string prefix = {}, suffix = {};
-  friend auto operator<=>(const Pattern&, const Pattern&) = default;
+inline constexpr char kRandom[] = "<random>", kTime[] = "<time>", kOrderField[] = "[#order]";
+
+struct Value {
+  std::string text;
+  protocol::Facts::Field::Type type = protocol::Facts::Field::STRING;
+  friend auto operator<=>(const Value&, const Value&) = default;
+};
+using Fields = std::map<std::string, Value>;  // By path.
+
+struct Content {
+  Fields fields;
+  // By generic path: the fresh values that kRandom stands for, and the parts that depend on a
+  // resourceVersion.
+  std::map<std::string, Texts> symbols, versions;
 };
 
-// Returns the common prefix and suffix of two different texts, shortened to whole words.
-Pattern PatternOf(const std::string& one, const std::string& other);
-
-// Returns the middle part of `text`, or "" if it does not match.
-std::string MiddleOf(const Pattern& pattern, const std::string& text);
-
-struct Patterns {
-  std::set<Pattern> random;
-  std::set<std::string> constants;  // Exempt, because the reference runs agree on them.
-  friend bool operator==(const Patterns&, const Patterns&) = default;
-};
-
-// Identifiers that an external system or the controller assigns, such as "net-5f2a9c" or "net-0".
-struct Identifiers {
-  std::map<std::string, std::set<size_t>> random;  // Prefix to the lengths of whole identifiers.
-  std::set<std::string> constants;                 // Exempt from `random`.
-  std::set<std::string> counted;                   // Prefixes that a sequence number follows.
-};
-
-// Returns the leading letters of `token` and the "-" or "_" after them, or "" if there are none.
-std::string IdPrefix(const std::string& token);
-
-// Paths are generic; see GenericPath in fields.h.
+// Paths are generic.
 struct ObjectMask {
   std::map<std::string, Patterns> lines;  // By path.
-  Identifiers ids;
-  std::set<std::string> periodic;  // Paths whose values are not compared.
+  Patterns keys;                          // Of maps and list items.
+  Texts periodic;                         // Paths that are not compared.
 };
 
 struct Mask {
   std::map<std::string, Patterns> names;      // By kind.
   std::map<std::string, ObjectMask> objects;  // By family; see Object::family.
-  std::set<std::string> periodic_objects;     // Globs of titles. These objects are not compared.
-  std::set<std::string> lasting_objects;      // Titles that are exempt from `periodic_objects`.
+  Patterns commands;
+  Texts periodic_objects;  // Globs of titles. These objects are not compared.
+  Texts lasting_objects;   // Titles that are exempt from `periodic_objects`.
 };
+
+// `rename` is applied first. UUIDs and PEM blocks are always fresh values. Items without a constant
+// key are numbered by their content, and a list of scalars is sorted.
+Content Masked(const protocol::Facts& facts, Replacement rename, const ObjectMask& mask);
+
+// Replaces each of the sandbox's `times` by kTime.
+std::string WithoutTimes(const std::string& text,
+                         const google::protobuf::RepeatedPtrField<std::string>& times);
+
+inline constexpr char kKeySeparators[] = ".[]";
+
+// Returns `path` without item numbers: "spec.rules[].host".
+std::string GenericPath(std::string path);
+
+// Returns whether `path` is `parent` or lies within it.
+bool IsWithin(const std::string& path, const std::string& parent);
+
+// Returns the paths whose values differ. A list's order counts only if its items are equal.
+std::vector<std::string> ChangedPaths(const Fields& one, const Fields& other);
 
 }  // namespace try_
 

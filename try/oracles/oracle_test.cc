@@ -15,6 +15,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "try/config/file.h"
+#include "try/sandbox/fake_facts.h"
 
 namespace try_ {
 namespace {
@@ -44,11 +46,16 @@ class OracleTest : public testing::Test, public Runner {
   }
   void Prefetch(const RunRequest&, uint32_t) override {}
   const RunRecord* Run(const RunRequest& request) override {
+    inputs_ = request;
+    if (request.fault.kind == Fault::Kind::kRace && !races_.empty())
+      return &Record(races_[request.fault.order % races_.size()]);
+    if (request.fault.kind == Fault::Kind::kRace || (request.avoids_shortcuts && has_learned_))
+      return reference_run_;
+    if (request.fault.at_convergence || request.seed >= 0x80) return &Record(alternative_);
     const bool is_fresh =
         request.snapshot == start_ && request.fault.kind == Fault::Kind::kEarlyStep;
     if (request.fault.kind == Fault::Kind::kNone && request.fault.seconds > 0)
       return &Record(alternative_);
-    if (request.fault.kind == Fault::Kind::kDowntime && !later_.empty()) return &Record(later_);
     if (is_fresh && !fresh_.empty()) return &Record(fresh_);
     if (request.old_version && !old_.empty()) return &Record(old_);
     if (request.old_version || request.snapshot != start_ ||
@@ -62,20 +69,25 @@ class OracleTest : public testing::Test, public Runner {
     snapshot.set_steps_done(step);
     for (const std::string& text : state) {
       const std::string digest = std::to_string(++files_);
-      // $A, $B and the number $N are random, but constant within a run.
-      const std::string a = absl::StrCat("a", 1000 + runs_.size(), "x7f");
-      std::ofstream(directory_ + "/objects/" + digest)
-          << absl::StrReplaceAll(text, {{"'", "\""},
-                                        {"$A", a},
-                                        {"$N", absl::StrCat(1000 + runs_.size())},
-                                        {"$B", "b" + a.substr(1)},
-                                        {"$64A", absl::Base64Escape(a)},
-                                        {"$64B", absl::Base64Escape("b" + a.substr(1))}});
+      // $A and $B are random, $C derives from the clock and $N from a resourceVersion.
+      const std::string a = absl::StrCat("a", 1000 + inputs_.seed, "x7f");
+      const int version = 10000 + static_cast<int>(inputs_.skipped_versions);
+      (*snapshot.mutable_versions())["any"] = version;
+      protocol::SaveFakeObject(
+          directory_, digest,
+          absl::StrReplaceAll(text, {{"'", "\""},
+                                     {"$A", a},
+                                     {"$N", absl::StrCat(version)},
+                                     {"$C", absl::StrCat("c", inputs_.skipped_seconds)},
+                                     {"$B", "b" + a.substr(1)},
+                                     {"$64A", absl::Base64Escape(a)},
+                                     {"$64B", absl::Base64Escape("b" + a.substr(1))}}));
       if (text.starts_with("exec ")) {
-        snapshot.add_execs()->set_command(text);
+        snapshot.add_execs()->set_command(
+            absl::StrReplaceAll(text, {{"$N", absl::StrCat(version)}}));
       } else if (text.starts_with("POST ")) {
         protocol::ExecRecord& call = *snapshot.add_execs();
-        call.set_command(text);
+        call.set_command(absl::StrReplaceAll(text, {{"$N", absl::StrCat(version)}}));
         call.set_called_kind("Service");
         call.set_pod("shop/db");
       } else if (text.starts_with("{'kind'")) {
@@ -108,11 +120,16 @@ class OracleTest : public testing::Test, public Runner {
   void Learn(const Script& reference, OracleOptions options = {}) {
     reference_ = reference;
     options.start = start_ = Save({}, 0);
-    oracle_.emplace(*this, snapshots_, options).Learn();
+    has_learned_ = false;
+    reference_run_ = Run({.snapshot = start_});
+    oracle_.emplace(*reference_run_, *this, snapshots_, options);
+    has_learned_ = true;
   }
 
   History HistoryOf(const Script& script) {
-    return {WholeRun({.snapshot = start_, .old_version = upgrade_}, Record(script))};
+    inputs_ = {.snapshot = start_, .seed = 50};
+    return {
+        WholeRun({.snapshot = start_, .fault = fault_, .old_version = upgrade_}, Record(script))};
   }
 
   // Returns the kinds of the errors, and stores the warnings.
@@ -120,7 +137,7 @@ class OracleTest : public testing::Test, public Runner {
   Kinds ErrorsIn(const History& history) {
     Kinds errors;
     warnings_.clear();
-    for (const Difference& one : oracle_->Check(history)) {
+    for (const Difference& one : oracle_->Check(history, {"a fault at a write"}).differences) {
       if (one.severity == Severity::kWarning)
         warnings_.push_back(one);
       else
@@ -138,6 +155,8 @@ class OracleTest : public testing::Test, public Runner {
     alternative_ = rest;
     History history = {
         WholeRun({.snapshot = start_, .old_version = true}, Record(Script(1, old_[0])))};
+    history[0].crashed = true;
+    inputs_.seed = 60;
     history.push_back(WholeRun({.snapshot = history[0].snapshot}, Record(rest)));
     return ErrorsIn(history);
   }
@@ -147,7 +166,12 @@ class OracleTest : public testing::Test, public Runner {
   std::optional<Oracle> oracle_;
   std::string start_;
   Script reference_, alternative_;
-  Script fresh_, later_, old_;  // If empty, `alternative_` is used.
+  Script fresh_, old_;  // If empty, `alternative_` is used.
+  std::vector<Script> races_;
+  RunRequest inputs_;  // Of the run being recorded.
+  Fault fault_;
+  const RunRecord* reference_run_ = nullptr;
+  bool has_learned_ = false;
   std::function<void(RunRecord&)> edit_;
   bool upgrade_ = false;
   Differences warnings_;
@@ -160,37 +184,147 @@ TEST_F(OracleTest, FinalDeletionDoesNotHideAnEarlierState) {
   Learn({{good}, {none}});
   EXPECT_EQ(Errors({{bad, good}, {none}}), Kinds());
   EXPECT_EQ(Errors({{bad}, {none}}), Kinds{kField});
-  EXPECT_EQ(Errors(Script{{good}}), Kinds{kStepBlocked});
+  EXPECT_EQ(Errors(Script{{good}}), Kinds{kBlocked});
 }
 
-TEST_F(OracleTest, OnlyCosmeticFieldsAreWarnings) {
-  const auto fails = [&](const std::string& body) {
-    Learn(Only(Make("App", body)));
-    const Kinds errors =
-        Errors(Only(Make("App", absl::StrReplaceAll(body, {{"1", "2"}, {"2", "1"}}))));
-    EXPECT_EQ(errors.size() + warnings_.size(), 1u) << body;
-    return !errors.empty();
+TEST_F(OracleTest, NoVerdictDependsOnTheNameOfAField) {
+  for (const std::string name :
+       {"applied", "migrationHistory", "starts", "message", "instanceID"}) {
+    const auto status = [&](const std::string& value) {
+      return State{Make("App", absl::StrCat("'status':{'", name, "':", value, "}"))};
+    };
+    Learn(Script{{status("1")}});
+    EXPECT_EQ(Errors(Script{{status("2")}}), Kinds{kField}) << name;
+    Learn({{status("'$A'")}, {status("'$A'")}});
+    EXPECT_EQ(Errors({{status("'$B'")}, {status("'$B'")}}), Kinds()) << name;
+    EXPECT_EQ(Errors({{status("'$A'")}, {status("'$B'")}}), Kinds{kReplaced}) << name;
+  }
+}
+
+TEST_F(OracleTest, TheFirstMatchingRuleDecides) {
+  const auto errors = [&](const std::string& rules) {
+    const config::Campaign campaign =
+        config::ParseFile("rules: [" + rules + "]", "").value().campaign;
+    Learn(Only(Make("App")),
+          {.start = "", .rules = {campaign.rules().begin(), campaign.rules().end()}});
+    return Errors(Only(Make("App", "'spec':{'a':{'b':'c'}}"))).size();
   };
-  for (const char* body : {"'status':{'starts':1}", "'status':{'message':'m1'}",
-                           "'status':{'history':[1]}", "'status':{'parts':[1,2]}"})
-    EXPECT_FALSE(fails(body)) << body;
-  for (const char* body :
-       {"'status':{'replicas':1}", "'status':{'pendingUpdates':1}",
-        "'status':{'observedGeneration':2}", "'spec':{'retries':1}", "'data':{'message':'1'}",
-        "'spec':{'args':[1,2]}", "'spec':{'initContainers':[{'name':'1'},{'name':'2'}]}"})
-    EXPECT_TRUE(fails(body)) << body;
+  const auto rule = [](const std::string& match, const std::string& action = "ignore") {
+    return absl::StrCat("{match: {", match, "}, action: ", action, ", reason: r},");
+  };
+  for (const char* match : {"field: [spec.a]", "field: ['*.b']", "check: [state], object: [App]",
+                            "object: ['App *'], value: [c]", "fault: ['a fault at *']"})
+    EXPECT_EQ(errors(rule(match)), 0u) << match;
+  for (const char* match :
+       {"field: [spec.a.c]", "field: [spe]", "check: [effects]", "object: [Ap]", "value: [d]",
+        "fault: [crash]", "when: [varies]", "state: ['true']", "owner: [App]"})
+    EXPECT_EQ(errors(rule(match)), 1u) << match;
+  EXPECT_EQ(errors(rule("field: [spec.a]", "fail") + rule("field: [spec]")), 1u);
+  EXPECT_EQ(errors(rule("field: [spec]", "warn")) + warnings_.size(), 1u);
 }
 
-TEST_F(OracleTest, IgnoresOnlyTheGivenPath) {
-  Learn(Only(Make("App")), {.start = "", .ignore = {*ParseIgnoreRule("app:spec.a")}});
-  EXPECT_EQ(Errors(Only(Make("App", "'spec':{'a':{'b':1}}"))), Kinds());
-  EXPECT_EQ(Errors(Only(Make("App", "'spec':{'ab':1}"))), Kinds{kField});
-  EXPECT_FALSE(ParseIgnoreRule("App").ok());
+TEST_F(OracleTest, AnOrderWithoutFaultsPermitsAValueButNoObject) {
+  const auto zone = [](int number) {
+    return Only(Make("App", absl::StrCat("'spec':{'zone':", number, "}")));
+  };
+  Learn(zone(1));
+  races_ = {zone(2), Script{{State{zone(1)[0][0][0], Make("Service")}}}};
+  EXPECT_EQ(Errors(zone(2)), Kinds());
+  EXPECT_EQ(warnings_.size(), 1u);
+  EXPECT_EQ(Errors(zone(4)), Kinds{kField});
+  EXPECT_EQ(Errors(races_[1]), Kinds{kExtra});
+  races_.push_back(zone(3));
+  EXPECT_EQ(Errors(zone(4)), Kinds());
+  edit_ = [](RunRecord& run) { run.health.add_problems(); };
+  EXPECT_EQ(Errors(zone(2)), Kinds{kField});
+}
+
+TEST_F(OracleTest, AValueFromTheClockMustStayAndAVersionMustBeCurrent) {
+  const auto data = [](const std::string& value) {
+    return State{Make("ConfigMap", "'data':{'v':'" + value + "'}")};
+  };
+  Learn({{data("$C")}, {data("$C")}});
+  EXPECT_EQ(Errors({{data("c5")}, {data("c5")}}), Kinds());
+  EXPECT_EQ(Errors({{data("c5")}, {data("c6")}}), Kinds{kReplaced});
+  Learn({{data("$N")}, {data("$N")}});
+  EXPECT_EQ(Errors({{data("7"), data("$N")}, {data("7"), data("$N")}}), Kinds());
+  EXPECT_EQ(Errors({{data("$N")}, {data("7")}}), Kinds{kCopy});
+}
+
+TEST_F(OracleTest, ACommandMayContainAVersion) {
+  for (const std::string verb : {"exec ", "POST /"}) {
+    Learn(Only(verb + "reload?version=$N"));
+    EXPECT_EQ(Errors(Only(verb + "reload?version=7")), Kinds());
+    EXPECT_EQ(Errors(Only(verb + "restart?version=7")), Kinds{kOmitted});
+  }
+}
+
+TEST_F(OracleTest, APasswordMustDependOnEntropy) {
+  Learn(Only(Make("Secret", "'data':{'p':'$64A'}")));
+  const Script root = Only(Make("Secret", "'data':{'p':'cm9vdA=='}"));
+  alternative_ = reference_;
+  EXPECT_EQ(Errors(root), Kinds());
+  alternative_ = root;
+  EXPECT_EQ(Errors(root), Kinds{kField});
+}
+
+TEST_F(OracleTest, ComparesTheTextBetweenTwoRandomParts) {
+  const auto text = [](const std::string& value) {
+    return Only(Make("App", "'spec':{'c':'" + value + "'}"));
+  };
+  Learn(text("a=$A size=3 b=$B"));
+  EXPECT_EQ(Errors(text("a=$B size=3 b=$A")), Kinds());
+  EXPECT_EQ(Errors(text("a=$A size=4 b=$B")), Kinds{kField});
+}
+
+TEST_F(OracleTest, ComparesTheCopiesWithinOneText) {
+  const auto text = [](const std::string& value) {
+    return Only(Make("App", "'spec':{'c':'" + value + "'}"));
+  };
+  Learn(text("server=$A\\nclient=$A"));
+  EXPECT_EQ(Errors(text("server=$B\\nclient=$B")), Kinds());
+  EXPECT_EQ(Errors(text("server=$A\\nclient=$B")), Kinds{kField});
+}
+
+TEST_F(OracleTest, AHarmlessDifferenceHidesNoConsequence) {
+  const State both = {Make("Service"), Make("Endpoints")};
+  Learn(Script{{both}});
+  EXPECT_EQ(Errors(Script{{both, {Make("Service", "", 2)}}}), Kinds{kMissing});
+  EXPECT_EQ(Errors(Script{{State()}}), Kinds{kMissing});
+}
+
+TEST_F(OracleTest, AChildMustBeRepairedOnlyIfItIsAtConvergence) {
+  Learn(Only(Make("ConfigMap")));
+  fault_.kind = Fault::Kind::kDeletedChild;
+  const Script lost = {{State()}};
+  alternative_ = lost;
+  EXPECT_EQ(Errors(lost), Kinds());
+  alternative_ = reference_;
+  EXPECT_EQ(Errors(lost), Kinds{kMissing});
+}
+
+TEST_F(OracleTest, OnlyAStatelessObjectMayBeReplacedAfterAStaleRestart) {
+  for (const std::string kind : {"ConfigMap", "Service"}) {
+    Learn({{{Make(kind)}}, {{Make(kind)}}});
+    const Script replaced = {{{Make(kind)}}, {{Make(kind, "", 2)}}};
+    fault_ = {};
+    EXPECT_EQ(Errors(replaced), Kinds{kDeleted});
+    fault_ = {.kind = Fault::Kind::kStaleState, .snapshot = start_};
+    EXPECT_EQ(Errors(replaced), kind == "Service" ? Kinds{kDeleted} : Kinds());
+  }
+}
+
+TEST_F(OracleTest, CleanUpgradeMustKeepPasswordsAndClaims) {
+  Learn(old_ = Only(Make("Secret", "'data':{'p':'$64A'}")));
+  EXPECT_EQ(ErrorsAfterUpgrade(old_), Kinds{kReplaced});
+  Learn(Only(Make("PersistentVolumeClaim")));
+  old_ = Only(Make("PersistentVolumeClaim", "", 1, "old"));
+  EXPECT_EQ(ErrorsAfterUpgrade(reference_), Kinds{kDeleted});
 }
 
 TEST_F(OracleTest, RecreationMattersForStorageAndJobs) {
   for (const auto& [kind, errors] :
-       {std::pair("PersistentVolumeClaim", Kinds{kDeleted}), std::pair("Job", Kinds{kRunTwice}),
+       {std::pair("PersistentVolumeClaim", Kinds{kDeleted}), std::pair("Job", Kinds{kRepeated}),
         std::pair("ConfigMap", Kinds())}) {
     const State first = {Make(kind)}, second = {Make(kind, "", 2)};
     Learn(Script{{first}});
@@ -206,7 +340,7 @@ TEST_F(OracleTest, PodsRollOnlyWithTheReference) {
   const State first = {Make("Pod")}, second = {Make("Pod", "", 2)};
   Learn({{first}, {second}});
   EXPECT_EQ(Errors({{first}, {second}}), Kinds());
-  EXPECT_EQ(Errors({{first}, {first}}), Kinds{kNotReplaced});
+  EXPECT_EQ(Errors({{first}, {first}}), Kinds{kKept});
   Learn({{first}, {first}});
   EXPECT_EQ(Errors({{first}, {second}}), Kinds{kDeleted});
 }
@@ -215,9 +349,9 @@ TEST_F(OracleTest, CommandsRepeatUnlessAtMostOnce) {
   const Script twice = {{State(2, "exec migrate")}};
   Learn(Only("exec migrate"));
   EXPECT_EQ(Errors(twice), Kinds());
-  EXPECT_EQ(Errors(Script{{State()}}), Kinds{kNotRun});
+  EXPECT_EQ(Errors(Script{{State()}}), Kinds{kOmitted});
   Learn(Only("exec migrate"), {.start = "", .at_most_once = {"migrate"}});
-  EXPECT_EQ(Errors(twice), Kinds{kRunTwice});
+  EXPECT_EQ(Errors(twice), Kinds{kRepeated});
 }
 
 TEST_F(OracleTest, CallsRepeatUnlessAtMostOnce) {
@@ -226,7 +360,7 @@ TEST_F(OracleTest, CallsRepeatUnlessAtMostOnce) {
   EXPECT_EQ(Errors(twice), Kinds());
   for (const char* text : {"POST /users", "POST Service shop/db /users"}) {
     Learn(Only("POST /users"), {.start = "", .at_most_once = {text}});
-    EXPECT_EQ(Errors(twice), Kinds{kRunTwice});
+    EXPECT_EQ(Errors(twice), Kinds{kRepeated});
   }
 }
 
@@ -238,33 +372,19 @@ TEST_F(OracleTest, AWordIsNoGeneratedNumber) {
 
 TEST_F(OracleTest, AtMostOnceCountsAllThatContainItsText) {
   Learn(Only("POST /backup?id=1"), {.start = "", .at_most_once = {"POST /backup"}});
-  EXPECT_EQ(Errors({{State{"POST /backup?id=1", "POST /backup?id=2"}}}), Kinds{kRunTwice});
+  EXPECT_EQ(Errors({{State{"POST /backup?id=1", "POST /backup?id=2"}}}), Kinds{kRepeated});
   const Script both = {{State{"exec save a", "exec save b"}}};
   Learn(both, {.start = "", .at_most_once = {"save"}});
   EXPECT_EQ(Errors(both), Kinds());
 }
 
-TEST_F(OracleTest, ACallWithAnotherQueryIsNotOmitted) {
-  Learn(Only("POST /reload?version=$N"));
-  EXPECT_EQ(Errors(Only("POST /reload?version=7")), Kinds());
-  EXPECT_EQ(Errors(Only("POST /other")), Kinds{kNotRun});
-}
-
-TEST_F(OracleTest, ACommandMayHaveAVersionThatOnlyTheLaterRunChanges) {
-  Learn(Only("exec reload 7"));
-  EXPECT_EQ(Errors(Only("exec reload 8")), Kinds{kNotRun});
-  later_ = Only("exec reload 9");
-  Learn(Only("exec reload 7"));
-  EXPECT_EQ(Errors(Only("exec reload 8")), Kinds());
-}
-
 TEST_F(OracleTest, AnOmittedCallCountsOnlyIfTheStubHasNoState) {
   Learn({{State{"POST /users", "{}"}}});
-  EXPECT_EQ(Errors(Only("{}")), Kinds{kNotRun});
+  EXPECT_EQ(Errors(Only("{}")), Kinds{kOmitted});
   Learn({{State{"POST /users", "{'app/user':'ann'}"}}});
   EXPECT_EQ(Errors(Only("{'app/user':'ann'}")), Kinds());
   Learn({{State{"POST /users", "{'pod/ran':'yes'}"}}});
-  EXPECT_EQ(Errors(Only("{'pod/ran':'yes'}")), Kinds{kNotRun});
+  EXPECT_EQ(Errors(Only("{'pod/ran':'yes'}")), Kinds{kOmitted});
 }
 
 TEST_F(OracleTest, RandomValuesStayAndAgree) {
@@ -275,34 +395,19 @@ TEST_F(OracleTest, RandomValuesStayAndAgree) {
   const State good = state("$64A", "u:$A@db");
   Learn(Script{{good}});
   EXPECT_EQ(Errors(Script{{good}}), Kinds());
-  EXPECT_EQ(Errors(Script{{good, state("$64B", "u:$B@db")}}), Kinds{kValueLost});
-  EXPECT_EQ(Errors(Script{{state("$64A", "u:$B@db")}}), Kinds{kValueMismatch});
+  EXPECT_EQ(Errors(Script{{good, state("$64B", "u:$B@db")}}), Kinds{kReplaced});
+  EXPECT_EQ(Errors(Script{{state("$64A", "u:$B@db")}}), Kinds{kCopy});
   EXPECT_EQ(Errors(Script{{state("", "u:$A@db")}}), Kinds{kField});
   EXPECT_EQ(Errors(Script{{state("$64A", "u:$A@other")}}), Kinds{kField});
   Learn({{good}, {state("$64B", "u:$B@db")}});
-  EXPECT_EQ(Errors({{good}, {good}}), Kinds(2, kValueKept));
+  EXPECT_EQ(Errors({{good}, {good}}), Kinds(2, kKept));
 }
 
 TEST_F(OracleTest, PasswordAgreesWithExternalAccountOfAnyName) {
   const std::string secret = Make("Secret", "'data':{'p':'$64A'}");
   Learn(Script{{State{secret, "{'operator':'$A'}"}}});
   EXPECT_EQ(Errors(reference_), Kinds());
-  EXPECT_EQ(Errors(Script{{State{secret, "{'operator':'$B'}"}}}), Kinds{kValueMismatch});
-}
-
-TEST_F(OracleTest, PasswordKeepsItsLength) {
-  Learn(Only(Make("Secret", "'data':{'p':'$64A'}")));
-  EXPECT_EQ(Errors(Only(Make("Secret", "'data':{'p':'$64B'}"))), Kinds());
-  EXPECT_EQ(Errors(Only(Make("Secret", "'data':{'p':'cm9vdA=='}"))), Kinds{kField});
-}
-
-TEST_F(OracleTest, IdentifierInStatusStaysUnlessItNamesTheProcess) {
-  for (const std::string field : {"clusterId", "controllerId"}) {
-    const State a = {Make("App", "'status':{'" + field + "':'$A'}")};
-    const State b = {Make("App", "'status':{'" + field + "':'$B'}")};
-    Learn({{a}, {a}});
-    EXPECT_EQ(Errors({{a}, {b}}), field == "clusterId" ? Kinds{kValueLost} : Kinds());
-  }
+  EXPECT_EQ(Errors(Script{{State{secret, "{'operator':'$B'}"}}}), Kinds{kCopy});
 }
 
 TEST_F(OracleTest, AllocationsMayBeReorderedButNotMovedOrShared) {
@@ -314,6 +419,8 @@ TEST_F(OracleTest, AllocationsMayBeReorderedButNotMovedOrShared) {
   EXPECT_EQ(Errors({{ports(81, 80)}, {ports(81, 80)}}), Kinds());
   EXPECT_EQ(Errors({{ports(80, 81)}, {ports(81, 80)}}), Kinds(2, kField));
   EXPECT_EQ(Errors({{ports(80, 80)}, {ports(80, 80)}}), Kinds{kField});
+  Learn({{ports(80, 81)}, {ports(81, 80)}});
+  EXPECT_EQ(Errors({{ports(80, 81)}, {ports(80, 81)}}), Kinds(2, kField));
 }
 
 TEST_F(OracleTest, ComparesAnObjectThatIsNamedLikePeriodicOnes) {
@@ -323,20 +430,12 @@ TEST_F(OracleTest, ComparesAnObjectThatIsNamedLikePeriodicOnes) {
     change->set_name("a-*");
     run.writes[0].set_verb("create");
     run.writes[0].set_kind("ConfigMap");
-    run.writes[0].set_name("a-setup");
+    run.writes[0].set_name("a-v2");
   };
   const auto named = [](const std::string& name) { return Make("ConfigMap", "", 1, name); };
-  Learn(Script{{State{named("a-setup"), named("a-1")}}});
-  EXPECT_EQ(Errors(Script{{State{named("a-setup"), named("a-2")}}}), Kinds());
+  Learn(Script{{State{named("a-v2"), named("a-1")}}});
+  EXPECT_EQ(Errors(Script{{State{named("a-v2"), named("a-2")}}}), Kinds());
   EXPECT_EQ(Errors(Only(named("a-1"))), Kinds{kMissing});
-}
-
-TEST(IgnoreRuleTest, SelectsObjectsByName) {
-  for (const char* text : {"job/probe:*", "Job/shop/probe:*"}) {
-    const IgnoreRule rule = *ParseIgnoreRule(text);
-    EXPECT_TRUE(Ignores(rule, {.kind = kRunTwice, .object = "Job shop/probe"}));
-    EXPECT_FALSE(Ignores(rule, {.kind = kRunTwice, .object = "Job shop/db-probe"}));
-  }
 }
 
 TEST_F(OracleTest, LearnsRandomNames) {
@@ -349,7 +448,6 @@ TEST_F(OracleTest, LearnsRandomNames) {
 TEST_F(OracleTest, ComparesExternalStateDespiteIds) {
   for (const State& dumps :
        {State{"{'net-$A':'x'}", "{'net-$B':'x'}", "{'net-$A':'x','net-$B':'x'}"},
-        State{"{'net-0':'x'}", "{'net-1':'x'}", "{'net-0':'x','net-1':'x'}"},
         State{"[{'id':'$A','v':1}]", "[{'id':'$B','v':1}]", "[{'id':'$A','v':2}]"},
         State{"$A x\nend", "$B x\nend", "$A x\n$B x\nend"}}) {
     Learn(Only(dumps[0]));
@@ -369,15 +467,11 @@ TEST_F(OracleTest, ReportsViolationsAndProcessFailures) {
   edit_ = [](RunRecord& run) { run.writes[0].set_deposed(true); };
   EXPECT_EQ(Errors(script), Kinds{kDeposed});
   edit_ = [](RunRecord& run) { run.end = RunRecord::End::kExited; };
-  EXPECT_EQ(Errors(script), Kinds{kExited});
-  edit_ = [](RunRecord& run) {
-    for (WriteRecord& write : run.writes) {
-      write.set_code(403);
-      write.set_message("User \"u\" cannot update resource \"configmaps\"");
-    }
-  };
-  EXPECT_EQ(Errors(script), Kinds{kDenied});
-  EXPECT_EQ(Errors(Script{{State()}}), Kinds());
+  EXPECT_EQ(Errors(script), Kinds{kCrashLoop});
+  edit_ = [](RunRecord& run) { run.health.add_problems()->set_kind(protocol::Problem::REJECTION); };
+  EXPECT_EQ(Errors(script), Kinds{kRejected});
+  Learn(script);
+  EXPECT_EQ(Errors(script), Kinds());
 }
 
 TEST_F(OracleTest, PeriodicChangesMustMatchTheReference) {
@@ -414,10 +508,25 @@ TEST_F(OracleTest, SkippedStepMayOmitWorkButNotChangeASpec) {
   };
   const State one = {set(1)}, scaled = {set(3), Make("Job")};
   Learn({{one}, {scaled}, {scaled}});
+  fault_.kind = Fault::Kind::kEarlyStep;
   for (const int replicas : {2, 3}) {
     alternative_ = {{}, {}, {State{set(replicas)}}};
     EXPECT_EQ(Errors({{one}, {}, alternative_[2]}), replicas == 2 ? Kinds{kField} : Kinds());
   }
+}
+
+TEST_F(OracleTest, OnlyASkippedDeletionMustNotKeepAClaim) {
+  const State claim = {Make("PersistentVolumeClaim")}, none,
+              fresh = {Make("PersistentVolumeClaim", "", 2)};
+  Learn({{claim}, {none}, {fresh}});
+  fresh_ = {{}, {}, {fresh}};
+  EXPECT_EQ(ErrorsAfterSkipping(claim), Kinds());
+  edit_ = [](RunRecord& run) {
+    run.writes.back().set_by(WriteRecord::USER);
+    run.writes.back().set_verb("delete");
+    run.writes.back().set_step(1);
+  };
+  EXPECT_EQ(ErrorsAfterSkipping(claim), Kinds{kKept});
 }
 
 TEST_F(OracleTest, EarlyStepDoesNotExcuseAStuckDeletion) {
@@ -425,7 +534,7 @@ TEST_F(OracleTest, EarlyStepDoesNotExcuseAStuckDeletion) {
   const State stuck = {"{'kind':'App','metadata':{'name':'a','deletionTimestamp':'now'}}"};
   Learn({{alive}, {none}});
   alternative_ = {{}, {stuck}};
-  EXPECT_EQ(Errors(alternative_), Kinds{kStuckDeleting});
+  EXPECT_EQ(Errors(alternative_), Kinds{kTerminating});
 }
 
 TEST_F(OracleTest, UpgradeMayEndLikeEitherVersionButNotBoth) {
@@ -435,7 +544,7 @@ TEST_F(OracleTest, UpgradeMayEndLikeEitherVersionButNotBoth) {
   upgrade_ = true;
   EXPECT_EQ(Errors(Script{{old}}), Kinds());
   EXPECT_EQ(Errors(Script{{renamed}}), Kinds());
-  EXPECT_EQ(Errors(Script{{old, renamed}}), Kinds{kRunTwice});
+  EXPECT_EQ(Errors(Script{{old, renamed}}), Kinds{kRepeated});
 }
 
 TEST_F(OracleTest, SkippedStepMustReachWhatAFreshInstallReaches) {
@@ -467,6 +576,7 @@ TEST_F(OracleTest, EarlyDeletionMustRemoveEntriesIfTheReferenceDoes) {
     run.writes.back().set_verb("delete");
     run.writes.back().set_step(1);
   };
+  fresh_ = {{}, {}, {none}};
   Learn({{one}, {two}, {none}});
   EXPECT_EQ(ErrorsAfterSkipping(one), Kinds{kField});
   Learn({{one}, {two}, {two}});
@@ -475,9 +585,8 @@ TEST_F(OracleTest, EarlyDeletionMustRemoveEntriesIfTheReferenceDoes) {
 
 TEST_F(OracleTest, CleanUpgradeMustDoWhatBothVersionsDo) {
   const State one = {Make("App", "'spec':{'v':1}")}, two = {Make("App", "'spec':{'v':2}")};
-  const State migrated = {Make("App", "'spec':{'v':2,'migrated':true}")};
   Learn(old_ = {{one}, {two}});
-  EXPECT_EQ(ErrorsAfterUpgrade({{one}, {migrated}}), Kinds());
+  EXPECT_EQ(ErrorsAfterUpgrade({{one}, {two}}), Kinds());
   EXPECT_EQ(ErrorsAfterUpgrade({{one}, {one}}), Kinds{kField});
   EXPECT_EQ(ErrorsAfterUpgrade({{one}, {State()}}), Kinds{kMissing});
 }
@@ -492,47 +601,15 @@ TEST_F(OracleTest, CleanUpgradeMustNotDuplicateStorage) {
   }
 }
 
-TEST_F(OracleTest, CleanUpgradeMayReplaceACertificateButNotAPassword) {
-  // Each run has its own random values.
-  Learn(old_ = Only(Make("Secret", "'data':{'p':'$64A'}")));
-  EXPECT_EQ(ErrorsAfterUpgrade(old_), Kinds{kValueLost});
-  Learn(old_ = Only(Make("Secret", "'data':{'p':'-----BEGIN X-----$A-----END X-----'}")));
-  EXPECT_EQ(ErrorsAfterUpgrade(old_), Kinds());
-}
-
-TEST_F(OracleTest, WritesMustNotStayInvalidAfterAnUpgrade) {
-  Learn(old_ = Only(Make("App")));
-  for (const bool recovers : {false, true}) {
-    edit_ = [recovers](RunRecord& run) {
-      for (const int ms : {0, 90'000}) {
-        run.writes.emplace_back().set_code(422);
-        run.writes.back().set_ms(ms);
-      }
-      run.writes.emplace_back().set_changed(recovers);
-    };
-    EXPECT_EQ(ErrorsAfterUpgrade(old_), recovers ? Kinds() : Kinds{kNeverIdle});
-  }
-}
-
 TEST_F(OracleTest, OnlySomeStatusFieldsMayBeAbsent) {
   const auto errors_without = [&](const std::string& field) {
     Learn(Only(Make("App", "'status':{" + field + "}")));
     return Errors(Only(Make("App")));
   };
-  EXPECT_EQ(errors_without("'lastUpdate':'2026-01-01T00:00:00Z'"), Kinds());
+  EXPECT_EQ(errors_without("'conditions':[{'type':'Ready','status':'False'}]"), Kinds{kField});
   EXPECT_EQ(errors_without("'completionTime':'2026-01-01T00:00:00Z'"), Kinds{kField});
   EXPECT_EQ(errors_without("'conditions':[{'type':'Progressing','status':'False'}]"), Kinds());
   EXPECT_NE(errors_without("'conditions':[{'type':'Progressing','status':'True'}]"), Kinds());
-}
-
-TEST_F(OracleTest, TemporaryAnnotationMustBeRemoved) {
-  const State plain = {Make("App")};
-  const State marked = {absl::StrReplaceAll(
-      plain[0], {{"'name'", "'annotations':{'paused':'2026-01-01T00:00:00Z'},'name'"}})};
-  Learn(Script{{plain}});
-  EXPECT_EQ(Errors(Script{{marked}}), Kinds());
-  Learn(Script{{marked, plain}});
-  EXPECT_EQ(Errors(Script{{marked}}), Kinds{kField});
 }
 
 TEST_F(OracleTest, RenewalMustNotStop) {
@@ -565,7 +642,7 @@ TEST_F(OracleTest, LostResponseMustNotRepeatATick) {
   const RunRequest request = {.snapshot = start_, .fault = {.kind = Fault::Kind::kLostResponse}};
   EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds());
   second_ms = 20;
-  EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds{kRunTwice});
+  EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds{kRepeated});
 }
 
 TEST_F(OracleTest, StaleViewOfADeletedParentExcusesOnlyALeak) {
@@ -586,16 +663,7 @@ TEST_F(OracleTest, StaleViewOfADeletedParentExcusesOnlyALeak) {
   EXPECT_EQ(errors("ConfigMap", Fault::Kind::kStaleState), Kinds());
   EXPECT_EQ(warnings_.size(), 1u);
   EXPECT_EQ(errors("ConfigMap", Fault::Kind::kNone), Kinds{kExtra});
-  EXPECT_EQ(errors("Job", Fault::Kind::kStaleState), Kinds{kRunTwice});
-}
-
-TEST_F(OracleTest, UpgradeMayDropAClaimOnlyWithAMigration) {
-  const State renamed = {Make("PersistentVolumeClaim")};
-  const State copying = {Make("PersistentVolumeClaim", "", 1, "old"), renamed[0], Make("Job")};
-  Learn(Script{{renamed}});
-  old_ = Only(copying[0]);
-  EXPECT_EQ(ErrorsAfterUpgrade(Script{{renamed}}), Kinds{kDeleted});
-  EXPECT_EQ(ErrorsAfterUpgrade(Script{{copying, renamed}}), Kinds());
+  EXPECT_EQ(errors("Job", Fault::Kind::kStaleState), Kinds{kRepeated});
 }
 
 TEST_F(OracleTest, LongerHistoryMayPassADeadlineThatALongerReferencePasses) {

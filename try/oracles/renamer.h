@@ -8,12 +8,11 @@
 #define TRY_ORACLES_RENAMER_H_
 
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "try/oracles/json.h"
+#include "absl/functional/function_ref.h"
 #include "try/oracles/mask.h"
 
 namespace try_ {
@@ -26,38 +25,30 @@ std::string FamilyOf(const std::string& title);
 
 // One version of an object, independent of the snapshots that contain it.
 struct StoredObject {
-  std::string kind, name_space, name, uid;
-  std::string generated;  // The name with "*" for its random part; empty if it has none.
-  std::string owner_uid, owner_name;  // Of the first owner.
-  std::string ip;                     // Pod IP or cluster IP.
-  std::string labels;
-  std::string pod_template;    // Including its timestamps; empty if there is none.
-  bool is_history = false;     // A revision of a built-in workload that is not compared.
-  std::string text;            // JSON after Canonicalize.
-  std::set<std::string> uids;  // The UUIDs in `text`.
+  std::string digest;
+  protocol::Facts facts;  // Its `generated` also covers the mask's names.
+  std::string text;       // All paths and values.
+  Texts uids;             // The UUIDs in `text`.
 };
 
-StoredObject ToStoredObject(Json object, const Mask& mask);
+using Renames = std::vector<std::pair<std::string, std::string>>;  // Word and symbol, in order.
 
-// Returns `name` with "*" for the part that `mask` knows to be random, or "" if there is none.
-std::string GeneratedName(const std::string& kind, const std::string& name, const Mask& mask);
+std::string Renamed(std::string text, const Renames& renames);
 
 class Renamer {
  public:
-  using Renames = std::vector<std::pair<std::string, std::string>>;  // Value and symbol.
+  using FieldsOf = absl::FunctionRef<const Fields&(const StoredObject&, const Renames&)>;
 
   // `known` maps the generated names of earlier snapshots to their symbols without numbers, for
   // objects that outlive their owner. This snapshot's names are added to it.
-  Renamer(const std::vector<const StoredObject*>& objects,
+  Renamer(const std::vector<const StoredObject*>& objects, FieldsOf fields_of,
           std::map<std::string, std::string>& known);
 
   // Returns the title of an object in the snapshot, or "" if no object has the UID.
   std::string TitleOf(const std::string& uid) const;
 
-  std::string Apply(std::string text) const;
-
-  // Returns a string that, together with `object.text`, determines Apply(object.text).
-  std::string ContextOf(const StoredObject& object) const;
+  // Returns the renames that apply to a text with these UUIDs.
+  Renames For(const std::string& text, const Texts& uids) const;
 
  private:
   Renames renames_;

@@ -3,67 +3,56 @@
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
-#include <optional>
 #include <sstream>
 
-#include "absl/strings/escaping.h"
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
-#include "try/oracles/severity.h"
-#include "try/oracles/text.h"
 
 namespace try_ {
 namespace {
 
+using ByUid = std::map<std::string, const StoredObject*>;
+
 // Returns `object` and its existing owners, nearest first.
-std::vector<const StoredObject*> OwnerChain(const StoredObject& object,
-                                            const std::map<std::string, const StoredObject*>& all) {
-  std::vector<const StoredObject*> chain = {&object};
-  while (chain.size() <= all.size() && all.contains(chain.back()->owner_uid)) {
-    chain.push_back(all.at(chain.back()->owner_uid));
-  }
+std::vector<const protocol::Facts*> OwnerChain(const StoredObject& object, const ByUid& all) {
+  std::vector<const protocol::Facts*> chain = {&object.facts};
+  while (chain.size() <= all.size() && all.contains(chain.back()->owner_uid()))
+    chain.push_back(&all.at(chain.back()->owner_uid())->facts);
   return chain;
 }
 
-// A controller may act on a retry counter or a history, so their first few values are distinct
-// states. Later ones are merged, or the search would never end.
-base::Hash128 HashOfFields(const Fields& fields) {
-  constexpr uint64_t kCounterMax = 3, kHistoryMax = 12;
-  base::Hasher hasher;
-  uint64_t history = 0;
-  for (const auto& [path, value] : fields) {
-    const Role role = RoleOf(path, value.text);
-    uint64_t count = 0;
-    if (role == Role::kHistory) {
-      history += 1 + std::count(value.text.begin(), value.text.end(), '\n');
-    } else if (role == Role::kCounter && absl::SimpleAtoi(value.text, &count)) {
-      hasher.Text(path).Int(std::min(count, kCounterMax));
-    } else if (role == Role::kTime || (role == Role::kMessage && LastName(path) != "reason")) {
-      hasher.Text(path);
-    } else if (role != Role::kOrder) {
-      hasher.Text(path).Text(value.text);
+bool IsCompared(const std::vector<const protocol::Facts*>& chain, const Mask& mask) {
+  if (chain[0]->is_history() || chain[0]->name() == "kube-root-ca.crt") return false;
+  for (const std::string& glob : mask.periodic_objects) {
+    for (const protocol::Facts* one : chain) {
+      const std::string title = Title(one->kind(), one->namespace_(), one->name());
+      if (!mask.lasting_objects.contains(title) && MatchesGlob(glob, title)) return false;
     }
   }
-  return hasher.Int(std::min(history, kHistoryMax)).Finish();
+  return true;
 }
 
-std::string WithoutSymbols(std::string command, const Snapshot& snapshot) {
-  for (const auto& [title, object] : snapshot.objects) {
-    for (const auto& [path, values] : object->symbols) {
-      for (const std::string& value : values) command = WithWord(command, value, kRandom);
-    }
-  }
-  return WithoutTimes(WithUids(command, [](const std::string&) { return kRandom; }));
+Texts UidsIn(const std::string& text) {
+  Texts uids;
+  WithUids(text, [&](const std::string& uid) { return *uids.insert(uid).first; });
+  return uids;
+}
+
+// Protobuf maps have no defined order.
+std::map<std::string, std::string> DigestsIn(const protocol::Snapshot& stored) {
+  return {stored.objects().begin(), stored.objects().end()};
 }
 
 engine::Key128 KeyOfContent(const Snapshot& snapshot, const protocol::Snapshot& stored) {
   base::Hasher hasher;
   for (const auto& [title, object] : snapshot.objects) hasher.Text(title).Hash(object->hash);
-  std::set<std::string> events(snapshot.execs.begin(), snapshot.execs.end());
-  events.insert(stored.cluster_faults().begin(), stored.cluster_faults().end());
+  Texts events(stored.cluster_faults().begin(), stored.cluster_faults().end());
+  for (const Command& command : snapshot.commands) events.insert(command.title);
   for (const std::string& event : events) hasher.Text(event);
   const base::Hash128 hash = hasher.Int(base::Bits(snapshot.steps_done)).Finish();
   return {hash.hi, hash.lo};
@@ -88,9 +77,8 @@ const Object* Snapshot::FindUid(const std::string& uid) const {
   return nullptr;
 }
 
-std::set<std::string> Snapshot::SymbolsAt(const std::string& family,
-                                          const std::string& path) const {
-  std::set<std::string> all;
+Texts Snapshot::SymbolsAt(const std::string& family, const std::string& path) const {
+  Texts all;
   for (const auto& [title, object] : objects) {
     if (object->family != family || !object->symbols.contains(path)) continue;
     all.insert(object->symbols.at(path).begin(), object->symbols.at(path).end());
@@ -98,179 +86,119 @@ std::set<std::string> Snapshot::SymbolsAt(const std::string& family,
   return all;
 }
 
-std::string SnapshotStore::ReadBlob(const std::string& digest) const {
-  std::ifstream file(absl::StrCat(directory_, "/objects/", digest), std::ios::binary);
-  STOPGAP_CHECK(file.is_open(), "cannot read object " + digest);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
-
-const StoredObject& SnapshotStore::Read(const std::string& digest) {
-  const auto [stored, is_new] = stored_.try_emplace(digest);
-  if (is_new) {
-    stored->second = ToStoredObject(ParseJson(ReadBlob(digest)).value_or(Json::object()), mask_);
-  }
-  return stored->second;
-}
-
-bool SnapshotStore::IsCompared(const StoredObject& object, const ByUid& all) const {
-  if (object.is_history || object.name == "kube-root-ca.crt") return false;
-  if (mask_.periodic_objects.empty()) return true;
-  for (const StoredObject* one : OwnerChain(object, all)) {
-    const std::string title = Title(one->kind, one->name_space, one->name);
-    if (mask_.lasting_objects.contains(title)) continue;
-    for (const std::string& glob : mask_.periodic_objects) {
-      if (MatchesGlob(glob, title)) return false;
-    }
-  }
-  return true;
-}
-
-void SnapshotStore::Fill(const Json& value, Object& object) const {
-  const ObjectMask none;
-  const auto mask = mask_.objects.find(object.family);
-  static_cast<Content&>(object) = Flatten(value, mask == mask_.objects.end() ? none : mask->second);
-  object.is_deleting = object.fields.contains("metadata.deletionTimestamp");
-  object.hash = HashOfFields(object.fields);
-}
-
-const Object& SnapshotStore::Convert(const std::string& digest, const ByUid& all,
-                                     const Renamer& renamer) {
-  const StoredObject& stored = Read(digest);
-  const std::vector<const StoredObject*> chain = OwnerChain(stored, all);
-  const bool is_garbage = !chain.back()->owner_uid.empty();
-  const auto [entry, is_new] = objects_.try_emplace(
-      absl::StrCat(digest, is_garbage ? " garbage\n" : "\n", renamer.ContextOf(stored)));
-  Object& object = entry->second;
-  if (!is_new) return object;
-  object.kind = stored.kind;
-  object.name = stored.name;
-  object.uid = stored.uid;
-  object.family = FamilyOf(renamer.TitleOf(stored.uid));
-  const bool in_deployment = chain.size() > 2 && chain[2]->kind == "Deployment";
-  object.owner_uid = in_deployment ? chain[2]->uid : stored.owner_uid;
-  object.owner = renamer.TitleOf(object.owner_uid);
-  object.is_garbage = is_garbage;
-  object.pod_template = stored.pod_template;
-  Fill(ParseJson(renamer.Apply(stored.text)).value_or(Json()), object);
-  return object;
-}
-
-const Object& SnapshotStore::ConvertExternal(const std::string& dump) {
-  const auto [entry, is_new] = objects_.try_emplace(kExternalState + dump);
-  Object& object = entry->second;
-  if (!is_new) return object;
-  object.kind = "external";
-  object.family = object.uid = kExternalState;
-  Json value = ParseJson(dump).value_or(Json());
-  if (!value.is_structured()) {
-    const std::vector<std::string> lines = absl::StrSplit(dump, '\n', absl::SkipEmpty());
-    value = Json::object({{"lines", lines}});
-  }
-  Fill(value, object);
-  return object;
+std::string SnapshotStore::ReadFile(const std::string& path) const {
+  std::ifstream file(absl::StrCat(directory_, "/", path), std::ios::binary);
+  STOPGAP_CHECK(file.is_open(), "cannot read " + path);
+  return (std::ostringstream() << file.rdbuf()).str();
 }
 
 protocol::Snapshot SnapshotStore::ReadSnapshot(const std::string& id) const {
   protocol::Snapshot stored;
-  std::ifstream file(absl::StrCat(directory_, "/snapshots/", id), std::ios::binary);
-  STOPGAP_CHECK(file && stored.ParseFromIstream(&file), "cannot read snapshot " + id);
+  STOPGAP_CHECK(stored.ParseFromString(ReadFile("snapshots/" + id)), "invalid snapshot " + id);
   return stored;
 }
 
-std::vector<Json> SnapshotStore::StoredObjects(const std::string& id) const {
-  const protocol::Snapshot stored = ReadSnapshot(id);
-  std::vector<Json> objects;
-  for (const auto& [key, digest] :
-       std::map<std::string, std::string>(stored.objects().begin(), stored.objects().end())) {
-    objects.push_back(ParseJson(ReadBlob(digest)).value_or(Json::object()));
+const StoredObject& SnapshotStore::Read(const std::string& digest) {
+  const auto [entry, is_new] = stored_.try_emplace(digest);
+  StoredObject& stored = entry->second;
+  if (!is_new) return stored;
+  protocol::Facts& facts = stored.facts;
+  STOPGAP_CHECK(facts.ParseFromString(ReadFile("facts/" + digest)), "invalid facts " + digest);
+  if (facts.generated().empty()) facts.set_generated(GeneratedName(facts.kind(), facts.name()));
+  for (const auto& field : facts.fields())
+    absl::StrAppend(&stored.text, field.path(), " ", field.text(), "\n");
+  stored.uids = UidsIn(stored.text);
+  stored.digest = digest;
+  kinds_.insert(facts.kind());
+  return stored;
+}
+
+// `context` has the inputs of the members that the caller sets.
+Object& SnapshotStore::Convert(const StoredObject& stored, const std::string& family,
+                               const Renames& renames, const std::string& context) {
+  const auto [entry, is_new] = objects_.try_emplace(absl::StrCat(
+      stored.digest, family, context, absl::StrJoin(renames, "\n", absl::PairFormatter(" "))));
+  Object& object = entry->second;
+  if (!is_new) return object;
+  const protocol::Facts& facts = stored.facts;
+  static_cast<Content&>(object) = Masked(
+      facts, [&](const std::string& text) { return Renamed(text, renames); },
+      mask_.objects[family]);
+  object.kind = facts.kind();
+  object.name = facts.name();
+  object.uid = facts.uid();
+  object.family = family;
+  object.stem = facts.name().empty() || !family.ends_with(facts.name())
+                    ? family
+                    : family.substr(0, family.size() - facts.name().size()) + facts.stem();
+  object.is_deleting = object.fields.contains("metadata.deletionTimestamp");
+  object.is_one_off = facts.is_one_off();
+  base::Hasher content, pod_template;
+  for (const auto& [path, value] : object.fields) content.Text(path).Text(value.text);
+  for (const auto& field : facts.fields()) {
+    if (IsWithin(field.path(), "spec.template")) pod_template.Text(field.path()).Text(field.text());
   }
-  return objects;
+  object.hash = content.Finish();
+  object.pod_template = pod_template.Finish();
+  return object;
 }
 
-std::set<std::string> SnapshotStore::SecretValues(const std::string& id) {
-  const protocol::Snapshot stored = ReadSnapshot(id);
-  std::set<std::string> values;
-  std::string names;
-  for (const auto& [key, digest] : stored.objects()) {
-    const StoredObject& object = Read(digest);
-    absl::StrAppend(&names, object.name_space, " ", object.name, " ");
-    if (object.kind != "Secret") continue;
-    const Json secret = ParseJson(ReadBlob(digest)).value_or(Json::object());
-    const Json* data = FindField(secret, "data");
-    if (data == nullptr || !data->is_object()) continue;
-    for (const auto& [name, encoded] : data->get_ref<const Json::object_t&>()) {
-      absl::StrAppend(&names, name, " ");
-      std::string value;
-      if (absl::Base64Unescape(ScalarText(encoded), &value)) values.insert(value);
-    }
-  }
-  std::erase_if(values, [&](const std::string& value) {
-    // A number that looks like a Unix time may be a credential.
-    return absl::StrContains(names, value) ||
-           (absl::StrContains(value, ':') && WithoutTimes(value) == kTime);
-  });
-  return values;
-}
-
-std::vector<std::string> SnapshotStore::ReadLog(const std::string& name) const {
-  std::vector<std::string> lines;
-  std::ifstream file(absl::StrCat(directory_, "/logs/", name), std::ios::binary);
-  for (std::string line; std::getline(file, line);) lines.push_back(line);
-  return lines;
-}
-
-std::vector<std::string> SnapshotStore::LogOf(const RunRecord& run) const {
-  return run.log.empty() ? std::vector<std::string>() : ReadLog(run.log);
-}
-
-std::vector<std::string> SnapshotStore::TraceOf(const RunRecord& run) const {
-  return ReadLog(run.log + ".trace");
-}
-
-void SnapshotStore::DiscardLog(const RunRecord& run) const {
-  if (run.log.empty()) return;
-  for (const char* suffix : {"", ".trace"})
-    std::remove(absl::StrCat(directory_, "/logs/", run.log, suffix).c_str());
+Command SnapshotStore::CommandOf(const protocol::ExecRecord& exec, const Renamer& renamer) const {
+  const auto fresh = [](const auto&...) -> std::string { return kRandom; };
+  // A command keeps its text when the objects that it names are gone.
+  std::string text = WithUids(exec.command(), fresh);
+  text = WithTokens(Renamed(text, renamer.For(text, {})), " /.:=,\"'",
+                    [&](const std::string& word) { return StableName("", word); });
+  text = absl::StrJoin(absl::StrSplit(text, absl::ByAnyChar(" \t\n"), absl::SkipEmpty()), " ");
+  text = mask_.commands.Apply(WithoutTimes(FamilyOf(text), exec.times()), fresh);
+  const std::pair<std::string, std::string> pod = absl::StrSplit(exec.pod(), '/');
+  if (exec.called_kind().empty())
+    return {absl::StrCat("\"", text, "\" in ", TitleOf("Pod", pod.first, pod.second)), text};
+  std::string title = text;
+  title.insert(std::min(text.find(' '), text.size()),
+               " " + TitleOf(exec.called_kind(), pod.first, pod.second));
+  return {title, text, true};
 }
 
 Snapshot SnapshotStore::Load(const std::string& id) {
   const protocol::Snapshot stored = ReadSnapshot(id);
-  // Protobuf maps have no defined order.
-  std::map<std::string, std::string> digests(stored.objects().begin(), stored.objects().end());
-  for (const std::string& lock : stored.locks()) digests.erase(lock);
   std::vector<const StoredObject*> objects;
   ByUid by_uid;
-  for (const auto& [key, digest] : digests) {
+  for (const auto& [key, digest] : DigestsIn(stored)) {
+    if (absl::c_linear_search(stored.locks(), key)) continue;
     objects.push_back(&Read(digest));
-    by_uid[objects.back()->uid] = objects.back();
+    by_uid[objects.back()->facts.uid()] = objects.back();
   }
-  const Renamer renamer(objects, generated_names_);
+  const auto fields_of = [&](const StoredObject& one, const Renames& renames) -> const Fields& {
+    const std::string title = Title(one.facts.kind(), one.facts.namespace_(), one.facts.name());
+    return Convert(one, Renamed(title, renames), renames, "").fields;
+  };
+  const Renamer renamer(objects, fields_of, generated_names_);
   Snapshot snapshot;
-  for (const auto& [key, digest] : digests) {
-    if (!IsCompared(Read(digest), by_uid)) continue;
-    const Object& object = Convert(digest, by_uid, renamer);
+  for (const StoredObject* one : objects) {
+    const std::vector<const protocol::Facts*> chain = OwnerChain(*one, by_uid);
+    if (!IsCompared(chain, mask_)) continue;
+    const bool is_garbage = !chain.back()->owner_uid().empty();
+    const std::string owner = renamer.TitleOf(chain.size() > 2 && chain[2]->kind() == "Deployment"
+                                                  ? chain[2]->uid()
+                                                  : chain[0]->owner_uid());
+    std::string title = renamer.TitleOf(one->facts.uid());
+    Object& object = Convert(*one, FamilyOf(title), renamer.For(one->text, one->uids),
+                             absl::StrCat(is_garbage, owner));
+    object.owner = owner;
+    object.is_garbage = is_garbage;
     // Two kinds of different groups may have one name.
-    std::string title = renamer.TitleOf(object.uid);
     while (!snapshot.objects.emplace(title, &object).second) title += "'";
   }
-  for (const auto& [key, version] : stored.versions())
-    snapshot.versions.insert(absl::StrCat(version));
+  for (const auto& [key, version] : stored.versions()) snapshot.versions.push_back(version);
   if (!stored.external().empty()) {
-    snapshot.objects[kExternalState] = &ConvertExternal(renamer.Apply(ReadBlob(stored.external())));
+    const StoredObject& dump = Read(stored.external());
+    Object& object = Convert(dump, kExternalState, renamer.For(dump.text, dump.uids), "");
+    object.uid = kExternalState;
+    snapshot.objects[kExternalState] = &object;
   }
-  for (const protocol::ExecRecord& exec : stored.execs()) {
-    const std::pair<std::string, std::string> pod = absl::StrSplit(exec.pod(), '/');
-    std::string text = WithoutSymbols(FamilyOf(renamer.Apply(exec.command())), snapshot);
-    if (exec.called_kind().empty()) {
-      text = absl::StrCat("\"", text, "\" in ", TitleOf("Pod", pod.first, pod.second));
-    } else {
-      text.insert(std::min(text.find(' '), text.size()),
-                  " " + TitleOf(exec.called_kind(), pod.first, pod.second));
-    }
-    snapshot.execs.push_back(text);
-  }
+  for (const protocol::ExecRecord& exec : stored.execs())
+    snapshot.commands.push_back(CommandOf(exec, renamer));
   snapshot.steps_done = stored.steps_done();
   snapshot.key = KeyOfContent(snapshot, stored);
   return snapshot;
@@ -296,14 +224,67 @@ bool SnapshotStore::Removes(const std::string& before_id, const std::string& aft
   return false;
 }
 
-void SnapshotStore::SetMask(Mask mask) {
-  if (mask.names != mask_.names) {
-    stored_.clear();
-    generated_names_.clear();
+std::vector<std::string> SnapshotStore::StoredObjects(const std::string& id) const {
+  std::vector<std::string> objects;
+  for (const auto& [key, digest] : DigestsIn(ReadSnapshot(id)))
+    objects.push_back(ReadFile("objects/" + digest));
+  return objects;
+}
+
+Texts SnapshotStore::SecretValues(const std::string& id) {
+  Texts values;
+  std::string names;
+  for (const auto& [key, digest] : DigestsIn(ReadSnapshot(id))) {
+    const protocol::Facts& facts = Read(digest).facts;
+    absl::StrAppend(&names, facts.namespace_(), " ", facts.name(), " ");
+    for (const auto& field : facts.fields()) {
+      if (facts.kind() != "Secret" || !IsWithin(field.path(), "data")) continue;
+      absl::StrAppend(&names, field.path(), " ");
+      // A number that looks like a Unix time may be a credential.
+      if (!absl::StrContains(field.text(), ':') ||
+          !absl::c_linear_search(facts.times(), field.text()))
+        values.insert(field.text());
+    }
   }
+  std::erase_if(values, [&](const std::string& value) { return absl::StrContains(names, value); });
+  return values;
+}
+
+std::vector<std::string> SnapshotStore::ReadLog(const std::string& name) const {
+  std::vector<std::string> lines;
+  std::ifstream file(absl::StrCat(directory_, "/logs/", name), std::ios::binary);
+  for (std::string line; std::getline(file, line);) lines.push_back(line);
+  return lines;
+}
+
+std::vector<std::string> SnapshotStore::LogOf(const RunRecord& run) const {
+  return run.log.empty() ? std::vector<std::string>() : ReadLog(run.log);
+}
+
+std::vector<std::string> SnapshotStore::TraceOf(const RunRecord& run) const {
+  return ReadLog(run.log + ".trace");
+}
+
+void SnapshotStore::DiscardLog(const RunRecord& run) const {
+  if (run.log.empty()) return;
+  for (const char* suffix : {"", ".trace"})
+    std::remove(absl::StrCat(directory_, "/logs/", run.log, suffix).c_str());
+}
+
+void SnapshotStore::SetMask(Mask mask) {
   mask_ = std::move(mask);
+  stored_.clear();
+  generated_names_.clear();
   snapshots_.clear();
   objects_.clear();
+}
+
+// Returns "" unless the mask knows a part of the name to be random.
+std::string SnapshotStore::GeneratedName(const std::string& kind, const std::string& name) const {
+  const auto patterns = mask_.names.find(kind);
+  if (patterns == mask_.names.end()) return "";
+  const std::string generated = patterns->second.Apply(name, [](const auto&...) { return "*"; });
+  return generated == name ? "" : generated;
 }
 
 std::string SnapshotStore::StableName(const std::string& kind, const std::string& name) const {
@@ -313,20 +294,27 @@ std::string SnapshotStore::StableName(const std::string& kind, const std::string
     const auto known = generated_names_.find(name.substr(0, end));
     if (known != generated_names_.end()) return known->second + name.substr(end);
   }
-  const std::string generated = GeneratedName(kind, name, mask_);
+  const std::string generated = GeneratedName(kind, name);
   return generated.empty() ? WithUids(name, [](const std::string&) { return "*"; }) : generated;
+}
+
+std::string SnapshotStore::KindOf(const std::string& group_kind) const {
+  const std::pair<std::string, std::string> parts = absl::StrSplit(group_kind, '/');
+  const std::string qualified = parts.second + "." + parts.first;
+  return kinds_.contains(qualified) ? qualified : parts.second;
 }
 
 std::string SnapshotStore::NameOf(const WriteRecord& write) {
   // Loading the snapshot records its generated names.
   if (!write.snapshot().empty()) Get(write.snapshot());
   const bool is_unnamed = write.name().empty() && !write.generate_name().empty();
-  return StableName(write.kind(), is_unnamed ? write.generate_name() + "*" : write.name());
+  return StableName(KindOf(try_::KindOf(write)),
+                    is_unnamed ? write.generate_name() + "*" : write.name());
 }
 
 std::string SnapshotStore::TitleOf(const WriteRecord& write) {
   const std::string name = NameOf(write);
-  return Title(write.kind(), StableName("Namespace", write.namespace_()), name);
+  return Title(KindOf(try_::KindOf(write)), StableName("Namespace", write.namespace_()), name);
 }
 
 std::string SnapshotStore::TitleOf(const std::string& kind, const std::string& name_space,

@@ -9,7 +9,6 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -17,46 +16,49 @@
 
 #include "base/hash.h"
 #include "engine/key.h"
-#include "try/oracles/fields.h"
-#include "try/oracles/mask.h"
 #include "try/oracles/renamer.h"
-#include "try/sandbox/run.h"
 
 namespace try_ {
 
-// The title of the object that represents the output of dependency-dump. Its kind is "external".
-// Output other than a JSON object or array is the list field "lines".
+// The title of the object that represents the dependency's dump and the stubs' files.
 inline constexpr char kExternalState[] = "external state";
 
 struct Object : Content {
   std::string kind, name, uid;
   std::string family;  // The title without numbers, shared by objects with alike generated names.
+  std::string stem;    // The same, also without the parts that merely look numbered or random.
   std::string owner;   // The first owner's title; a ReplicaSet stands for its Deployment.
-  std::string owner_uid;
-  bool is_garbage = false;   // An owner, direct or not, no longer exists.
-  bool is_deleting = false;  // It has a deletionTimestamp.
-  std::string pod_template;  // Including timestamps and random values.
-  base::Hash128 hash;        // Of `fields`, with little weight for cosmetic ones.
+  bool is_garbage = false;     // An owner, direct or not, no longer exists.
+  bool is_deleting = false;    // It has a deletionTimestamp.
+  bool is_one_off = false;     // See protocol::Facts.
+  base::Hash128 pod_template;  // Including timestamps and random values.
+  base::Hash128 hash;          // Of `fields`.
 
   // Returns the field's text, or "" if it is not set.
   std::string Text(const std::string& path) const;
+};
+
+// A command that was executed in a Pod, or a call to the application.
+struct Command {
+  std::string title;  // `"rabbitmqctl ..." in Pod default/a-0` or `POST Service default/a /users`.
+  std::string text;   // `rabbitmqctl ...` or `POST /users`.
+  bool is_call = false;
 };
 
 struct Snapshot {
   engine::Key128 key;  // Hash of the canonical content.
   // By title, such as "Task default/a". The store owns the objects.
   std::map<std::string, const Object*> objects;
-  // In order: `"rabbitmqctl ..." in Pod default/hello-0` or `POST Service default/hello /users`.
-  std::vector<std::string> execs;
+  std::vector<Command> commands;   // In order.
   int64_t steps_done = 0;          // Workload steps already applied.
-  std::set<std::string> versions;  // The objects' resourceVersions. Not part of `key`.
+  std::vector<uint64_t> versions;  // The objects' resourceVersions. Not part of `key`.
 
   // These return null if there is no such object.
   const Object* Find(const std::string& title) const;
   const Object* FindUid(const std::string& uid) const;
 
-  // Returns the random values that the objects of `family` hold at a generic path.
-  std::set<std::string> SymbolsAt(const std::string& family, const std::string& path) const;
+  // Returns the fresh values that the objects of `family` hold at a generic path.
+  Texts SymbolsAt(const std::string& family, const std::string& path) const;
 };
 
 class SnapshotStore {
@@ -71,8 +73,8 @@ class SnapshotStore {
   // Returns whether an object disappears, starts deletion or is scaled down between two snapshots.
   bool Removes(const std::string& before_id, const std::string& after_id);
 
-  // Returns the snapshot's objects as the API server stored them, in key order. Aborts as Get does.
-  std::vector<Json> StoredObjects(const std::string& id) const;
+  // Returns the snapshot's objects in JSON, in key order. Aborts as Get does.
+  std::vector<std::string> StoredObjects(const std::string& id) const;
   // Returns the decoded values of the snapshot's Secrets, apart from dates with a time and those
   // that are part of an object's name or of the Secret's keys.
   std::set<std::string> SecretValues(const std::string& id);
@@ -87,6 +89,9 @@ class SnapshotStore {
   void SetMask(Mask mask);
   const Mask& mask() const { return mask_; }
 
+  // Returns the kind in titles for "GROUP/KIND"; see protocol::Facts::kind.
+  std::string KindOf(const std::string& group_kind) const;
+
   // These return the written object's name or title, with "*" for each random part.
   std::string NameOf(const WriteRecord& write);
   std::string TitleOf(const WriteRecord& write);
@@ -95,21 +100,20 @@ class SnapshotStore {
                       const std::string& name) const;
 
  private:
-  using ByUid = std::map<std::string, const StoredObject*>;
-
-  protocol::Snapshot ReadSnapshot(const std::string& id) const;
-  Snapshot Load(const std::string& id);
-  const StoredObject& Read(const std::string& digest);
+  std::string ReadFile(const std::string& path) const;
   std::vector<std::string> ReadLog(const std::string& name) const;
-  std::string ReadBlob(const std::string& digest) const;
-  bool IsCompared(const StoredObject& object, const ByUid& all) const;
-  const Object& Convert(const std::string& digest, const ByUid& all, const Renamer& renamer);
-  const Object& ConvertExternal(const std::string& dump);
-  void Fill(const Json& value, Object& object) const;
+  protocol::Snapshot ReadSnapshot(const std::string& id) const;
+  const StoredObject& Read(const std::string& digest);
+  Snapshot Load(const std::string& id);
+  Object& Convert(const StoredObject& stored, const std::string& family, const Renames& renames,
+                  const std::string& context);
+  Command CommandOf(const protocol::ExecRecord& exec, const Renamer& renamer) const;
+  std::string GeneratedName(const std::string& kind, const std::string& name) const;
   std::string StableName(const std::string& kind, const std::string& name) const;
 
   std::string directory_;
   Mask mask_;
+  Texts kinds_;                                 // Of all objects so far.
   std::map<std::string, StoredObject> stored_;  // By digest.
   std::map<std::string, Object> objects_;       // By all inputs of the conversion.
   std::map<std::string, Snapshot> snapshots_;

@@ -1,83 +1,78 @@
 #include "try/oracles/trace.h"
 
-#include "absl/algorithm/container.h"
+#include <algorithm>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "try/oracles/difference.h"
-#include "try/oracles/state.h"
-#include "try/oracles/text.h"
 
 namespace try_ {
 namespace {
 
-void AddLosses(const Object& object, const Snapshot& after, Tracer::Changes& changes) {
-  using enum Effect::Type;
+using enum Effect::Type;
+using Changes = std::vector<Tracer::Change>;
+
+void AddLosses(const Object& object, const Snapshot& after, Changes& changes) {
   const Object* next = after.FindUid(object.uid);
-  if (!object.is_deleting && (next == nullptr || next->is_deleting)) {
-    changes.push_back({{kDeletion, object.family}, object.uid});
-  }
+  const auto add = [&](Effect::Type type, const std::string& path, const std::string& id) {
+    changes.push_back({{type, object.family, path}, object.family, id});
+  };
+  if (!object.is_deleting && (next == nullptr || next->is_deleting)) add(kDeletion, "", object.uid);
   for (const auto& [path, values] : object.symbols) {
-    const std::set<std::string> kept = after.SymbolsAt(object.family, path);
+    const Texts kept = after.SymbolsAt(object.family, path);
     for (const std::string& value : values) {
-      if (!kept.contains(value)) changes.push_back({{kValueLoss, object.family, path}, value});
+      if (!kept.contains(value)) add(kValueLoss, path, value);
     }
   }
-  if (next == nullptr || !ManagesPods(object.kind) || next->pod_template == object.pod_template)
-    return;
-  const auto in_template = [](const std::string& path) { return IsWithin(path, "spec.template"); };
-  if (absl::c_none_of(ChangedPaths(object.fields, next->fields), in_template)) {
-    changes.push_back({{kRestart, object.family}, object.uid});
-  }
+  if (next != nullptr && ManagesPods(object.kind) && next->pod_template != object.pod_template)
+    add(kRollout, "", object.uid);
 }
 
 // A Job for a deleted owner is collected at once. Any controller with a cache can create one.
-void AddCreation(const Object& object, bool may_repeat, Tracer::Changes& changes) {
-  if (!IsOneOff(object) || object.is_garbage || KindInTitle(object.owner) == "Job") return;
-  changes.push_back({{Effect::Type::kJob, object.family}, object.uid});
-  if (may_repeat) return;
-  Effect spec = {Effect::Type::kJobSpec, object.kind + " with image"};
+void AddCreation(const Object& object, Changes& changes) {
+  if (!object.is_one_off || object.is_garbage) return;
+  std::string containers;
   for (const auto& [path, value] : object.fields) {
-    if (!absl::StrContains(path, "spec.containers[")) continue;
-    if (path.ends_with("].image")) absl::StrAppend(&spec.subject, " ", value.text);
-    absl::StrAppend(&spec.path, path, "=", value.text, "\n");
+    if (absl::StrContains(path, "spec.containers[")) absl::StrAppend(&containers, path, value.text);
   }
-  changes.push_back({spec, object.uid});
+  changes.push_back({{kJob, object.family}, object.family});
+  changes.push_back({{kContainers, containers}, object.family});
 }
 
-Tracer::Changes ChangesBetween(const Snapshot& before, const Snapshot& after,
-                               const std::vector<std::string>& may_repeat) {
-  Tracer::Changes changes;
+Changes ChangesBetween(const Snapshot& before, const Snapshot& after,
+                       const std::vector<std::string>& at_most_once) {
+  Changes changes;
   for (const auto& [title, object] : before.objects) {
     if (after.Find(title) != object) AddLosses(*object, after, changes);
   }
   for (const auto& [title, object] : after.objects) {
     if (before.Find(title) != object && before.FindUid(object->uid) == nullptr)
-      AddCreation(*object, NameContains(object->family, may_repeat), changes);
+      AddCreation(*object, changes);
   }
-  for (size_t i = before.execs.size(); i < after.execs.size(); ++i) {
-    changes.push_back({{Effect::Type::kExec, after.execs[i]}, ""});
+  for (size_t i = before.commands.size(); i < after.commands.size(); ++i) {
+    const Command& command = after.commands[i];
+    changes.push_back({{command.is_call ? kCall : kCommand, command.title}, command.title});
+    for (const std::string& text : at_most_once) {
+      if (absl::StrContains(command.title, text) || absl::StrContains(command.text, text))
+        changes.push_back({{kAtMostOnce, text}, command.title});
+    }
   }
   return changes;
 }
 
-void CountEffect(Effect effect, const std::string& id, const Snapshot& established, Stage& stage) {
-  bool is_established = false;
-  if (effect.type == Effect::Type::kDeletion) {
-    const Object* object = established.FindUid(id);
-    if (object == nullptr && stage.state->FindUid(id)->is_garbage) return;
+void CountChange(const Tracer::Change& change, const Snapshot& established, Stage& stage) {
+  Effect effect = change.effect;
+  const Object* holder = stage.state->Find(effect.subject);
+  bool is_established = established.SymbolsAt(effect.subject, effect.path).contains(change.id);
+  if (effect.type == kDeletion || effect.type == kRollout) {
+    holder = stage.state->FindUid(change.id);
+    const Object* object = established.FindUid(change.id);
     is_established = object != nullptr;
     if (is_established) effect.subject = object->family;
-  } else if (effect.type == Effect::Type::kValueLoss) {
-    is_established = established.SymbolsAt(effect.subject, effect.path).contains(id);
-    const Object* holder = stage.state->Find(effect.subject);
-    if (!is_established && holder != nullptr && holder->is_garbage) return;
-  } else if (effect.type == Effect::Type::kRestart) {
-    is_established = absl::c_any_of(stage.state->objects, [&](const auto& entry) {
-      return entry.second->kind == "Pod" && entry.second->owner_uid == id;
-    });
   }
-  ++stage.effects[effect].all;
-  stage.effects[effect].established += is_established ? 1 : 0;
+  if (!change.id.empty() && !is_established && holder != nullptr && holder->is_garbage) return;
+  Tally& tally = stage.effects[effect];
+  tally = {tally.all + 1, tally.established + (is_established ? 1 : 0),
+           change.id.empty() ? change.title : effect.subject};
 }
 
 // Returns the unconverged stage at the end of `trace`, extended to `step`.
@@ -108,15 +103,22 @@ Tally Stage::Count(const Effect& effect) const {
   return tally == effects.end() ? Tally() : tally->second;
 }
 
-bool NameContains(const std::string& title, const std::vector<std::string>& texts) {
-  return absl::c_any_of(texts, [&](const std::string& text) {
-    return title.find(text, title.find('/')) != std::string::npos;
-  });
-}
-
-bool IsOneOff(const Object& object) {
-  return object.kind == "Job" || (object.kind == "Pod" && IsOneOf(object.Text("spec.restartPolicy"),
-                                                                  {"Never", "OnFailure"}));
+std::optional<Stage> PartOf(const Trace& trace, const Stage& stage) {
+  std::map<int64_t, const Stage*> parts;
+  for (const Stage& part : trace) {
+    if (part.converged != nullptr && part.last >= stage.first && part.last <= stage.last)
+      parts[part.last] = &part;
+  }
+  if (!parts.contains(stage.last)) return std::nullopt;
+  Stage sum = *parts.extract(stage.last).mapped();
+  for (const auto& [step, part] : parts) {
+    sum.delay_ms += part->delay_ms;
+    for (const auto& [effect, tally] : part->effects) {
+      Tally& total = sum.effects[effect];
+      total = {total.all + tally.all, total.established + tally.established, tally.title};
+    }
+  }
+  return sum;
 }
 
 bool ManagesPods(const std::string& kind) {
@@ -127,9 +129,9 @@ void Tracer::Advance(const std::string& snapshot, Trace& trace) {
   const Snapshot& after = snapshots_.Get(snapshot);
   Stage& stage = OpenStage(after.steps_done, trace);
   const auto [changes, is_new] = changes_.try_emplace({stage.state, &after});
-  if (is_new) changes->second = ChangesBetween(*stage.state, after, may_repeat_);
+  if (is_new) changes->second = ChangesBetween(*stage.state, after, at_most_once_);
   const Snapshot& established = trace.size() > 1 ? *trace[trace.size() - 2].state : *stage.before;
-  for (const auto& [effect, id] : changes->second) CountEffect(effect, id, established, stage);
+  for (const Change& change : changes->second) CountChange(change, established, stage);
   stage.state = &after;
 }
 
@@ -142,6 +144,7 @@ Trace Tracer::TraceOf(const History& history) {
       for (; point < segment.converged && run.converged[point].writes() <= at; ++point) {
         Advance(run.converged[point].snapshot(), trace);
         trace.back().converged = &run.converged[point];
+        trace.back().delay_ms = run.converged[point].delay_ms();
       }
       if (at == segment.writes) break;
       const WriteRecord& write = run.writes[at];

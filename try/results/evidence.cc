@@ -12,7 +12,7 @@
 #include "base/command.h"
 #include "reports/render/outputs.h"
 #include "reports/render/schedule_directory.h"
-#include "try/oracles/state.h"
+#include "try/oracles/json.h"
 #include "try/search/timeline.h"
 
 namespace try_ {
@@ -75,9 +75,9 @@ class Differ {
       return absl::StrCat("<redacted ", secrets_.emplace(text, secrets_.size() + 1).first->second,
                           ">");
     }
-    if (type == Value::Type::kList)
+    if (type == protocol::Facts::Field::LIST)
       return absl::StrCat("[", absl::StrReplaceAll(text, {{"\n", ", "}}), "]");
-    return type == Value::Type::kString ? absl::StrCat("\"", text, "\"") : text;
+    return type == protocol::Facts::Field::STRING ? absl::StrCat("\"", text, "\"") : text;
   }
 
   std::map<std::string, size_t> secrets_;
@@ -183,8 +183,10 @@ void RedactJson(const Environment& redactor, const std::string& title, const std
 }
 
 // Returns a List, as `kubectl get -o json` prints it.
-std::string ObjectsFile(std::vector<Json> objects, const Environment& redactor) {
-  for (Json& object : objects) {
+std::string ObjectsFile(const std::vector<std::string>& texts, const Environment& redactor) {
+  std::vector<Json> objects;
+  for (const std::string& text : texts) {
+    Json& object = objects.emplace_back(ParseJson(text).value_or(Json::object()));
     if (const auto metadata = object.find("metadata");
         metadata != object.end() && metadata->is_object()) {
       metadata->erase("managedFields");
@@ -236,9 +238,7 @@ void AddEvidence(Search& search, const Cause& cause, const Environment& redactor
   add(".reference", reference, *comparison.mutable_reference());
   Align(comparison);
 
-  const auto own = std::find_if(failing.differences.begin(), failing.differences.end(),
-                                [&](const auto& one) { return Shows({one}, cause); });
-  const int64_t step = own == failing.differences.end() ? failing.differences[0].step : own->step;
+  const int64_t step = failing.differences[0].step;
   comparison.set_workload_step(static_cast<uint32_t>(step));
   *comparison.mutable_state() =
       differ.Diff(snapshots.Get(StateAfterStep(reference, step)),

@@ -13,6 +13,7 @@
 #include "base/command.h"
 #include "reports/matrix.h"
 #include "reports/result.h"
+#include "try/config/findings.h"
 #include "try/results/evidence.h"
 #include "try/results/position.h"
 #include "try/results/shard.h"
@@ -24,25 +25,22 @@ namespace {
 
 using reports::Plural;
 
-// Returns the differences of the cause's history: its own roots, other roots, and then the rest.
-Differences DifferencesOf(const Search& search, const Cause& cause) {
-  Differences all = search.results()[cause.results[0]].differences;
-  for (const Differences& roots : {Roots(all), cause.differences}) {
-    absl::c_stable_partition(
-        all, [&](const Difference& one) { return absl::c_linear_search(roots, Roots({one})[0]); });
-  }
-  return all;
+const char* RequirementOf(const std::string& oracle) {
+  if (oracle == "state") return "The state at each convergence point matches the reference run.";
+  if (oracle == "effects")
+    return "Jobs and commands run, and objects and values are replaced, as often as in the "
+           "reference run.";
+  return oracle == "progress" ? "The controller makes progress as in the reference run."
+                              : "All invariants hold.";
 }
 
 reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
   reports::CauseReport report;
-  report.set_title(TitleOf(cause));
-  report.set_id(IdOf(cause));
-  report.set_severity(cause.IsWarning() ? "warning" : "error");
-  const Requirement requirement = RequirementOf(cause.differences[0].kind);
-  report.set_property(requirement.name);
-  report.set_expected(requirement.text);
-  const Differences differences = DifferencesOf(search, cause);
+  const Differences& differences = search.results()[cause.results[0]].differences;
+  report.set_title(TitleOf(differences[0]));
+  report.set_severity(cause.IsBug() ? "error" : "warning");
+  report.set_property(CheckOf(differences[0].kind).oracle);
+  report.set_expected(RequirementOf(report.property()));
   for (const Difference& difference : differences) {
     reports::StateDifference* added = report.add_differences();
     added->set_object(difference.object);
@@ -54,7 +52,7 @@ reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
   for (const std::string& fault : FaultsIn(search.results()[cause.results[0]].history))
     report.add_injected_faults(fault);
   report.set_faults(report.injected_faults_size());
-  AddRoots(search, cause, differences, report);
+  AddRoots(search, cause, report);
   return report;
 }
 
@@ -81,11 +79,6 @@ void AddChecks(Search& search, reports::Result& result) {
     check->mutable_position()->Assign(run.position.begin(), run.position.end());
     for (const uint32_t part : ComplexityOf(run)) check->add_complexity(part);
     check->set_status("passed");
-    if (HasError(run.differences)) {
-      check->set_status("skipped");
-      check->set_message((run.known.empty() ? "also without faults: " : "known: ") +
-                         LineOf(run.differences[0]));
-    }
   }
 }
 
@@ -172,8 +165,8 @@ void AddMaskedFields(Search& search, reports::Result& result) {
 void AddHealth(const Search& search, reports::Result& result) {
   *result.mutable_campaign()->mutable_conditions() = search.health().conditions();
   if (!search.is_inconclusive()) return;
-  *result.mutable_inconclusive() = search.health().errors();
-  result.mutable_inconclusive()->MergeFrom(search.health().unmet());
+  for (const protocol::Problem& problem : search.health().problems())
+    result.add_inconclusive(problem.text());
   reports::Check* check = result.add_checks();
   check->set_group("controller");
   check->set_name("the reference run does its work");
@@ -193,20 +186,6 @@ void AddLateWrite(const LateWrite& write, reports::Result& result) {
 
 // Reports how far the settings and the machine have narrowed the checks.
 void AddRestrictions(const Search& search, reports::Result& result) {
-  std::map<std::string, size_t> runs;
-  for (const RunResult& run : search.results()) {
-    std::set<std::string> outcomes;
-    for (const auto& point : run.history.back().record->converged)
-      outcomes.insert(point.allowed_outcome());
-    for (const std::string& outcome : outcomes) ++runs[outcome];
-  }
-  runs.erase("");
-  for (const auto& [outcome, count] : runs) {
-    const ShardOptions& shard = search.options().shard;
-    result.add_notes(absl::StrCat(Plural(count, "run"),
-                                  shard.count > 1 ? absl::StrCat(" of shard ", shard.number) : "",
-                                  " reached the allowed outcome ", outcome));
-  }
   reports::CampaignReport& campaign = *result.mutable_campaign();
   if (search.options().sample) {
     campaign.set_sampled_runs(search.planned().size());
@@ -228,6 +207,20 @@ void AddRestrictions(const Search& search, reports::Result& result) {
       absl::StrCat("focused on ", targets, " of ", all, " changes"));
 }
 
+// Reports the user's rules that have matched. The reference run counts only in the first shard.
+void AddRules(const Search& search, reports::Result& result) {
+  std::map<size_t, uint32_t> runs;
+  for (const size_t rule : search.reference_rules())
+    runs[rule] = search.options().shard.number == 1 ? 1 : 0;
+  for (const RunResult& run : search.results()) {
+    for (const size_t rule : run.rules) ++runs[rule];
+  }
+  for (const auto& [rule, count] : runs) {
+    if (count > 0)
+      *result.add_rules() = ReportOf(search.campaign().rules(static_cast<int>(rule)), count);
+  }
+}
+
 // Reports the unusable samples, which the verdict does not cover.
 void AddSkipped(const Search& search, reports::Result& result) {
   size_t count = 0;
@@ -240,6 +233,14 @@ void AddSkipped(const Search& search, reports::Result& result) {
 }
 
 }  // namespace
+
+reports::RuleUse ReportOf(const config::Rule& rule, uint32_t runs) {
+  reports::RuleUse report;
+  report.set_match(config::MatchText(rule.match()));
+  report.set_reason(rule.reason());
+  report.set_runs(runs);
+  return report;
+}
 
 reports::Result ResultOf(Search& search, const std::vector<std::string>& schedules,
                          const std::string& input_file, const Environment& redactor) {
@@ -257,12 +258,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   AddNotes(search, result);
   for (size_t at = 0; at < search.causes().size(); ++at) {
     const Cause& cause = search.causes()[at];
-    if (cause.occurs_without_faults) {
-      auto& lines = cause.IsWarning() ? *result.mutable_notes() : *result.mutable_incomplete();
-      lines.Add("also occurs without faults: " + TitleOf(cause));
-      continue;
-    }
-    auto& list = cause.IsWarning() ? *result.mutable_warnings() : *result.mutable_causes();
+    auto& list = cause.IsBug() ? *result.mutable_causes() : *result.mutable_warnings();
     reports::CauseReport report = CauseOf(search, cause);
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);
@@ -277,6 +273,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   AddHealth(search, result);
   AddRestrictions(search, result);
   AddSkipped(search, result);
+  AddRules(search, result);
   if (search.late_write()) AddLateWrite(*search.late_write(), result);
   return result;
 }
@@ -290,9 +287,10 @@ std::string WriteTable(Search& search) {
     std::vector<std::string> bugs;
     for (const Cause& cause : search.causes()) {
       if (cause.IsBug() && std::count(cause.results.begin(), cause.results.end(), i) > 0)
-        bugs.push_back(TitleOf(cause));
+        bugs.push_back(TitleOf(search.results()[cause.results[0]].differences[0]));
     }
-    for (const size_t at : run.known) bugs.push_back("known finding " + search.known()[at].id);
+    for (const size_t at : run.rules)
+      bugs.push_back("accepted: " + search.campaign().rules(static_cast<int>(at)).reason());
     if (run.history[0].request.old_version) continue;
     const Segment& last = run.history.back();
     const engine::Key128 key = search.snapshots().KeyOf(last.request.snapshot);

@@ -23,6 +23,8 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
 // it exposes. Writes that change nothing are omitted.
 std::string WriteTable(Search& search);
 
+reports::RuleUse ReportOf(const config::Rule& rule, uint32_t runs);
+
 }  // namespace try_
 
 #endif  // TRY_RESULTS_RESULT_H_

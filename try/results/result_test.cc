@@ -84,8 +84,20 @@ TEST_F(SearchResultTest, ReportsABugWithItsFault) {
               testing::ElementsAre("the controller crashes after \"create Job default/a-*\""));
   EXPECT_THAT(result_.checks(),
               testing::Contains(testing::Property(&reports::Check::status, "failed")));
-  EXPECT_THAT(text_, HasSubstr("BUG 1  Extra Job default/a-*\n"));
-  EXPECT_THAT(table_, HasSubstr("| create Job default/a-* | Extra Job default/a-*; "));
+  EXPECT_THAT(text_, HasSubstr("BUG 1  Job default/a-* was run more than once\n"));
+  EXPECT_THAT(text_,
+              HasSubstr("{match: {check: [extra, repeated], object: [Job default/a-*], fault: ["));
+  EXPECT_THAT(table_,
+              HasSubstr("| create Job default/a-* | Job default/a-* was run more than once; "));
+}
+
+TEST_F(SearchResultTest, ARuleNamesOnlyTheFaultsOfItsOwnSymptom) {
+  CampaignIn(options_).add_faults("crash");
+  Run("phases-worse");
+  std::vector<std::string> rules;
+  for (const auto& bug : result_.causes())
+    rules.insert(rules.end(), bug.matches().begin(), bug.matches().end());
+  EXPECT_THAT(rules, testing::ElementsAre(HasSubstr("=Copying]']}"), HasSubstr("=Copied]']}")));
 }
 
 TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {
@@ -133,6 +145,7 @@ TEST_F(SearchResultTest, MatrixHasTheOutcomeOfEachFault) {
   Run("second-crash");
   EXPECT_EQ(Outcome(create, "crash"), "passed");
   EXPECT_EQ(Outcome(create, "second crash"), "failed");
+  AddRule("status.starts", "warn", options_);
   Run("counter");
   EXPECT_EQ(Outcome(create, "crash"), "warning");
   Run("misses");
@@ -160,6 +173,7 @@ TEST_F(SearchResultTest, BugOutranksAnInconclusiveReferenceRun) {
 }
 
 TEST_F(SearchResultTest, WarningDoesNotFail) {
+  AddRule("status.starts", "warn", options_);
   Run("counter");
   EXPECT_EQ(result_.verdict(), "passed") << text_;
   EXPECT_THAT(text_, HasSubstr("WARNING 1  Task default/a"));

@@ -18,6 +18,7 @@
 #include "reports/merge.h"
 #include "reports/result.h"
 #include "try/config/file.h"
+#include "try/config/findings.h"
 #include "try/oracles/text.h"
 #include "try/results/result.h"
 
@@ -63,70 +64,113 @@ std::string ManifestIdentity(const std::string& path) {
   return digests;
 }
 
-RootSet RootSetIn(const reports::ShardFinding& finding) {
-  RootSet set = {{},
-                 {finding.triggers().begin(), finding.triggers().end()},
-                 {finding.complexity().begin(), finding.complexity().end()}};
-  for (const auto& root : finding.roots())
-    set.roots.push_back({root.key(), root.object(), root.is_indirect()});
-  return set;
-}
-
-// Makes a finding stand for only some of its roots.
-void Narrow(const std::vector<size_t>& roots, CauseReport& finding) {
-  const auto& first = finding.shard().roots(roots[0]);
-  finding.set_title(first.title());
-  finding.set_id(first.id());
-  finding.set_property(first.property());
-  finding.set_expected(first.expected());
-  std::set<int> own;
-  for (const size_t root : roots) {
-    const auto& indexes = finding.shard().roots(root).differences();
-    own.insert(indexes.begin(), indexes.end());
-  }
-  const auto all = std::exchange(*finding.mutable_differences(), {});
-  for (const bool is_own : {true, false}) {
-    for (int i = 0; i < all.size(); ++i) {
-      if (own.contains(i) == is_own) *finding.add_differences() = all[i];
+void Regroup(Findings& findings) {
+  std::vector<CauseReport> all(findings.begin(), findings.end());
+  absl::c_stable_sort(all, [](const CauseReport& a, const CauseReport& b) {
+    return absl::c_lexicographical_compare(a.shard().complexity(), b.shard().complexity());
+  });
+  std::vector<Texts> sets;
+  for (const CauseReport& one : all)
+    sets.emplace_back(one.shard().roots().begin(), one.shard().roots().end());
+  findings.Clear();
+  for (const std::vector<size_t>& component : Components(sets)) {
+    CauseReport& finding = *findings.Add() = all[component[0]];
+    finding.set_number(static_cast<uint32_t>(findings.size()));
+    for (const size_t i : absl::MakeSpan(component).subspan(1)) {
+      finding.mutable_seen_in()->MergeFrom(all[i].seen_in());
+      finding.mutable_shard()->MergeFrom(all[i].shard());
     }
   }
 }
 
-void Regroup(Findings& findings) {
-  const Findings all = std::exchange(findings, {});
-  std::vector<RootSet> sets;
-  for (const CauseReport& finding : all) sets.push_back(RootSetIn(finding.shard()));
-  for (const Attribution& cause : Attribute(sets)) {
-    CauseReport& finding = *findings.Add() = all[cause.sets[0]];
-    finding.set_number(static_cast<uint32_t>(findings.size()));
-    finding.clear_seen_in();
-    for (const size_t i : cause.sets) finding.mutable_seen_in()->MergeFrom(all[i].seen_in());
-    Narrow(cause.roots, finding);
-  }
+// Omits the triggers that contain another one.
+Texts Shortest(const Texts& triggers) {
+  Texts shortest = triggers;
+  std::erase_if(shortest, [&](const std::string& trigger) {
+    return absl::c_any_of(triggers, [&](const std::string& other) {
+      return other != trigger && absl::StrContains(kThen + trigger + kThen, kThen + other + kThen);
+    });
+  });
+  return shortest;
 }
 
 }  // namespace
 
-void AddRoots(const Search& search, const Cause& cause, const Differences& differences,
-              reports::CauseReport& report) {
+void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& report) {
   reports::ShardFinding& finding = *report.mutable_shard();
-  const RootSet set = RootSetOf(cause, search.results());
-  for (size_t i = 0; i < set.roots.size(); ++i) {
-    const Difference& difference = cause.differences[i];
-    reports::ShardFinding::Root& root = *finding.add_roots();
-    root.set_key(set.roots[i].key);
-    root.set_object(set.roots[i].object);
-    root.set_is_indirect(set.roots[i].is_indirect);
-    for (uint32_t at = 0; at < differences.size(); ++at) {
-      if (Roots({differences[at]})[0] == difference) root.add_differences(at);
+  Texts titles;
+  std::set<std::array<std::string, 5>> symptoms;
+  for (const size_t at : cause.results) {
+    const RunResult& run = search.results()[at];
+    titles.insert(TitleOf(run.differences[0]));
+    for (const Difference& one : run.differences) {
+      if (one.severity != cause.severity) continue;
+      symptoms.insert({CheckOf(one.kind).name, FamilyOf(one.object),
+                       absl::StrReplaceAll(GenericPath(one.field), {{"[]", "[*]"}}), one.stem,
+                       run.trigger});
     }
-    root.set_title(TitleOf(difference));
-    root.set_id(IdOf({.differences = {difference}, .results = {}}));
-    root.set_property(RequirementOf(difference.kind).name);
-    root.set_expected(RequirementOf(difference.kind).text);
   }
-  finding.mutable_triggers()->Assign(set.triggers.begin(), set.triggers.end());
-  finding.mutable_complexity()->Assign(set.complexity.begin(), set.complexity.end());
+  finding.mutable_roots()->Assign(cause.roots.begin(), cause.roots.end());
+  finding.mutable_titles()->Assign(titles.begin(), titles.end());
+  for (const uint32_t part : ComplexityOf(search.results()[cause.results[0]]))
+    finding.add_complexity(part);
+  for (const auto& [check, object, field, stem, trigger] : symptoms) {
+    reports::ShardFinding::Symptom& symptom = *finding.add_symptoms();
+    symptom.set_check(check);
+    symptom.set_object(object);
+    symptom.set_field(field);
+    symptom.set_stem(stem);
+    symptom.set_trigger(trigger);
+  }
+}
+
+void Summarize(reports::CauseReport& report) {
+  if (!report.has_shard()) return;
+  const reports::ShardFinding& finding = report.shard();
+  report.set_id(IdOf({finding.roots().begin(), finding.roots().end()}));
+  Texts titles(finding.titles().begin(), finding.titles().end());
+  titles.erase(report.title());
+  report.mutable_also_violates()->Assign(titles.begin(), titles.end());
+  report.clear_matches();
+  // No run without faults shows the name of an extra object. As there, three values make it random.
+  std::map<std::string, Texts> names;
+  for (const auto& symptom : finding.symptoms()) {
+    if (symptom.check() == "extra") names[symptom.stem()].insert(symptom.object());
+  }
+  std::map<std::array<std::string, 3>, Texts> triggers;
+  for (const auto& one : finding.symptoms()) {
+    const std::string& object = names[one.stem()].size() >= 3 ? one.stem() : one.object();
+    triggers[{one.check(), object, one.field()}].insert(one.trigger());
+  }
+  // Symptoms share a rule only if the same faults cause them.
+  std::map<std::pair<bool, Texts>, std::array<Texts, 3>> rules;
+  for (const auto& [symptom, faults] : triggers) {
+    std::array<Texts, 3>& lists = rules[{!symptom[2].empty(), Shortest(faults)}];
+    for (size_t i = 0; i < lists.size(); ++i) {
+      if (!symptom[i].empty()) lists[i].insert(symptom[i]);
+    }
+  }
+  for (const auto& [key, lists] : rules) {
+    config::Match match;
+    match.mutable_check()->Assign(lists[0].begin(), lists[0].end());
+    match.mutable_object()->Assign(lists[1].begin(), lists[1].end());
+    match.mutable_field()->Assign(lists[2].begin(), lists[2].end());
+    match.mutable_fault()->Assign(key.second.begin(), key.second.end());
+    report.add_matches(config::MatchText(match));
+  }
+}
+
+void DropWeakerFindings(reports::Result& result) {
+  Texts roots;
+  for (const CauseReport& bug : result.causes())
+    roots.insert(bug.shard().roots().begin(), bug.shard().roots().end());
+  for (CauseReport& warning : std::exchange(*result.mutable_warnings(), {})) {
+    if (absl::c_any_of(warning.shard().roots(),
+                       [&](const auto& root) { return roots.contains(root); }))
+      continue;
+    warning.set_number(static_cast<uint32_t>(result.warnings_size() + 1));
+    *result.add_warnings() = std::move(warning);
+  }
 }
 
 void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard) {

@@ -10,9 +10,14 @@
 
 namespace try_ {
 
-// Fills `report.shard` for a cause of the search. `differences` are those of `report`.
-void AddRoots(const Search& search, const Cause& cause, const Differences& differences,
-              reports::CauseReport& report);
+// Fills `report.shard` for a cause of the search.
+void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& report);
+
+// Derives a finding's id, its other effects and the rules that accept it from `report.shard`.
+void Summarize(reports::CauseReport& report);
+
+// Removes the warnings that have the cause of a bug.
+void DropWeakerFindings(reports::Result& result);
 
 // Adds the search's campaign, the digests of the files that it names, and its first faults.
 void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard);

@@ -13,6 +13,7 @@
 #include "reports/merge.h"
 #include "reports/render/details.h"
 #include "reports/result.h"
+#include "try/results/shard.h"
 #include "try/sandbox/fault.h"
 
 namespace try_ {
@@ -30,6 +31,8 @@ auto OrderOf(const reports::Check& check) {
 void Sort(Result& result) {
   std::stable_sort(result.mutable_checks()->pointer_begin(), result.mutable_checks()->pointer_end(),
                    [](const auto* a, const auto* b) { return OrderOf(*a) < OrderOf(*b); });
+  std::stable_sort(result.mutable_rules()->pointer_begin(), result.mutable_rules()->pointer_end(),
+                   [](const auto* a, const auto* b) { return a->match() < b->match(); });
   const absl::Span<const FaultDefinition> kinds = FaultDefinitions();
   const auto rank = [&](const reports::Figure* figure) {
     return absl::c_find_if(kinds, [&](const auto& kind) { return figure->name() == kind.plural; });
@@ -54,8 +57,11 @@ void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
   using Form = std::pair<std::string, std::string>;
   std::vector<std::pair<Form, std::vector<std::string>>> groups;
   size_t combined = 0;
-  for (const auto& [complexity, text] : others) {
+  for (auto [complexity, text] : others) {
     finding.add_seen_in(text);
+    // The list of schedules has the status codes.
+    if (MatchesGlob("*\" is temporarily rejected with HTTP *", text))
+      text.erase(text.rfind(" with "));
     if (absl::StrContains(text, "; then ")) {
       ++combined;
       continue;
@@ -66,7 +72,8 @@ void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
     const Form form(text.substr(0, begin), text.substr(end));
     auto group = absl::c_find_if(groups, [&](const auto& one) { return one.first == form; });
     if (group == groups.end()) group = groups.insert(group, {form, {}});
-    group->second.push_back(text.substr(begin, end - begin));
+    const std::string part = text.substr(begin, end - begin);
+    if (!absl::c_linear_search(group->second, part)) group->second.push_back(part);
   }
   finding.clear_other_triggers();
   for (auto& [form, parts] : groups) {
@@ -104,15 +111,13 @@ void LinkChecks(Result& result) {
   }
 }
 
-// Adds the numbers of present and gone entries of `result.known` to its headline.
-void CountKnown(Result& result) {
-  const size_t gone =
-      absl::c_count_if(result.known(), [](const auto& one) { return one.schedules() == 0; });
-  const size_t present = result.known_size() - gone;
-  std::string* headline = result.mutable_headline();
-  if (present > 0 && headline->starts_with("no bugs")) headline->insert(2, " new");
-  if (present > 0) absl::StrAppend(headline, "; ", Plural(present, "known finding"));
-  if (gone > 0) absl::StrAppend(headline, "; ", Plural(gone, "known finding"), " gone");
+// Adds the numbers of used and unused rules to the headline.
+void CountRules(Result& result) {
+  const size_t unused =
+      absl::c_count_if(result.rules(), [](const auto& one) { return one.runs() == 0; });
+  const size_t used = result.rules_size() - unused;
+  if (used > 0) absl::StrAppend(result.mutable_headline(), "; ", Plural(used, "rule"), " used");
+  if (unused > 0) absl::StrAppend(result.mutable_headline(), "; ", Plural(unused, "unused rule"));
 }
 
 // Returns a workload's result with its name in all texts, and numbers that follow those of `all`.
@@ -157,9 +162,12 @@ Result Labelled(Result result, const Result& all) {
 
 void Conclude(Result& result) {
   Sort(result);
+  if (!result.has_shard()) DropWeakerFindings(result);
   LinkChecks(result);
-  for (reports::CauseReport* finding : reports::FindingsOf(result))
+  for (reports::CauseReport* finding : reports::FindingsOf(result)) {
     SummarizeTriggers(result, *finding);
+    Summarize(*finding);
+  }
   if (result.has_shard()) {  // Its reports must not look like a pass.
     result.add_incomplete(reports::kOnlyAShard);
     reports::Check& check = *result.add_checks();
@@ -191,13 +199,13 @@ void Conclude(Result& result) {
   if (!campaign.untested().empty()) qualify(Plural(campaign.untested_size(), "untested fault"));
   if (!campaign.virtual_clock() && !campaign.writes().empty())
     qualify("in real time, so long timers were not tested");
-  CountKnown(result);
+  CountRules(result);
   if (result.has_shard() && !result.headline().starts_with(reports::kOnlyAShard))
     qualify(reports::kOnlyAShard);
 }
 
 Result CombineWorkloads(const std::vector<Result>& workloads,
-                        const std::vector<reports::KnownReport>& gone) {
+                        const std::vector<reports::RuleUse>& unused) {
   Result all = reports::NewResult(reports::kTryCommand);
   size_t failed = 0, undecided = 0, qualified = 0, sampled = 0, planned = 0;
   for (const Result& workload : workloads) {
@@ -209,7 +217,7 @@ Result CombineWorkloads(const std::vector<Result>& workloads,
     undecided += workload.causes().empty() && !passed ? 1 : 0;
     qualified += passed && workload.headline() != "no bugs" ? 1 : 0;
   }
-  all.mutable_known()->Add(gone.begin(), gone.end());
+  all.mutable_rules()->Add(unused.begin(), unused.end());
   reports::AddUp(all);
   std::set<std::string> bugs;
   for (const reports::CauseReport& cause : all.causes()) bugs.insert(cause.id());
@@ -230,7 +238,7 @@ Result CombineWorkloads(const std::vector<Result>& workloads,
   all.mutable_campaign()->set_planned_runs(planned);
   if (planned > 0) absl::StrAppend(&headline, "; ", SampleText(all.campaign()));
   all.set_headline(headline);
-  CountKnown(all);
+  CountRules(all);
   return all;
 }
 
@@ -254,9 +262,9 @@ std::string SummaryText(const std::vector<Result>& workloads, const Result& comb
   std::string text = "\n== Summary\n";
   for (const Result& one : workloads)
     absl::StrAppendFormat(&text, "%-*s  %s\n", width, one.workload(), one.headline());
-  Result known;
-  *known.mutable_known() = combined.known();
-  for (const std::string& line : reports::NoticesOf(known)) absl::StrAppend(&text, line, "\n");
+  Result rules;
+  *rules.mutable_rules() = combined.rules();
+  for (const std::string& line : reports::NoticesOf(rules)) absl::StrAppend(&text, line, "\n");
   return absl::StrCat(text, "\nverdict: ", combined.headline(), "\n");
 }
 

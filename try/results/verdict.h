@@ -17,9 +17,9 @@ namespace try_ {
 void Conclude(reports::Result& result);
 
 // Returns one concluded result for several, in which each finding and line names its workload.
-// `gone` lists further known findings, which did not occur.
+// `unused` lists further rules, which never matched.
 reports::Result CombineWorkloads(const std::vector<reports::Result>& workloads,
-                                 const std::vector<reports::KnownReport>& gone = {});
+                                 const std::vector<reports::RuleUse>& unused = {});
 
 // Returns the exit code that matters most: a bug, then invalid input, then an incomplete search.
 int ExitCodeOf(const std::vector<reports::Result>& workloads);
@@ -27,7 +27,7 @@ int ExitCodeOf(const std::vector<reports::Result>& workloads);
 // Returns the line that precedes a workload's report.
 std::string WorkloadHeading(const std::string& name, bool is_first);
 
-// Returns a line for each workload and each known finding, and the verdict of `combined`.
+// Returns a line for each workload and each rule, and the verdict of `combined`.
 std::string SummaryText(const std::vector<reports::Result>& workloads,
                         const reports::Result& combined);
 

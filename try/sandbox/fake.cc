@@ -11,15 +11,14 @@
 //   slow-status      after a crash, corrects the status only after five minutes
 //   unlucky          after a crash, writes a wrong status with an odd seed
 //   two-leaks        leaks one ConfigMap after a lost response, and two after a crash
-//   racy             writes a wrong status if events are reordered
+//   racy             leaks a ConfigMap if events are reordered
 //   noisy            is correct but not deterministic, and its first fault misses
 //   many             is correct, and first creates five numbered ConfigMaps
 //   second-crash     after a crash, makes an extra write after which it cannot recover
 //   phases           omits a ConfigMap after a crash in its first phase
 //   phases-worse     also deletes it after a crash in its second phase
-//   any-order        creates three ConfigMaps in varying order, unless one of them exists
-//   any-order-back   the same, but its sequence of orders differs
 //   counter          counts its starts in the Task's status
+//   phases-counter   combines the two
 //   heartbeat        is correct, takes a Lease and writes periodically
 //   misses           is correct, but the sandbox fails to inject faults into its writes
 //   cached           creates and deletes a Pod, and permits stale reads of Tasks and Pods
@@ -55,7 +54,7 @@
 #include "base/sha256.h"
 #include "google/protobuf/util/json_util.h"
 #include "nlohmann/json.hpp"
-#include "try/sandbox/sandbox.pb.h"
+#include "try/sandbox/fake_facts.h"
 
 namespace try_::protocol {
 namespace {
@@ -84,7 +83,7 @@ std::string Save(const Objects& objects, int steps_done) {
   snapshot.set_steps_done(steps_done);
   for (const auto& [key, object] : objects) {
     const std::string name = UniqueId();
-    std::ofstream("objects/" + name) << object;
+    SaveFakeObject(".", name, object.dump());
     (*snapshot.mutable_objects())[key] = name;
   }
   const std::string temporary = UniqueId();
@@ -106,6 +105,7 @@ std::string ShapeOf(const Json& object) {
   std::string shape = metadata.value("generateName", metadata.value("name", ""));
   const Json status = object.value("status", Json::object());
   for (const auto& field : status.items()) shape += " " + field.key();
+  shape += status.value("phase", "");
   return shape;
 }
 
@@ -176,7 +176,11 @@ class FakeRun {
     trace.close();
     Health& health = *ended.mutable_health();
     health.add_conditions("Task/default/a Known=True");
-    if (!error_.empty()) health.add_errors(error_);
+    if (!error_.empty()) {
+      Problem& problem = *health.add_problems();
+      problem.set_text(error_);
+      if (error_.starts_with("panic")) problem.set_kind(Problem::PANIC);
+    }
     ended.set_fault_fired(fired_ || fault_.write().occurrence() == 0);
     ended.add_watched("/Job");
     if (variant_ == "cached") {
@@ -219,12 +223,11 @@ class FakeRun {
       log_.push_back(exists ? "using other-password" : "using first-password");
       Store(exists ? "update" : "create", "/secret", secret);
     }
-    if (variant_.starts_with("phases")) GoThroughPhases();
-    if (variant_.starts_with("any-order")) CreateInAnyOrder();
-    if (variant_ == "counter") {
+    if (variant_.ends_with("counter")) {
       SetStatus("starts", objects_[kTask].value("/status/starts"_json_pointer, 0) + 1);
     }
-    if (variant_ == "racy" && fault_.order() == 2) SetStatus("phase", "Waiting");
+    if (variant_.starts_with("phases")) GoThroughPhases();
+    if (variant_ == "racy" && fault_.order() == 2) CreateAll("a");
     if (variant_ == "noisy") log_.push_back("read " + UniqueId());
     for (char n = '1'; variant_ == "many" && n <= '5'; ++n) {
       if (!objects_.contains({'/', n})) Store("create", {'/', n}, NewObject("ConfigMap", {n}, {}));
@@ -239,13 +242,6 @@ class FakeRun {
       if (!objects_.contains("/pod")) Store("create", "/pod", pod);
       Store("delete", "/pod", pod);
     }
-  }
-
-  void CreateInAnyOrder() {
-    std::string names = variant_ == "any-order" ? "abc" : "cba";
-    std::rotate(names.begin(), names.begin() + static_cast<int>(seed_ % 3), names.end());
-    if (objects_.contains("/a") || objects_.contains("/b") || objects_.contains("/c")) return;
-    CreateAll(names);
   }
 
   void GoThroughPhases() {
@@ -344,7 +340,9 @@ class FakeRun {
     write.set_changed(write.code() == 200 && after != objects_);
     write.set_faulted(Hits(write));
     fired_ = fired_ || write.faulted();
-    if (write.faulted() && fault_.kind() == Fault::LOST_REQUEST) return false;
+    const bool fails =
+        fault_.kind() == Fault::LOST_REQUEST || fault_.kind() == Fault::REJECTED_WRITE;
+    if (write.faulted() && fails) return false;
     if (write.changed()) objects_ = after;
     write.set_cluster_pending(verb == "create");
     Report(write);

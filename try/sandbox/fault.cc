@@ -13,8 +13,9 @@ namespace {
 
 using Kind = Fault::Kind;
 
-// High enough that rejections normally continue until the controller is idle.
-constexpr uint32_t kRejectionsMax = 1000;
+// Outlasts client-go's retry.DefaultRetry. A controller that reports each error in a status that it
+// watches would retry for as long as the rejections last.
+constexpr uint32_t kRejectionsMax = 10;
 
 constexpr FaultDefinition kDefinitions[] = {
     {Kind::kNone, protocol::Fault::NONE, "crash", "crash", "crashes",
@@ -44,8 +45,16 @@ constexpr FaultDefinition kDefinitions[] = {
      "graceful shutdowns", "the controller receives SIGTERM after $writes"},
     {Kind::kPausedLeader, protocol::Fault::PAUSED_LEADER, "paused-leader", "paused leader",
      "paused leaders", "the leader is paused until it has lost its lock"},
+    {Kind::kLostLease, protocol::Fault::LOST_LEASE, "lost-lease", "lost Lease", "lost Leases",
+     "the leader cannot renew its lock after $point"},
+    {Kind::kConflict, protocol::Fault::CONFLICT, "conflict", "conflict", "conflicts",
+     "another writer touches the object just before $writes"},
     {Kind::kRejectedWrite, protocol::Fault::REJECTED_WRITE, "rejected-write", "rejected write",
      "rejected writes", "$writes is temporarily rejected with HTTP $code"},
+    {Kind::kDeletedChild, protocol::Fault::DELETED_CHILD, "deleted-child", "deleted child",
+     "deleted children", "another actor deletes the object just after $writes"},
+    {Kind::kUndoneWrite, protocol::Fault::UNDONE_WRITE, "undone-write", "undone write",
+     "undone writes", "another actor at once undoes $writes"},
     {Kind::kSecondProcess, protocol::Fault::SECOND_PROCESS, "second-process",
      "run with two processes", "runs with two processes", "two controller processes run at once"},
     {Kind::kBusyCluster, protocol::Fault::BUSY_CLUSTER, "busy-cluster", "busy cluster",
@@ -115,6 +124,8 @@ std::string Describe(const Fault& fault, const std::vector<std::string>& writes)
       text, {{"$writes", absl::StrCat("\"", absl::StrJoin(writes, "\", or \""), "\"")},
              {"$target", fault.target},
              {"$kind", kind},
+             {"$point", fault.write.step == 0 ? "the first convergence"
+                                              : absl::StrCat("step ", fault.write.step)},
              {"$state", kind.empty() ? "state" : kind + " objects"},
              {"$code", absl::StrCat(fault.code)},
              {"$duration", absl::FormatDuration(absl::Seconds(fault.seconds))}});
@@ -142,6 +153,7 @@ protocol::Fault ToProto(const Fault& fault) {
   message.set_snapshot(fault.snapshot);
   message.set_code(static_cast<int32_t>(fault.code));
   if (fault.kind == Kind::kRejectedWrite) message.set_max_rejections(kRejectionsMax);
+  message.set_at_convergence(fault.at_convergence);
   message.set_order(fault.order);
   message.set_seconds(fault.seconds);
   return message;

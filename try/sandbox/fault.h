@@ -48,6 +48,10 @@ struct Fault {
     kMissedSteps,
     kFailedRead,
     kRace,
+    kConflict,
+    kDeletedChild,
+    kUndoneWrite,
+    kLostLease,
   };
   Kind kind = Kind::kNone;
   WriteTarget write = {};     // For kStaleState, the first write that the stale state lacks.
@@ -58,6 +62,7 @@ struct Fault {
   uint32_t steps = 1;         // The number of workload steps in kEarlyStep and kMissedSteps.
   uint32_t order = 0;  // With any kind, seeds the order of inputs and threads. kRace needs it.
   bool refuses_streaming = false;  // Whether kStaleState makes the client give up streaming lists.
+  bool at_convergence = false;     // Postpones kDeletedChild or kUndoneWrite.
   friend auto operator<=>(const Fault&, const Fault&) = default;
 };
 

@@ -24,6 +24,8 @@ struct RunRequest {
   uint32_t repetition = 0;        // Distinguishes executions that should be equal.
   bool avoids_shortcuts = false;  // See protocol::RunRequest::longest_wait_ms.
   bool old_version = false;       // Run the upgrade-from command instead of the controller.
+  uint32_t skipped_versions = 0;  // Shifts all new resourceVersions.
+  uint32_t skipped_seconds = 0;   // Shifts the clock.
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };
 

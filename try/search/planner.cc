@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/hash.h"
+#include "try/oracles/permitted.h"
 #include "try/search/targets.h"
 
 namespace try_ {
@@ -18,8 +19,6 @@ constexpr size_t kTerminationsMax = 4;
 constexpr size_t kStaleSamplesAtEnd = 10;
 constexpr size_t kStaleSamplesEarlier = 3;
 
-// Six orders miss a race that half of all orders show once in 64 campaigns.
-constexpr uint32_t kOrders = 6;
 constexpr uint32_t kThoroughOrders = 32;
 // Longer than a Pod's default grace period.
 constexpr uint32_t kDowntimeSeconds = 60;
@@ -41,14 +40,6 @@ std::vector<size_t> ControllerChanges(const RunRecord& record, size_t count) {
     if (write.by() == WriteRecord::CONTROLLER && IsFaultTarget(write)) indexes.push_back(i);
   }
   return indexes;
-}
-
-const std::string& StateBefore(const Segment& segment, size_t index) {
-  while (index-- > 0) {
-    const std::string& snapshot = segment.record->writes[index].snapshot();
-    if (!snapshot.empty()) return snapshot;
-  }
-  return segment.request.snapshot;
 }
 
 // A stale state is identified by the index of the first write that it lacks. Returns the states
@@ -163,8 +154,7 @@ bool Planner::Selects(Fault::Kind kind) const {
   using enum Fault::Kind;
   if (!options_.faults.empty()) return options_.faults.contains(DefinitionOf(kind).key);
   if (kind == kBusyCluster && options_.busy) return true;
-  return options_.thorough ||
-         (kind != kRejectedWrite && kind != kSecondProcess && kind != kBusyCluster);
+  return options_.thorough || (kind != kSecondProcess && kind != kBusyCluster);
 }
 
 std::vector<RunRequest> Planner::RunsAfter(const History& history,
@@ -214,14 +204,48 @@ void Planner::AddWriteFaults(const RunRecord& reference, std::vector<Fault>& fau
   for (const size_t i : changes) {
     faults.push_back({.kind = Fault::Kind::kLostResponse, .write = targets[i]});
     faults.push_back({.kind = Fault::Kind::kLostRequest, .write = targets[i]});
-    for (const uint32_t code : {409u, 403u, 429u, 500u}) {
-      faults.push_back({.kind = Fault::Kind::kRejectedWrite, .write = targets[i], .code = code});
-    }
+  }
+  std::set<std::string> groups;
+  for (const size_t i : changes) {
+    if (groups.insert(GroupOf(reference.writes[i])).second || options_.thorough)
+      AddGroupFaults(reference, i, targets[i], faults);
   }
   // SIGTERM usually leaves the same state as a crash, so a sample is enough.
   for (const size_t i : options_.thorough ? changes : Spread(changes, kTerminationsMax)) {
     faults.push_back({.kind = Fault::Kind::kTermination, .write = targets[i]});
   }
+}
+
+// Adds the faults that are injected once for each group of writes.
+void Planner::AddGroupFaults(const RunRecord& reference, size_t index, const WriteTarget& target,
+                             std::vector<Fault>& faults) const {
+  const WriteRecord& write = reference.writes[index];
+  if (write.conditional()) faults.push_back({.kind = Fault::Kind::kConflict, .write = target});
+  for (const uint32_t code : {403u, 429u, 500u}) {
+    if (write.verb() != "exec" || code == 500)
+      faults.push_back({.kind = Fault::Kind::kRejectedWrite, .write = target, .code = code});
+  }
+  // A child is an object that only the controller creates, and that lasts until convergence.
+  const auto point = absl::c_find_if(
+      reference.converged, [&](const protocol::Converged& one) { return one.writes() > index; });
+  const std::string title = snapshots_.TitleOf(write);
+  const Object* object = snapshots_.Get(write.snapshot()).Find(title);
+  if (!write.subresource().empty() || object == nullptr || object->is_deleting ||
+      point == reference.converged.end() ||
+      snapshots_.Get(point->snapshot()).FindUid(object->uid) == nullptr ||
+      snapshots_.Get(options_.start).Find(title) != nullptr) {
+    return;
+  }
+  for (const WriteRecord& other : reference.writes) {
+    if (other.kind() == write.kind() && other.name() == write.name() &&
+        (other.by() == WriteRecord::USER ||
+         (other.by() == WriteRecord::CLUSTER && other.verb() == "create")))
+      return;
+  }
+  faults.push_back({.kind = Fault::Kind::kDeletedChild, .write = target});
+  const Segment whole = WholeRun({.snapshot = options_.start}, reference);
+  if (snapshots_.Get(StateBefore(whole, index)).FindUid(object->uid) != nullptr)
+    faults.push_back({.kind = Fault::Kind::kUndoneWrite, .write = target});
 }
 
 // Delays the watch on each kind that changes. Disconnects it in each workload step in which an
@@ -261,6 +285,11 @@ void Planner::AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault
     faults.push_back({.kind = Fault::Kind::kPausedLeader});
     faults.push_back({.kind = Fault::Kind::kSecondProcess});
   }
+  // The Lease is lost before the first step, if there is one.
+  const size_t steps = std::max<size_t>(options_.thorough ? options_.workload.size() : 0, 1);
+  for (int32_t step = 0;
+       std::cmp_less(step, steps) && WorksAsLeader(reference) && !IsFocused(reference); ++step)
+    faults.push_back({.kind = Fault::Kind::kLostLease, .write = {.step = step}});
   if (absl::c_any_of(reference.writes, [](const WriteRecord& write) {
         return write.by() == WriteRecord::CONTROLLER && IsSignificant(write) &&
                write.cluster_pending();

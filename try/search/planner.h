@@ -52,6 +52,8 @@ class Planner {
   bool Selects(Fault::Kind kind) const;
   std::vector<size_t> TargetsIn(const RunRecord& record) const;
   void AddWriteFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
+  void AddGroupFaults(const RunRecord& reference, size_t index, const WriteTarget& target,
+                      std::vector<Fault>& faults) const;
   void AddWatchFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddRestartFaults(const History& history, std::vector<Fault>& faults) const;

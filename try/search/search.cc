@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
+#include "try/oracles/learn.h"
 #include "try/oracles/state.h"
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
@@ -82,10 +83,9 @@ absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
   }
   for (const protocol::Converged& point : record.converged) {
     if (!point.violations().empty()) return InvariantError(point.violations(0), "");
-    if (point.allowed_outcome().empty()) continue;
+    if (point.states().empty()) continue;
     return absl::InvalidArgumentError(absl::StrCat(
-        "allow-outcome ", point.allowed_outcome(),
-        " also holds without faults, so states would not be compared; make it more specific"));
+        "the rule's state ", point.states(0), " also holds without faults; make it more specific"));
   }
   if (std::any_of(record.writes.begin(), record.writes.end(),
                   std::mem_fn(&WriteRecord::out_of_focus)) &&
@@ -117,21 +117,21 @@ absl::Status CheckNoInvalidWrites(const RunRecord& record, SnapshotStore& snapsh
 }
 
 // Returns an error after a panic, even a recovered one. The state then depends on where the work
-// was cut short, so it cannot serve as the expected state. See sandbox/internal/health/errors.go.
+// was cut short, so it cannot serve as the expected state.
 absl::Status CheckNoPanic(const protocol::Health& health) {
-  for (const std::string& error : health.errors()) {
-    if (!error.starts_with("the controller panicked")) continue;
+  for (const protocol::Problem& problem : health.problems()) {
+    if (problem.kind() != protocol::Problem::PANIC) continue;
     return absl::InvalidArgumentError(
         "the controller panicked without any fault; if a webhook normally sets defaults, apply its "
-        "configuration, or add a part of the panic to allow-error in stopgap.yaml");
+        "configuration, or accept the panic with a rule for the check `error`");
   }
   return absl::OkStatus();
 }
 
-// Adds a reason for each binary file of a stub that differs between the reference runs. Its digest
+// Adds a problem for each binary file of a stub that differs between the reference runs. Its digest
 // is masked, so nothing of it is compared. See viewOf in sandbox/internal/sandbox/stub_files.go.
-void AddOpaqueFiles(const RunRecord& reference, const std::vector<IgnoreRule>& rules,
-                    SnapshotStore& snapshots, protocol::Health& health) {
+void AddOpaqueFiles(const RunRecord& reference, const Rules& rules, SnapshotStore& snapshots,
+                    std::set<size_t>& used, protocol::Health& health) {
   std::set<std::string> paths;
   for (const protocol::Converged& point : reference.converged) {
     const Object* state = snapshots.Get(point.snapshot()).Find(kExternalState);
@@ -141,36 +141,18 @@ void AddOpaqueFiles(const RunRecord& reference, const std::vector<IgnoreRule>& r
     }
   }
   for (const std::string& path : paths) {
-    const auto ignores = [&](const IgnoreRule& rule) {
-      return Ignores(rule, {.object = kExternalState, .field = path});
-    };
-    if (std::any_of(rules.begin(), rules.end(), ignores)) continue;
-    health.add_unmet(absl::StrCat(
+    Difference difference = {.object = kExternalState, .field = path};
+    if (!rules.Apply(difference, {}, used) || difference.severity == Severity::kWarning) continue;
+    health.add_problems()->set_text(absl::StrCat(
         "the stub's binary file ", path,
-        " differs in every run; keep its state as JSON or text, or add external:", path,
-        " to ignore in stopgap.yaml"));
+        " differs in every run; keep its state as JSON or text, or ignore it with a rule that "
+        "matches {object: [external], field: [",
+        path, "]}"));
   }
 }
 
-// Returns whether further reference runs also have the cause's field values. The first two can miss
-// a choice among few values, such as the iteration order of a map.
-bool VariesWithoutFaults(const Cause& cause, const std::string& start, Runner& runner,
-                         Oracle& oracle) {
-  constexpr uint32_t kReferenceRunsMax = 8;
-  for (const Difference& difference : cause.differences) {
-    if (difference.kind != Difference::Kind::kField) return false;
-  }
-  for (RunRequest request = {.snapshot = start, .seed = 1}; request.seed <= kReferenceRunsMax;
-       ++request.seed) {
-    const RunRecord* run = runner.Run(request);
-    if (run == nullptr || run->end != RunRecord::End::kConverged) return false;
-    const Differences found = oracle.Check({WholeRun(request, *run)});
-    const auto is_shown = [&](const Difference& root) {
-      return Shows(found, {.differences = {root}, .results = {}});
-    };
-    if (std::all_of(cause.differences.begin(), cause.differences.end(), is_shown)) return true;
-  }
-  return false;
+std::vector<config::Rule> RulesOf(const config::Campaign& campaign) {
+  return {campaign.rules().begin(), campaign.rules().end()};
 }
 
 std::string Approximately(int64_t ms) {
@@ -184,22 +166,41 @@ Search::Search(SearchOptions options)
     : options_(std::move(options)), snapshots_(options_.pool.directory), pool_(options_.pool) {}
 
 absl::Status Search::Open() {
-  for (const std::string& rule : campaign().ignore())
-    RETURN_IF_ERROR(ParseIgnoreRule(rule).status());
+  for (const config::Rule& rule : campaign().rules()) {
+    if (rule.match().check().empty() && rule.match().field().empty()) {
+      return absl::InvalidArgumentError(absl::StrCat("the rule with the reason ", rule.reason(),
+                                                     " needs `check` or `field` in its match"));
+    }
+  }
   ASSIGN_OR_RETURN(opened_, pool_.Open());
   return absl::OkStatus();
 }
 
-absl::Status Search::Begin() {
-  OracleOptions oracle;
-  oracle.at_most_once = {campaign().at_most_once().begin(), campaign().at_most_once().end()};
-  oracle.may_repeat = {campaign().may_repeat().begin(), campaign().may_repeat().end()};
-  for (const std::string& rule : campaign().ignore()) {
-    ASSIGN_OR_RETURN(oracle.ignore.emplace_back(), ParseIgnoreRule(rule));
+// Keeps the problems that make the result inconclusive.
+void Search::SetHealth(protocol::Health health) {
+  const Rules rules(RulesOf(campaign()));
+  const auto problems = std::exchange(*health.mutable_problems(), {});
+  health_ = std::move(health);
+  for (protocol::Problem problem : problems) {
+    const bool is_unready = problem.kind() == protocol::Problem::UNREADY;
+    Difference one = {.kind = is_unready ? Difference::Kind::kUnready : Difference::Kind::kError,
+                      .object = problem.subject(),
+                      .found = problem.text()};
+    if (problem.kind() == protocol::Problem::REJECTION ||  // It may be a probe.
+        (problem.kind() != protocol::Problem::UNMET &&
+         (!rules.Apply(one, {}, reference_rules_) || one.severity == Severity::kWarning)))
+      continue;
+    if (is_unready) {
+      absl::StrAppend(problem.mutable_text(),
+                      "; if that is intended, add a rule that matches {check: [unready], object: [",
+                      problem.subject(), "]}");
+    }
+    *health_.add_problems() = problem;
   }
+}
+
+absl::Status Search::Begin() {
   results_.clear();
-  oracle.start = opened_.snapshot();
-  oracle_ = std::make_unique<Oracle>(pool_, snapshots_, oracle);
   const bool has_cluster_faults = absl::c_any_of(
       campaign().cluster_fault(), [](const std::string& fault) { return fault != kBusy; });
   const RunRequest without_faults = {.snapshot = opened_.snapshot(),
@@ -208,10 +209,11 @@ absl::Status Search::Begin() {
   if (reference != nullptr && reference->end == RunRecord::End::kConverged) {
     pool_.set_longest_wait_ms(reference->longest_wait_ms);
     if (has_cluster_faults) pool_.Prefetch(without_faults, 1);
-    reference = oracle_->Learn();
+    PrefetchExperiments(opened_.snapshot(), pool_);
+    reference = pool_.Run({.snapshot = opened_.snapshot()});
   }
   if (reference == nullptr) return absl::CancelledError("interrupted");
-  health_ = reference->health;
+  SetHealth(reference->health);
   if (reference->end != RunRecord::End::kConverged) return RunError(*reference);
   RETURN_IF_ERROR(CheckControllerWrote(*reference));
   if (absl::Status status = CheckInputs(*reference, snapshots_); !status.ok()) {
@@ -220,16 +222,30 @@ absl::Status Search::Begin() {
   }
   RETURN_IF_ERROR(CheckNoInvalidWrites(*reference, snapshots_));
   RETURN_IF_ERROR(CheckNoPanic(health_));
+  oracle_ = std::make_unique<Oracle>(
+      *reference, pool_, snapshots_,
+      OracleOptions{opened_.snapshot(),
+                    {campaign().at_most_once().begin(), campaign().at_most_once().end()},
+                    RulesOf(campaign())});
+  if (was_interrupted()) return absl::CancelledError("interrupted");
   if (has_cluster_faults) {
     const RunRecord* baseline = pool_.Run(without_faults);
     if (baseline == nullptr) return absl::CancelledError("interrupted");
     if (baseline->end != RunRecord::End::kConverged) return RunError(*baseline);
     cluster_fault_effects_ =
-        Compare(snapshots_.Get(baseline->snapshot), snapshots_.Get(reference->snapshot));
+        CompareStates(snapshots_.Get(baseline->snapshot), snapshots_.Get(reference->snapshot));
     // A cluster fault may rightly leave a resource unready.
-    *health_.mutable_unmet() = baseline->health.unmet();
+    protocol::Health health = reference->health;
+    health.clear_problems();
+    for (const RunRecord* run : {reference, baseline}) {
+      for (const protocol::Problem& problem : run->health.problems()) {
+        if ((problem.kind() >= protocol::Problem::UNREADY) == (run == baseline))
+          *health.add_problems() = problem;
+      }
+    }
+    SetHealth(health);
   }
-  AddOpaqueFiles(*reference, oracle.ignore, snapshots_, health_);
+  AddOpaqueFiles(*reference, Rules(RulesOf(campaign())), snapshots_, reference_rules_, health_);
   if (campaign().has_upgrade_from()) RETURN_IF_ERROR(CheckOldVersion());
   reference_ = reference;
   labels_ = LabelsOf(*reference, snapshots_);
@@ -333,8 +349,12 @@ void Search::Explore() {
     const bool is_shut_down = record.end == RunRecord::End::kTerminated;
     const bool differs = !is_shut_down && Check(*history, next.position);
     // Further faults in a failed history would only find the same bug again.
+    const auto is_known_bug = [&](size_t rule) {
+      return !campaign().rules(static_cast<int>(rule)).match().fault().empty();
+    };
     const bool goes_on =
-        is_shut_down || (planned_.size() == plan_size_ && !HasError(results_.back().differences));
+        is_shut_down || (planned_.size() == plan_size_ && !HasError(results_.back().differences) &&
+                         absl::c_none_of(results_.back().rules, is_known_bug));
     std::vector<uint32_t> position = next.position;
     position.push_back(0);
     for (PlannedRun& run : goes_on ? plan.After(*history) : std::vector<PlannedRun>()) {
@@ -356,26 +376,6 @@ void Search::Explore() {
     LookBeyondHorizon();
   }
   causes_ = GroupByCause(results_);
-  for (Cause& cause : causes_) {
-    cause.occurs_without_faults |=
-        cause.IsBug() && VariesWithoutFaults(cause, opened_.snapshot(), pool_, *oracle_);
-  }
-  if (options_.shard.count > 1) SplitByRoots();
-}
-
-// Replaces the causes that need a fault with the sets of roots that `merge` will group.
-void Search::SplitByRoots() {
-  std::erase_if(causes_, [](const Cause& cause) { return !cause.occurs_without_faults; });
-  const std::vector<Cause> without_faults = causes_;
-  for (Cause& part : GroupByRoots(results_)) {
-    for (const Cause& other : without_faults) {
-      if (!absl::c_linear_search(other.results, part.results[0])) continue;
-      std::erase_if(part.differences, [&](const Difference& root) {
-        return absl::c_linear_search(other.differences, root);
-      });
-    }
-    if (!part.differences.empty()) causes_.push_back(std::move(part));
-  }
 }
 
 // Returns a history whose last fault has fired. Otherwise records the reason, unless interrupted.
@@ -404,7 +404,7 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
       history.push_back(*segment);
       return history;
     }
-    if (kind == kEarlyStep || kind == kMissedSteps ||
+    if (kind == kEarlyStep || kind == kMissedSteps || kind == kLostLease ||
         (kind == kFailedRead && !next.run.before.empty())) {
       return skip(UntestedFault::Reason::kImpossible);
     }
@@ -412,18 +412,24 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
   return skip(UntestedFault::Reason::kNeverFired);
 }
 
+RunResult Search::ResultOf(const History& history) {
+  const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
+  const std::vector<std::string> faults = FaultTexts(history, reference, labels_, snapshots_);
+  Verdict verdict = oracle_->Check(history, faults);
+  return {history, verdict.differences, verdict.rules,
+          RootsOf(history, verdict.differences, {reference}, snapshots_),
+          faults.empty() ? "" : faults.back()};
+}
+
 // Adds the result of a history, and returns whether it has any difference.
 bool Search::Check(const History& history, const std::vector<uint32_t>& position) {
-  RunResult& run = results_.emplace_back(
-      RunResult{.history = history, .differences = oracle_->Check(history), .position = position});
-  run.known = MatchKnown(options_.known, run, campaign().name(), snapshots_);
-  if (!HasError(run.differences) || !run.known.empty() || position.empty())
-    return !run.differences.empty();
-  const Differences roots = Roots(run.differences);
-  if (absl::c_none_of(announced_, [&](const auto& one) { return absl::c_includes(roots, one); })) {
-    announced_.push_back(roots);
-    options_.announce(absl::StrCat("found: ", TitleOf(roots[0]), ", when ", Describe(history)));
-  }
+  RunResult& run = results_.emplace_back(ResultOf(history));
+  run.position = position;
+  if (!HasError(run.differences)) return !run.differences.empty();
+  if (absl::c_none_of(run.roots, [&](const auto& root) { return announced_.contains(root); }))
+    options_.announce(
+        absl::StrCat("found: ", TitleOf(run.differences[0]), ", when ", Describe(history)));
+  announced_.insert(run.roots.begin(), run.roots.end());
   return true;
 }
 
@@ -443,11 +449,7 @@ absl::Status Search::Repeat(const Json& recording) {
 }
 
 absl::StatusOr<uint32_t> Search::Replay(const engine::Path& path) {
-  const auto check = [this](const History& history) {
-    return RunResult{.history = history, .differences = oracle_->Check(history)};
-  };
-  // As in the search, a difference that also occurs without faults is not a bug.
-  const RunResult baseline = check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)});
+  const RunResult baseline = ResultOf({WholeRun({.snapshot = opened_.snapshot()}, *reference_)});
   Replayer replayer(pool_, snapshots_, PlannerOptionsOf());
   absl::Status error;
   uint32_t executions = 0;
@@ -458,7 +460,7 @@ absl::StatusOr<uint32_t> Search::Replay(const engine::Path& path) {
     if (!histories.ok()) continue;
     ++executions;
     for (size_t i = 0; i < histories->size() && !has_bug; ++i) {
-      const RunResult result = check((*histories)[i]);
+      const RunResult result = ResultOf((*histories)[i]);
       if (!results_.empty() && result.differences.empty()) continue;
       results_ = {baseline, result};
       causes_ = GroupByCause(results_);

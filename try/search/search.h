@@ -20,7 +20,6 @@
 #include "try/oracles/oracle.h"
 #include "try/search/cause.h"
 #include "try/search/horizon.h"
-#include "try/search/known.h"
 #include "try/search/plan.h"
 #include "try/search/worker_pool.h"
 
@@ -32,8 +31,7 @@ struct ShardOptions {
 };
 
 struct SearchOptions {
-  WorkerPoolOptions pool;    // Its OpenRequest has the campaign.
-  KnownFindings known = {};  // Explore forms no causes from their histories.
+  WorkerPoolOptions pool;  // Its OpenRequest has the campaign.
   ShardOptions shard = {};
   std::optional<size_t> sample = {};  // The number of planned runs to execute, at most.
   // Receives a line with the plan, and one for each new bug.
@@ -87,7 +85,9 @@ class Search {
 
   // The reference run's health, also after Begin has failed because of the controller.
   const protocol::Health& health() const { return health_; }
-  bool is_inconclusive() const { return !health_.errors().empty() || !health_.unmet().empty(); }
+  bool is_inconclusive() const { return !health_.problems().empty(); }
+  // The indexes of the rules that accept problems of the reference run.
+  const std::set<size_t>& reference_rules() const { return reference_rules_; }
   // Whether Begin has succeeded.
   bool has_begun() const { return reference_ != nullptr; }
 
@@ -99,7 +99,6 @@ class Search {
   const RunRecord& reference() const { return *reference_; }
   // The label of each write of the reference run.
   const std::vector<std::string>& labels() const { return labels_; }
-  const KnownFindings& known() const { return options_.known; }
   const WorkerPool& pool() const { return pool_; }
   const Oracle& oracle() const { return *oracle_; }
   SnapshotStore& snapshots() { return snapshots_; }
@@ -132,9 +131,10 @@ class Search {
   void Select(const Plan& plan);
   void Enqueue(PlannedRun run, std::vector<uint32_t> position);
   std::optional<History> RunUntilFired(const Pending& next);
+  void SetHealth(protocol::Health health);
+  RunResult ResultOf(const History& history);
   bool Check(const History& history, const std::vector<uint32_t>& position);
   void LookBeyondHorizon();
-  void SplitByRoots();
 
   SearchOptions options_;
   SnapshotStore snapshots_;
@@ -152,11 +152,12 @@ class Search {
   std::vector<RunResult> results_;  // By the length of the position, and then by position.
   std::vector<UntestedFault> untested_;
   std::vector<std::string> incomplete_;
-  std::vector<Differences> announced_;  // The roots of the bugs so far.
+  Texts announced_;  // The roots of the bugs so far.
   std::vector<Cause> causes_;
   Differences cluster_fault_effects_;
   std::optional<LateWrite> late_write_;
   protocol::Health health_;
+  std::set<size_t> reference_rules_;
 };
 
 }  // namespace try_

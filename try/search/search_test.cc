@@ -94,8 +94,7 @@ TEST_F(SearchTest, FindsNothingInAGoodController) {
 TEST_F(SearchTest, SearchesAfterAnErrorButNotAfterAPanic) {
   for (const bool panics : {false, true}) {
     SearchOptions options = Options("random-name");
-    CampaignIn(options).mutable_processes(0)->add_command(
-        panics ? "the controller panicked: nil map" : "an error");
+    CampaignIn(options).mutable_processes(0)->add_command(panics ? "panic: nil map" : "an error");
     Search search(options);
     EXPECT_EQ(Begin(search).ok(), !panics);
     EXPECT_TRUE(search.is_inconclusive());
@@ -109,7 +108,7 @@ TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
   ASSERT_EQ(search.causes().size(), 1u);
   const Cause& cause = search.causes()[0];
   EXPECT_TRUE(cause.IsBug());
-  EXPECT_EQ(cause.differences[0].kind, Difference::Kind::kExtra);
+  EXPECT_EQ(search.results()[cause.results[0]].differences[0].kind, Difference::Kind::kRepeated);
   const engine::Path path = PathOf(search.results()[cause.results[0]].history);
 
   Search again(Options("random-name"));
@@ -126,7 +125,7 @@ TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
   EXPECT_TRUE(absl::StrContains(timeline.steps(1).faults(0), "the controller crashes after"));
   EXPECT_EQ(timeline.steps(2).step(), "restarts");
   EXPECT_EQ(timeline.steps(3).about(), "process 2");
-  EXPECT_TRUE(absl::StrContains(timeline.steps().rbegin()->violations(0).text(), "is extra"));
+  EXPECT_TRUE(absl::StrContains(timeline.steps().rbegin()->violations(1).text(), "is extra"));
 }
 
 TEST_F(SearchTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
@@ -134,13 +133,54 @@ TEST_F(SearchTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
   ASSERT_TRUE(Begin(search).ok());
   search.Explore();
   ASSERT_EQ(search.causes().size(), 1u);
-  EXPECT_EQ(search.causes()[0].differences[0].kind, Difference::Kind::kNeverIdle);
+  EXPECT_EQ(search.causes()[0].roots, Texts{"the controller no-convergence"});
 }
 
 TEST_F(SearchTest, FindsABugThatNeedsACrashDuringRecovery) {
   Explore(Options("second-crash"));
   ASSERT_EQ(Bugs().size(), 1u);
   EXPECT_EQ(Bugs()[0].size(), 3u);
+}
+
+TEST_F(SearchTest, GivesOneFindingForEachCauseAndIdsThatSurviveAnotherSeed) {
+  const auto ids = [&](const std::string& controller, uint32_t seed) {
+    SearchOptions options = Options(controller);
+    CampaignIn(options).set_seed(seed);
+    std::vector<std::string> all;
+    for (const Cause& cause : Explore(options).causes()) all.push_back(IdOf(cause.roots));
+    return all;
+  };
+  EXPECT_EQ(ids("two-leaks", 1).size(), 1u);
+  EXPECT_EQ(ids("phases-worse", 1).size(), 2u);
+  EXPECT_EQ(ids("phases-counter", 1).size(), 2u);
+  EXPECT_EQ(ids("secret", 1), ids("secret", 2));
+}
+
+TEST_F(SearchTest, ARuleForAKnownBugHidesNoOtherOne) {
+  SearchOptions options = Options("phases");
+  CampaignIn(options).add_faults("crash");
+  const Search& search = Explore(options);
+  config::Rule& rule = *CampaignIn(options).add_rules();
+  rule.set_action("ignore");
+  rule.mutable_match()->add_check("missing");
+  rule.mutable_match()->add_fault(search.results()[search.causes().at(0).results[0]].trigger);
+  EXPECT_THAT(rule.match().fault(0), HasSubstr("[status.phase=Copying]"));
+  EXPECT_THAT(Explore(options).causes(), IsEmpty());
+  CampaignIn(options).mutable_processes(0)->set_command(0, "phases-worse");
+  EXPECT_EQ(Explore(options).causes().size(), 1u);
+}
+
+TEST_F(SearchTest, RulesAcceptProblemsOfTheReferenceRun) {
+  SearchOptions options = Options("good");
+  CampaignIn(options).mutable_processes(0)->add_command("panic: harmless");
+  config::Rule& rule = *CampaignIn(options).add_rules();
+  rule.set_action("ignore");
+  EXPECT_THAT(BeginOnce(options).message(), HasSubstr("needs `check` or `field`"));
+  rule.mutable_match()->add_check("error");
+  rule.mutable_match()->add_value("*serious*");
+  EXPECT_FALSE(BeginOnce(options).ok());
+  rule.mutable_match()->add_value("*harmless*");
+  EXPECT_FALSE(Explore(options).is_inconclusive());
 }
 
 TEST_F(SearchTest, DoesNotExtendAFailedHistory) {
@@ -161,9 +201,19 @@ TEST_F(SearchTest, KeepsHistoriesContinuous) {
 }
 
 TEST_F(SearchTest, CrashesAgainOnlyAtWritesOfTheRecovery) {
-  for (const RunResult& result : Explore(Options("counter")).results()) {
+  SearchOptions options = Options("counter");
+  AddRule("status.starts", "ignore", options);
+  for (const RunResult& result : Explore(options).results()) {
     EXPECT_LE(result.history.size(), 2u);
   }
+}
+
+TEST_F(SearchTest, AThoroughSearchEndsDespiteACounter) {
+  SearchOptions options = Options("counter");
+  AddRule("status.starts", "ignore", options);
+  CampaignIn(options).set_thorough(true);
+  CampaignIn(options).add_faults("crash");
+  EXPECT_THAT(Explore(options).incomplete(), IsEmpty());
 }
 
 TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
@@ -193,14 +243,15 @@ TEST_F(SearchTest, TakesTheKindsOfFaultInTurnsAndAnnouncesABugAtOnce) {
     lines.push_back(absl::StrCat(search_->results().size(), " ", line));
   };
   Explore(options);
-  EXPECT_THAT(lines, ElementsAre(HasSubstr("1 plan: "), HasSubstr("2 found: Extra Job")));
+  EXPECT_THAT(lines,
+              ElementsAre(HasSubstr("1 plan: "), HasSubstr("2 found: Job default/a-* was run")));
 }
 
 TEST_F(SearchTest, InjectsOnlyTheSelectedFaults) {
   SearchOptions options = Options("good");
   CampaignIn(options).add_faults("rejected-write");
   EXPECT_THAT(Explore(options).planned(),
-              testing::AllOf(testing::SizeIs(8), testing::Each(HasSubstr("rejected"))));
+              testing::AllOf(testing::SizeIs(6), testing::Each(HasSubstr("rejected"))));
 }
 
 TEST_F(SearchTest, RestartsAfterAShutdownEvenIfNoCrashIsSelected) {
@@ -231,7 +282,7 @@ TEST_F(SearchTest, FindsARaceWithoutAnotherFault) {
 TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
   EXPECT_THAT(Explore(Options("noisy")).nondeterminism(), HasSubstr("differ at request 1, read"));
   EXPECT_THAT(search_->untested(), IsEmpty());
-  EXPECT_THAT(Explore(Options("misses")).untested(), testing::SizeIs(6));
+  EXPECT_THAT(Explore(Options("misses")).untested(), testing::SizeIs(13));
   EXPECT_THAT(Injected(Fault::Kind::kLostRequest), IsEmpty());
 }
 
@@ -257,7 +308,7 @@ TEST_F(SearchTest, RepeatsARecordingWithoutReferenceRunsAndNamesTheFirstDifferen
 TEST_F(SearchTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
   const Search& search = Explore(Options("random-choice"));
   ASSERT_EQ(search.causes().size(), 1u);
-  EXPECT_TRUE(search.causes()[0].occurs_without_faults);
+  EXPECT_FALSE(search.causes()[0].IsBug());
 }
 
 TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
@@ -387,7 +438,7 @@ TEST_F(SearchTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
 TEST_F(SearchTest, InjectsNoFaultsIntoNoOpPeriodicOrElectionWrites) {
   const size_t runs = Explore(Options("good")).results().size();
   EXPECT_EQ(Explore(Options("repetitive")).results().size(), runs);
-  EXPECT_EQ(Explore(Options("heartbeat")).results().size(), runs + 1);
+  EXPECT_EQ(Explore(Options("heartbeat")).results().size(), runs + 2);
   EXPECT_EQ(Injected(Fault::Kind::kPausedLeader).size(), 1u);
   EXPECT_TRUE(search_->untested().empty());
 }

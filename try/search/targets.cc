@@ -11,22 +11,6 @@
 namespace try_ {
 namespace {
 
-// Returns the target without its step and occurrence.
-WriteTarget PatternOf(const WriteRecord& write, SnapshotStore& snapshots) {
-  if (write.by() == WriteRecord::EXTERNAL) return {.by = write.by(), .verb = write.verb()};
-  // The title is "KIND NAMESPACE/NAME", with wildcards for the generated parts.
-  const std::string title = snapshots.TitleOf(write);
-  const size_t start = title.find(' ') + 1;
-  return {.by = write.by(),
-          .verb = write.verb(),
-          .group = write.group(),
-          .kind = write.kind(),
-          .name_space =
-              write.namespace_().empty() ? "" : title.substr(start, title.find('/', start) - start),
-          .name = snapshots.NameOf(write),
-          .subresource = write.subresource()};
-}
-
 bool MatchesTarget(const WriteTarget& target, const WriteRecord& write) {
   if (!write.changed() || write.by() != target.by || write.step() != target.step) return false;
   if (write.by() == WriteRecord::EXTERNAL) return true;
@@ -82,11 +66,35 @@ bool WorksAsLeader(const RunRecord& record) {
   });
 }
 
+const std::string& StateBefore(const Segment& segment, size_t index) {
+  while (index-- > 0) {
+    const std::string& snapshot = segment.record->writes[index].snapshot();
+    if (!snapshot.empty()) return snapshot;
+  }
+  return segment.request.snapshot;
+}
+
+WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots) {
+  if (write.by() == WriteRecord::EXTERNAL)
+    return {.by = write.by(), .verb = write.verb(), .step = write.step()};
+  // The title is "KIND NAMESPACE/NAME", with wildcards for the generated parts.
+  const std::string title = snapshots.TitleOf(write);
+  const size_t start = title.find(' ') + 1;
+  return {.by = write.by(),
+          .verb = write.verb(),
+          .group = write.group(),
+          .kind = write.kind(),
+          .name_space =
+              write.namespace_().empty() ? "" : title.substr(start, title.find('/', start) - start),
+          .name = snapshots.NameOf(write),
+          .subresource = write.subresource(),
+          .step = write.step()};
+}
+
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots) {
   std::vector<WriteTarget> targets;
   for (const WriteRecord& write : record.writes) {
-    WriteTarget& target = targets.emplace_back(PatternOf(write, snapshots));
-    target.step = write.step();
+    WriteTarget& target = targets.emplace_back(TargetOf(write, snapshots));
     if (write.changed()) {
       target.occurrence = 1 + CountMatches(target, {record.writes.data(), targets.size() - 1});
     }
@@ -105,7 +113,10 @@ std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record
   static constexpr int32_t kFirstError = 400, kConflict = 409;
   std::map<std::string, const WriteRecord*> last;
   for (const WriteRecord& write : record.writes) {
-    if (write.by() == WriteRecord::CONTROLLER) last[LabelOf(PatternOf(write, snapshots))] = &write;
+    if (write.by() != WriteRecord::CONTROLLER) continue;
+    WriteTarget target = TargetOf(write, snapshots);
+    target.step = 0;
+    last[LabelOf(target)] = &write;
   }
   std::erase_if(last, [](const decltype(last)::value_type& write) {
     return write.second->code() < kFirstError || write.second->code() == kConflict;

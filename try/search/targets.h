@@ -27,6 +27,12 @@ std::string GroupOf(const WriteRecord& write);
 // Returns whether the controller makes a significant write after it has acquired a lock.
 bool WorksAsLeader(const RunRecord& record);
 
+// Returns the ID of the snapshot before the write with this index.
+const std::string& StateBefore(const Segment& segment, size_t index);
+
+// Returns the target of a write, without its occurrence.
+WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots);
+
 // Returns the target of each write, as protocol::WriteTarget defines it. The occurrence is 0 for a
 // write that changed nothing.
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots);

@@ -16,6 +16,13 @@ inline config::Campaign& CampaignIn(SearchOptions& options) {
 
 inline void AddStep(SearchOptions& options) { CampaignIn(options).add_steps()->set_apply("edit"); }
 
+inline void AddRule(const std::string& field, const std::string& action, SearchOptions& options) {
+  config::Rule& rule = *CampaignIn(options).add_rules();
+  rule.mutable_match()->add_field(field);
+  rule.set_action(action);
+  rule.set_reason("Intended.");
+}
+
 // Returns `options` with the fake sandbox and one process. `directory` must exist.
 inline SearchOptions WithFake(const std::vector<std::string>& command, const std::string& directory,
                               SearchOptions options = {}) {

@@ -204,6 +204,8 @@ void WorkerPool::Begin(Worker& worker, Job& job) {
   run.mutable_command()->Assign(command.begin(), command.end());
   *run.mutable_environment() = options_.open.environment();
   *run.mutable_fault() = ToProto(job.request.fault);
+  run.mutable_fault()->set_skipped_versions(job.request.skipped_versions);
+  run.mutable_fault()->set_skipped_seconds(job.request.skipped_seconds);
   run.set_seed(uint64_t{campaign.seed()} << 8 | job.request.seed);
   run.set_longest_wait_ms(job.request.avoids_shortcuts ? 0 : longest_wait_ms_);
   run.set_timeout_ms(config::Milliseconds(campaign.timeout()));

@@ -150,9 +150,18 @@ func TestHealthShowsWorkThatCannotBeDone(t *testing.T) {
 		{get("?resourceVersion=0"), "things of absent.dev/v1"},
 		{[]string{"bash", "-c", "echo 'panic: early'; seq 9000; " + hello + "sleep infinity"}, "panic: early"},
 	} {
-		got := strings.Join(c.run(t, c.start, nil, test.command...).ended.GetHealth().GetErrors(), "\n")
+		got := strings.Join(problems(c.run(t, c.start, nil, test.command...).ended, protocol.Problem_ERROR, protocol.Problem_PANIC), "\n")
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%q: got %q, want %q", test.command, got, test.want)
 		}
 	}
+}
+
+func problems(ended *protocol.Ended, kinds ...protocol.Problem_Kind) (texts []string) {
+	for _, problem := range ended.GetHealth().GetProblems() {
+		if slices.Contains(kinds, problem.Kind) {
+			texts = append(texts, problem.Text)
+		}
+	}
+	return texts
 }

@@ -336,9 +336,38 @@ func TestRejectionsEndWhenTheControllerIsIdle(t *testing.T) {
 		}
 		expect(t, after, []string{"create Secret 201", "update ConfigMap 200"})
 	}
-	// After a conflict this controller waits for a watch event, which never arrives.
-	s := c.run(t, c.start, parseFault(t, `kind: REJECTED_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1} code: 409 max_rejections: 1000`), "follow")
-	if expect(t, writes(s), []string{"create Secret 409"}); !s.ended.GetFaultFired() {
+}
+
+const updateOfTask = `write {verb: "update" kind: "ConfigMap" namespace: "default" name: "task" occurrence: 1}`
+
+func TestAConflictComesWithAWatchEvent(t *testing.T) {
+	c := given(t)
+	s := c.run(t, c.start, parseFault(t, "kind: CONFLICT "+updateOfTask), "follow")
+	// This controller does not retry after a conflict.
+	expect(t, writes(s)[:4], []string{"create Secret 201", "update ConfigMap 409", "create Secret 409", "update ConfigMap 200"})
+	if s.writes[0].Conditional || !s.writes[1].Conditional || s.writes[1].Changed {
+		t.Errorf("%+v", s.writes[:2])
+	}
+}
+
+func TestAnotherActorInterferesAtOnceOrAtConvergence(t *testing.T) {
+	c := given(t)
+	for fault, verb := range map[string]string{"DELETED_CHILD": "delete", "UNDONE_WRITE": "patch"} {
+		for _, isLate := range []bool{false, true} {
+			s := c.run(t, c.start, parseFault(t, fmt.Sprintf("kind: %s %s at_convergence: %t", fault, updateOfTask, isLate)), "follow")
+			w := s.writes[slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Actor == "another actor" })]
+			objects, _ := c.store(t).ObjectsOf(w.Snapshot)
+			if w.Verb != verb || !w.Changed || (w.Ms-s.writes[1].Ms > 1000) != isLate || s.converged[0].Writes < 3 ||
+				find(objects, "/task").GetAnnotations()["secret"] != "" {
+				t.Errorf("%s, late %t: %+v", fault, isLate, w)
+			}
+		}
+	}
+}
+
+func TestALeaderLosesItsLeaseAndIsRestarted(t *testing.T) {
+	c := given(t)
+	if s := finished(t, c.run(t, c.start, parseFault(t, "kind: LOST_LEASE"), "electing")); !s.ended.FaultFired || s.ended.Restarts == 0 {
 		t.Errorf("%+v", s.ended)
 	}
 }

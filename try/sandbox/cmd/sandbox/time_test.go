@@ -97,7 +97,7 @@ func timed(_ context.Context, _ *rest.Config, client clients.Interface) error {
 // finished checks that a run has completed the workload.
 func finished(t *testing.T, s *transcript) *transcript {
 	t.Helper()
-	if s.ended.GetReason() != protocol.Ended_FINISHED || len(s.ended.Health.Unmet) > 0 {
+	if s.ended.GetReason() != protocol.Ended_FINISHED || len(problems(s.ended, protocol.Problem_UNREADY, protocol.Problem_UNMET)) > 0 {
 		t.Fatalf("%v %v", s.ended, s.failed)
 	}
 	return s
@@ -198,7 +198,7 @@ func TestRecreationWaitsForFinalizers(t *testing.T) {
 	defer c.close()
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{file}, Steps: []*protocol.Step{{Action: &protocol.Step_Delete{Delete: "ConfigMap/task"}}, {Action: &protocol.Step_Apply{Apply: file}}}}})
 	stuck := c.run(t, c.start, nil, "timed", "never-finalizes")
-	if len(stuck.converged) != 2 || !strings.Contains(fmt.Sprint(stuck.ended.GetHealth().GetUnmet()), "still terminating") {
+	if len(stuck.converged) != 2 || !strings.Contains(fmt.Sprint(problems(stuck.ended, protocol.Problem_UNREADY, protocol.Problem_UNMET)), "still terminating") {
 		t.Fatal(stuck.converged, stuck.ended, stuck.failed)
 	}
 	s := finished(t, c.run(t, stuck.converged[0].Snapshot, parseFault(t, "kind: EARLY_STEP steps: 2"), "timed", "finalizes"))

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/facts"
 )
 
 // Object names a stored object, or another thing that can change.
@@ -75,7 +77,7 @@ func childrenOf(value any) map[string]any {
 	case nil:
 	case map[string]any:
 		for name, child := range v {
-			children["."+name] = child
+			children["."+facts.Escape(name)] = child
 		}
 	case []any:
 		for _, item := range v {
@@ -95,7 +97,7 @@ func childrenOf(value any) map[string]any {
 func itemKey(item any) string {
 	fields, _ := item.(map[string]any)
 	for _, field := range []string{"type", "name"} {
-		if key, _ := fields[field].(string); key != "" && !strings.Contains(Pattern(key), "*") {
+		if key, _ := fields[field].(string); key != "" && !strings.Contains(facts.Pattern(key), "*") {
 			return "[" + key + "]"
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -24,8 +25,10 @@ const (
 	ordinaryRepeats = 5
 	// A probe for an optional API recurs with every resync. In a retry loop with exponential
 	// back-off, ordinaryRepeats of them fall within this time.
-	retryWindow  = 3 * time.Second
-	lineBytesMax = 600
+	retryWindow    = 3 * time.Second
+	lastingRefusal = 59 * time.Second // just below a common retry period
+	panicKey       = "panic "
+	lineBytesMax   = 600
 )
 
 var (
@@ -35,17 +38,17 @@ var (
 	ordinaryLine = regexp.MustCompile(`(?i)has been modified|conflict|already ?exists|not ?found`)
 	conflictLine = regexp.MustCompile(`(?i)has been modified|conflict`)
 	unservedLine = regexp.MustCompile(`no matches for kind|could not find the requested resource`)
+	deniedByRBAC = regexp.MustCompile(`cannot \w+ resource`)
 	colour       = regexp.MustCompile("\x1b\\[[0-9;]*m")
 	varying      = regexp.MustCompile(`[\w-]*\d[\w-]*`) // times and IDs
 )
 
 // Errors tracks the errors of one run. It is safe for concurrent use.
 type Errors struct {
-	allowed []string
-
 	mu        sync.Mutex
-	lasting   map[string]string // reasons that hold until their operation succeeds
-	rejected  map[string]int    // consecutive rejections, by object
+	lasting   map[string]string   // reasons that hold until their operation succeeds
+	refusals  map[string]*refusal // by verb and resource
+	rejected  map[string]int      // consecutive rejections, by object
 	passing   map[string]*recurrence
 	unserved  string        // the last logged error, if it is about an unserved API
 	now       time.Duration // since the run started
@@ -72,25 +75,34 @@ func (e *Errors) isStuck(r *recurrence) bool {
 	return r.total >= repeats && len(r.recent) > 0
 }
 
-// NewErrors returns a tracker that ignores errors that contain one of the allowed texts.
-func NewErrors(allowed []string) *Errors {
-	return &Errors{allowed: allowed, lasting: map[string]string{}, rejected: map[string]int{}, passing: map[string]*recurrence{}}
+// refusal is a request that RBAC or validation has rejected ever since some time.
+type refusal struct {
+	first, last time.Duration
+	message     string
 }
 
-func (e *Errors) isAllowed(reason string) bool {
-	return slices.ContainsFunc(e.allowed, func(text string) bool { return strings.Contains(reason, text) })
+// NewErrors returns the tracker for a run.
+func NewErrors() *Errors {
+	return &Errors{lasting: map[string]string{}, refusals: map[string]*refusal{}, rejected: map[string]int{}, passing: map[string]*recurrence{}}
 }
 
-func (e *Errors) keep(key, reason string) {
-	if !e.isAllowed(reason) {
-		e.lasting[key] = reason
+func (e *Errors) keep(key, reason string) { e.lasting[key] = reason }
+
+// Responded records the API server's own response to a request such as "update configmaps".
+func (e *Errors) Responded(request string, code int, body []byte) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if code < http.StatusBadRequest {
+		delete(e.refusals, request)
+	} else if code == http.StatusUnprocessableEntity || code == http.StatusForbidden && deniedByRBAC.Match(body) {
+		if e.refusals[request] == nil {
+			e.refusals[request] = &refusal{first: e.now, message: apiserver.ErrorMessage(body)}
+		}
+		e.refusals[request].last = e.now
 	}
 }
 
 func (e *Errors) count(key string, seen recurrence) {
-	if e.isAllowed(seen.reason) {
-		return
-	}
 	if e.passing[key] == nil {
 		e.passing[key] = &seen
 	}
@@ -111,7 +123,7 @@ func (e *Errors) Logged(line string) bool {
 	defer e.mu.Unlock()
 	switch {
 	case panicLine.MatchString(line):
-		e.keep("panic", "the controller panicked: "+line) // try/search/search.cc matches this prefix
+		e.keep(panicKey+varying.ReplaceAllString(line, ""), "the controller panicked: "+line)
 	case strings.Contains(line, "if kind is a CRD, it should be installed"): // a watch of controller-runtime
 		e.keep("watch", unservedReason(line))
 	case isError(line):
@@ -241,25 +253,38 @@ func (e *Errors) Repeated() {
 	}
 }
 
-// Reasons returns the unresolved errors, sorted.
-func (e *Errors) Reasons() (all []string) {
+// Problems returns the unresolved errors, sorted.
+func (e *Errors) Problems() (all []*protocol.Problem) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for _, reason := range e.lasting {
-		all = append(all, oneLine(reason))
+	for key, reason := range e.lasting {
+		all = append(all, &protocol.Problem{Text: oneLine(reason)})
+		if strings.HasPrefix(key, panicKey) {
+			all[len(all)-1].Kind = protocol.Problem_PANIC
+		}
 	}
 	for _, r := range e.passing {
 		if e.isStuck(r) {
-			all = append(all, oneLine(r.reason))
+			all = append(all, &protocol.Problem{Text: oneLine(r.reason)})
 		}
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
+	for request, r := range e.refusals {
+		if r.last-r.first >= lastingRefusal {
+			all = append(all, &protocol.Problem{Kind: protocol.Problem_REJECTION, Subject: request, Text: oneLine(r.message)})
+		}
+	}
+	return sorted(all)
+}
+
+func sorted(all []*protocol.Problem) []*protocol.Problem {
+	compare := func(a, b *protocol.Problem) int { return strings.Compare(a.Text+a.Subject, b.Text+b.Subject) }
+	slices.SortFunc(all, compare)
+	return slices.CompactFunc(all, func(a, b *protocol.Problem) bool { return compare(a, b) == 0 })
 }
 
 func oneLine(text string) string {
 	if text = strings.ReplaceAll(text, "\n", " "); len(text) > lineBytesMax {
-		return text[:lineBytesMax] + "..."
+		return strings.ToValidUTF8(text[:lineBytesMax], "") + "..."
 	}
-	return text
+	return strings.ToValidUTF8(text, "")
 }

@@ -22,7 +22,7 @@ func TestOnlyUnresolvedErrorsAreReported(t *testing.T) {
 	access := func(a Access) func(*Errors) { return func(e *Errors) { e.Accessed(a) } }
 	events := map[string]func(*Errors){
 		"panic": log("E0101 %d Observed a panic"), "error": log(`{"level":"error","id":"a%d"}`), "info": log("INFO %d no error, no panic"),
-		"conflict": log("%d\tERROR\tthe object has been modified"), "allowed": log("ERROR %d harmless"), "nokind": log("ERROR %d no matches for kind"),
+		"conflict": log("%d\tERROR\tthe object has been modified"), "nokind": log("ERROR %d no matches for kind"),
 		"200": write("update", "Job", 200), "403": write("update", "Job", 403), "404": write("delete", "Job", 404), "409": write("create", "Pod", 409),
 		"badpod": write("create", "Pod", 422), "pod": write("create", "Pod", 201), "exit": (*Errors).Failed,
 		"probe": access(Access{}), "watch": access(Access{Needed: true}), "served": access(Access{Served: true}),
@@ -30,24 +30,24 @@ func TestOnlyUnresolvedErrorsAreReported(t *testing.T) {
 		"delete": func(e *Errors) { e.Wrote(&protocol.WriteRecord{By: protocol.WriteRecord_USER, Verb: "delete"}, true) },
 	}
 	for script, want := range map[string]string{
-		"panic 200":                              "panicked",
-		"info info info allowed allowed allowed": "",
-		"error error":                            "",
-		"error error 200 error":                  "keeps logging",
-		"error error error 200":                  "",
-		"error error error delete 200":           "keeps logging",
-		"conflict conflict conflict":             "",
-		"403 403 403":                            "cannot update Job",
-		"403 403 403 200":                        "",
-		"404 404 404 409 409 409":                "",
-		"badpod 200":                             "cannot create Pod",
-		"badpod pod":                             "",
-		"probe probe probe 200 probe probe":      "",
-		"probe probe probe probe probe":          "not served",
-		"watch 200":                              "not served",
-		"watch served":                           "",
-		"nokind":                                 "",
-		"nokind exit":                            "not served",
+		"panic 200":                         "panicked",
+		"info info info":                    "",
+		"error error":                       "",
+		"error error 200 error":             "keeps logging",
+		"error error error 200":             "",
+		"error error error delete 200":      "keeps logging",
+		"conflict conflict conflict":        "",
+		"403 403 403":                       "cannot update Job",
+		"403 403 403 200":                   "",
+		"404 404 404 409 409 409":           "",
+		"badpod 200":                        "cannot create Pod",
+		"badpod pod":                        "",
+		"probe probe probe 200 probe probe": "",
+		"probe probe probe probe probe":     "not served",
+		"watch 200":                         "not served",
+		"watch served":                      "",
+		"nokind":                            "",
+		"nokind exit":                       "not served",
 
 		"200 resync resync resync resync resync": "",
 		"resync resync resync resync resync":     "not served",
@@ -57,12 +57,12 @@ func TestOnlyUnresolvedErrorsAreReported(t *testing.T) {
 		"conflict conflict conflict conflict conflict":      "keeps logging",
 		"conflict conflict conflict beat conflict conflict": "",
 	} {
-		e := NewErrors([]string{"harmless"})
+		e := NewErrors()
 		for _, name := range strings.Fields(script) {
 			events[name](e)
 			e.Advance(100 * time.Millisecond)
 		}
-		if got := strings.Join(e.Reasons(), "\n"); (got == "") != (want == "") || !strings.Contains(got, want) {
+		if got := strings.Trim(fmt.Sprint(e.Problems()), "[]"); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", script, got, want)
 		}
 	}
@@ -76,28 +76,26 @@ func TestReadinessAcrossTheWorkload(t *testing.T) {
 		"Ready=False Ready=True": false, "Ready=True Ready=False": true,
 		"Ready=False -gone": true, "Ready=True -Ready=False -gone": false,
 	} {
-		for _, allowed := range []string{"App/other", "App", "App/shop/a"} {
-			r := NewReadiness([]string{allowed})
-			for _, point := range strings.Fields(script) {
-				point, afterDeletion := strings.CutPrefix(point, "-")
-				conditions := []any{}
-				for _, text := range strings.Split(point, ",") {
-					if kind, status, ok := strings.Cut(text, "="); ok {
-						conditions = append(conditions, map[string]any{"type": kind, "status": status})
-					}
+		r := NewReadiness()
+		for _, point := range strings.Fields(script) {
+			point, afterDeletion := strings.CutPrefix(point, "-")
+			conditions := []any{}
+			for _, text := range strings.Split(point, ",") {
+				if kind, status, ok := strings.Cut(text, "="); ok {
+					conditions = append(conditions, map[string]any{"type": kind, "status": status})
 				}
-				objects := []*unstructured.Unstructured{{Object: map[string]any{
-					"apiVersion": "example.dev/v1", "kind": "App", "metadata": map[string]any{"name": "a", "namespace": "shop"},
-					"status": map[string]any{"conditions": conditions},
-				}}}
-				if point == "gone" {
-					objects = nil
-				}
-				r.Observe(objects, afterDeletion)
 			}
-			if _, unready := r.Report(); (len(unready) > 0) != (isUnready && allowed == "App/other") {
-				t.Errorf("%s, allowing %s: %q", script, allowed, unready)
+			objects := []*unstructured.Unstructured{{Object: map[string]any{
+				"apiVersion": "example.dev/v1", "kind": "App", "metadata": map[string]any{"name": "a", "namespace": "shop"},
+				"status": map[string]any{"conditions": conditions},
+			}}}
+			if point == "gone" {
+				objects = nil
 			}
+			r.Observe(objects, afterDeletion)
+		}
+		if _, unready := r.Report(); (len(unready) > 0) != isUnready {
+			t.Errorf("%s: %q", script, unready)
 		}
 	}
 }
@@ -108,11 +106,11 @@ func TestTheFirstLogLevelDecides(t *testing.T) {
 		`{"level":50}`: true, `{"levelname": "ERROR"}`: true, "ERROR cannot set level=info": true,
 		"INFO applied logLevel=error": false, `{"level":"info","severity":"error"}`: false, "I0101 no ERROR found": false,
 	} {
-		e := NewErrors(nil)
+		e := NewErrors()
 		for range repeats {
 			e.Logged(line)
 		}
-		if got := e.Reasons(); (len(got) > 0) != want {
+		if got := e.Problems(); (len(got) > 0) != want {
 			t.Errorf("%s: %q", line, got)
 		}
 	}
@@ -133,7 +131,7 @@ func TestFailedPhasesAndOutdatedConditionsAreUnready(t *testing.T) {
 		`"phase":"Failed"`: true, `"phase":"Running"`: false,
 		fmt.Sprintf(ready, 0): false, fmt.Sprintf(ready, 1): true, fmt.Sprintf(ready, 2): false,
 	} {
-		if got := NewReadiness(nil).Observe(app(t, `"generation":2`, status), false); got != want {
+		if got := NewReadiness().Observe(app(t, `"generation":2`, status), false); got != want {
 			t.Errorf("%s: unready is %t", status, got)
 		}
 	}
@@ -141,14 +139,28 @@ func TestFailedPhasesAndOutdatedConditionsAreUnready(t *testing.T) {
 
 func TestDeletionMustFinish(t *testing.T) {
 	terminating := app(t, `"deletionTimestamp":"2026-01-01T00:00:00Z"`, "")
-	r := NewReadiness(nil)
+	r := NewReadiness()
 	for _, objects := range [][]*unstructured.Unstructured{terminating, nil} {
 		waits := r.Observe(objects, true)
 		if _, unready := r.Report(); len(unready) != len(objects) || waits != (objects != nil) {
 			t.Errorf("%d terminating: waits is %t, reasons are %q", len(objects), waits, unready)
 		}
 	}
-	if NewReadiness([]string{"App"}).Observe(terminating, true) {
-		t.Error("allow-unready has no effect")
+}
+
+func TestOnlyALastingRefusalIsAProblem(t *testing.T) {
+	const denial = `{"message": "User \"u\" cannot update resource \"configmaps\""}`
+	for _, test := range []struct {
+		gap  time.Duration
+		code int
+		body string
+		want int
+	}{{time.Minute, 403, denial, 1}, {time.Minute, 422, "", 1}, {time.Second, 403, denial, 0}, {time.Minute, 403, "exceeded quota", 0}, {time.Minute, 200, "", 0}} {
+		e := NewErrors()
+		e.Responded("update configmaps", 403, []byte(denial))
+		e.Advance(test.gap)
+		if e.Responded("update configmaps", test.code, []byte(test.body)); len(e.Problems()) != test.want {
+			t.Errorf("%v: %v", test, e.Problems())
+		}
 	}
 }

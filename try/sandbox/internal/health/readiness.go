@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,20 +13,20 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"stopgap.dev/sandbox/internal/invariant"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // Readiness follows the conditions of custom resources through one run, and remembers deleted ones.
 type Readiness struct {
-	allowed     []string
 	resources   map[types.UID]*resource
-	terminating []string // a reason for each resource whose deletion is unfinished
+	terminating []*protocol.Problem
 }
 
 type resource struct {
-	name       string
-	conditions []condition
-	unready    *condition // nil if the resource is ready, or need not be
-	deleted    bool
+	name, title string
+	conditions  []condition
+	unready     *condition // nil if the resource is ready, or need not be
+	deleted     bool
 }
 
 type condition struct{ kind, status, reason, message string }
@@ -37,9 +38,11 @@ func (c condition) String() string {
 	return c.kind + "=" + c.status
 }
 
-// NewReadiness returns a tracker. allowed holds the values of allow-unready.
-func NewReadiness(allowed []string) *Readiness {
-	return &Readiness{allowed: allowed, resources: map[types.UID]*resource{}}
+// NewReadiness returns the tracker for a run.
+func NewReadiness() *Readiness { return &Readiness{resources: map[types.UID]*resource{}} }
+
+func (r *resource) problem(format string, values ...any) *protocol.Problem {
+	return &protocol.Problem{Kind: protocol.Problem_UNREADY, Subject: r.title, Text: oneLine(fmt.Sprintf(format, values...))}
 }
 
 // Observe records the objects at an idle point, and reports whether any of them is unready. If the
@@ -54,33 +57,25 @@ func (r *Readiness) Observe(objects []*unstructured.Unstructured, afterDeletion 
 		hasReady[o.GetUID()] = slices.ContainsFunc(conditionsOf(o), func(c condition) bool { return c.kind == "Ready" })
 	}
 	for _, o := range objects {
-		now := &resource{name: invariant.NameOf(o), conditions: conditionsOf(o)}
+		now := &resource{name: invariant.NameOf(o), title: o.GetKind() + " " + path.Join(o.GetNamespace(), o.GetName()), conditions: conditionsOf(o)}
 		if scheme.Scheme.IsGroupRegistered(o.GroupVersionKind().Group) {
 			continue
 		}
 		if o.GetDeletionTimestamp() != nil {
-			if !r.isAllowed(o) {
-				anyUnready = true
-				r.terminating = append(r.terminating, fmt.Sprintf("%s is still terminating, with finalizers %v; if that is intended, add %[1]s to allow-unready in stopgap.yaml", now.name, o.GetFinalizers()))
-			}
+			anyUnready = true
+			r.terminating = append(r.terminating, now.problem("%s is still terminating, with finalizers %v", now.name, o.GetFinalizers()))
 			continue
 		}
 		before := r.resources[o.GetUID()]
 		isPart := slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return hasReady[owner.UID] })
 		wasReady := afterDeletion && before != nil && before.unready == nil
-		if !isPart && !wasReady && !r.isAllowed(o) {
+		if !isPart && !wasReady {
 			now.unready = unreadyIn(now.conditions)
 		}
 		r.resources[o.GetUID()] = now
 		anyUnready = anyUnready || now.unready != nil
 	}
 	return anyUnready
-}
-
-func (r *Readiness) isAllowed(o *unstructured.Unstructured) bool {
-	return slices.ContainsFunc(r.allowed, func(text string) bool {
-		return strings.EqualFold(text, o.GetKind()) || strings.EqualFold(text, o.GetKind()+"/"+o.GetName()) || strings.EqualFold(text, invariant.NameOf(o))
-	})
 }
 
 // conditionsOf returns an object's conditions or, if it has none, its phase.
@@ -140,8 +135,8 @@ func unreadyIn(conditions []condition) *condition {
 	return nil
 }
 
-// Report returns a sorted line for each last known condition, and for each unready resource.
-func (r *Readiness) Report() (conditions, unready []string) {
+// Report returns a sorted line for each last known condition, and a problem for each unready resource.
+func (r *Readiness) Report() (conditions []string, unready []*protocol.Problem) {
 	for _, one := range r.resources {
 		name := one.name
 		if one.deleted {
@@ -151,11 +146,9 @@ func (r *Readiness) Report() (conditions, unready []string) {
 			conditions = append(conditions, oneLine(name+" "+c.String()))
 		}
 		if one.unready != nil {
-			unready = append(unready, fmt.Sprintf("%s did not become ready: %s; if that is intended, add %s to allow-unready in stopgap.yaml", name, oneLine(one.unready.String()), one.name))
+			unready = append(unready, one.problem("%s did not become ready: %s", name, one.unready))
 		}
 	}
-	unready = append(unready, r.terminating...)
 	slices.Sort(conditions)
-	slices.Sort(unready)
-	return conditions, unready
+	return conditions, sorted(append(unready, r.terminating...))
 }

@@ -189,8 +189,6 @@ type Campaign struct {
 	Workloads []*Campaign `protobuf:"bytes,5,rep,name=workloads" json:"workloads,omitempty"`
 	// A workload's name consists of lowercase letters, digits and hyphens.
 	Name *string `protobuf:"bytes,6,opt,name=name,def=default" json:"name,omitempty"`
-	// Findings that do not fail the test. `stopgap try --accept REASON` adds them.
-	Known []*Known `protobuf:"bytes,7,rep,name=known" json:"known,omitempty"`
 	// YAML files or directories of CRDs to install.
 	Crds []string `protobuf:"bytes,10,rep,name=crds" json:"crds,omitempty"`
 	// YAML files or directories of initial objects.
@@ -206,11 +204,11 @@ type Campaign struct {
 	// The field of `sample` to switch off and on, such as `spec.tls.enabled`.
 	Toggle *string `protobuf:"bytes,16,opt,name=toggle" json:"toggle,omitempty"`
 	// Inject each fault at every write instead of the first and last of its group. Also inject any
-	// number of crashes per run, persistent API rejections, concurrent controllers, a busy cluster,
-	// long downtime and more races. This is much slower.
+	// number of crashes per run, concurrent controllers, a busy cluster, long downtime and more
+	// races. This is much slower.
 	Thorough *bool `protobuf:"varint,20,opt,name=thorough" json:"thorough,omitempty"`
-	// The kinds of fault to inject. By default, all but `rejected-write`, `second-process` and
-	// `busy-cluster`, which `thorough` adds.
+	// The kinds of fault to inject. By default, all but `second-process` and `busy-cluster`, which
+	// `thorough` adds.
 	Faults []string `protobuf:"bytes,25,rep,name=faults" json:"faults,omitempty"`
 	// Decides all random choices: those of the controller, the stubs and the API server, the orders
 	// in races, and a sample. The same seed gives the same runs.
@@ -236,16 +234,11 @@ type Campaign struct {
 	Expect []string `protobuf:"bytes,32,rep,name=expect" json:"expect,omitempty"`
 	// Parts of exec commands or calls, such as `POST /backups`, that must not be repeated.
 	AtMostOnce []string `protobuf:"bytes,33,rep,name=at_most_once,json=atMostOnce" json:"at_most_once,omitempty"`
-	// Fields not to compare, as KIND:PATH, such as `App:status.attempts`.
-	Ignore []string `protobuf:"bytes,34,rep,name=ignore" json:"ignore,omitempty"`
-	// CEL expressions for converged states that are also acceptable after a fault.
-	AllowOutcome []string `protobuf:"bytes,35,rep,name=allow_outcome,json=allowOutcome" json:"allow_outcome,omitempty"`
-	// Objects that need not become ready: KIND, KIND/NAME or KIND/NAMESPACE/NAME.
-	AllowUnready []string `protobuf:"bytes,36,rep,name=allow_unready,json=allowUnready" json:"allow_unready,omitempty"`
-	// Parts of errors to accept in the reference run.
-	AllowError []string `protobuf:"bytes,37,rep,name=allow_error,json=allowError" json:"allow_error,omitempty"`
-	// Parts of the names of Jobs that may run more often after a fault.
-	MayRepeat []string `protobuf:"bytes,38,rep,name=may_repeat,json=mayRepeat" json:"may_repeat,omitempty"`
+	// What to do about a difference from the reference run. `stopgap try --accept REASON` adds rules.
+	//
+	// The first rule that matches decides, and the default rules follow yours. A difference without a
+	// rule is a bug.
+	Rules []*Rule `protobuf:"bytes,34,rep,name=rules" json:"rules,omitempty"`
 	// The virtual time without a change after which the cluster has converged.
 	Horizon *string `protobuf:"bytes,40,opt,name=horizon,def=15m" json:"horizon,omitempty"`
 	// The day on which the virtual clock starts, at 13:01:05 UTC. Certificates among the inputs must
@@ -369,13 +362,6 @@ func (x *Campaign) GetName() string {
 		return *x.Name
 	}
 	return Default_Campaign_Name
-}
-
-func (x *Campaign) GetKnown() []*Known {
-	if x != nil {
-		return x.Known
-	}
-	return nil
 }
 
 func (x *Campaign) GetCrds() []string {
@@ -504,37 +490,9 @@ func (x *Campaign) GetAtMostOnce() []string {
 	return nil
 }
 
-func (x *Campaign) GetIgnore() []string {
+func (x *Campaign) GetRules() []*Rule {
 	if x != nil {
-		return x.Ignore
-	}
-	return nil
-}
-
-func (x *Campaign) GetAllowOutcome() []string {
-	if x != nil {
-		return x.AllowOutcome
-	}
-	return nil
-}
-
-func (x *Campaign) GetAllowUnready() []string {
-	if x != nil {
-		return x.AllowUnready
-	}
-	return nil
-}
-
-func (x *Campaign) GetAllowError() []string {
-	if x != nil {
-		return x.AllowError
-	}
-	return nil
-}
-
-func (x *Campaign) GetMayRepeat() []string {
-	if x != nil {
-		return x.MayRepeat
+		return x.Rules
 	}
 	return nil
 }
@@ -1161,35 +1119,33 @@ func (x *Patch) GetMerge() string {
 	return ""
 }
 
-// An accepted finding. `stopgap try --accept REASON` writes a complete entry.
-type Known struct {
+// A rule for differences, such as `{match: {field: [status.starts]}, action: ignore, reason: R}`.
+type Rule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The finding's id in the report.
-	Id *string `protobuf:"bytes,1,opt,name=id" json:"id,omitempty"`
-	// Why the finding is accepted.
-	Reason *string `protobuf:"bytes,2,opt,name=reason" json:"reason,omitempty"`
-	// The accepted errors.
-	Symptoms []string `protobuf:"bytes,3,rep,name=symptoms" json:"symptoms,omitempty"`
-	// The faults after which they are accepted, or `[any]`.
-	Faults        []string `protobuf:"bytes,4,rep,name=faults" json:"faults,omitempty"`
+	// The differences that it applies to.
+	Match *Match `protobuf:"bytes,1,opt,name=match" json:"match,omitempty"`
+	// A warning is reported, but does not change the exit code.
+	Action *string `protobuf:"bytes,2,opt,name=action" json:"action,omitempty"`
+	// Why. Reports name your rules by it.
+	Reason        *string `protobuf:"bytes,3,opt,name=reason" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Known) Reset() {
-	*x = Known{}
+func (x *Rule) Reset() {
+	*x = Rule{}
 	mi := &file_try_config_campaign_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Known) String() string {
+func (x *Rule) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Known) ProtoMessage() {}
+func (*Rule) ProtoMessage() {}
 
-func (x *Known) ProtoReflect() protoreflect.Message {
+func (x *Rule) ProtoReflect() protoreflect.Message {
 	mi := &file_try_config_campaign_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1201,35 +1157,138 @@ func (x *Known) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Known.ProtoReflect.Descriptor instead.
-func (*Known) Descriptor() ([]byte, []int) {
+// Deprecated: Use Rule.ProtoReflect.Descriptor instead.
+func (*Rule) Descriptor() ([]byte, []int) {
 	return file_try_config_campaign_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *Known) GetId() string {
-	if x != nil && x.Id != nil {
-		return *x.Id
+func (x *Rule) GetMatch() *Match {
+	if x != nil {
+		return x.Match
+	}
+	return nil
+}
+
+func (x *Rule) GetAction() string {
+	if x != nil && x.Action != nil {
+		return *x.Action
 	}
 	return ""
 }
 
-func (x *Known) GetReason() string {
+func (x *Rule) GetReason() string {
 	if x != nil && x.Reason != nil {
 		return *x.Reason
 	}
 	return ""
 }
 
-func (x *Known) GetSymptoms() []string {
+// A difference matches if it fits one item of each given key. In patterns, `*` stands for any text.
+// `check` or `field` is required.
+type Match struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The checks that found it, or the oracle `state`, `effects` or `progress` for all of its checks.
+	Check []string `protobuf:"bytes,1,rep,name=check" json:"check,omitempty"`
+	// Kinds, or patterns for objects and commands as reports print them: `Job shop/backup-*`.
+	Object []string `protobuf:"bytes,2,rep,name=object" json:"object,omitempty"`
+	// The same for the object's owner. A Deployment counts as the owner of its Pods.
+	Owner []string `protobuf:"bytes,3,rep,name=owner" json:"owner,omitempty"`
+	// Patterns for paths, which include the fields within them: `'status.nodes[*].uptime'`.
+	Field []string `protobuf:"bytes,4,rep,name=field" json:"field,omitempty"`
+	// Patterns for the value that was found, or for the text of an error.
+	Value []string `protobuf:"bytes,5,rep,name=value" json:"value,omitempty"`
+	// Names as in `faults`, `upgrade`, or patterns for a fault and its write as reports print them.
+	Fault []string `protobuf:"bytes,6,rep,name=fault" json:"fault,omitempty"`
+	// Circumstances that the oracles have established.
+	When []string `protobuf:"bytes,7,rep,name=when" json:"when,omitempty"`
+	// CEL expressions for the converged state, as in `expect`. None may hold in the reference run.
+	State         []string `protobuf:"bytes,8,rep,name=state" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Match) Reset() {
+	*x = Match{}
+	mi := &file_try_config_campaign_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Match) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Match) ProtoMessage() {}
+
+func (x *Match) ProtoReflect() protoreflect.Message {
+	mi := &file_try_config_campaign_proto_msgTypes[9]
 	if x != nil {
-		return x.Symptoms
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Match.ProtoReflect.Descriptor instead.
+func (*Match) Descriptor() ([]byte, []int) {
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Match) GetCheck() []string {
+	if x != nil {
+		return x.Check
 	}
 	return nil
 }
 
-func (x *Known) GetFaults() []string {
+func (x *Match) GetObject() []string {
 	if x != nil {
-		return x.Faults
+		return x.Object
+	}
+	return nil
+}
+
+func (x *Match) GetOwner() []string {
+	if x != nil {
+		return x.Owner
+	}
+	return nil
+}
+
+func (x *Match) GetField() []string {
+	if x != nil {
+		return x.Field
+	}
+	return nil
+}
+
+func (x *Match) GetValue() []string {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *Match) GetFault() []string {
+	if x != nil {
+		return x.Fault
+	}
+	return nil
+}
+
+func (x *Match) GetWhen() []string {
+	if x != nil {
+		return x.When
+	}
+	return nil
+}
+
+func (x *Match) GetState() []string {
+	if x != nil {
+		return x.State
 	}
 	return nil
 }
@@ -1271,15 +1330,14 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\x8d\x12\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\x95\x11\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
 	"\ainstall\x18\x03 \x01(\v2\x14.try_.config.InstallB\x06\x82\xb5\x18\x02\x10\x01R\ainstall\x12C\n" +
 	"\tnamespace\x18\x04 \x01(\t:\adefaultB\x1c\x82\xb5\x18\x18\x10\x01B\x14^[a-z0-9][a-z0-9-]*$R\tnamespace\x12;\n" +
 	"\tworkloads\x18\x05 \x03(\v2\x15.try_.config.CampaignB\x06\x82\xb5\x18\x02\x10\x01R\tworkloads\x129\n" +
-	"\x04name\x18\x06 \x01(\t:\adefaultB\x1c\x82\xb5\x18\x18 \x01B\x14^[a-z0-9][a-z0-9-]*$R\x04name\x120\n" +
-	"\x05known\x18\a \x03(\v2\x12.try_.config.KnownB\x06\x82\xb5\x18\x02\x10\x01R\x05known\x12 \n" +
+	"\x04name\x18\x06 \x01(\t:\adefaultB\x1c\x82\xb5\x18\x18 \x01B\x14^[a-z0-9][a-z0-9-]*$R\x04name\x12 \n" +
 	"\x04crds\x18\n" +
 	" \x03(\tB\f\x82\xb5\x18\b\n" +
 	"\x04PATH(\x01R\x04crds\x12\"\n" +
@@ -1291,10 +1349,11 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x05scale\x18\x0f \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x05scale\x12T\n" +
 	"\x06toggle\x18\x10 \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x06toggle\x12\"\n" +
 	"\bthorough\x18\x14 \x01(\bB\x06\x82\xb5\x18\x02\n" +
-	"\x00R\bthorough\x12\xfa\x01\n" +
-	"\x06faults\x18\x19 \x03(\tB\xe1\x01\x82\xb5\x18\xdc\x01\n" +
+	"\x00R\bthorough\x12\xad\x02\n" +
+	"\x06faults\x18\x19 \x03(\tB\x94\x02\x82\xb5\x18\x8f\x02\n" +
 	"\bKIND,...R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
-	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\x0erejected-writeR\x0esecond-processR\fbusy-clusterR\x06faults\x12-\n" +
+	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +
+	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x0esecond-processR\fbusy-clusterR\x06faults\x12-\n" +
 	"\x04seed\x18\x1b \x01(\r:\x011B\x16\x82\xb5\x18\x12\n" +
 	"\x01NZ\x010b\n" +
 	"1000000000R\x04seed\x12\x1f\n" +
@@ -1308,14 +1367,8 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x13converged_invariant\x18\x1f \x03(\tR\x12convergedInvariant\x12\x16\n" +
 	"\x06expect\x18  \x03(\tR\x06expect\x12 \n" +
 	"\fat_most_once\x18! \x03(\tR\n" +
-	"atMostOnce\x12\x16\n" +
-	"\x06ignore\x18\" \x03(\tR\x06ignore\x12#\n" +
-	"\rallow_outcome\x18# \x03(\tR\fallowOutcome\x12#\n" +
-	"\rallow_unready\x18$ \x03(\tR\fallowUnready\x12\x1f\n" +
-	"\vallow_error\x18% \x03(\tR\n" +
-	"allowError\x12\x1d\n" +
-	"\n" +
-	"may_repeat\x18& \x03(\tR\tmayRepeat\x127\n" +
+	"atMostOnce\x12'\n" +
+	"\x05rules\x18\" \x03(\v2\x11.try_.config.RuleR\x05rules\x127\n" +
 	"\ahorizon\x18( \x01(\t:\x0315mB\x18\x82\xb5\x18\x14\n" +
 	"\bDURATIONZ\x021sb\x04720hR\ahorizon\x12N\n" +
 	"\x04date\x18, \x01(\t:\n" +
@@ -1368,12 +1421,24 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x06action\"_\n" +
 	"\x05Patch\x126\n" +
 	"\x06object\x18\x01 \x01(\tB\x1e\x82\xb5\x18\x1a\x18\x01B\x16^[^/]+/[^/]+(/[^/]+)?$R\x06object\x12\x1e\n" +
-	"\x05merge\x18\x02 \x01(\tB\b\x82\xb5\x18\x04\x18\x010\x01R\x05merge\"\x99\x01\n" +
-	"\x05Known\x12,\n" +
-	"\x02id\x18\x01 \x01(\tB\x1c\x82\xb5\x18\x18\x18\x01B\x14^[a-z0-9][a-z0-9-]*$R\x02id\x12\x1e\n" +
-	"\x06reason\x18\x02 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\x12\"\n" +
-	"\bsymptoms\x18\x03 \x03(\tB\x06\x82\xb5\x18\x02\x18\x01R\bsymptoms\x12\x1e\n" +
-	"\x06faults\x18\x04 \x03(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06faults:O\n" +
+	"\x05merge\x18\x02 \x01(\tB\b\x82\xb5\x18\x04\x18\x010\x01R\x05merge\"\x8c\x01\n" +
+	"\x04Rule\x120\n" +
+	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x122\n" +
+	"\x06action\x18\x02 \x01(\tB\x1a\x82\xb5\x18\x16\x18\x01R\x06ignoreR\x04warnR\x04failR\x06action\x12\x1e\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xa1\x05\n" +
+	"\x05Match\x12\x94\x02\n" +
+	"\x05check\x18\x01 \x03(\tB\xfd\x01\x82\xb5\x18\xf8\x01R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\bprogressR\n" +
+	"crash-loopR\x0eno-convergenceR\ablockedR\adeposedR\brejectedR\x04lateR\x0ekeeps-changingR\x0estops-changingR\tinvariantR\aunreadyR\x05errorR\x05check\x12)\n" +
+	"\x06object\x18\x02 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12'\n" +
+	"\x05owner\x18\x03 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x05owner\x12 \n" +
+	"\x05field\x18\x04 \x03(\tB\n" +
+	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
+	"\x05value\x18\x05 \x03(\tR\x05value\x12\x14\n" +
+	"\x05fault\x18\x06 \x03(\tR\x05fault\x12\xc8\x01\n" +
+	"\x04when\x18\a \x03(\tB\xb3\x01\x82\xb5\x18\xae\x01R\x06variesR\n" +
+	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
+	"unfinishedR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\x04when\x12\x14\n" +
+	"\x05state\x18\b \x03(\tR\x05state:O\n" +
 	"\asetting\x12\x1d.google.protobuf.FieldOptions\x18І\x03 \x01(\v2\x14.try_.config.SettingR\asettingB'Z%stopgap.dev/sandbox/internal/protocol"
 
 var (
@@ -1388,7 +1453,7 @@ func file_try_config_campaign_proto_rawDescGZIP() []byte {
 	return file_try_config_campaign_proto_rawDescData
 }
 
-var file_try_config_campaign_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_try_config_campaign_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_try_config_campaign_proto_goTypes = []any{
 	(*Setting)(nil),                   // 0: try_.config.Setting
 	(*Campaign)(nil),                  // 1: try_.config.Campaign
@@ -1398,25 +1463,27 @@ var file_try_config_campaign_proto_goTypes = []any{
 	(*Install)(nil),                   // 5: try_.config.Install
 	(*Step)(nil),                      // 6: try_.config.Step
 	(*Patch)(nil),                     // 7: try_.config.Patch
-	(*Known)(nil),                     // 8: try_.config.Known
-	(*descriptorpb.FieldOptions)(nil), // 9: google.protobuf.FieldOptions
+	(*Rule)(nil),                      // 8: try_.config.Rule
+	(*Match)(nil),                     // 9: try_.config.Match
+	(*descriptorpb.FieldOptions)(nil), // 10: google.protobuf.FieldOptions
 }
 var file_try_config_campaign_proto_depIdxs = []int32{
 	2,  // 0: try_.config.Campaign.processes:type_name -> try_.config.Process
 	5,  // 1: try_.config.Campaign.install:type_name -> try_.config.Install
 	1,  // 2: try_.config.Campaign.workloads:type_name -> try_.config.Campaign
-	8,  // 3: try_.config.Campaign.known:type_name -> try_.config.Known
-	6,  // 4: try_.config.Campaign.steps:type_name -> try_.config.Step
+	6,  // 3: try_.config.Campaign.steps:type_name -> try_.config.Step
+	8,  // 4: try_.config.Campaign.rules:type_name -> try_.config.Rule
 	3,  // 5: try_.config.Process.args:type_name -> try_.config.Arguments
 	4,  // 6: try_.config.Install.manifests:type_name -> try_.config.Paths
 	7,  // 7: try_.config.Step.patch:type_name -> try_.config.Patch
-	9,  // 8: try_.config.setting:extendee -> google.protobuf.FieldOptions
-	0,  // 9: try_.config.setting:type_name -> try_.config.Setting
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	9,  // [9:10] is the sub-list for extension type_name
-	8,  // [8:9] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	9,  // 8: try_.config.Rule.match:type_name -> try_.config.Match
+	10, // 9: try_.config.setting:extendee -> google.protobuf.FieldOptions
+	0,  // 10: try_.config.setting:type_name -> try_.config.Setting
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	10, // [10:11] is the sub-list for extension type_name
+	9,  // [9:10] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_try_config_campaign_proto_init() }
@@ -1442,7 +1509,7 @@ func file_try_config_campaign_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_config_campaign_proto_rawDesc), len(file_try_config_campaign_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 1,
 			NumServices:   0,
 		},

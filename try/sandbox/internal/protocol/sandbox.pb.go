@@ -80,6 +80,15 @@ const (
 	Fault_FAILED_READ Fault_Kind = 16
 	// Only `order`.
 	Fault_RACE Fault_Kind = 17
+	// Give the object of `write` a new resourceVersion just before it, as another writer would.
+	Fault_CONFLICT Fault_Kind = 18
+	// Delete the object of `write` just after it.
+	Fault_DELETED_CHILD Fault_Kind = 19
+	// Restore the fields that `write` has changed, just after it.
+	Fault_UNDONE_WRITE Fault_Kind = 20
+	// At the convergence point after `write.step` steps, fail all requests for the leader's lock
+	// for three lease durations. The next step is applied after two of them.
+	Fault_LOST_LEASE Fault_Kind = 21
 )
 
 // Enum value maps for Fault_Kind.
@@ -103,6 +112,10 @@ var (
 		15: "MISSED_STEPS",
 		16: "FAILED_READ",
 		17: "RACE",
+		18: "CONFLICT",
+		19: "DELETED_CHILD",
+		20: "UNDONE_WRITE",
+		21: "LOST_LEASE",
 	}
 	Fault_Kind_value = map[string]int32{
 		"NONE":               0,
@@ -123,6 +136,10 @@ var (
 		"MISSED_STEPS":       15,
 		"FAILED_READ":        16,
 		"RACE":               17,
+		"CONFLICT":           18,
+		"DELETED_CHILD":      19,
+		"UNDONE_WRITE":       20,
+		"LOST_LEASE":         21,
 	}
 )
 
@@ -205,6 +222,62 @@ func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
 	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{10, 0}
 }
 
+type Problem_Kind int32
+
+const (
+	Problem_ERROR Problem_Kind = 0 // A lasting error, an unserved API or a rejected Pod.
+	Problem_PANIC Problem_Kind = 1
+	// A request that RBAC or validation has rejected for a minute, and that never succeeded.
+	Problem_REJECTION Problem_Kind = 2
+	Problem_UNREADY   Problem_Kind = 3 // A custom resource that is not ready, or still terminating.
+	Problem_UNMET     Problem_Kind = 4 // An expectation that does not hold, or a step that cannot be applied.
+)
+
+// Enum value maps for Problem_Kind.
+var (
+	Problem_Kind_name = map[int32]string{
+		0: "ERROR",
+		1: "PANIC",
+		2: "REJECTION",
+		3: "UNREADY",
+		4: "UNMET",
+	}
+	Problem_Kind_value = map[string]int32{
+		"ERROR":     0,
+		"PANIC":     1,
+		"REJECTION": 2,
+		"UNREADY":   3,
+		"UNMET":     4,
+	}
+)
+
+func (x Problem_Kind) Enum() *Problem_Kind {
+	p := new(Problem_Kind)
+	*p = x
+	return p
+}
+
+func (x Problem_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Problem_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_try_sandbox_sandbox_proto_enumTypes[2].Descriptor()
+}
+
+func (Problem_Kind) Type() protoreflect.EnumType {
+	return &file_try_sandbox_sandbox_proto_enumTypes[2]
+}
+
+func (x Problem_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Problem_Kind.Descriptor instead.
+func (Problem_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14, 0}
+}
+
 type Ended_Reason int32
 
 const (
@@ -244,11 +317,11 @@ func (x Ended_Reason) String() string {
 }
 
 func (Ended_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[2].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[3].Descriptor()
 }
 
 func (Ended_Reason) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[2]
+	return &file_try_sandbox_sandbox_proto_enumTypes[3]
 }
 
 func (x Ended_Reason) Number() protoreflect.EnumNumber {
@@ -257,7 +330,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15, 0}
 }
 
 type Failure_Source int32
@@ -293,11 +366,11 @@ func (x Failure_Source) String() string {
 }
 
 func (Failure_Source) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[3].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[4].Descriptor()
 }
 
 func (Failure_Source) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[3]
+	return &file_try_sandbox_sandbox_proto_enumTypes[4]
 }
 
 func (x Failure_Source) Number() protoreflect.EnumNumber {
@@ -306,7 +379,56 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20, 0}
+}
+
+type Facts_Field_Type int32
+
+const (
+	Facts_Field_STRING  Facts_Field_Type = 0
+	Facts_Field_LITERAL Facts_Field_Type = 1 // A number, a Boolean, an empty object or an order.
+	Facts_Field_LIST    Facts_Field_Type = 2 // Of scalars, with one line for each.
+)
+
+// Enum value maps for Facts_Field_Type.
+var (
+	Facts_Field_Type_name = map[int32]string{
+		0: "STRING",
+		1: "LITERAL",
+		2: "LIST",
+	}
+	Facts_Field_Type_value = map[string]int32{
+		"STRING":  0,
+		"LITERAL": 1,
+		"LIST":    2,
+	}
+)
+
+func (x Facts_Field_Type) Enum() *Facts_Field_Type {
+	p := new(Facts_Field_Type)
+	*p = x
+	return p
+}
+
+func (x Facts_Field_Type) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Facts_Field_Type) Descriptor() protoreflect.EnumDescriptor {
+	return file_try_sandbox_sandbox_proto_enumTypes[5].Descriptor()
+}
+
+func (Facts_Field_Type) Type() protoreflect.EnumType {
+	return &file_try_sandbox_sandbox_proto_enumTypes[5]
+}
+
+func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Facts_Field_Type.Descriptor instead.
+func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23, 0, 0}
 }
 
 type Request struct {
@@ -995,13 +1117,18 @@ type Fault struct {
 	Write         *WriteTarget           `protobuf:"bytes,2,opt,name=write,proto3" json:"write,omitempty"`
 	GroupKind     string                 `protobuf:"bytes,3,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"` // "apps/StatefulSet", or "/Pod" for the core group.
 	Snapshot      string                 `protobuf:"bytes,4,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Code          int32                  `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // HTTP status: 403, 409, 429 or 500.
+	Code          int32                  `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // HTTP status: 403, 429 or 500.
 	MaxRejections uint32                 `protobuf:"varint,6,opt,name=max_rejections,json=maxRejections,proto3" json:"max_rejections,omitempty"`
 	Seconds       uint32                 `protobuf:"varint,7,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	Steps         uint32                 `protobuf:"varint,8,opt,name=steps,proto3" json:"steps,omitempty"` // 0 means 1.
 	// With any kind, seeds the order of requests, responses, watch events and threads. With 0, events
 	// precede responses, and responses precede requests.
-	Order         uint32 `protobuf:"varint,9,opt,name=order,proto3" json:"order,omitempty"`
+	Order uint32 `protobuf:"varint,9,opt,name=order,proto3" json:"order,omitempty"`
+	// With any kind, the resourceVersions and the seconds to skip at the start.
+	SkippedVersions uint32 `protobuf:"varint,10,opt,name=skipped_versions,json=skippedVersions,proto3" json:"skipped_versions,omitempty"`
+	SkippedSeconds  uint32 `protobuf:"varint,12,opt,name=skipped_seconds,json=skippedSeconds,proto3" json:"skipped_seconds,omitempty"`
+	// Postpones DELETED_CHILD or UNDONE_WRITE until the system would otherwise have converged.
+	AtConvergence bool `protobuf:"varint,11,opt,name=at_convergence,json=atConvergence,proto3" json:"at_convergence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1097,6 +1224,27 @@ func (x *Fault) GetOrder() uint32 {
 		return x.Order
 	}
 	return 0
+}
+
+func (x *Fault) GetSkippedVersions() uint32 {
+	if x != nil {
+		return x.SkippedVersions
+	}
+	return 0
+}
+
+func (x *Fault) GetSkippedSeconds() uint32 {
+	if x != nil {
+		return x.SkippedSeconds
+	}
+	return 0
+}
+
+func (x *Fault) GetAtConvergence() bool {
+	if x != nil {
+		return x.AtConvergence
+	}
+	return false
 }
 
 type Opened struct {
@@ -1287,6 +1435,7 @@ type WriteRecord struct {
 	// A digest of the object's name and of the changed fields with their values, or of the command.
 	// It ignores their numbered and random parts.
 	Shape         string `protobuf:"bytes,23,opt,name=shape,proto3" json:"shape,omitempty"`
+	Conditional   bool   `protobuf:"varint,24,opt,name=conditional,proto3" json:"conditional,omitempty"` // Whether the request names the resourceVersion that it replaces.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1496,6 +1645,13 @@ func (x *WriteRecord) GetShape() string {
 	return ""
 }
 
+func (x *WriteRecord) GetConditional() bool {
+	if x != nil {
+		return x.Conditional
+	}
+	return false
+}
+
 // A convergence point: nothing relevant has changed for the horizon.
 type Converged struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1504,13 +1660,13 @@ type Converged struct {
 	Writes   uint32                 `protobuf:"varint,3,opt,name=writes,proto3" json:"writes,omitempty"` // The number of WriteRecords that precede it in this run.
 	// Time from the workload step, or from the start of the run, to the last relevant change. It
 	// excludes downtime and waiting for leader election.
-	DelayMs        int64              `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
-	Violations     []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of both kinds of invariant.
-	Periodic       []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`                                    // Changes that were still recurring.
-	AllowedOutcome string             `protobuf:"bytes,85,opt,name=allowed_outcome,json=allowedOutcome,proto3" json:"allowed_outcome,omitempty"` // The first of the allowed outcomes that holds, if any.
-	LogLines       uint32             `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"`                 // The lines of Ended.log that precede it.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	DelayMs       int64              `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
+	Violations    []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`                // Of both kinds of invariant.
+	Periodic      []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`                    // Changes that were still recurring.
+	States        []string           `protobuf:"bytes,85,rep,name=states,proto3" json:"states,omitempty"`                       // The expressions of Match.state that hold.
+	LogLines      uint32             `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"` // The lines of Ended.log that precede it.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Converged) Reset() {
@@ -1585,11 +1741,11 @@ func (x *Converged) GetPeriodic() []*PeriodicChange {
 	return nil
 }
 
-func (x *Converged) GetAllowedOutcome() string {
+func (x *Converged) GetStates() []string {
 	if x != nil {
-		return x.AllowedOutcome
+		return x.States
 	}
-	return ""
+	return nil
 }
 
 func (x *Converged) GetLogLines() uint32 {
@@ -1670,12 +1826,11 @@ func (x *PeriodicChange) GetPaths() []string {
 	return nil
 }
 
-// Evidence on whether the controller did its work in a run. Each string is a line for the user.
+// Evidence on whether the controller did its work in a run.
 type Health struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Conditions    []string               `protobuf:"bytes,1,rep,name=conditions,proto3" json:"conditions,omitempty"` // The last conditions of each custom resource.
-	Errors        []string               `protobuf:"bytes,2,rep,name=errors,proto3" json:"errors,omitempty"`         // Panics, lasting errors, unserved APIs and rejected Pods.
-	Unmet         []string               `protobuf:"bytes,3,rep,name=unmet,proto3" json:"unmet,omitempty"`           // Unready resources and unmet expectations.
+	Conditions    []string               `protobuf:"bytes,1,rep,name=conditions,proto3" json:"conditions,omitempty"` // A line for each last condition of a custom resource.
+	Problems      []*Problem             `protobuf:"bytes,2,rep,name=problems,proto3" json:"problems,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1717,18 +1872,72 @@ func (x *Health) GetConditions() []string {
 	return nil
 }
 
-func (x *Health) GetErrors() []string {
+func (x *Health) GetProblems() []*Problem {
 	if x != nil {
-		return x.Errors
+		return x.Problems
 	}
 	return nil
 }
 
-func (x *Health) GetUnmet() []string {
+type Problem struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  Problem_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=try_.protocol.Problem_Kind" json:"kind,omitempty"`
+	// For UNREADY, "KIND NAMESPACE/NAME". For REJECTION, "VERB RESOURCE[/SUBRESOURCE]".
+	Subject       string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // One line for the user.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Problem) Reset() {
+	*x = Problem{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Problem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Problem) ProtoMessage() {}
+
+func (x *Problem) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	if x != nil {
-		return x.Unmet
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
 	}
-	return nil
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Problem.ProtoReflect.Descriptor instead.
+func (*Problem) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Problem) GetKind() Problem_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return Problem_ERROR
+}
+
+func (x *Problem) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *Problem) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
 }
 
 // The run is over and its processes are gone.
@@ -1764,7 +1973,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1776,7 +1985,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1789,7 +1998,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -1923,7 +2132,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1935,7 +2144,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1948,7 +2157,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -2000,7 +2209,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2221,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2234,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -2162,7 +2371,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2383,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2396,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -2261,7 +2470,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2273,7 +2482,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2286,7 +2495,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -2342,7 +2551,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2354,7 +2563,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2367,7 +2576,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -2412,7 +2621,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2424,7 +2633,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2437,7 +2646,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2537,13 +2746,14 @@ type ExecRecord struct {
 	Pod           string                 `protobuf:"bytes,1,opt,name=pod,proto3" json:"pod,omitempty"`                                   // NAMESPACE/NAME.
 	Command       string                 `protobuf:"bytes,2,opt,name=command,proto3" json:"command,omitempty"`                           // For a call, "METHOD PATH".
 	CalledKind    string                 `protobuf:"bytes,160,opt,name=called_kind,json=calledKind,proto3" json:"called_kind,omitempty"` // For a call, the kind that `pod` names: Service or Pod.
+	Times         []string               `protobuf:"bytes,3,rep,name=times,proto3" json:"times,omitempty"`                               // As in Facts.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2555,7 +2765,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2568,7 +2778,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -2592,6 +2802,163 @@ func (x *ExecRecord) GetCalledKind() string {
 	return ""
 }
 
+func (x *ExecRecord) GetTimes() []string {
+	if x != nil {
+		return x.Times
+	}
+	return nil
+}
+
+// An object or the external state, flattened for the oracles. For each digest in Snapshot.objects
+// and Snapshot.external, it is stored in binary format as facts/DIGEST.
+//
+// A path looks like "spec.containers[main].image". The schema gives the keys of list items.
+// Items without one are numbered, as in "rules[#0]". If the order of a list is significant, the
+// field "rules[#order]" lists its keys, its numbers or its scalars. Nulls, empty lists and fields
+// that only the server assigns are omitted. The text in Secrets is decoded. In a key, a dot has a
+// backslash before it, and brackets and "#" are percent-encoded.
+type Facts struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Fields []*Facts_Field         `protobuf:"bytes,1,rep,name=fields,proto3" json:"fields,omitempty"`
+	Times  []string               `protobuf:"bytes,2,rep,name=times,proto3" json:"times,omitempty"` // The timestamps within paths and texts.
+	// The remaining fields are empty for the external state.
+	Kind      string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"` // KIND.GROUP for a custom kind that has the name of a built-in one.
+	Namespace string `protobuf:"bytes,4,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name      string `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
+	Uid       string `protobuf:"bytes,6,opt,name=uid,proto3" json:"uid,omitempty"`
+	// The name with "*" for a part that Kubernetes generates or that is a time, if it has one.
+	Generated     string `protobuf:"bytes,7,opt,name=generated,proto3" json:"generated,omitempty"`
+	Stem          string `protobuf:"bytes,8,opt,name=stem,proto3" json:"stem,omitempty"`                         // The name with "*" for each part that looks numbered or random.
+	OwnerUid      string `protobuf:"bytes,9,opt,name=owner_uid,json=ownerUid,proto3" json:"owner_uid,omitempty"` // Of the first owner.
+	OwnerName     string `protobuf:"bytes,10,opt,name=owner_name,json=ownerName,proto3" json:"owner_name,omitempty"`
+	Address       string `protobuf:"bytes,11,opt,name=address,proto3" json:"address,omitempty"`                       // A Pod's IP or a Service's cluster IP.
+	IsHistory     bool   `protobuf:"varint,12,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"` // A revision that a built-in controller keeps only for a rollback.
+	IsOneOff      bool   `protobuf:"varint,13,opt,name=is_one_off,json=isOneOff,proto3" json:"is_one_off,omitempty"`  // A Job, or a Pod that runs to completion and does not belong to one.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Facts) Reset() {
+	*x = Facts{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Facts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Facts) ProtoMessage() {}
+
+func (x *Facts) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Facts.ProtoReflect.Descriptor instead.
+func (*Facts) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Facts) GetFields() []*Facts_Field {
+	if x != nil {
+		return x.Fields
+	}
+	return nil
+}
+
+func (x *Facts) GetTimes() []string {
+	if x != nil {
+		return x.Times
+	}
+	return nil
+}
+
+func (x *Facts) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Facts) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *Facts) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Facts) GetUid() string {
+	if x != nil {
+		return x.Uid
+	}
+	return ""
+}
+
+func (x *Facts) GetGenerated() string {
+	if x != nil {
+		return x.Generated
+	}
+	return ""
+}
+
+func (x *Facts) GetStem() string {
+	if x != nil {
+		return x.Stem
+	}
+	return ""
+}
+
+func (x *Facts) GetOwnerUid() string {
+	if x != nil {
+		return x.OwnerUid
+	}
+	return ""
+}
+
+func (x *Facts) GetOwnerName() string {
+	if x != nil {
+		return x.OwnerName
+	}
+	return ""
+}
+
+func (x *Facts) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Facts) GetIsHistory() bool {
+	if x != nil {
+		return x.IsHistory
+	}
+	return false
+}
+
+func (x *Facts) GetIsOneOff() bool {
+	if x != nil {
+		return x.IsOneOff
+	}
+	return false
+}
+
 // Starts a program with the controller's environment and account.
 type ControlRequest_Start struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -2604,7 +2971,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2616,7 +2983,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2629,7 +2996,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -2658,7 +3025,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +3037,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +3050,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -2705,6 +3072,66 @@ func (x *ControlRequest_Cluster) GetPodStub() string {
 		return x.PodStub
 	}
 	return ""
+}
+
+type Facts_Field struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Text          []byte                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Type          Facts_Field_Type       `protobuf:"varint,3,opt,name=type,proto3,enum=try_.protocol.Facts_Field_Type" json:"type,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Facts_Field) Reset() {
+	*x = Facts_Field{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Facts_Field) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Facts_Field) ProtoMessage() {}
+
+func (x *Facts_Field) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
+func (*Facts_Field) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23, 0}
+}
+
+func (x *Facts_Field) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *Facts_Field) GetText() []byte {
+	if x != nil {
+		return x.Text
+	}
+	return nil
+}
+
+func (x *Facts_Field) GetType() Facts_Field_Type {
+	if x != nil {
+		return x.Type
+	}
+	return Facts_Field_STRING
 }
 
 var File_try_sandbox_sandbox_proto protoreflect.FileDescriptor
@@ -2772,7 +3199,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04step\x18\a \x01(\x05R\x04step\x12\x1e\n" +
 	"\n" +
 	"occurrence\x18\b \x01(\rR\n" +
-	"occurrence\"\xee\x04\n" +
+	"occurrence\"\xac\x06\n" +
 	"\x05Fault\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.try_.protocol.Fault.KindR\x04kind\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x1d\n" +
@@ -2783,7 +3210,11 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x0emax_rejections\x18\x06 \x01(\rR\rmaxRejections\x12\x18\n" +
 	"\aseconds\x18\a \x01(\rR\aseconds\x12\x14\n" +
 	"\x05steps\x18\b \x01(\rR\x05steps\x12\x14\n" +
-	"\x05order\x18\t \x01(\rR\x05order\"\xc7\x02\n" +
+	"\x05order\x18\t \x01(\rR\x05order\x12)\n" +
+	"\x10skipped_versions\x18\n" +
+	" \x01(\rR\x0fskippedVersions\x12'\n" +
+	"\x0fskipped_seconds\x18\f \x01(\rR\x0eskippedSeconds\x12%\n" +
+	"\x0eat_convergence\x18\v \x01(\bR\ratConvergence\"\x8a\x03\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x11\n" +
 	"\rLOST_RESPONSE\x10\x01\x12\x10\n" +
@@ -2804,7 +3235,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rPAUSED_LEADER\x10\x0e\x12\x10\n" +
 	"\fMISSED_STEPS\x10\x0f\x12\x0f\n" +
 	"\vFAILED_READ\x10\x10\x12\b\n" +
-	"\x04RACE\x10\x11\"\xf7\x01\n" +
+	"\x04RACE\x10\x11\x12\f\n" +
+	"\bCONFLICT\x10\x12\x12\x11\n" +
+	"\rDELETED_CHILD\x10\x13\x12\x10\n" +
+	"\fUNDONE_WRITE\x10\x14\x12\x0e\n" +
+	"\n" +
+	"LOST_LEASE\x10\x15\"\xf7\x01\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -2816,7 +3252,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bunusable\x18d \x01(\bR\bunusable\"\x96\x06\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\"\xb8\x06\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -2846,13 +3282,14 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\fout_of_focus\x18U \x01(\bR\n" +
 	"outOfFocus\x12\x1b\n" +
 	"\tlog_lines\x18x \x01(\rR\blogLines\x12\x14\n" +
-	"\x05shape\x18\x17 \x01(\tR\x05shape\"=\n" +
+	"\x05shape\x18\x17 \x01(\tR\x05shape\x12 \n" +
+	"\vconditional\x18\x18 \x01(\bR\vconditional\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
 	"\aCLUSTER\x10\x01\x12\b\n" +
 	"\x04USER\x10\x02\x12\f\n" +
-	"\bEXTERNAL\x10\x03\"\xaf\x02\n" +
+	"\bEXTERNAL\x10\x03\"\x9e\x02\n" +
 	"\tConverged\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
@@ -2861,21 +3298,30 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"violations\x18\x05 \x03(\v2\x1e.try_.protocol.InvariantResultR\n" +
 	"violations\x129\n" +
-	"\bperiodic\x18\x06 \x03(\v2\x1d.try_.protocol.PeriodicChangeR\bperiodic\x12'\n" +
-	"\x0fallowed_outcome\x18U \x01(\tR\x0eallowedOutcome\x12\x1b\n" +
+	"\bperiodic\x18\x06 \x03(\v2\x1d.try_.protocol.PeriodicChangeR\bperiodic\x12\x16\n" +
+	"\x06states\x18U \x03(\tR\x06states\x12\x1b\n" +
 	"\tlog_lines\x18x \x01(\rR\blogLines\"w\n" +
 	"\x0ePeriodicChange\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
-	"\x05paths\x18\x04 \x03(\tR\x05paths\"V\n" +
+	"\x05paths\x18\x04 \x03(\tR\x05paths\"\\\n" +
 	"\x06Health\x12\x1e\n" +
 	"\n" +
 	"conditions\x18\x01 \x03(\tR\n" +
-	"conditions\x12\x16\n" +
-	"\x06errors\x18\x02 \x03(\tR\x06errors\x12\x14\n" +
-	"\x05unmet\x18\x03 \x03(\tR\x05unmet\"\xec\x04\n" +
+	"conditions\x122\n" +
+	"\bproblems\x18\x02 \x03(\v2\x16.try_.protocol.ProblemR\bproblems\"\xad\x01\n" +
+	"\aProblem\x12/\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1b.try_.protocol.Problem.KindR\x04kind\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\"C\n" +
+	"\x04Kind\x12\t\n" +
+	"\x05ERROR\x10\x00\x12\t\n" +
+	"\x05PANIC\x10\x01\x12\r\n" +
+	"\tREJECTION\x10\x02\x12\v\n" +
+	"\aUNREADY\x10\x03\x12\t\n" +
+	"\x05UNMET\x10\x04\"\xec\x04\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -2982,13 +3428,41 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a7\n" +
 	"\tLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"Z\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"p\n" +
 	"\n" +
 	"ExecRecord\x12\x10\n" +
 	"\x03pod\x18\x01 \x01(\tR\x03pod\x12\x18\n" +
 	"\acommand\x18\x02 \x01(\tR\acommand\x12 \n" +
 	"\vcalled_kind\x18\xa0\x01 \x01(\tR\n" +
-	"calledKindB'Z%stopgap.dev/sandbox/internal/protocolb\x06proto3"
+	"calledKind\x12\x14\n" +
+	"\x05times\x18\x03 \x03(\tR\x05times\"\x80\x04\n" +
+	"\x05Facts\x122\n" +
+	"\x06fields\x18\x01 \x03(\v2\x1a.try_.protocol.Facts.FieldR\x06fields\x12\x14\n" +
+	"\x05times\x18\x02 \x03(\tR\x05times\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x1c\n" +
+	"\tnamespace\x18\x04 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x05 \x01(\tR\x04name\x12\x10\n" +
+	"\x03uid\x18\x06 \x01(\tR\x03uid\x12\x1c\n" +
+	"\tgenerated\x18\a \x01(\tR\tgenerated\x12\x12\n" +
+	"\x04stem\x18\b \x01(\tR\x04stem\x12\x1b\n" +
+	"\towner_uid\x18\t \x01(\tR\bownerUid\x12\x1d\n" +
+	"\n" +
+	"owner_name\x18\n" +
+	" \x01(\tR\townerName\x12\x18\n" +
+	"\aaddress\x18\v \x01(\tR\aaddress\x12\x1d\n" +
+	"\n" +
+	"is_history\x18\f \x01(\bR\tisHistory\x12\x1c\n" +
+	"\n" +
+	"is_one_off\x18\r \x01(\bR\bisOneOff\x1a\x8f\x01\n" +
+	"\x05Field\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\fR\x04text\x123\n" +
+	"\x04type\x18\x03 \x01(\x0e2\x1f.try_.protocol.Facts.Field.TypeR\x04type\")\n" +
+	"\x04Type\x12\n" +
+	"\n" +
+	"\x06STRING\x10\x00\x12\v\n" +
+	"\aLITERAL\x10\x01\x12\b\n" +
+	"\x04LIST\x10\x02B'Z%stopgap.dev/sandbox/internal/protocolb\x06proto3"
 
 var (
 	file_try_sandbox_sandbox_proto_rawDescOnce sync.Once
@@ -3002,89 +3476,98 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 	return file_try_sandbox_sandbox_proto_rawDescData
 }
 
-var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
-	(Ended_Reason)(0),              // 2: try_.protocol.Ended.Reason
-	(Failure_Source)(0),            // 3: try_.protocol.Failure.Source
-	(*Request)(nil),                // 4: try_.protocol.Request
-	(*Response)(nil),               // 5: try_.protocol.Response
-	(*OpenRequest)(nil),            // 6: try_.protocol.OpenRequest
-	(*RunRequest)(nil),             // 7: try_.protocol.RunRequest
-	(*PauseRequest)(nil),           // 8: try_.protocol.PauseRequest
-	(*Paused)(nil),                 // 9: try_.protocol.Paused
-	(*WriteTarget)(nil),            // 10: try_.protocol.WriteTarget
-	(*Fault)(nil),                  // 11: try_.protocol.Fault
-	(*Opened)(nil),                 // 12: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 13: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 14: try_.protocol.WriteRecord
-	(*Converged)(nil),              // 15: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 16: try_.protocol.PeriodicChange
-	(*Health)(nil),                 // 17: try_.protocol.Health
-	(*Ended)(nil),                  // 18: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 19: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 20: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 21: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 22: try_.protocol.Controlled
-	(*Failure)(nil),                // 23: try_.protocol.Failure
-	(*Snapshot)(nil),               // 24: try_.protocol.Snapshot
-	(*ExecRecord)(nil),             // 25: try_.protocol.ExecRecord
-	nil,                            // 26: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 27: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 28: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 29: try_.protocol.ControlRequest.Cluster
-	nil,                            // 30: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 31: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 32: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 33: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 34: try_.protocol.Snapshot.LogsEntry
-	(*Campaign)(nil),               // 35: try_.config.Campaign
+	(Problem_Kind)(0),              // 2: try_.protocol.Problem.Kind
+	(Ended_Reason)(0),              // 3: try_.protocol.Ended.Reason
+	(Failure_Source)(0),            // 4: try_.protocol.Failure.Source
+	(Facts_Field_Type)(0),          // 5: try_.protocol.Facts.Field.Type
+	(*Request)(nil),                // 6: try_.protocol.Request
+	(*Response)(nil),               // 7: try_.protocol.Response
+	(*OpenRequest)(nil),            // 8: try_.protocol.OpenRequest
+	(*RunRequest)(nil),             // 9: try_.protocol.RunRequest
+	(*PauseRequest)(nil),           // 10: try_.protocol.PauseRequest
+	(*Paused)(nil),                 // 11: try_.protocol.Paused
+	(*WriteTarget)(nil),            // 12: try_.protocol.WriteTarget
+	(*Fault)(nil),                  // 13: try_.protocol.Fault
+	(*Opened)(nil),                 // 14: try_.protocol.Opened
+	(*SkippedInput)(nil),           // 15: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 16: try_.protocol.WriteRecord
+	(*Converged)(nil),              // 17: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 18: try_.protocol.PeriodicChange
+	(*Health)(nil),                 // 19: try_.protocol.Health
+	(*Problem)(nil),                // 20: try_.protocol.Problem
+	(*Ended)(nil),                  // 21: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 22: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 23: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 24: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 25: try_.protocol.Controlled
+	(*Failure)(nil),                // 26: try_.protocol.Failure
+	(*Snapshot)(nil),               // 27: try_.protocol.Snapshot
+	(*ExecRecord)(nil),             // 28: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 29: try_.protocol.Facts
+	nil,                            // 30: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 31: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 32: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 33: try_.protocol.ControlRequest.Cluster
+	nil,                            // 34: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 35: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 36: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 37: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 38: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 39: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 40: try_.config.Campaign
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
-	6,  // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
-	7,  // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	20, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
-	8,  // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
-	12, // 4: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	14, // 5: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	15, // 6: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	18, // 7: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	23, // 8: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	22, // 9: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
-	9,  // 10: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
-	35, // 11: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	26, // 12: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	27, // 13: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
-	11, // 14: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
+	8,  // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
+	9,  // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
+	23, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	10, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
+	14, // 4: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	16, // 5: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	17, // 6: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	21, // 7: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	26, // 8: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	25, // 9: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	11, // 10: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
+	40, // 11: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	30, // 12: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	31, // 13: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	13, // 14: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
 	0,  // 15: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
-	10, // 16: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
-	13, // 17: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	12, // 16: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
+	15, // 17: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 18: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	19, // 19: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	19, // 20: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	16, // 21: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	2,  // 22: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	17, // 23: try_.protocol.Ended.health:type_name -> try_.protocol.Health
-	28, // 24: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	21, // 25: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	21, // 26: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	29, // 27: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	21, // 28: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	21, // 29: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	30, // 30: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	31, // 31: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	3,  // 32: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	32, // 33: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	33, // 34: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	25, // 35: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	34, // 36: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	37, // [37:37] is the sub-list for method output_type
-	37, // [37:37] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	22, // 19: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	22, // 20: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	18, // 21: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	20, // 22: try_.protocol.Health.problems:type_name -> try_.protocol.Problem
+	2,  // 23: try_.protocol.Problem.kind:type_name -> try_.protocol.Problem.Kind
+	3,  // 24: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	19, // 25: try_.protocol.Ended.health:type_name -> try_.protocol.Health
+	32, // 26: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	24, // 27: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	24, // 28: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	33, // 29: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	24, // 30: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	24, // 31: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	34, // 32: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	35, // 33: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	4,  // 34: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	36, // 35: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	37, // 36: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	28, // 37: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	38, // 38: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	39, // 39: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	5,  // 40: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	41, // [41:41] is the sub-list for method output_type
+	41, // [41:41] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -3108,7 +3591,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Response_Controlled)(nil),
 		(*Response_Paused)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[16].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[17].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -3122,8 +3605,8 @@ func file_try_sandbox_sandbox_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   31,
+			NumEnums:      6,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

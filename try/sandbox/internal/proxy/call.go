@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"stopgap.dev/sandbox/internal/application"
-	"stopgap.dev/sandbox/internal/convergence"
+	"stopgap.dev/sandbox/internal/facts"
 	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -70,7 +70,7 @@ func pathPattern(path string) string {
 		case len(segment) >= len("0123abcd"):
 			segments[i] = "*" // parts of a random identifier may lack digits
 		default:
-			segments[i] = convergence.Pattern(segment)
+			segments[i] = facts.Pattern(segment)
 		}
 	}
 	return strings.Join(segments, "/")

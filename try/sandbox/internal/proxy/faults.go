@@ -32,6 +32,9 @@ func (s *Session) injectBefore(a *attempt) *metav1.Status {
 	case s.injects(protocol.Fault_LOST_REQUEST) && s.isTarget(a):
 		s.hit(a)
 		return timeout()
+	case s.injects(protocol.Fault_CONFLICT) && s.isTarget(a):
+		s.hit(a)
+		s.host.Touch(a.groupKind(), a.Namespace, a.Name)
 	case s.injects(protocol.Fault_REJECTED_WRITE) && s.rejects(a):
 		s.hit(a)
 		a.Code = s.fault.Code
@@ -47,8 +50,14 @@ func (s *Session) injectAfter(a *attempt) *metav1.Status {
 		s.host.Terminate()
 	case a.Faulted && s.injects(protocol.Fault_LOST_RESPONSE):
 		return timeout()
+	case a.Faulted && s.interferes():
+		s.host.Interfere(a.WriteRecord)
 	}
 	return nil
+}
+
+func (s *Session) interferes() bool {
+	return s.injects(protocol.Fault_DELETED_CHILD) || s.injects(protocol.Fault_UNDONE_WRITE)
 }
 
 // timeout is the API server's error for a write whose outcome is unknown. Closing the connection
@@ -83,14 +92,12 @@ func (s *Session) EndRejection() bool {
 
 var reasons = map[int32]metav1.StatusReason{
 	http.StatusForbidden:           metav1.StatusReasonForbidden,
-	http.StatusConflict:            metav1.StatusReasonConflict,
 	http.StatusTooManyRequests:     metav1.StatusReasonTooManyRequests,
 	http.StatusInternalServerError: metav1.StatusReasonInternalError,
 }
 
 var rejectionMessages = map[int32]string{
-	http.StatusForbidden:           "%s is forbidden: exceeded quota",
-	http.StatusConflict:            "Operation cannot be fulfilled on %s: the object has been modified; please apply your changes to the latest version and try again",
+	http.StatusForbidden:           "%s is forbidden: an admission policy has denied the request",
 	http.StatusTooManyRequests:     "%s: too many requests, please try again later",
 	http.StatusInternalServerError: "%s: an error on the server has prevented the request from succeeding",
 }

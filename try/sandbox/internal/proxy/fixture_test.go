@@ -81,13 +81,16 @@ type fixture struct {
 	faulted   int
 }
 
-func (f *fixture) Step() int32                   { return 0 }
-func (f *fixture) IsLock(kind, _, _ string) bool { return kind == "coordination.k8s.io/Lease" }
-func (f *fixture) AwaitsElection() bool          { return f.isStandby }
-func (f *fixture) Read(_, _, _ string)           {}
-func (f *fixture) Accessed(health.Access)        {}
-func (f *fixture) BeforeEvent(string)            {}
-func (f *fixture) RecordExternal()               { f.revision = server.Storage.Revision() }
+func (f *fixture) Step() int32                     { return 0 }
+func (f *fixture) IsLock(kind, _, _ string) bool   { return kind == "coordination.k8s.io/Lease" }
+func (f *fixture) AwaitsElection() bool            { return f.isStandby }
+func (f *fixture) Read(_, _, _ string)             {}
+func (f *fixture) Accessed(health.Access)          {}
+func (f *fixture) Responded(string, int, []byte)   {}
+func (f *fixture) Touch(_, _, _ string)            {}
+func (f *fixture) Interfere(*protocol.WriteRecord) {}
+func (f *fixture) BeforeEvent(string)              {}
+func (f *fixture) RecordExternal()                 { f.revision = server.Storage.Revision() }
 
 func (f *fixture) Observe(w *protocol.WriteRecord) bool {
 	w.Changed = server.Storage.Revision() != f.revision

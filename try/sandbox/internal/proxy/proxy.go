@@ -6,6 +6,7 @@ package proxy
 import (
 	"crypto/subtle"
 	"net/http"
+	"path"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -76,6 +77,9 @@ func (s *Session) serve(q *request) *response {
 		return s.watch(q)
 	case info.Resource == "events":
 		return s.event(q)
+	case s.World.Now().Before(s.LocksFailUntil) && s.host.IsLock(q.kind, info.Namespace, info.Name):
+		s.fired = true
+		return errorResponse(timeout())
 	case s.injects(protocol.Fault_BLACKHOLE_WRITES) && info.Resource != "leases" && (q.isWrite() && !s.isExempt(q) || info.Subresource == "exec"):
 		return s.blackhole(q.Exchange)
 	case info.Resource == "pods" && info.Subresource == "exec":
@@ -150,13 +154,24 @@ func (s *Session) forward(q *request) *response {
 	if s.host.IsLock(q.kind, q.info.Namespace, q.info.Name) && q.info.Subresource == "" && q.URL.Query().Get("dryRun") == "" {
 		return s.Upstream.DoLock(q.upstream())
 	}
-	return s.Upstream.Do(q.upstream())
+	result := s.Upstream.Do(q.upstream())
+	s.host.Responded(q.operation(), result.Code, result.Body)
+	return result
+}
+
+func (q *request) operation() string {
+	return q.info.Verb + " " + path.Join(q.info.Resource, q.info.Subresource)
 }
 
 // authorize returns nil if RBAC permits a request that the proxy serves itself.
 func (p *Proxy) authorize(q *request) *response {
-	if err := p.Upstream.Authorize(q.user, q.info); err != nil {
-		return errorResponse(responsewriters.ErrorToAPIStatus(err))
+	err := p.Upstream.Authorize(q.user, q.info)
+	if err == nil {
+		return nil
 	}
-	return nil
+	denial := errorResponse(responsewriters.ErrorToAPIStatus(err))
+	if p.Session != nil {
+		p.Session.host.Responded(q.operation(), denial.Code, denial.Body)
+	}
+	return denial
 }

@@ -39,6 +39,12 @@ type Host interface {
 	PodLog(namespace, name string) ([]byte, bool)
 	// Accessed records whether a requested resource is served.
 	Accessed(health.Access)
+	// Responded records the API server's response to a request such as "update configmaps".
+	Responded(request string, code int, body []byte)
+	// Touch gives an object a new resourceVersion.
+	Touch(groupKind, namespace, name string)
+	// Interfere deletes the object of the last write, or undoes that write.
+	Interfere(*protocol.WriteRecord)
 	// BeforeEvent is called before a watch event of a GROUP/KIND is sent or held.
 	BeforeEvent(groupKind string)
 }
@@ -59,6 +65,8 @@ type Session struct {
 	Takeover *Takeover // nil unless the fault is PAUSED_LEADER
 	// Trace has a line for each response and watch event; see protocol.Ended.log.
 	Trace []byte
+	// LocksFailUntil ends a LOST_LEASE fault.
+	LocksFailUntil time.Time
 
 	host    Host
 	fault   *protocol.Fault

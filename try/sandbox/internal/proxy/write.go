@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"bytes"
 	"net/http"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -47,6 +48,8 @@ func (s *Session) write(q *request) *response {
 	if q.info.Verb == "create" && a.Name == "" {
 		a.Name, a.GenerateName = upstream.NameIn(q.Payload)
 	}
+	version := s.Upstream.VersionOf(q.kind, a.Namespace, a.Name)
+	a.Conditional = version != "" && bytes.Contains(q.Payload, []byte(version))
 	if failure := s.admit(a); failure != nil {
 		return errorResponse(failure)
 	}
@@ -88,7 +91,7 @@ func (s *Session) complete(a *attempt) *metav1.Status {
 	request := a.Verb + " " + a.exchange.URL.Path + " " + a.Name // before a generated name is known
 	isRenewal := !s.host.Observe(a.WriteRecord)
 	if !isRenewal && a.matches && a.Changed && s.target.count() &&
-		(s.injects(protocol.Fault_LOST_RESPONSE) || s.injects(protocol.Fault_TERMINATION)) {
+		(s.injects(protocol.Fault_LOST_RESPONSE) || s.injects(protocol.Fault_TERMINATION) || s.interferes()) {
 		s.hit(a)
 	}
 	if s.Takeover != nil {

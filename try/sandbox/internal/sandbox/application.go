@@ -120,7 +120,7 @@ func (a *appStub) Failed(err error) {
 func (r *run) Called(w *protocol.WriteRecord, uri string) {
 	if w.Code < http.StatusBadRequest {
 		text := strings.ToValidUTF8(w.Verb+" "+uri, "\uFFFD")
-		r.state.Execs = append(r.state.Execs, &protocol.ExecRecord{CalledKind: w.Kind, Pod: w.Namespace + "/" + w.Name, Command: text})
+		r.state.Execs = append(r.state.Execs, &protocol.ExecRecord{CalledKind: w.Kind, Pod: w.Namespace + "/" + w.Name, Command: text, Times: r.timesIn(text)})
 		r.journal.changes = append(r.journal.changes, convergence.Change{
 			Object: convergence.Object{GroupKind: "/" + w.Kind, Namespace: w.Namespace, Name: w.Name},
 			Path:   "call:" + w.Verb + " " + w.Subresource, Value: text,

@@ -19,10 +19,8 @@ type runConfig struct {
 	convergedInvariants []*invariant.Invariant
 	expectations        []*invariant.Invariant
 	stepExpectations    map[int][]*invariant.Invariant
-	allowedOutcomes     []*invariant.Invariant
+	states              []*invariant.Invariant // of the rules
 	focus               []*invariant.Invariant
-	allowUnready        []string
-	allowErrors         []string
 }
 
 // openWorld checks the virtual clock's program. If that fails, runs use real time.
@@ -52,14 +50,17 @@ func (s *sandbox) configureRuns(c *protocol.Campaign) (err error) {
 	if s.horizon, err = time.ParseDuration(horizon); err != nil {
 		return err
 	}
-	s.allowUnready, s.allowErrors = c.GetAllowUnready(), c.GetAllowError()
 	if s.invariants, err = s.compile("invariant", c.GetInvariant()); err != nil {
 		return err
 	}
 	if s.convergedInvariants, err = s.compile("converged-invariant", c.GetConvergedInvariant()); err != nil {
 		return err
 	}
-	if s.allowedOutcomes, err = s.compile("allow-outcome", c.GetAllowOutcome()); err != nil {
+	var states []string
+	for _, rule := range c.GetRules() {
+		states = append(states, rule.GetMatch().GetState()...)
+	}
+	if s.states, err = s.compile("state", states); err != nil {
 		return err
 	}
 	if s.focus, err = s.compile("focus", c.GetFocus()); err != nil {

@@ -40,14 +40,13 @@ func (r *run) evaluateWrite(w *protocol.WriteRecord) {
 		!slices.ContainsFunc(s.focus, func(e *invariant.Invariant) bool { return e.Selects(state) })
 }
 
-// evaluateConverged applies both kinds of invariant and allow-outcome to a convergence point.
+// evaluateConverged applies both kinds of invariant and the rules' states to a convergence point.
 func (r *run) evaluateConverged(point *protocol.Converged) {
 	s, state := r.sandbox, r.expressionState()
 	point.Violations = violations(slices.Concat(s.invariants, s.convergedInvariants), state)
-	for _, outcome := range s.allowedOutcomes {
-		if outcome.Require(state).Holds {
-			point.AllowedOutcome = outcome.Text
-			return
+	for _, one := range s.states {
+		if one.Require(state).Holds {
+			point.States = append(point.States, one.Text)
 		}
 	}
 }

@@ -13,6 +13,11 @@ import (
 // Accessed implements proxy.Host.
 func (r *run) Accessed(a health.Access) { r.errors.Accessed(a) }
 
+// Responded implements proxy.Host.
+func (r *run) Responded(request string, code int, body []byte) {
+	r.errors.Responded(request, code, body)
+}
+
 // observeHealth examines a convergence point and reports whether the controller has work left.
 func (r *run) observeHealth() bool {
 	s, done := r.sandbox, int(r.state.StepsDone)
@@ -57,17 +62,22 @@ func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (
 func (r *run) healthAt(reason protocol.Ended_Reason) *protocol.Health {
 	conditions, unready := r.readiness.Report()
 	h := &protocol.Health{Conditions: append(conditions, r.statelessNote()...)}
-	if reason == protocol.Ended_FINISHED {
-		h.Unmet = unready
-		for _, step := range slices.Sorted(maps.Keys(r.unmet)) {
-			h.Unmet = append(h.Unmet, r.unmet[step]...)
-		}
-		if r.stepsLeft() > 0 {
-			h.Unmet = append(h.Unmet, fmt.Sprintf("workload step %d cannot be applied: %s", r.state.StepsDone+1, r.steps.obstacle))
-		}
-	} else {
+	if reason != protocol.Ended_FINISHED {
 		r.errors.Failed()
+		h.Problems = r.errors.Problems()
+		return h
 	}
-	h.Errors = r.errors.Reasons()
+	h.Problems = append(r.errors.Problems(), unready...)
+	add := func(text string) {
+		h.Problems = append(h.Problems, &protocol.Problem{Kind: protocol.Problem_UNMET, Text: text})
+	}
+	for _, step := range slices.Sorted(maps.Keys(r.unmet)) {
+		for _, text := range r.unmet[step] {
+			add(text)
+		}
+	}
+	if r.stepsLeft() > 0 {
+		add(fmt.Sprintf("workload step %d cannot be applied: %s", r.state.StepsDone+1, r.steps.obstacle))
+	}
 	return h
 }

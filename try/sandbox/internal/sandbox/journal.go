@@ -14,6 +14,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/convergence"
 	"stopgap.dev/sandbox/internal/election"
+	"stopgap.dev/sandbox/internal/facts"
 	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -150,11 +151,11 @@ func (r *run) Record(w *protocol.WriteRecord) {
 func shapeOf(w *protocol.WriteRecord, changes []convergence.Change) string {
 	var paths []string
 	for _, c := range changes {
-		paths = append(paths, convergence.Pattern(c.Path)+"="+convergence.Pattern(c.Value))
+		paths = append(paths, facts.Pattern(c.Path)+"="+facts.Pattern(c.Value))
 	}
 	name := cmp.Or(w.GenerateName, w.Name)
 	slices.Sort(paths)
-	return fmt.Sprintf("%x", sha256.Sum224(fmt.Append(nil, convergence.Pattern(name), slices.Compact(paths))))
+	return fmt.Sprintf("%x", sha256.Sum224(fmt.Append(nil, facts.Pattern(name), slices.Compact(paths))))
 }
 
 // classify consumes the changes of the write in progress.
@@ -204,6 +205,10 @@ func (r *run) countOwn(w *protocol.WriteRecord) {
 	case j.repeats[what] >= repeatsInHotLoop && w.Verb != "exec": // commands differ
 		r.stop(ending(protocol.Ended_TIMEOUT))
 	}
+}
+
+func (r *run) timesIn(text string) []string {
+	return facts.Period{From: r.sandbox.snapshots.Start, To: r.Now()}.Times(text)
 }
 
 // save takes a snapshot.

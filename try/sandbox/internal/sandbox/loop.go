@@ -99,6 +99,7 @@ func (r *run) jumpOrConverge() {
 			deadline = earliest
 		}
 	}
+	jump = r.lockOutageJump(jump)
 	if r.paused != nil && r.paused.pending() {
 		jump = min(jump, takeoverJump)
 		r.tracker.Restart(now)
@@ -146,6 +147,10 @@ func (r *run) beginStage() {
 func (r *run) converge() {
 	now := r.Now()
 	if r.checkRenewals(); r.ctx.Err() != nil {
+		return
+	}
+	if r.interference != nil {
+		r.interfere()
 		return
 	}
 	if r.observeHealth() && r.tracker.MayBeProgressing(now) {

@@ -89,6 +89,9 @@ func (s *sandbox) checkSamples() error {
 // ahead of all stored timestamps.
 func (s *sandbox) saveNow(state *protocol.Snapshot) (string, error) {
 	state.TimeMs = s.world.Now().UnixMilli() + 1
+	if s.snapshots.Start.IsZero() {
+		s.snapshots.Start = s.world.Now()
+	}
 	return s.snapshots.Save(state)
 }
 

@@ -54,6 +54,8 @@ type run struct {
 	unmet      map[int][]string // expectations, by step
 	fired      bool             // for the faults that the proxy does not inject
 
+	interference *userRequest // is due at the next convergence point
+
 	hasAppFiles bool // at any time in the run
 }
 
@@ -101,7 +103,7 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 func (s *sandbox) begin(q *protocol.RunRequest, isCautious bool) (*run, error) {
 	r := &run{
 		sandbox: s, request: q, fault: q.Fault, name: q.Snapshot, isCautious: isCautious, fired: q.Fault.GetKind() == protocol.Fault_RACE,
-		errors: health.NewErrors(s.allowErrors), readiness: health.NewReadiness(s.allowUnready), unmet: map[int][]string{},
+		errors: health.NewErrors(), readiness: health.NewReadiness(), unmet: map[int][]string{},
 		activity: activity{retries: convergence.Retries{}},
 	}
 	r.ctx, r.stop = context.WithCancelCause(context.Background())
@@ -196,7 +198,7 @@ func (r *run) restore() (staleVersion int64, err error) {
 	if err := s.loadExternal(r.state); err != nil {
 		return 0, err
 	}
-	s.world.Set(time.UnixMilli(r.state.TimeMs)) // the stub may have taken time to start
+	s.world.Set(time.UnixMilli(r.state.TimeMs + 1000*int64(r.fault.GetSkippedSeconds()))) // the stub may have taken time to start
 	r.dumps.note(s.dependency.process)
 	clear(s.cluster.failed)
 	r.began = r.Now()
@@ -212,15 +214,13 @@ func (r *run) restore() (staleVersion int64, err error) {
 }
 
 func (r *run) injectBeforeStart() {
+	r.sandbox.server.Storage.Skip(int64(r.fault.GetSkippedVersions()))
 	switch r.fault.GetKind() {
 	case protocol.Fault_NO_CLUSTER_FAULTS:
 		r.state.ClusterFaults, r.fired = slices.Clone(r.sandbox.cluster.faults), true
 	case protocol.Fault_EARLY_STEP:
 		r.applyEarlySteps()
 	case protocol.Fault_DOWNTIME:
-		if r.name == r.sandbox.start { // this reference run reveals values derived from resourceVersions
-			r.sandbox.server.Storage.Skip(1111)
-		}
 		r.passDowntime(time.Duration(r.fault.Seconds) * time.Second)
 		r.fired = true
 	}

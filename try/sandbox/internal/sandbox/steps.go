@@ -23,11 +23,13 @@ func (r *run) stepsLeft() int { return len(r.sandbox.workload) - int(r.state.Ste
 // continueWorkload follows a convergence point. A step that cannot be applied is retried for one
 // more horizon.
 func (r *run) continueWorkload() {
-	if r.stepsLeft() == 0 {
+	if !r.beginLockOutage() && r.stepsLeft() == 0 {
 		r.stop(ending(protocol.Ended_FINISHED))
 		return
 	}
-	r.beginStage()
+	if r.beginStage(); r.stepsLeft() == 0 {
+		return
+	}
 	r.steps.due, r.steps.isOverdue = 1, true
 	if r.injects(protocol.Fault_MISSED_STEPS) && r.fault.GetWrite().GetStep() == r.state.StepsDone {
 		r.session.Suspend()

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/convergence"
+	"stopgap.dev/sandbox/internal/facts"
 	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/podfiles"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -23,10 +24,10 @@ func (r *run) Exec(pod, container string, command []string, stdin []byte) proxy.
 	result, err := r.sandbox.execute(pod, container, command, stdin)
 	r.check(err)
 	text := strings.ToValidUTF8(strings.Join(command, " "), "\uFFFD")
-	r.state.Execs = append(r.state.Execs, &protocol.ExecRecord{Pod: strings.ToValidUTF8(pod, "\uFFFD"), Command: text})
+	r.state.Execs = append(r.state.Execs, &protocol.ExecRecord{Pod: strings.ToValidUTF8(pod, "\uFFFD"), Command: text, Times: r.timesIn(text)})
 	namespace, name, _ := strings.Cut(pod, "/")
 	r.journal.changes = append(r.journal.changes, convergence.Change{
-		Object: convergence.Object{GroupKind: "/Pod", Namespace: namespace, Name: name}, Path: "exec:" + convergence.Pattern(text), Value: text,
+		Object: convergence.Object{GroupKind: "/Pod", Namespace: namespace, Name: name}, Path: "exec:" + facts.Pattern(text), Value: text,
 	})
 	r.observeExternal()
 	return result

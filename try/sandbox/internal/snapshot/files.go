@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"stopgap.dev/sandbox/internal/facts"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -19,17 +21,60 @@ import (
 func (w *Store) put(kind string, text []byte) (string, error) {
 	sum := sha256.Sum256(text)
 	name := hex.EncodeToString(sum[:16])
+	return name, w.putOnce(kind, name, func() ([]byte, error) { return text, nil })
+}
+
+func (w *Store) putOnce(kind, name string, content func() ([]byte, error)) error {
 	path := filepath.Join(w.dir, kind, name)
 	if w.saved[path] {
-		return name, nil
+		return nil
 	}
 	if _, err := os.Stat(path); err != nil {
-		if err := writeAtomically(path, text); err != nil {
-			return "", err
+		text, err := content()
+		if err == nil {
+			err = writeAtomically(path, text)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	w.saved[path] = true
-	return name, nil
+	return nil
+}
+
+// saveFacts stores the protocol.Facts of the visible objects and of the external state.
+func (w *Store) saveFacts(state *protocol.Snapshot) error {
+	period := facts.Period{From: w.Start, To: time.UnixMilli(state.TimeMs)}
+	for _, o := range w.objects {
+		if o.hasFacts {
+			continue
+		}
+		if err := w.putOnce("facts", o.digest, func() ([]byte, error) { return proto.Marshal(facts.OfObject(o.Parsed, w.crds(), period)) }); err != nil {
+			return err
+		}
+		o.hasFacts = true
+	}
+	if state.External == "" {
+		return nil
+	}
+	return w.putOnce("facts", state.External, func() ([]byte, error) {
+		dump, err := w.Blob(state.External)
+		if err != nil {
+			return nil, err
+		}
+		return proto.Marshal(facts.OfExternal(dump, period))
+	})
+}
+
+func (w *Store) crds() (all []*unstructured.Unstructured) {
+	for _, set := range []objectSet{w.objects, w.hidden} {
+		for _, o := range set {
+			if o.Parsed.Object["kind"] == "CustomResourceDefinition" {
+				all = append(all, o.Parsed)
+			}
+		}
+	}
+	return all
 }
 
 // writeAtomically renames a temporary file into place. Its name is random because PIDs are not

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
@@ -24,6 +25,8 @@ import (
 
 // Store saves and restores the state of one control plane. It is safe for concurrent use.
 type Store struct {
+	Start time.Time // of the first run
+
 	dir    string
 	server *apiserver.Server
 
@@ -39,11 +42,12 @@ type Store struct {
 
 // Object is the value of one storage key. It does not change.
 type Object struct {
-	Key     string
-	Parsed  *unstructured.Unstructured
-	entry   *mvccpb.KeyValue
-	digest  string
-	encoded []byte // set on demand
+	Key      string
+	Parsed   *unstructured.Unstructured
+	entry    *mvccpb.KeyValue
+	digest   string
+	encoded  []byte // set on demand
+	hasFacts bool
 }
 
 // objectSet holds objects by storage key.
@@ -51,7 +55,7 @@ type objectSet map[string]*Object
 
 // NewStore returns a store in dir, which other sandboxes may share. s may be nil if the store only reads snapshots.
 func NewStore(dir string, s *apiserver.Server) (*Store, error) {
-	for _, name := range []string{"snapshots", "objects"} {
+	for _, name := range []string{"snapshots", "objects", "facts"} {
 		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
 			return nil, err
 		}
@@ -210,6 +214,9 @@ func (w *Store) Save(state *protocol.Snapshot) (id string, err error) {
 		if version := uint64(o.entry.ModRevision); version < storage.FirstInternalRevision {
 			state.Version = max(state.Version, version)
 		}
+	}
+	if err := w.saveFacts(state); err != nil {
+		return "", err
 	}
 	if w.encoded == nil {
 		w.encoded = w.objects.encode()

@@ -16,6 +16,7 @@ import (
 	"net/http"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 
@@ -146,6 +147,24 @@ func (c *Client) syncAfter(writes []storage.Change) {
 		keys = append(keys, string(change.Event.Kv.Key))
 	}
 	c.Server.SyncKeys(keys)
+}
+
+// VersionOf returns the resourceVersion of an object of a GROUP/KIND, or "" if it does not exist.
+func (c *Client) VersionOf(kind, namespace, name string) string {
+	c.state.update()
+	if stored := c.state.objects[kind+" "+namespace+"/"+name]; stored != nil {
+		return strconv.FormatInt(stored.entry.ModRevision, 10)
+	}
+	return ""
+}
+
+// Touch stores an object of a GROUP/KIND again, which only changes its resourceVersion.
+func (c *Client) Touch(kind, namespace, name string) {
+	c.state.update()
+	if stored := c.state.objects[kind+" "+namespace+"/"+name]; stored != nil {
+		c.Server.Storage.Write(string(stored.entry.Key), stored.entry.Value)
+		c.Server.SyncKeys([]string{string(stored.entry.Key)})
+	}
 }
 
 // Share leaves the server to other clients. Its calls to webhooks then fail at once.

@@ -1,0 +1,122 @@
+# The rules that follow those of stopgap.yaml. The first one that matches a difference decides, and a
+# difference without a rule is a bug. They name only Kubernetes' own kinds and conventions.
+# docs/internals/try-oracles.md defines the checks and the values of `when`.
+rules:
+  # Other runs without this fault.
+  - match: {check: [state, progress, invariant], when: [never-repaired]}
+    action: ignore
+    reason: The controller does not promise to repair this child.
+  - match: {check: [state, effects, progress], when: [longer-run]}
+    action: ignore
+    reason: A run without faults that lasts as long passes the same deadline.
+  - match: {check: [order, late], when: [varies]}
+    action: ignore
+    reason: It depends on the order of events or on a random choice.
+  - match: {check: [field, omitted, keeps-changing, stops-changing], when: [varies]}
+    action: warn
+    reason: The same, for a value. A race must not change which objects exist, or repeat a Job.
+
+  # Unfinished work, which a controller may redo.
+  - match: {check: [effects], when: [unfinished], fault: [early-step, missed-steps, upgrade]}
+    action: ignore
+    reason: A later step or version has superseded it.
+  - match: {check: [deleted], when: [unfinished], owner: [Deployment, StatefulSet, DaemonSet, Job]}
+    action: ignore
+    reason: Pods may start before their template is final.
+  - match:
+      check: [deleted]
+      when: [unfinished]
+      object: [PersistentVolumeClaim, Namespace, Deployment, StatefulSet, DaemonSet, Pod]
+    action: fail
+    reason: It may hold data or run a process as soon as it exists.
+  - match: {check: [replaced], when: [unfinished], object: [Secret], field: [data]}
+    action: fail
+    reason: A Pod can read a Secret as soon as it is stored.
+  - match: {check: [effects], when: [unfinished]}
+    action: ignore
+    reason: Nothing relies on it yet.
+
+  # Steps that the controller saw only together, and upgrades.
+  - match: {check: [deleted], object: &storage [PersistentVolumeClaim, Namespace]}
+    action: fail
+    reason: Nothing below justifies losing data.
+  - match: {check: [kept], object: *storage, when: [early-deletion]}
+    action: fail
+    reason: A new resource must not inherit the data of a deleted one. A finalizer prevents that.
+  - match: {check: [kept], object: *storage, when: [skipped-steps]}
+    action: warn
+    reason: No controller can react to a size that it never saw.
+  - match: {check: [replaced], when: [upgraded], object: [Secret], field: [data]}
+    action: fail
+    reason: Clients and stored data depend on credentials.
+  - match: {field: [spec.replicas], when: [established], fault: [early-step, missed-steps]}
+    action: fail
+    reason: A level-triggered controller derives a size from the current spec.
+  - match:
+      check: [missing, extra, field, order, copy, omitted, deleted, replaced, rolled, kept, late,
+              keeps-changing, stops-changing]
+      when: [skipped-steps, upgraded]
+    action: ignore
+    reason: It depends on the path to this state.
+  - match:
+      check: [extra]
+      fault: [upgrade]
+      object: &stateless
+        [ConfigMap, ServiceAccount, Role, RoleBinding, ClusterRole, ClusterRoleBinding, Ingress,
+         NetworkPolicy, PodDisruptionBudget, HorizontalPodAutoscaler]
+    action: warn
+    reason: An upgrade may leave the old version's stateless objects behind.
+
+  # Stale caches, which no controller can rule out.
+  - match: {check: [extra, field], when: [resurrected]}
+    action: warn
+    reason: The cache showed a deleted parent, and no finalizer remains to remove its new child.
+  - match: {check: [deleted], fault: [stale-state], object: *stateless}
+    action: warn
+    reason: A stateless object briefly follows a previous spec.
+  - match: {check: [rolled], fault: [stale-state], when: [no-claims], object: [Deployment, DaemonSet]}
+    action: warn
+    reason: A stateless workload briefly gets a previous template.
+  - match: {check: [deleted], fault: [stale-state], when: [no-claims], object: [Pod]}
+    action: warn
+    reason: A stateless workload briefly gets a previous size or template.
+
+  # Kubernetes' conventions.
+  - match: {check: [deleted, kept, order], object: [Endpoints, EndpointSlice, ReplicaSet]}
+    action: ignore
+    reason: Built-in controllers replace and reorder these freely.
+  - match: {check: [deleted, kept], object: [Job, PersistentVolume]}
+    action: warn
+    reason: The runs of Jobs and the deletions of claims are checked by themselves.
+  - match: {check: [deleted, kept], owner: [Job]}
+    action: ignore
+    reason: These Pods follow their Job.
+  - match: {check: [field], field: ["*.conditions[*].message", "*.conditions[*].reason", "*.conditions[*].last*Time"]}
+    action: warn
+    reason: These only explain a condition's status.
+  - match: {check: [field], field: ["*.conditions[Ready]", "*.conditions[Available]"]}
+    action: fail
+    reason: Clients wait for these.
+  - match: {check: [field], when: [false-condition]}
+    action: warn
+    reason: A condition such as Degraded may be false instead of absent.
+
+  # Structure.
+  - match: {check: [order], field: [status, "lines[#order]"]}
+    action: warn
+    reason: A status or a dump often lists a set.
+  - match: {check: [field], field: [status], when: [exchanged]}
+    action: warn
+    reason: Objects were served in another order, and have only exchanged their new values.
+  - match: {check: [stops-changing], object: [Secret, Lease]}
+    action: fail
+    reason: It expires unless it is renewed.
+  - match: {check: [keeps-changing, stops-changing], when: [timestamp, command]}
+    action: warn
+    reason: A heartbeat or a poll has no other effect.
+  - match: {check: [repeated], object: *stateless}
+    action: warn
+    reason: A stateless object for one tick of a timer runs nothing.
+  - match: {check: [late]}
+    action: warn
+    reason: A long back-off is a valid choice.

@@ -1,0 +1,138 @@
+#include "try/oracles/permitted.h"
+
+#include <set>
+
+#include "try/oracles/learn.h"
+
+namespace try_ {
+namespace {
+
+// Ends the last run at its convergence point after `step`, if it has one.
+bool CutAfter(int64_t step, History& history) {
+  Segment& last = history.back();
+  for (size_t i = 0; i < last.converged; ++i) {
+    const protocol::Converged& point = last.record->converged[i];
+    if (point.step() != step) continue;
+    last.writes = point.writes();
+    last.converged = i + 1;
+    last.snapshot = point.snapshot();
+    last.crashed = true;
+    return true;
+  }
+  return false;
+}
+
+// Returns the time from the start of the history to its last relevant change up to `step`.
+int64_t LastChangeMs(const History& history, int64_t step) {
+  int64_t began_ms = 0, last_ms = 0;
+  for (const Segment& segment : history) {
+    int64_t stored_ms = 0;
+    for (size_t i = 0; i < segment.writes; ++i) {
+      const WriteRecord& write = segment.record->writes[i];
+      if (!write.changed()) continue;
+      stored_ms = write.ms();
+      if (write.step() <= step && write.by() != WriteRecord::USER && !write.periodic())
+        last_ms = began_ms + write.ms();
+    }
+    began_ms += stored_ms;
+  }
+  return last_ms;
+}
+
+int64_t EndOfStepMs(const RunRecord& run, int64_t step) {
+  for (const WriteRecord& write : run.writes) {
+    if (write.by() == WriteRecord::USER && write.step() == step) return write.ms();
+  }
+  return run.ms;
+}
+
+}  // namespace
+
+bool Alternatives::Extend(const RunRequest& request, History& history) {
+  const RunRecord* run = runner_.Run(request);
+  if (run != nullptr) history.push_back(WholeRun(request, *run));
+  return run != nullptr && run->end == RunRecord::End::kConverged;
+}
+
+// Returns a history in which the controller is stopped throughout each range.
+std::optional<History> Alternatives::Coalesce(const StepRanges& ranges) {
+  History history;
+  if (ranges[0].first > 0 && !Extend({.snapshot = start_}, history)) return std::nullopt;
+  for (const auto& [first, last] : ranges) {
+    if (first > 0 && !CutAfter(first - 1, history)) return std::nullopt;
+    const auto steps = static_cast<uint32_t>(first == 0 ? last : last - first + 1);
+    const RunRequest request = {.snapshot = first == 0 ? start_ : history.back().snapshot,
+                                .fault = {.kind = Fault::Kind::kEarlyStep, .steps = steps}};
+    if (!Extend(request, history)) return std::nullopt;
+  }
+  return history;
+}
+
+Permitted Alternatives::SkippedSteps(const Trace& trace, int64_t step) {
+  // The controller may have skipped all the steps that were followed early, or consecutive ones.
+  std::set<StepRanges> ways;
+  StepRanges all;
+  for (const Stage& stage : trace) {
+    if (stage.last > step || !stage.is_coalesced() ||
+        (!all.empty() && all.back().first == stage.first))
+      continue;
+    all.emplace_back(stage.first, stage.last);
+    ways.insert(all);
+    for (int64_t first = stage.first; first < stage.last; ++first) {
+      for (int64_t last = first + 1; last <= stage.last; ++last)
+        ways.insert(StepRanges{{first, last}});
+    }
+  }
+  Permitted permitted = {"skipped-steps"};
+  for (const StepRanges& ranges : ways) {
+    if (const auto history = Coalesce(ranges)) permitted.histories.push_back(*history);
+  }
+  if (!ways.empty()) permitted.anchor = Coalesce(StepRanges{{0, step}});
+  return permitted;
+}
+
+Permitted Alternatives::Upgrades(const History& history) {
+  History old;
+  if (!history[0].request.old_version || !Extend({.snapshot = start_, .old_version = true}, old))
+    return {};
+  Permitted permitted = {"upgraded", {old}, old};
+  const auto next = static_cast<int64_t>(history[0].converged);
+  for (const int64_t step : {next - 1, next}) {
+    History clean = old;
+    if (CutAfter(step, clean) && Extend({.snapshot = clean.back().snapshot}, clean))
+      permitted.histories.push_back(clean);
+  }
+  return permitted;
+}
+
+Permitted Alternatives::LongerRun(const History& history, int64_t step,
+                                  const RunRecord& reference) {
+  constexpr int64_t kGridSeconds = 300;  // Lets similar histories share a run.
+  const int64_t ms = LastChangeMs(history, step);
+  const Fault wait = {
+      .write = {.step = static_cast<int32_t>(step)},
+      .seconds = static_cast<uint32_t>((ms / 1000 / kGridSeconds + 1) * kGridSeconds)};
+  History longer;
+  if (ms <= EndOfStepMs(reference, step) || !Extend({.snapshot = start_, .fault = wait}, longer))
+    return {};
+  return {"longer-run", {longer}};
+}
+
+Permitted Alternatives::Orders(const RunRecord& reference) {
+  std::vector<RunRequest> requests = {RunWithoutShortcuts(start_)};
+  for (uint32_t order = 1; order <= kOrders; ++order) {
+    requests.push_back(
+        {.snapshot = start_, .fault = {.kind = Fault::Kind::kRace, .order = order}, .seed = order});
+    runner_.Prefetch(requests.back(), 0);
+  }
+  Permitted permitted = {"varies"};
+  for (const RunRequest& request : requests) {
+    History run;
+    if (Extend(request, run) &&
+        run[0].record->health.problems_size() <= reference.health.problems_size())
+      permitted.histories.push_back(run);
+  }
+  return permitted;
+}
+
+}  // namespace try_

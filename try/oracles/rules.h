@@ -1,0 +1,42 @@
+// Decides what a difference means. The oracles only establish facts; all policy is in the user's
+// rules and in default_rules.yaml.
+
+#ifndef TRY_ORACLES_RULES_H_
+#define TRY_ORACLES_RULES_H_
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "try/oracles/difference.h"
+#include "try/sandbox/run.h"
+
+namespace try_ {
+
+// What rules can match, apart from the difference itself.
+struct Circumstances {
+  std::vector<std::string> faults = {};  // Names and descriptions; see config::Match::fault.
+  const protocol::Converged* point = nullptr;
+};
+
+class Rules {
+ public:
+  // The default rules follow `own`.
+  explicit Rules(std::vector<config::Rule> own = {});
+
+  // Sets the severity of `difference`, and returns false if it is to be ignored. If one of the own
+  // rules decides, adds its index to `used`.
+  bool Apply(Difference& difference, const Circumstances& circumstances,
+             std::set<size_t>& used) const;
+
+  // Returns whether a rule accepts the difference after any fault.
+  bool Accepts(Difference difference) const;
+
+ private:
+  std::vector<config::Rule> rules_;
+  size_t own_;
+};
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_RULES_H_

@@ -1,0 +1,238 @@
+// Package facts flattens objects for the oracles, as protocol.Facts specifies. It has the only rules
+// for recognizing timestamps and generated names.
+package facts
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"unicode/utf8"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// OfObject returns the facts of an object that was written during the period.
+func OfObject(o *unstructured.Unstructured, crds []*unstructured.Unstructured, period Period) *protocol.Facts {
+	f := flattener{Facts: identify(o, period), period: period, generation: fmt.Sprint(o.GetGeneration())}
+	kind := shapeOf(o.GroupVersionKind(), crds)
+	for _, name := range slices.Sorted(maps.Keys(o.Object)) {
+		part := kind
+		if name == "metadata" { // a CRD does not describe it
+			part = builtInShape(corev1.SchemeGroupVersion.WithKind("ConfigMap"))
+		}
+		f.add(name, o.Object[name], part.field(name))
+	}
+	return f.finish()
+}
+
+// OfExternal returns the facts of a dump. Unless it is a JSON object or array, its field is "lines".
+func OfExternal(dump []byte, period Period) *protocol.Facts {
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(dump))
+	if decoder.UseNumber(); json.Valid(dump) {
+		decoder.Decode(&value)
+	}
+	switch value.(type) {
+	case map[string]any, []any:
+	default:
+		var lines []any
+		for line := range strings.FieldsFuncSeq(string(dump), func(c rune) bool { return c == '\n' }) {
+			lines = append(lines, line)
+		}
+		value = map[string]any{"lines": lines}
+	}
+	f := flattener{Facts: &protocol.Facts{}, period: period}
+	f.add("", value, openAPI(nil))
+	return f.finish()
+}
+
+func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
+	text := func(path ...string) string {
+		value, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
+		return fmt.Sprint(cmp.Or[any](value, ""))
+	}
+	f := &protocol.Facts{Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName(), Uid: string(o.GetUID()), Stem: Pattern(o.GetName())}
+	if kind := o.GroupVersionKind(); builtInKinds()[kind.Kind] && !scheme.Scheme.IsGroupRegistered(kind.Group) {
+		f.Kind = kind.GroupKind().String()
+	}
+	var owner string
+	if owners := o.GetOwnerReferences(); len(owners) > 0 {
+		owner, f.OwnerUid, f.OwnerName = owners[0].Kind, string(owners[0].UID), owners[0].Name
+	}
+	if prefix := o.GetGenerateName(); prefix != "" && (f.Kind != "Pod" || o.GetLabels()["statefulset.kubernetes.io/pod-name"] != f.Name) {
+		f.Generated = prefix + "*"
+	} else if timeless := period.ReplaceTimes(f.Name, "*"); timeless != f.Name {
+		f.Generated = timeless
+	}
+	switch kind := o.GroupVersionKind().GroupKind().String(); {
+	case kind == "ControllerRevision.apps" && (owner == "StatefulSet" || owner == "DaemonSet"):
+		f.Generated, f.IsHistory = f.OwnerName+"-*", true
+	case kind == "ReplicaSet.apps" && owner == "Deployment":
+		f.Generated, f.IsHistory = f.OwnerName+"-*", text("spec", "replicas") == "0"
+	case kind == "Job.batch":
+		f.IsOneOff = true
+	case kind == "Pod":
+		f.Address, f.IsOneOff = text("status", "podIP"), text("spec", "restartPolicy") != "Always" && owner != "Job"
+	case kind == "Service" && text("spec", "clusterIP") != corev1.ClusterIPNone:
+		f.Address = text("spec", "clusterIP")
+	}
+	return f
+}
+
+// Kubernetes assigns these fields. A template's hash may depend on a timestamp, and the template
+// itself is a fact.
+var (
+	assignedPaths = []string{"metadata.managedFields", "metadata.creationTimestamp", "metadata.generation", "metadata.selfLink", "metadata.uid"}
+	assignedNames = []string{
+		"resourceVersion", "pod-template-hash", "controller-revision-hash", "pod-template-generation", "deprecated.daemonset.template.generation",
+		"deployment.kubernetes.io/revision", "deployment.kubernetes.io/revision-history", "endpoints.kubernetes.io/last-change-trigger-time",
+	}
+	assignedByKind = map[string][]string{"Service": {"clusterIPs", "healthCheckNodePort", "nodePort"}, "Pod": {"containerID"}}
+)
+
+var brackets = strings.NewReplacer("[", "%5B", "]", "%5D", "#", "%23")
+
+// Escape returns a map's key as a part of a path. As in kubectl's JSONPath, a backslash precedes a dot.
+func Escape(key string) string { return strings.ReplaceAll(brackets.Replace(key), ".", `\.`) }
+
+// builtInKinds has the names of Kubernetes' own kinds.
+var builtInKinds = sync.OnceValue(func() map[string]bool {
+	kinds := map[string]bool{}
+	for kind := range scheme.Scheme.AllKnownTypes() {
+		kinds[kind.Kind] = true
+	}
+	return kinds
+})
+
+type flattener struct {
+	*protocol.Facts
+	period     Period
+	generation string
+}
+
+func (f *flattener) finish() *protocol.Facts {
+	slices.Sort(f.Times)
+	f.Times = slices.Compact(f.Times)
+	return f.Facts
+}
+
+func (f *flattener) emit(path, text string, kind protocol.Facts_Field_Type) {
+	f.Fields = append(f.Fields, &protocol.Facts_Field{Path: strings.ToValidUTF8(path, "\uFFFD"), Text: []byte(text), Type: kind})
+	f.Times = append(append(f.Times, f.period.Times(path)...), f.period.Times(text)...)
+}
+
+func (f *flattener) add(path string, value any, s shape) {
+	switch v := value.(type) {
+	case nil:
+	case map[string]any:
+		f.addMap(path, v, s)
+	case []any:
+		f.addList(path, v, s)
+	case string:
+		f.emit(path, f.plain(path, v), protocol.Facts_Field_STRING)
+	default:
+		f.emit(path, fmt.Sprint(v), protocol.Facts_Field_LITERAL)
+	}
+}
+
+// plain decodes the text in a Secret, and PEM data anywhere.
+func (f *flattener) plain(path, text string) string {
+	const tokenVolume, pemInBase64 = "kube-api-access-", "LS0tLS1CRUdJTi"
+	if strings.HasPrefix(text, tokenVolume) {
+		return tokenVolume + "*"
+	}
+	if f.Kind == "Secret" && strings.HasPrefix(path, "data.") || strings.HasPrefix(text, pemInBase64) {
+		if decoded, err := base64.StdEncoding.DecodeString(text); err == nil && utf8.Valid(decoded) {
+			return string(decoded)
+		}
+	}
+	return text
+}
+
+func (f *flattener) addMap(path string, fields map[string]any, s shape) {
+	// An empty item counts. In a spec, an empty object can select an option, as `emptyDir: {}` does.
+	if len(fields) == 0 && (strings.HasSuffix(path, "]") || strings.HasPrefix(path, "spec.") && !strings.Contains(path+".", ".metadata.")) {
+		f.emit(path, "{}", protocol.Facts_Field_LITERAL)
+	}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		at := strings.TrimPrefix(path+"."+Escape(name), ".")
+		switch {
+		case f.Kind != "" && (slices.Contains(assignedPaths, at) || slices.Contains(assignedNames, name) || slices.Contains(assignedByKind[f.Kind], name)):
+		case f.Kind == "" || name != "observedGeneration":
+			f.add(at, fields[name], s.field(name))
+		case fmt.Sprint(fields[name]) == f.generation:
+			f.emit(at, "current", protocol.Facts_Field_STRING)
+		default:
+			f.emit(at, "outdated", protocol.Facts_Field_STRING)
+		}
+	}
+}
+
+func (f *flattener) addList(path string, items []any, s shape) {
+	item, keyFields, isOrdered := s.list()
+	switch { // the API conventions apply where the schema is silent
+	case strings.HasSuffix(path, ".conditions"):
+		keyFields, isOrdered = []string{"type"}, false
+	case len(keyFields) == 0, path == "metadata.ownerReferences":
+		keyFields = []string{"name"}
+	}
+	var keys []string
+	if !slices.ContainsFunc(items, isStructured) {
+		for _, one := range items {
+			keys = append(keys, f.plain(path, fmt.Sprint(one)))
+		}
+		if len(items) > 0 {
+			f.emit(path, strings.Join(keys, "\n"), protocol.Facts_Field_LIST)
+		}
+	} else {
+		keys = f.keysOf(items, keyFields)
+		for i, one := range items {
+			f.add(path+"["+keys[i]+"]", one, item)
+		}
+	}
+	if isOrdered && len(items) > 1 {
+		f.emit(path+"[#order]", strings.Join(keys, ", "), protocol.Facts_Field_LITERAL)
+	}
+}
+
+func isStructured(value any) bool {
+	switch value.(type) {
+	case map[string]any, []any:
+		return true
+	}
+	return false
+}
+
+// keysOf returns the values of each item's key fields or, unless they are unique, its number.
+func (f *flattener) keysOf(items []any, keyFields []string) (keys []string) {
+	for _, item := range items {
+		fields, _ := item.(map[string]any)
+		var parts []string
+		for _, name := range keyFields {
+			if fields[name] != nil && !isStructured(fields[name]) {
+				parts = append(parts, f.plain("", fmt.Sprint(fields[name])))
+			}
+		}
+		key := brackets.Replace(strings.Join(parts, "/"))
+		if key == "" || slices.Contains(keys, key) || f.period.Times(key) != nil {
+			keys = make([]string, len(items))
+			for i := range keys {
+				keys[i] = "#" + strconv.Itoa(i)
+			}
+			break
+		}
+		keys = append(keys, key)
+	}
+	return keys
+}

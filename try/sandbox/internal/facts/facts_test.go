@@ -1,0 +1,102 @@
+package facts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+var today = Period{time.Unix(1799067665, 0), time.Unix(1799067665, 0)}
+
+func parse(t *testing.T, text string) *unstructured.Unstructured {
+	o := &unstructured.Unstructured{}
+	if err := yaml.Unmarshal([]byte(text), o); err != nil {
+		t.Fatal(err)
+	}
+	return o
+}
+
+func expect(t *testing.T, f *protocol.Facts, want ...string) {
+	t.Helper()
+	var got []string
+	for _, field := range f.Fields {
+		if !slices.Contains([]string{"apiVersion", "kind"}, field.Path) {
+			got = append(got, fmt.Sprintf("%s=%s", field.Path, field.Text))
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestTheBuiltInSchemaGivesKeysAndOrder(t *testing.T) {
+	expect(t, OfObject(parse(t, `{apiVersion: v1, kind: Pod, metadata: {uid: u, resourceVersion: "7", finalizers: [b, a]}, spec: {
+  containers: [{name: main, args: [z, a], ports: [{containerPort: 80, protocol: TCP}, {containerPort: 80, protocol: UDP}]}],
+  tolerations: [{key: a}, {}], volumes: [{name: kube-api-access-x7k2p, emptyDir: {}}]}}`), nil, today),
+		"metadata.finalizers=b\na", "spec.containers[main].args=z\na", "spec.containers[main].args[#order]=z, a", "spec.containers[main].name=main",
+		"spec.containers[main].ports[80/TCP].containerPort=80", "spec.containers[main].ports[80/TCP].protocol=TCP",
+		"spec.containers[main].ports[80/UDP].containerPort=80", "spec.containers[main].ports[80/UDP].protocol=UDP",
+		"spec.tolerations[#0].key=a", "spec.tolerations[#1]={}", "spec.tolerations[#order]=#0, #1",
+		"spec.volumes[kube-api-access-*].emptyDir={}", "spec.volumes[kube-api-access-*].name=kube-api-access-*")
+}
+
+func TestACRDGivesKeysAndOrder(t *testing.T) {
+	crd := parse(t, `{kind: CustomResourceDefinition, spec: {group: a.dev, names: {kind: App}, versions: [{name: v1, schema: {openAPIV3Schema: {properties: {status: {properties: {
+  zones: {x-kubernetes-list-type: set}, nodes: {x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [host]}}}}}}}]}}`)
+	expect(t, OfObject(parse(t, `{apiVersion: a.dev/v1, kind: App, metadata: {generation: 2}, status: {observedGeneration: 2,
+  conditions: [{type: B, observedGeneration: 1}, {type: A}], nodes: [{host: q}, {host: p}], steps: [2, 1], zones: [2, 1]}}`), []*unstructured.Unstructured{crd}, today),
+		"status.conditions[B].observedGeneration=outdated", "status.conditions[B].type=B", "status.conditions[A].type=A", "status.nodes[q].host=q", "status.nodes[p].host=p",
+		"status.observedGeneration=current", "status.steps=2\n1", "status.steps[#order]=2, 1", "status.zones=2\n1")
+}
+
+func TestSecretsAreDecodedAndDumpsAreSplit(t *testing.T) {
+	expect(t, OfObject(parse(t, `{apiVersion: v1, kind: Secret, data: {a: cm9vdA==, b: /w==}}`), nil, today), "data.a=root", "data.b=/w==")
+	expect(t, OfExternal([]byte(`{"id": 12345678901234567890, "resourceVersion": "a"}`), today), "id=12345678901234567890", "resourceVersion=a")
+	expect(t, OfExternal([]byte("b\n\na\n"), today), "lines=b\na", "lines[#order]=b, a")
+}
+
+func TestNoCustomNameHasAMeaning(t *testing.T) {
+	f := OfObject(parse(t, `{apiVersion: a.dev/v1, kind: Job, spec: {a.b: 1, "c[#d]": 2, metadataCache: {}, template: {metadata: {}}}}`), nil, today)
+	if expect(t, f, `spec.a\.b=1`, "spec.c%5B%23d%5D=2", "spec.metadataCache={}"); f.Kind != "Job.a.dev" || f.IsOneOff {
+		t.Errorf("%v", f)
+	}
+}
+
+func TestGeneratedNames(t *testing.T) {
+	for text, want := range map[string]string{
+		`v1, kind: Pod, metadata: {name: a-x7k2p, generateName: a-}`:                                                   "a-*",
+		`v1, kind: Pod, metadata: {name: a-0, generateName: a-, labels: {statefulset.kubernetes.io/pod-name: a-0}}`:    "",
+		`batch/v1, kind: Job, metadata: {name: tick-29984461}`:                                                         "tick-*",
+		`apps/v1, kind: ReplicaSet, metadata: {name: a-5d, ownerReferences: [{kind: Deployment, name: a}]}`:            "a-* false",
+		`apps/v1, kind: ReplicaSet, metadata: {ownerReferences: [{kind: Deployment, name: a}]}, spec: {replicas: 0}`:   "a-* true",
+		`apps/v1, kind: ControllerRevision, metadata: {name: a-5d, ownerReferences: [{kind: StatefulSet, name: a}]}`:   "a-* true",
+		`apps/v1, kind: ControllerRevision, metadata: {name: a-5d, ownerReferences: [{kind: SomethingElse, name: a}]}`: " false",
+	} {
+		f := OfObject(parse(t, "{apiVersion: "+text+"}"), nil, today)
+		if got := fmt.Sprint(f.Generated, " ", f.IsHistory); f.Generated != want && got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestTimes(t *testing.T) {
+	for text, want := range map[string]string{
+		"since 2026-01-01T00:00:00.5Z or 2027-03-01 00:00:00+01:00.": "since T or T.",
+		"2027-01-04 13:01:05.1 +0000 UTC m=+0.003":                   "T +0000 UTC T",
+		"Mon Jan  4 13:01:05 UTC 2027":                               "Mon Jan  4 T UTC 2027",
+		"backup_1799067665-a 1799067665123 b-20270104130105":         "backup_T-a T b-T",
+		"b1799067665 1799067665ms 1700000000 ab:12:34:5678":          "b1799067665 1799067665ms 1700000000 ab:12:34:5678",
+		"29984461-a0c6-470f-b042-202701041301":                       "29984461-a0c6-470f-b042-202701041301",
+	} {
+		if got := today.ReplaceTimes(text, "T"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
