@@ -68,6 +68,24 @@ class DebuggingTest(unittest.TestCase):
             for part in ("Job default/backup-* is created", "using <redacted>", "earlier lines"):
                 self.assertIn(part, pane)
 
+    def test_a_step_shows_the_log_that_follows_it(self):
+        steps = self.bug["comparison"]["failing"]
+        at = max(i for i, step in enumerate(steps) if "log" in step)
+        rows = [row.get("failing", 0) for row in self.bug["comparison"]["rows"]]
+        self.browser.find_element("id", f"step-{rows.index(at - 1)}").click()
+        self.assertIn(steps[at]["log"][-1].expandtabs(1),
+                      self.texts(".panes .pane")[0].split("until the next step")[1])
+
+    def test_the_failing_runs_value_has_the_colour_of_an_error(self):
+        colours = self.browser.execute_script("""
+            const cause = structuredClone(findings[0]);
+            cause.comparison.state = [{fields: [{before: "right", after: "wrong"}], object: "A"}];
+            showComparison(cause);
+            const colour = selector => getComputedStyle(document.querySelector(selector)).color;
+            document.body.appendChild(document.createElement("i")).style.color = "var(--bad)";
+            return [".diff del", ".diff ins", "body > i"].map(colour);""")
+        self.assertEqual([colour == colours[2] for colour in colours[:2]], [False, True])
+
     def test_every_step_has_a_panel(self):
         self.browser.find_element("id", "step-0").click()
         for row in range(len(self.bug["comparison"]["rows"])):
