@@ -7,7 +7,9 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/command.h"
 #include "reports/render/outputs.h"
@@ -214,6 +216,13 @@ Environment WithSecretsOf(Search& search, Environment environment) {
     }
   }
   for (const std::string& id : ids) values.merge(search.snapshots().SecretValues(id));
+  // A Secret may name an object that is created only later, such as a Service.
+  std::set<std::string> names;
+  for (const RunRecord* run : runs) {
+    for (const WriteRecord& write : run->writes) names.insert(write.name());
+  }
+  const std::string all_names = absl::StrJoin(names, " ");
+  std::erase_if(values, [&](const std::string& one) { return absl::StrContains(all_names, one); });
   for (const std::string& value : values) environment.Hide(value, "<redacted>");
   return environment;
 }

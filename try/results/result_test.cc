@@ -125,8 +125,9 @@ TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {
 TEST_F(SearchResultTest, RedactsSecretValuesEverywhere) {
   Run("secret");
   const std::string all = result_.DebugString();
-  for (const char* shown : {"data.key is <redacted>; it should be <another redacted value>",
-                            "using <redacted>", "<redacted 1>", "<redacted 3>"}) {
+  for (const char* shown :
+       {"data.key is <redacted>; it should be <another redacted value>", "using <redacted>",
+        "<redacted 1>", "<redacted 3>", "Service default/database-primary"}) {
     EXPECT_THAT(all, HasSubstr(shown));
   }
   for (const char* value : {"-password", "cGFzc3dvcmQ", "YWJj", "\"abc\\"}) {

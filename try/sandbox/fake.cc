@@ -221,7 +221,10 @@ class FakeRun {
       secret["data"] = {{"key", exists ? "b3RoZXItcGFzc3dvcmQ=" : "Zmlyc3QtcGFzc3dvcmQ="},
                         {"pin", "YWJj"}};
       log_.push_back(exists ? "using other-password" : "using first-password");
+      secret["data"]["host"] = "ZGF0YWJhc2UtcHJpbWFyeQ==";
       Store(exists ? "update" : "create", "/secret", secret);
+      if (!objects_.contains("/service"))
+        Store("create", "/service", NewObject("Service", "database-primary", {}));
     }
     if (variant_.ends_with("counter")) {
       SetStatus("starts", objects_[kTask].value("/status/starts"_json_pointer, 0) + 1);
