@@ -1,17 +1,21 @@
-# Crash-tests the controller of this repository in each pull request.
+# Crash-tests the controller of this repository with a sample of the runs in each pull request, and
+# with all of them each night.
 #
 # It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
 # `install`, the job also needs kustomize or Helm on PATH.
 # Replace OWNER with the owner of the repository that publishes Stopgap's releases.
 name: crash-test
-on: pull_request
+on:
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
 permissions:
   contents: read
   security-events: write
 jobs:
   crash-test:
     runs-on: ubuntu-latest
-    timeout-minutes: 15
+    timeout-minutes: ${{ github.event_name == 'pull_request' && 15 || 180 }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5  # Caches Go build outputs.
@@ -19,7 +23,7 @@ jobs:
           go-version-file: go.mod
       - uses: OWNER/stopgap@v0.1.0
       - run: >
-          stopgap try
+          stopgap try ${{ github.event_name == 'pull_request' && '--sample 60' || '' }}
           --json crash-test.json --sarif crash-test.sarif --html crash-test.html
           --summary "$GITHUB_STEP_SUMMARY"
       - uses: github/codeql-action/upload-sarif@v3
