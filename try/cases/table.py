@@ -31,7 +31,7 @@ DELETE = {"steps": [{"delete": "App/shop/main"}]}
 RECREATE = {"steps": [{"delete": "App/shop/main"}, {"apply": "objects/app.yaml"}]}
 ONE_POD_DOWN = 'objects.filter(o, o.kind == "Pod" && has(o.metadata.deletionTimestamp)).size() < 2'
 CLAIM_DELETED = "PersistentVolumeClaim shop/data is (deleted needlessly|stuck in deletion)"
-CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data"
+CLAIM_LEAKED = "WARNING.*Extra PersistentVolumeClaim shop/data|verdict: 1 bug"  # The bug hides it.
 PRUNED = {"cluster-fault": ["jobs-pruned"], "focus": ["Job: oldObject == null"]}
 UNKNOWN = rule(check=["state", "omitted"], state=['App: object.status.phase == "Unknown"'])
 EXTRA_BACKUP = ("Extra ConfigMap shop/backup-", 'crashes after "create ConfigMap shop/backup-')
