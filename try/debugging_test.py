@@ -70,7 +70,7 @@ class DebuggingTest(unittest.TestCase):
 
     def test_a_step_shows_the_log_that_follows_it(self):
         steps = self.bug["comparison"]["failing"]
-        at = max(i for i, step in enumerate(steps) if "log" in step)
+        at = max(i for i, step in enumerate(steps) if step.get("log"))
         rows = [row.get("failing", 0) for row in self.bug["comparison"]["rows"]]
         self.browser.find_element("id", f"step-{rows.index(at - 1)}").click()
         self.assertIn(steps[at]["log"][-1].expandtabs(1),
