@@ -253,6 +253,6 @@ func (c *Client) Authorize(user string, info *request.RequestInfo) error {
 		scope = fmt.Sprintf("in the namespace %q", info.Namespace)
 	}
 	//lint:ignore ST1005 The text is that of kube-apiserver.
-	return apierrors.NewForbidden(schema.GroupResource{Group: info.APIGroup, Resource: info.Resource}, info.Name,
-		fmt.Errorf("User %q cannot %s resource %q in API group %q %s", user, info.Verb, path.Join(info.Resource, info.Subresource), info.APIGroup, scope))
+	reason := fmt.Errorf("User %q cannot %s resource %q in API group %q %s", user, info.Verb, path.Join(info.Resource, info.Subresource), info.APIGroup, scope)
+	return apierrors.NewForbidden(schema.GroupResource{Group: info.APIGroup, Resource: info.Resource}, info.Name, reason)
 }
