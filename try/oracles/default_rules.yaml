@@ -49,7 +49,11 @@ rules:
   - match: {check: [replaced], when: [upgraded], object: [Secret], field: [data]}
     action: fail
     reason: Clients and stored data depend on credentials.
-  - match: {field: [spec.replicas], when: [established], fault: [early-step, missed-steps]}
+  - match:
+      object: [Deployment, StatefulSet]
+      field: [spec.replicas]
+      when: [established]
+      fault: [early-step, missed-steps]
     action: fail
     reason: A level-triggered controller derives a size from the current spec.
   - match:

@@ -515,6 +515,15 @@ TEST_F(OracleTest, SkippedStepMayOmitWorkButNotChangeASpec) {
   }
 }
 
+TEST_F(OracleTest, ReplicasHasNoMeaningInACustomKind) {
+  const auto size = [](int replicas) {
+    return State{Make("Pool", absl::StrCat("'spec':{'replicas':", replicas, "}"))};
+  };
+  Learn({{size(1)}, {size(3)}, {size(3)}});
+  fault_.kind = Fault::Kind::kEarlyStep;
+  EXPECT_EQ(ErrorsAfterSkipping(size(2)), Kinds());
+}
+
 TEST_F(OracleTest, OnlyASkippedDeletionMustNotKeepAClaim) {
   const State claim = {Make("PersistentVolumeClaim")}, none,
               fresh = {Make("PersistentVolumeClaim", "", 2)};
