@@ -111,6 +111,7 @@ func ExitWithLauncher() {
 
 // Exit kills all descendant processes and exits with code 0.
 func Exit() {
+	syscall.ForkLock.Lock() // other goroutines go on until the exit, and must start no process
 	process.KillDescendants()
 	os.Exit(0)
 }

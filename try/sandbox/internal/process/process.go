@@ -13,8 +13,12 @@ import (
 	"time"
 )
 
-// ExitCode returns the exit code of a process, or 128 plus the number of a fatal signal.
+// ExitCode returns the exit code of a process, or 128 plus the number of a fatal signal. The state is
+// nil if KillChildren has reaped the process before its parent's Wait.
 func ExitCode(state *os.ProcessState) int {
+	if state == nil {
+		return 128 + int(syscall.SIGKILL)
+	}
 	if status := state.Sys().(syscall.WaitStatus); status.Signaled() {
 		return 128 + int(status.Signal())
 	}
