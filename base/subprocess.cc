@@ -33,8 +33,10 @@ absl::StatusOr<pid_t> Spawn(const std::vector<std::string>& command, const Spawn
   posix_spawn_file_actions_init(&actions);
   Redirect(options.stdin_fd, STDIN_FILENO, actions);
   Redirect(options.stdout_fd, STDOUT_FILENO, actions);
-  posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, options.stderr_file.c_str(),
-                                   O_WRONLY | O_CREAT | O_APPEND, 0600);
+  if (!options.stderr_file.empty()) {
+    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, options.stderr_file.c_str(),
+                                     O_WRONLY | O_CREAT | O_APPEND, 0600);
+  }
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   if (options.new_process_group) posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);

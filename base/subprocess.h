@@ -17,7 +17,8 @@ struct SpawnOptions {
   // ownership.
   int stdin_fd = -1;
   int stdout_fd = -1;
-  // Standard error is appended to this file, which is created with mode 0600 if missing.
+  // Standard error is appended to this file, which is created with mode 0600 if missing. If it is
+  // empty, the child shares that of this process.
   std::string stderr_file = "/dev/null";
   // Starts the child in its own process group, so that Ctrl-C in the terminal does not reach it.
   bool new_process_group = false;

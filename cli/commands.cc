@@ -16,7 +16,9 @@
 #include "gate/witness.h"
 #include "reports/merge.h"
 #include "reports/render/outputs.h"
-#include "try/config/init.h"
+#include "try/check.h"
+#include "try/init.h"
+#include "try/record.h"
 #include "try/try.h"
 
 namespace cli {
@@ -41,8 +43,10 @@ struct Dispatcher {
     std::fputs(help.text.c_str(), stdout);
     return base::kExitOk;
   }
-  ExitCode operator()(const try_::config::InitOptions& options) const {
-    return try_::config::RunInit(options);
+  ExitCode operator()(const try_::InitOptions& options) const { return try_::RunInit(options); }
+  ExitCode operator()(const try_::CheckOptions& options) const { return try_::RunCheck(options); }
+  ExitCode operator()(const try_::RecordOptions& options) const {
+    return try_::RecordWorkload(options);
   }
   ExitCode operator()(const try_::TryOptions& options) const { return try_::RunTry(options); }
   ExitCode operator()(const gate::GateOptions& options) const { return gate::RunGate(options); }

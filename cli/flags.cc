@@ -249,13 +249,66 @@ void AddInit(CLI::App& root, Invocation& parsed) {
   CLI::App& app = AddCommand(
       root, "init", "Write stopgap.yaml for the operator in this directory",
       {"Looks for a kustomize directory, Helm chart or rendered bundle, the controller's source "
-       "and a sample. Then run `stopgap try`.",
-       "Exit codes: 0 the file was written; 2 it exists, or no operator was found."});
-  auto& options = Bind<try_::config::InitOptions>(app, parsed);
+       "and samples. It then builds the controller, and runs it in the sandbox to find a sample "
+       "that works. Then run `stopgap try`.",
+       "Exit codes: 0 the file was written; 2 it exists, or no operator was found; 3 it was "
+       "written, but no sample has worked."});
+  auto& options = Bind<try_::InitOptions>(app, parsed);
   app.add_flag("--force", options.force, "Replace an existing file");
+  app.add_flag("--no-check", options.no_check, "Do not build or run the controller");
+  AddAllowHostNetwork(app, options.allow_host_network);
   app.add_flag("--schema", options.schema, "Only print the file's JSON Schema");
   app.add_flag("--reference", options.reference, "Only print the description of all keys")
       ->excludes("--schema");
+}
+
+void AddCheck(CLI::App& root, Invocation& parsed) {
+  CLI::App& app = AddCommand(
+      root, "check", "Run your controller without faults, and show what `try` would do",
+      {"For each workload, prints the writes of the reference run and the cost of the campaign. It "
+       "saves that run's log, objects, Events and an HTML trace. As with `try`, a controller's "
+       "command may follow --.",
+       "Exit codes: 0 ready for `try`; 2 invalid input, or the controller fails; 3 inconclusive."});
+  auto& options = Bind<try_::CheckOptions>(app, parsed);
+  AddText(app, "--config", "FILE", options.test.config,
+          "Read this project file (default: stopgap.yaml, if it exists)");
+  AddList(app, "--workload", "NAME", options.test.workloads, "Run only this workload of the file");
+  CLI::Option* pause = app.add_flag("--pause", options.pauses,
+                                    "Then serve the cluster, and print a kubeconfig for kubectl");
+  AddNumber(app, "--step", options.pause_at, 0, 1'000'000,
+            "Serve it as it was after this step (default: the last)")
+      ->needs(pause);
+  AddAllowHostNetwork(app, options.test.allow_host_network);
+  AddText(app, "--schedule-dir", "DIR", options.test.schedule_dir, "Save the runs here");
+  StartGroup(app, "Settings, as for `stopgap try`");
+  AddSettings(app, options.test.flags);
+}
+
+void AddRecord(CLI::App& root, Invocation& parsed) {
+  CLI::App& app = AddCommand(
+      root, "record", "Turn an existing test into a workload",
+      {"Runs the command after -- against your controller in the sandbox, without faults, and adds "
+       "its writes to stopgap.yaml. The command finds the cluster through KUBECONFIG:",
+       "  stopgap record upgrade -- chainsaw test test/e2e/upgrade",
+       "Exit codes: 0 the workload was added; 1 the command failed; 2 invalid input, or the "
+       "controller fails."});
+  auto& options = Bind<try_::RecordOptions>(app, parsed);
+  app.add_option("NAME", options.name, "Name of the new workload")->required();
+  AddText(app, "--config", "FILE", options.test.config,
+          "Read and change this project file (default: stopgap.yaml)");
+  AddAllowHostNetwork(app, options.test.allow_host_network);
+}
+
+// Returns where to put the words after "--", or null if the command takes none.
+std::vector<std::string>* CommandIn(Invocation& parsed) {
+  if (auto* options = std::get_if<try_::TryOptions>(&parsed)) return &options->command;
+  if (auto* options = std::get_if<try_::CheckOptions>(&parsed)) return &options->test.command;
+  if (auto* options = std::get_if<try_::RecordOptions>(&parsed)) return &options->command;
+  return nullptr;
+}
+
+bool TakesCommand(const std::string& name) {
+  return name == "try" || name == "check" || name == "record";
 }
 
 void AddGate(CLI::App& root, Invocation& parsed) {
@@ -488,16 +541,16 @@ absl::Status CheckComplete(const CLI::App& app) {
     if (extra == "--") continue;
     for (const auto* field : try_::config::FieldsOf(*try_::config::Campaign::descriptor())) {
       const std::string key = try_::config::KeyOf(*field);
-      if (app.get_name() == "try" && extra.substr(0, extra.find('=')) == "--" + key)
+      if (TakesCommand(app.get_name()) && app.get_name() != "record" &&
+          extra.substr(0, extra.find('=')) == "--" + key)
         return base::UsageError(key, " is a key of stopgap.yaml, and not a flag");
     }
     if (absl::StartsWith(extra, "-"))
       return base::UsageError("unknown option ", extra, base::DidYouMean(extra, flags));
     if (!commands.empty())
       return base::UsageError("unknown command \"", extra, "\"", base::DidYouMean(extra, commands));
-    return base::UsageError(
-        "unexpected argument \"", extra, "\"",
-        app.get_name() == "try" ? "; put the controller's command after --" : "");
+    return base::UsageError("unexpected argument \"", extra, "\"",
+                            TakesCommand(app.get_name()) ? "; put the command after --" : "");
   }
   if (commands.empty()) return absl::OkStatus();
   if (app.get_subcommands().empty())
@@ -537,14 +590,15 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
   app.footer("Run `stopgap COMMAND --help` for a command's flags and exit codes.");
   app.set_version_flag(
       "--version", absl::StrCat("stopgap ", base::kVersion, " (revision ", base::Revision(), ")"));
-  for (const auto add : {AddInit, AddTry, AddGate, AddMerge, AddReplay, AddWitness, AddTable,
-                         AddReports, AddExplain})
+  for (const auto add : {AddInit, AddCheck, AddRecord, AddTry, AddGate, AddMerge, AddReplay,
+                         AddWitness, AddTable, AddReports, AddExplain})
     add(app, parsed);
 
   RETURN_IF_ERROR(CheckValuesPresent(app, arguments));
-  // The controller's own flags follow "--" and must not be parsed.
-  const bool is_try = !arguments.empty() && arguments[0] == "try";
-  const auto end = is_try ? std::find(arguments.begin(), arguments.end(), "--") : arguments.end();
+  // Another program's flags follow "--" and must not be parsed.
+  const bool has_command = !arguments.empty() && TakesCommand(arguments[0]);
+  const auto end =
+      has_command ? std::find(arguments.begin(), arguments.end(), "--") : arguments.end();
   try {  // NOLINT(exceptions): CLI11 reports errors and --help by throwing.
     app.parse(std::vector<std::string>(std::make_reverse_iterator(end), arguments.rend()));
   } catch (const CLI::CallForHelp&) {  // NOLINT(exceptions)
@@ -558,8 +612,10 @@ absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& argu
     return base::UsageError(error.what());
   }
   RETURN_IF_ERROR(CheckComplete(app));
+  if (end != arguments.end()) CommandIn(parsed)->assign(end + 1, arguments.end());
+  if (std::holds_alternative<try_::RecordOptions>(parsed) && CommandIn(parsed)->empty())
+    return base::UsageError("expected a client: stopgap record NAME -- COMMAND");
   if (auto* options = std::get_if<try_::TryOptions>(&parsed)) {
-    if (end != arguments.end()) options->command.assign(end + 1, arguments.end());
     if (!options->command.empty() && !options->example.empty()) {
       return base::UsageError(
           "expected either --example or a controller: stopgap try [OPTIONS] -- bin/manager");

@@ -9,7 +9,6 @@
 
 #include "absl/status/statusor.h"
 #include "gate/options.h"
-#include "try/config/init.h"
 #include "try/options.h"
 
 namespace cli {
@@ -22,7 +21,8 @@ struct HelpText {
 using Invocation =
     std::variant<HelpText, try_::TryOptions, gate::GateOptions, reports::MergeOptions,
                  gate::ReplayOptions, gate::WitnessOptions, gate::TableOptions, gate::ReportOptions,
-                 gate::ReferenceOptions, gate::ExplainOptions, try_::config::InitOptions>;
+                 gate::ReferenceOptions, gate::ExplainOptions, try_::InitOptions,
+                 try_::CheckOptions, try_::RecordOptions>;
 
 // Parses the arguments after the program name. Does not access the files that they name.
 // Errors: InvalidArgument for an unknown, missing, malformed or conflicting argument.

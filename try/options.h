@@ -1,5 +1,6 @@
-// The command line of `stopgap try`. What to test is in a Campaign; the rest is about one
-// invocation, and is not saved in schedules. An empty string means that a flag was not given.
+// The command lines of `stopgap try` and its relatives. What to test is in a Campaign; the rest is
+// about one invocation, and is not saved in schedules. An empty string means that a flag was not
+// given.
 
 #ifndef TRY_OPTIONS_H_
 #define TRY_OPTIONS_H_
@@ -31,6 +32,26 @@ struct TryOptions {
   std::string table = {};
   std::string schedule_dir = reports::kDefaultScheduleDir;
   reports::OutputFiles outputs = {};
+};
+
+struct CheckOptions {
+  TryOptions test;
+  bool pauses = false;
+  std::optional<uint32_t> pause_at = {};  // By default, the last step.
+};
+
+struct RecordOptions {
+  TryOptions test;
+  std::string name;                  // Of the new workload.
+  std::vector<std::string> command;  // The client.
+};
+
+struct InitOptions {
+  bool force = false;
+  bool no_check = false;  // Do not build or run the operator.
+  bool allow_host_network = false;
+  bool schema = false;     // Only print the JSON Schema.
+  bool reference = false;  // Only print the reference page.
 };
 
 }  // namespace try_

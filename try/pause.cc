@@ -14,13 +14,13 @@
 
 namespace try_ {
 
-absl::Status PauseAt(uint32_t step, const Environment& environment, Search& search) {
+absl::Status PauseAt(uint32_t step, const History& history, const Environment& environment,
+                     Search& search) {
   if (search.was_interrupted()) return absl::OkStatus();
-  const std::vector<HistoryStep> steps =
-      StepsOf(search.results().back().history, search.snapshots());
+  const std::vector<HistoryStep> steps = StepsOf(history, search.snapshots());
   if (step >= steps.size())
     return base::UsageError("--pause-at: expected 0 to ", steps.size() - 1, ", got ", step);
-  ASSIGN_OR_RETURN(const std::string kubeconfig, search.Pause(steps[step].snapshot));
+  ASSIGN_OR_RETURN(const std::string kubeconfig, search.pool().Pause(steps[step].snapshot));
   const base::TempDirectory directory;  // Only this user can read it.
   if (directory.name().empty())
     return base::UsageError("cannot create a directory in /dev/shm or /tmp");

@@ -1,4 +1,4 @@
-// `stopgap replay --pause-at N`: serves the cluster as it was after a step of a replayed run.
+// `replay --pause-at N` and `check --pause`: serve the cluster as it was after a step of a run.
 
 #ifndef TRY_PAUSE_H_
 #define TRY_PAUSE_H_
@@ -11,10 +11,11 @@
 
 namespace try_ {
 
-// Restores the state after `step` of the campaign's last result, prints the path of a kubeconfig
+// Restores the state after `step` of the history, prints the path of a kubeconfig
 // and blocks until SIGINT or SIGTERM. Errors: InvalidArgument if there is no such step; those of
 // WorkerPool::Pause.
-absl::Status PauseAt(uint32_t step, const Environment& environment, Search& search);
+absl::Status PauseAt(uint32_t step, const History& history, const Environment& environment,
+                     Search& search);
 
 }  // namespace try_
 

@@ -14,8 +14,7 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "reports/result.h"
-#include "try/config/findings.h"
-#include "try/config/init.h"
+#include "try/config/edit.h"
 #include "try/results/result.h"
 
 namespace try_ {

@@ -54,15 +54,18 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: operator, namespace: system}
 spec:
+  selector: {matchLabels: {app: operator}}
   template:
+    metadata: {labels: {app: operator}}
     spec:
       serviceAccountName: operator
-      containers: [{name: manager, command: [/manager], args: ARGS}]
+      containers: [{name: manager, image: operator, command: [/manager], args: ARGS}]
 """
 KUBEBUILDER = {
     "go.mod": "module example.dev/operator",
     "cmd/main.go": "package main",
     "cmd/plugin/main.go": "package main",
+    "Dockerfile": "RUN go build -a -o manager cmd/main.go",
     "config/crd/tasks.yaml": CRD,
     "config/crd/kustomization.yaml": "resources: [tasks.yaml]",
     "config/default/operator.yaml": OPERATOR.replace("ARGS", "[random-name, --with-bug]"),
@@ -129,7 +132,7 @@ class ProjectTestCase(unittest.TestCase):
 
     def init(self, files):
         self.write(files)
-        output = self.stopgap(0, "init")
+        output = self.stopgap(0, "init", "--no-check")
         config = yaml.safe_load(self.read())
         jsonschema.validate(config, SCHEMA)
         return config, output
@@ -263,6 +266,10 @@ class FileTest(ProjectTestCase):
             self.assertEqual([(one["focus"], one["horizon"]) for one in requests], expected)
         self.assertIn("are a, b", self.stopgap(2, "try", "--workload=c"))
 
+    def test_a_run_that_an_oracle_lacks_prevents_a_pass(self):
+        self.assertIn("verdict: a run could not be executed: the disk is full",
+                      self.stopgap(3, "try", "--", "broken-oracle"))
+
     def test_an_unused_horizon_is_reported(self):
         self.assertIn("horizon has no effect", self.stopgap(0, "try", "--horizon=2h", "--",
                                                             "real-time"))
@@ -333,14 +340,14 @@ class InitTest(ProjectTestCase):
         self.assertIn("skipped config/samples/a.yaml: spec.command is missing", output)
         self.assertIn("skipped config/samples/b.yaml: no CRD serves Task of example.dev/v0", output)
         self.assertIn("--force", self.stopgap(2, "init"))
-        self.stopgap(0, "init", "--force")
+        self.stopgap(0, "init", "--force", "--no-check")
 
     def test_chart_after_a_broken_kustomization(self):
         config, output = self.init({**CHART, "config/default/kustomization.yaml": "resources: [a]"})
         self.assertEqual(config["install"], {"helm": "chart"})
         self.assertEqual(config["workloads"], {"task": {"sample": "examples/task.yaml"}})
         self.assertIn("skipped config/default: kustomize failed", output)
-        self.assertIn("No Go program was found", output)
+        self.assertIn("# Uncertain: this is the image's command", output)
 
     def test_rendered_bundle_without_a_namespace_crds_or_samples(self):
         bundle = OPERATOR.replace("metadata: {name: operator, namespace: system}",
@@ -348,7 +355,7 @@ class InitTest(ProjectTestCase):
         config, output = self.init({"deploy/all.yaml": bundle, "deploy/crds/tasks.yaml": CRD})
         self.assertEqual((config["install"], config["namespace"], config["crds"]),
                          ({"manifests": ["deploy/all.yaml"]}, "system", ["deploy/crds"]))
-        self.assertIn("No usable sample was found", output)
+        self.assertIn("# Uncertain: no sample was found", output)
 
     def test_the_main_kind_and_a_self_contained_sample_come_first(self):
         crd = CRD.replace("command:", "jobRef: {type: object, additionalProperties: true}\n"
@@ -366,6 +373,59 @@ class InitTest(ProjectTestCase):
                                "examples/ax.yaml": self.read("examples/ax.yaml").replace(
                                    "command", "image")})
         self.assertEqual(config["workloads"], {"ax": {"sample": "examples/ax.yaml"}})
+
+    def test_the_program_is_the_one_that_the_container_runs(self):
+        for files, package in (
+                ({"Dockerfile": "", "main.go": "package main\nfunc main() {}"}, "./cmd"),
+                ({"Dockerfile": "RUN go build \\\n -o out/x ./cmd/plugin"}, "./cmd/plugin"),
+                ({"Makefile": "\tgo build -o bin/manager tools/a.go", "tools/a.go": "",
+                  "Dockerfile": ""}, "./tools")):
+            with self.subTest(package):
+                (self.root / "stopgap.yaml").unlink(missing_ok=True)
+                config, output = self.init({**KUBEBUILDER, **files})
+                self.assertEqual(config["build"], "go build -o bin/manager " + package)
+                self.assertEqual("which Go package" in output, package == "./cmd")
+
+    def test_another_language_gets_the_images_command_and_files(self):
+        config, output = self.init({
+            "deploy/all.yaml": CRD + "---\n" + re.sub(", command: .*ARGS", "", OPERATOR),
+            "src/handlers.py": "", "ui/Dockerfile": 'CMD ["serve"]',
+            "docker/Dockerfile": "FROM a\nCOPY ui /ui\nFROM b\nWORKDIR /app\n"
+                                 "COPY src/handlers.py dist .\n"
+                                 'ENTRYPOINT ["operator", "run"]\nCMD handlers.py'})
+        self.assertEqual(config["processes"], [{
+            "command": ["operator", "run", "handlers.py"], "working-dir": "/app",
+            "files": ["src/handlers.py:/app/handlers.py"]}])
+        self.assertIn("# Uncertain: docker/Dockerfile also copies dist to /app/dist", output)
+
+    def test_the_controller_precedes_a_webhook_server_and_a_dashboard(self):
+        deployment = OPERATOR[OPERATOR.index("apiVersion: apps"):]
+        config, _ = self.init({"deploy/all.yaml": "\n---\n".join([
+            CRD, deployment.replace("operator", "a"),
+            deployment.replace("name: operator,", "name: b,").replace("app: operator", "app: b"),
+            "{apiVersion: v1, kind: Service, metadata: {name: s}, spec: {selector: {app: b}}}",
+            "{kind: MutatingWebhookConfiguration, webhooks: [clientConfig: {service: {name: s}}]}",
+            OPERATOR])})
+        self.assertEqual(config["processes"][0]["deployment"], "operator")
+
+    def test_a_sample_comes_with_the_objects_that_it_refers_to(self):
+        def file(kind, name, rest=""):
+            return f"{{apiVersion: v1, kind: {kind}, metadata: {{name: {name}}}, {rest}}}"
+
+        config, _ = self.init({
+            "deploy/all.yaml": OPERATOR, "deploy/crds/tasks.yaml": CRD.replace(
+                "required: [command]", "x-kubernetes-preserve-unknown-fields: true"),
+            "manifests/task.yaml": TASK.replace(
+                "save", "save, serviceAccountName: runner, secretKeyRef: {name: login}"),
+            "manifests/login.yaml": file("Secret", "login"),
+            "other/login.yaml": file("Secret", "login"),
+            "manifests/wrong-kind.yaml": file("ConfigMap", "login"),
+            "manifests/account.yaml": file("ServiceAccount", "runner"),
+            "manifests/binding.yaml": file(
+                "RoleBinding", "b", "subjects: [name: runner], roleRef: {kind: Role, name: r}"),
+            "manifests/role.yaml": file("Role", "r")})
+        self.assertEqual(config["workloads"], {"task": {"sample": "manifests/task.yaml", "apply": [
+            f"manifests/{name}.yaml" for name in ("account", "binding", "role", "login")]}})
 
     def test_no_operator(self):
         self.assertIn("found no install bundle", self.stopgap(2, "init"))
@@ -488,6 +548,35 @@ class KustomizeTest(RealTestCase):
         line = self.read().splitlines().index("invariant:") + 2
         self.assertIn(f"stopgap.yaml:{line}: invalid invariant",
                       self.stopgap(2, "try", "--workload=task-create"))
+
+
+class VerifiedInitTest(RealTestCase):
+    def test_prefers_the_sample_that_makes_the_controller_work(self):
+        idle = TASK.replace("Task", "Ax")
+        files = {
+            "deploy/all.yaml": OPERATOR.replace("/manager", CONTROLLERS).replace(
+                "ARGS", "[random-name]"),
+            "deploy/crds/all.yaml": CRD + "---\n" + CRD.replace("Task", "Ax").replace("task", "ax"),
+            "examples/ax.yaml": idle, "examples/task.yaml": TASK}
+        self.write(files)
+        self.stopgap(0, "init", "--no-check")
+        self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["ax"])
+        self.assertIn("made no writes", self.stopgap(0, "init", "--force"))
+        self.assertIn("workloads:\n  task:\n", self.read())
+        self.write({"deploy/all.yaml": files["deploy/all.yaml"].replace("random-name", "--help")})
+        self.assertEqual(self.stopgap(3, "init", "--force").count("trying"), 1)
+        self.assertIn("# Uncertain: no reference run has worked", self.read())
+
+    def test_a_cluster_scoped_sample_may_name_a_namespace(self):
+        self.write({"crd.yaml": CRD.replace("Namespaced", "Cluster"), "stopgap.yaml": """
+            processes: [{command: [sh, -c, 'exec "$0" random-name', CONTROLLERS]}]
+            crds: [crd.yaml]
+            workloads: {a: {sample: task.yaml, generate: [delete]}}
+            """.replace("CONTROLLERS", CONTROLLERS),
+                    "task.yaml": TASK.replace("name: backup", "name: backup, namespace: default")})
+        run = subprocess.run([STOPGAP, "check"], cwd=self.root, env=self.environment, text=True,
+                             check=False, capture_output=True)
+        self.assertRegex(run.stdout, "delete Task backup", run.stderr)
 
 
 class NightlyTest(RealTestCase):

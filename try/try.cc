@@ -1,28 +1,18 @@
 #include "try/try.h"
 
-#include <sched.h>
-#include <unistd.h>
-
-#include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <utility>
 
-#include "absl/functional/function_ref.h"
 #include "base/command.h"
-#include "base/component.h"
 #include "base/files.h"
-#include "base/interruption.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
-#include "base/temp_directory.h"
 #include "google/protobuf/text_format.h"
 #include "google/protobuf/util/field_mask_util.h"
 #include "reports/merge.h"
 #include "reports/render/colour.h"
 #include "reports/render/terminal.h"
-#include "reports/render/timeline.h"
 #include "reports/result.h"
 #include "try/config/campaign.h"
 #include "try/oracles/json.h"
@@ -35,6 +25,7 @@
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
 #include "try/search/timeline.h"
+#include "try/tester.h"
 
 namespace try_ {
 namespace {
@@ -43,32 +34,6 @@ using reports::Result;
 
 // The `design` field of the schedules that `try` saves.
 constexpr char kTryDesign[] = "try";
-
-// Each sandbox keeps a core busy and needs several hundred megabytes.
-uint32_t DefaultParallelism() {
-  cpu_set_t cores;
-  if (sched_getaffinity(0, sizeof(cores), &cores) != 0) return 1;
-  return static_cast<uint32_t>(std::clamp(CPU_COUNT(&cores), 1, 4));
-}
-
-// Updates one line on a terminal; otherwise logs a line every 15 seconds.
-void ShowProgress(const Search& search) {
-  static const bool is_terminal = isatty(STDERR_FILENO) == 1;
-  if (is_terminal) {
-    std::fprintf(stderr, "\r\033[K%s", search.Progress().c_str());
-    return;
-  }
-  constexpr std::chrono::seconds kEvery(15);
-  static auto last = std::chrono::steady_clock::now();
-  const auto now = std::chrono::steady_clock::now();
-  if (now - last < kEvery) return;
-  last = now;
-  std::fprintf(stderr, "stopgap: %s\n", search.Progress().c_str());
-}
-
-void ClearProgress() {
-  if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);
-}
 
 // A recording is valid only for the settings and the steps with which it was made.
 std::string ContextOf(const engine::Schedule& schedule) {
@@ -143,179 +108,6 @@ absl::StatusOr<config::File> CampaignIn(const engine::ScheduleFile& file) {
   return saved;
 }
 
-// Returns the file that CI annotates, since the controller's source is unknown.
-std::string InputFile(const config::File& file, const config::Campaign& campaign) {
-  if (!file.name.empty()) return file.name;
-  if (!campaign.apply().empty()) return campaign.apply(0);
-  return campaign.crds().empty() ? config::CommandOf(campaign)[0] : campaign.crds(0);
-}
-
-// Returns how to start sandboxes on this machine, after installing and building them if necessary.
-absl::StatusOr<WorkerPoolOptions> PoolOptionsFor(const TryOptions& options,
-                                                 const Project& project) {
-  WorkerPoolOptions pool;
-  std::string assets = base::GetEnv("KUBEBUILDER_ASSETS");
-  if (assets.empty()) {
-    ASSIGN_OR_RETURN(assets, base::Component("kubernetes", "./kubernetes/bin"));
-  }
-  pool.open.set_assets(assets);
-  ASSIGN_OR_RETURN(pool.sandbox.emplace_back(), base::Component("sandbox", "./sandbox"));
-  ASSIGN_OR_RETURN(*pool.open.mutable_clock(), base::Component("clock", "./clock"));
-  pool.open.mutable_bundle()->Assign(project.bundle().paths.begin(), project.bundle().paths.end());
-  pool.open.set_bundle_title(project.bundle().title);
-  pool.open.set_allow_host_network(options.allow_host_network);
-  pool.parallel = options.parallel.value_or(DefaultParallelism());
-  pool.interrupted = base::InstallInterruptHandler();
-  return pool;
-}
-
-// Tests the workloads of one invocation, one at a time.
-class Tester {
- public:
-  // Executes a search that has begun, or only its reference run if that is inconclusive.
-  using Body = absl::FunctionRef<absl::StatusOr<Result>(Search&, const Environment&)>;
-
-  using Shortcut =
-      std::function<std::optional<absl::StatusOr<Result>>(Search&, const Environment&)>;
-
-  explicit Tester(const TryOptions& options)
-      : options_(options), sample_left_(options.sample.value_or(0)) {}
-
-  absl::Status Prepare(config::File file) {
-    RETURN_IF_ERROR(reports::CheckOutputs(options_.outputs, {options_.table, file.name}));
-    if (!options_.table.empty() && !file.name.empty() &&
-        base::IsSameFile(options_.table, file.name))
-      return base::UsageError(file.name, ": is named twice and would be overwritten");
-    if (!options_.shard.empty()) {
-      ASSIGN_OR_RETURN(shard_, reports::NewShard(options_.shard));
-      if (options_.outputs.json.empty())
-        return base::UsageError("--shard needs --json FILE, for `stopgap merge`");
-    }
-    if (scratch_.name().empty()) return NoDirectory();
-    ASSIGN_OR_RETURN(project_, Project::Prepare(std::move(file), options_, scratch_.name()));
-    if (options_.sample && *options_.sample < project_.workloads().size())
-      return base::UsageError("--sample: expected at least one run for each workload");
-    ASSIGN_OR_RETURN(pool_, PoolOptionsFor(options_, project_));
-    return absl::OkStatus();
-  }
-
-  Project& project() { return project_; }
-  const std::optional<reports::Shard>& shard() const { return shard_; }
-
-  // Executes the reference runs, and returns the result of `body`. If they fail because of invalid
-  // input or an interruption, prints that and returns a result without checks.
-  // If `shortcut` returns a result for the opened search, there are no reference runs.
-  absl::StatusOr<Result> Test(const config::Workload& workload, Body body,
-                              const Shortcut& shortcut = nullptr) {
-    const base::TempDirectory directory;
-    if (directory.name().empty()) return NoDirectory();
-    const auto& entries = workload.campaign.env();
-    const Environment environment({entries.begin(), entries.end()});
-    for (const std::string& entry : entries) {
-      if (!environment.variables().contains(entry.substr(0, entry.find('='))))
-        base::Warn("env: cannot inherit " + entry + ", because it is not set");
-    }
-    SearchOptions settings = SearchOptionsFor(workload.campaign, environment);
-    settings.pool.directory = directory.name();
-    Search* running = nullptr;
-    settings.announce = [&](const std::string& line) {
-      ClearProgress();
-      base::Warn(WithSecretsOf(*running, environment).Redact(line));
-    };
-    if (options_.sample) {  // An equal part of what the earlier workloads have left.
-      const size_t left = project_.workloads().size() - tested_++;
-      settings.sample = (sample_left_ + left - 1) / left;
-    }
-    settings.pool.on_progress = [&running] { ShowProgress(*running); };
-    Search search(std::move(settings));
-    running = &search;
-    absl::Status status =
-        search.was_interrupted() ? absl::CancelledError("interrupted") : search.Open();
-    if (status.ok() && shortcut) {
-      if (auto result = shortcut(search, environment)) return *std::move(result);
-    }
-    if (status.ok()) status = search.Begin();
-    ClearProgress();
-    Result untested = reports::NewResult(reports::kTryCommand);
-    untested.set_workload(workload.campaign.name());
-    if (absl::IsCancelled(status)) {
-      untested.set_verdict("undecided");
-      untested.set_headline("interrupted; nothing was checked");
-      untested.mutable_campaign()->set_interrupted(true);
-      base::Warn(untested.headline());
-      return untested;
-    }
-    for (const auto& skipped : search.opened().skipped()) {
-      if (skipped.unusable() && status.ok()) continue;  // The report lists it.
-      base::Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
-    }
-    if (!status.ok()) {
-      const std::string message =
-          WithSecretsOf(search, environment).Redact(std::string(status.message()));
-      // Not Warn: the message may include several lines of the controller's output.
-      std::fprintf(stderr, "stopgap: %s\n",
-                   project_.file().Locate(workload.entry, message).c_str());
-      untested.set_headline(message.substr(0, message.find('\n')));
-      if (!search.is_inconclusive()) return untested;
-    } else {
-      for (const std::string& limit : search.opened().limits()) base::Warn(limit);
-      if (workload.campaign.has_horizon() && !search.opened().virtual_clock()) {
-        base::Warn("horizon has no effect in real time; real-horizon is " +
-                   workload.campaign.real_horizon());
-      }
-    }
-    absl::StatusOr<Result> result = body(search, environment);
-    sample_left_ -= std::min(sample_left_, search.planned().size());
-    return result;
-  }
-
-  // Returns the redacted result of a search, not yet concluded.
-  Result Collect(Search& search, const Environment& environment,
-                 const std::vector<std::string>& schedules) const {
-    const Environment redactor = WithSecretsOf(search, environment);
-    Result result =
-        ResultOf(search, schedules, InputFile(project_.file(), search.campaign()), redactor);
-    redactor.RedactFields(result);
-    result.set_workload(search.campaign().name());
-    if (shard_) DescribeShard(search, environment, *result.mutable_shard() = *shard_);
-    return result;
-  }
-
- private:
-  static absl::Status NoDirectory() {
-    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
-  }
-
-  SearchOptions SearchOptionsFor(const config::Campaign& campaign,
-                                 const Environment& environment) const {
-    SearchOptions settings = {.pool = pool_};
-    *settings.pool.open.mutable_campaign() = campaign;
-    // Reports, and so the rules that they suggest, show inherited values as ${NAME}.
-    for (config::Rule& rule : *settings.pool.open.mutable_campaign()->mutable_rules()) {
-      config::Match& match = *rule.mutable_match();
-      for (auto* items : {match.mutable_object(), match.mutable_field(), match.mutable_fault()}) {
-        for (std::string& item : *items) item = environment.Expand(item);
-      }
-    }
-    settings.pool.open.mutable_environment()->insert(environment.variables().begin(),
-                                                     environment.variables().end());
-    if (shard_) settings.shard = {shard_->number(), shard_->count()};
-    settings.is_out_of_time = [start = std::chrono::steady_clock::now(),
-                               budget = options_.time_budget] {
-      return absl::FromChrono(std::chrono::steady_clock::now() - start) >= budget;
-    };
-    return settings;
-  }
-
-  const TryOptions& options_;
-  const base::TempDirectory scratch_;
-  std::optional<reports::Shard> shard_;
-  Project project_;
-  WorkerPoolOptions pool_;
-  size_t sample_left_;
-  size_t tested_ = 0;  // Workloads.
-};
-
 // Concludes a workload's result, saves its schedules and prints its report.
 void Publish(const std::string& schedule_dir, Result& result) {
   Conclude(result);
@@ -341,18 +133,6 @@ int Finish(const std::vector<Result>& results, const reports::OutputFiles& outpu
     all.mutable_workloads()->Assign(results.begin(), results.end());
   }
   return base::FinalExitCode(code, reports::WriteOutputs(outputs, all));
-}
-
-// Prints the timeline and the last output of the search's last result.
-void PrintHistory(Search& search, const Environment& environment) {
-  const RunResult& run = search.results().back();
-  engine::Timeline timeline = TimelineOf(run, search.snapshots());
-  const Environment redactor = WithSecretsOf(search, environment);
-  redactor.RedactFields(timeline);
-  reports::Print(reports::TimelineText(timeline));
-  for (const std::string& line : LastOutput(run))
-    std::printf("     | %s\n", redactor.Redact(line).c_str());
-  std::puts("");
 }
 
 // Executes a schedule's recording. If every request and response is the same, so is the finding.
@@ -440,12 +220,12 @@ absl::StatusOr<int> ReplayTry(const engine::ScheduleFile& file, const TryOptions
   std::optional<int> code;
   const auto publish = [&](Result result, Search& search,
                            const Environment& environment) -> absl::StatusOr<Result> {
-    if (!search.results().empty()) PrintHistory(search, environment);
+    if (!search.results().empty()) PrintHistory(search.results().back(), search, environment);
     result.clear_workload();  // The schedule does not record its name.
     Publish(options.schedule_dir, result);
     code = Finish({result}, options.outputs);  // Before a pause, which lasts until Ctrl-C.
     if (pause_at && !search.results().empty())
-      RETURN_IF_ERROR(PauseAt(*pause_at, environment, search));
+      RETURN_IF_ERROR(PauseAt(*pause_at, search.results().back().history, environment, search));
     return result;
   };
   const auto repeat = [&](Search& search,

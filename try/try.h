@@ -1,5 +1,5 @@
 // `stopgap try`: crash-tests a user's controller against a real API server. Each function prints
-// the report, writes the requested files and returns the exit code (see docs/try/guide.md).
+// the report, writes the requested files and returns the exit code (see docs/try/findings.md).
 
 #ifndef TRY_TRY_H_
 #define TRY_TRY_H_

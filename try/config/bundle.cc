@@ -23,9 +23,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// That of the kube-apiserver in tools/install. Charts check it.
-constexpr char kKubernetesVersion[] = "1.34.3";
-
 // Runs a tool, which writes to the file `output`. Returns its error messages if it fails.
 absl::Status RunTool(std::vector<std::string> command, const std::string& output) {
   const std::string tool = command[0], log = output + ".log";
@@ -98,7 +95,7 @@ std::vector<std::string> HelmCommand(const Campaign& campaign, const std::string
   std::vector<std::string> command = {"helm", "template",       install.release(),
                                       chart,  "--include-crds", "--skip-tests"};
   command.push_back("--namespace=" + campaign.namespace_());
-  command.push_back(absl::StrCat("--kube-version=", kKubernetesVersion));
+  command.push_back("--kube-version=" + campaign.kubernetes() + ".0");
   for (const std::string& values : install.values()) command.push_back("--values=" + values);
   for (const std::string& pair : install.set()) command.push_back("--set=" + pair);
   return command;
@@ -108,7 +105,7 @@ std::vector<std::string> HelmCommand(const Campaign& campaign, const std::string
 
 bool RunShell(const std::string& command) {
   const absl::StatusOr<pid_t> pid =
-      base::Spawn({"sh", "-c", "exec 2>&1\n" + command}, {.stdout_fd = STDERR_FILENO});
+      base::Spawn({"sh", "-c", command}, {.stdout_fd = STDERR_FILENO, .stderr_file = ""});
   return pid.ok() && base::Wait(*pid).code == 0;
 }
 

@@ -16,6 +16,8 @@
 
 namespace try_::config {
 
+inline constexpr char kDefaultFile[] = "stopgap.yaml";
+
 // Lines from 1, by a path such as "workloads.basic.steps[0]". The root's path is empty.
 using Lines = std::map<std::string, int>;
 

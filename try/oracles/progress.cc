@@ -44,8 +44,8 @@ Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_
                            .found = text});
   };
   if (run.end == RunRecord::End::kExited)
-    add(kCrashLoop, "", run.output.empty() ? run.hint : run.output.back());
-  if (run.end == RunRecord::End::kTimeout) add(kNoConvergence, "", run.hint);
+    add(kCrashLoop, "", run.output.empty() ? run.detail : run.output.back());
+  if (run.end == RunRecord::End::kTimeout) add(kNoConvergence, "", run.detail);
   const auto& problems = run.health.problems();
   if (run.end == RunRecord::End::kConverged && has_steps_left)
     add(kBlocked, "", problems.empty() ? "" : problems.rbegin()->text());

@@ -265,6 +265,10 @@ std::vector<std::string> SnapshotStore::TraceOf(const RunRecord& run) const {
   return ReadLog(run.log + ".trace");
 }
 
+std::vector<std::string> SnapshotStore::EventsOf(const RunRecord& run) const {
+  return ReadLog(run.log + ".events");
+}
+
 void SnapshotStore::DiscardLog(const RunRecord& run) const {
   if (run.log.empty()) return;
   for (const char* suffix : {"", ".trace"})

@@ -83,6 +83,8 @@ class SnapshotStore {
   std::vector<std::string> LogOf(const RunRecord& run) const;
   // Returns the lines of the run's trace, as protocol::Ended::log describes them.
   std::vector<std::string> TraceOf(const RunRecord& run) const;
+  // Returns the Events of a run without faults, in JSON.
+  std::vector<std::string> EventsOf(const RunRecord& run) const;
   void DiscardLog(const RunRecord& run) const;
 
   // Replaces the mask and discards all cached snapshots.

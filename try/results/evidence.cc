@@ -13,7 +13,9 @@
 #include "absl/strings/str_replace.h"
 #include "base/command.h"
 #include "reports/render/outputs.h"
+#include "reports/render/page.h"
 #include "reports/render/schedule_directory.h"
+#include "reports/result.h"
 #include "try/oracles/json.h"
 #include "try/search/timeline.h"
 
@@ -204,7 +206,7 @@ std::string ObjectsFile(const std::vector<std::string>& texts, const Environment
 Environment WithSecretsOf(Search& search, Environment environment) {
   if (search.opened().snapshot().empty()) return environment;
   std::vector<const RunRecord*> runs;
-  if (search.has_begun()) runs.push_back(&search.reference());
+  if (search.attempt() != nullptr) runs.push_back(search.attempt());
   for (const RunResult& run : search.results()) {
     if (run.differences.empty() && &run != &search.results().back()) continue;
     for (const Segment& segment : run.history) runs.push_back(segment.record);
@@ -252,6 +254,39 @@ void AddEvidence(Search& search, const Cause& cause, const Environment& redactor
   *comparison.mutable_state() =
       differ.Diff(snapshots.Get(StateAfterStep(reference, step)),
                   snapshots.Get(StateAfterStep(failing.history, step)), Differ::Match::kByTitle);
+}
+
+std::string SaveReference(const std::string& schedule_dir, Search& search,
+                          const Environment& redactor, const std::string& title) {
+  SnapshotStore& snapshots = search.snapshots();
+  reports::ScheduleDirectory directory(schedule_dir);
+  if (search.attempt() == nullptr) {
+    const std::vector<std::string> log = snapshots.LogOf({.log = search.pool().failed_log()});
+    if (log.empty()) return "";
+    return directory.Save("set-up.log", redactor.Redact(absl::StrJoin(log, "\n") + "\n"));
+  }
+  const RunRecord& run = *search.attempt();
+  reports::Result page = reports::NewResult(reports::kTryCommand);
+  page.set_verdict("reference run");
+  *page.mutable_campaign()->mutable_conditions() = search.health().conditions();
+  for (const protocol::Problem& problem : search.health().problems())
+    page.add_inconclusive(problem.text());
+  reports::CauseReport& trace = *page.add_causes();
+  trace.set_number(1);
+  trace.set_title(title);
+  reports::Comparison& steps = *trace.mutable_comparison();
+  Differ differ;
+  const std::string log = AddRunSteps({WholeRun({.snapshot = search.opened().snapshot()}, run)},
+                                      snapshots, differ, *steps.mutable_reference());
+  Align(steps);
+  redactor.RedactFields(page);
+  const std::string path = directory.Save("reference.html", reports::RenderHtml(page));
+  if (path.empty()) return "";
+  directory.Save("reference.log", redactor.Redact(log));
+  directory.Save("reference.objects.json",
+                 ObjectsFile(snapshots.StoredObjects(run.snapshot), redactor));
+  directory.Save("reference.events.json", ObjectsFile(snapshots.EventsOf(run), redactor));
+  return std::filesystem::path(path).replace_extension("{html,log,objects.json,events.json}");
 }
 
 void SaveFindings(const std::string& schedule_dir, reports::Result& result) {

@@ -1,5 +1,5 @@
 // The material for debugging a finding of `try`: its run next to the reference run, and the logs
-// and final objects of both. See docs/try/guide.md#debugging-a-finding.
+// and final objects of both. See docs/try/findings.md#debugging-a-finding.
 
 #ifndef TRY_RESULTS_EVIDENCE_H_
 #define TRY_RESULTS_EVIDENCE_H_
@@ -13,13 +13,19 @@
 namespace try_ {
 
 // Returns `environment`, extended to redact the Secret values of the reference run and of every run
-// with a difference. A replay's last run counts too. If Begin failed, only the initial objects do.
+// with a difference. A replay's last run counts too.
 Environment WithSecretsOf(Search& search, Environment environment);
 
 // Fills the `comparison` and `files` of the cause's report. `redactor` is applied to the files; the
 // caller must apply it to the other fields.
 void AddEvidence(Search& search, const Cause& cause, const Environment& redactor,
                  reports::CauseReport& report);
+
+// Saves the page, log, objects and Events of Search::attempt in a new directory under
+// `schedule_dir`, or only the log if Open has failed. Returns the paths as a shell pattern, or ""
+// if nothing was saved. `title` heads the page.
+std::string SaveReference(const std::string& schedule_dir, Search& search,
+                          const Environment& redactor, const std::string& title);
 
 // Saves each finding's `schedule` and `files` in a new directory under `schedule_dir`, and sets
 // their paths and the replay command. Prints a warning for a file that cannot be written. Only a

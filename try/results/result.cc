@@ -13,7 +13,7 @@
 #include "base/command.h"
 #include "reports/matrix.h"
 #include "reports/result.h"
-#include "try/config/findings.h"
+#include "try/config/edit.h"
 #include "try/results/evidence.h"
 #include "try/results/position.h"
 #include "try/results/shard.h"

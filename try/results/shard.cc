@@ -17,8 +17,8 @@
 #include "base/sha256.h"
 #include "reports/merge.h"
 #include "reports/result.h"
+#include "try/config/edit.h"
 #include "try/config/file.h"
-#include "try/config/findings.h"
 #include "try/oracles/text.h"
 #include "try/results/result.h"
 

@@ -25,6 +25,7 @@
 //   renamed          is correct, but gives the Job another name
 //   real-time        is correct, but the sandbox has no virtual clock
 //   broken-sandbox   is correct, but the sandbox fails if a request is to be lost
+//   broken-oracle    is correct, but the sandbox fails in a run that only an oracle requests
 //   never-idle       never becomes idle
 //   stuck            never becomes idle if it finds a Job that the Task does not name
 //   exits            exits immediately
@@ -135,7 +136,8 @@ class FakeRun {
 
   void Execute() {
     if (variant_ == "exits") return End(Ended::EXITED);
-    if (variant_ == "broken-sandbox" && fault_.kind() == Fault::LOST_REQUEST) {
+    if ((variant_ == "broken-sandbox" && fault_.kind() == Fault::LOST_REQUEST) ||
+        (variant_ == "broken-oracle" && fault_.skipped_versions() > 0)) {
       Response response;
       response.mutable_failed()->set_message("the disk is full");
       return Respond(response);
@@ -190,7 +192,7 @@ class FakeRun {
     if (reason == Ended::EXITED) {
       ended.set_code(7);
       ended.add_output("no such flag");
-      ended.set_hint("look at its flags");
+      ended.set_detail("the sandbox does not run its init container a");
     }
     Respond(response);
   }

@@ -41,7 +41,7 @@ struct RunRecord {
     kTerminated,  // An injected SIGTERM ended the run.
     kExited,      // The controller is in a crash loop.
     kTimeout,     // The system did not converge.
-    kError,       // The sandbox failed; `hint` has the reason.
+    kError,       // The sandbox failed; `detail` has the reason.
   };
   End end = End::kError;
   protocol::Health health = {};
@@ -61,7 +61,7 @@ struct RunRecord {
   int64_t code = 0;                      // The controller's exit code.
   std::vector<std::string> output = {};  // The controller's last lines of output.
   std::string log = {};                  // Names all of it; see SnapshotStore::LogOf.
-  std::string hint = {};                 // Advice for the user if the run failed.
+  std::string detail = {};               // See protocol::Ended.
   int64_t ms = 0;                        // Virtual duration of the run.
 };
 

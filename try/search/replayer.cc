@@ -106,7 +106,7 @@ absl::StatusOr<Segment> Execute(const RunRequest& request, Runner& runner) {
   const RunRecord* record = runner.Run(request);
   if (record == nullptr) return absl::CancelledError("interrupted");
   if (record->end == RunRecord::End::kError) {
-    return absl::UnavailableError("a run could not be executed: " + record->hint);
+    return absl::UnavailableError("a run could not be executed: " + record->detail);
   }
   return DescribedRun(request, *record);
 }

@@ -29,23 +29,6 @@ constexpr uint32_t kReplaySeeds = 8;
 // The value of `cluster-fault` that adds a run, instead of a fault in every run.
 constexpr char kBusy[] = "busy";
 
-// Returns the error for a reference run that did not converge.
-absl::Status RunError(const RunRecord& record) {
-  const std::string hint = record.hint.empty() ? "" : absl::StrCat(": ", record.hint);
-  const std::string output =
-      record.output.empty() ? "" : absl::StrCat("\n  ", absl::StrJoin(record.output, "\n  "));
-  switch (record.end) {
-    case RunRecord::End::kExited:
-      return absl::InvalidArgumentError(
-          absl::StrCat("the controller exited with code ", record.code, hint, output));
-    case RunRecord::End::kTimeout:
-      return absl::InvalidArgumentError(
-          absl::StrCat("the controller did not converge", hint, output));
-    default:
-      return absl::UnavailableError(absl::StrCat("the controller could not be run", hint, output));
-  }
-}
-
 // Returns an error if the reference run has no write to inject a fault into.
 absl::Status CheckControllerWrote(const RunRecord& record) {
   const bool wrote =
@@ -54,9 +37,7 @@ absl::Status CheckControllerWrote(const RunRecord& record) {
       });
   if (!wrote) {
     return absl::InvalidArgumentError(
-        absl::StrCat("the controller made no writes in the reference run; check that it "
-                     "reconciles the kinds and namespaces of the samples, or raise --horizon if it "
-                     "waits that long",
+        absl::StrCat("the controller made no writes in the reference run",
                      record.output.empty() ? "" : "\n  ", absl::StrJoin(record.output, "\n  ")));
   }
   return absl::OkStatus();
@@ -110,8 +91,7 @@ absl::Status CheckNoInvalidWrites(const RunRecord& record, SnapshotStore& snapsh
   for (const auto& [label, write] : RejectedWrites(record, snapshots)) {
     if (write->code() != kInvalid) continue;
     return absl::InvalidArgumentError(absl::StrCat(
-        "in the reference run, the controller could not ", label, ": ", write->message(),
-        "\n  If a webhook normally sets this field, set it in your manifests."));
+        "in the reference run, the controller could not ", label, ": ", write->message()));
   }
   return absl::OkStatus();
 }
@@ -122,8 +102,7 @@ absl::Status CheckNoPanic(const protocol::Health& health) {
   for (const protocol::Problem& problem : health.problems()) {
     if (problem.kind() != protocol::Problem::PANIC) continue;
     return absl::InvalidArgumentError(
-        "the controller panicked without any fault; if a webhook normally sets defaults, apply its "
-        "configuration, or accept the panic with a rule for the check `error`");
+        problem.text() + "\n  No fault was injected. A rule for the check `error` accepts this.");
   }
   return absl::OkStatus();
 }
@@ -190,13 +169,33 @@ void Search::SetHealth(protocol::Health health) {
         (problem.kind() != protocol::Problem::UNMET &&
          (!rules.Apply(one, {}, reference_rules_) || one.severity == Severity::kWarning)))
       continue;
-    if (is_unready) {
+    if (!problem.cause().empty()) {
+      absl::StrAppend(problem.mutable_text(), "; it ", problem.cause());
+    } else if (is_unready) {
       absl::StrAppend(problem.mutable_text(),
                       "; if that is intended, add a rule that matches {check: [unready], object: [",
                       problem.subject(), "]}");
     }
     *health_.add_problems() = problem;
   }
+}
+
+absl::Status Search::CheckReference(const RunRecord* reference) {
+  if (reference == nullptr) return absl::CancelledError("interrupted");
+  attempt_ = reference;
+  SetHealth(reference->health);
+  if (reference->end != RunRecord::End::kConverged) return RunError(*reference);
+  RETURN_IF_ERROR(CheckControllerWrote(*reference));
+  if (absl::Status status = CheckInputs(*reference, snapshots_); !status.ok()) {
+    health_.Clear();  // Invalid input takes precedence.
+    return status;
+  }
+  RETURN_IF_ERROR(CheckNoInvalidWrites(*reference, snapshots_));
+  return CheckNoPanic(health_);
+}
+
+absl::Status Search::Probe() {
+  return CheckReference(pool_.Run(RunWithoutShortcuts(opened_.snapshot())));
 }
 
 absl::Status Search::Begin() {
@@ -212,16 +211,7 @@ absl::Status Search::Begin() {
     PrefetchExperiments(opened_.snapshot(), pool_);
     reference = pool_.Run({.snapshot = opened_.snapshot()});
   }
-  if (reference == nullptr) return absl::CancelledError("interrupted");
-  SetHealth(reference->health);
-  if (reference->end != RunRecord::End::kConverged) return RunError(*reference);
-  RETURN_IF_ERROR(CheckControllerWrote(*reference));
-  if (absl::Status status = CheckInputs(*reference, snapshots_); !status.ok()) {
-    health_.Clear();  // Invalid input takes precedence.
-    return status;
-  }
-  RETURN_IF_ERROR(CheckNoInvalidWrites(*reference, snapshots_));
-  RETURN_IF_ERROR(CheckNoPanic(health_));
+  RETURN_IF_ERROR(CheckReference(reference));
   oracle_ = std::make_unique<Oracle>(
       *reference, pool_, snapshots_,
       OracleOptions{opened_.snapshot(),
@@ -289,8 +279,8 @@ void Search::CheckDeterminism() {
   }
 }
 
-// Queues this shard's part of the plan or of its sample.
-void Search::Select(const Plan& plan) {
+// Queues this shard's part of the plan or of its sample, and describes it unless it is empty.
+std::string Search::Select(const Plan& plan) {
   plan_size_ = plan.first().size();
   std::vector<PlannedRun> runs =
       Interleave(plan.first(), options_.sample ? std::optional(campaign().seed()) : std::nullopt);
@@ -314,10 +304,18 @@ void Search::Select(const Plan& plan) {
     if (const size_t count = counts[kind.kind]; count > 0)
       parts.push_back(absl::StrCat(count, " ", count == 1 ? kind.name : kind.plural));
   }
-  if (parts.empty()) return;
-  options_.announce(absl::StrCat("plan: ", pending_.size(), pending_.size() == 1 ? " run" : " runs",
-                                 ", about ", Approximately(pool_.EstimateMs(pending_.size())), ": ",
-                                 absl::StrJoin(parts, ", ")));
+  if (parts.empty()) return "";
+  return absl::StrCat(pending_.size(), pending_.size() == 1 ? " run" : " runs", ", about ",
+                      Approximately(pool_.EstimateMs(pending_.size())), ": ",
+                      absl::StrJoin(parts, ", "));
+}
+
+std::string Search::Preview() {
+  const Planner planner(snapshots_, PlannerOptionsOf());
+  const std::string text = Select(Plan(planner, *oracle_, snapshots_, *reference_, old_version_));
+  pending_.clear();
+  pool_.DropQueued();
+  return text.empty() ? "no runs" : text;
 }
 
 void Search::Enqueue(PlannedRun run, std::vector<uint32_t> position) {
@@ -330,7 +328,7 @@ void Search::Explore() {
   const Planner planner(snapshots_, PlannerOptionsOf());
   Plan plan(planner, *oracle_, snapshots_, *reference_, old_version_);
   Check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)}, {});
-  Select(plan);
+  if (const std::string text = Select(plan); !text.empty()) options_.announce("plan: " + text);
   if (plan_size_ == 0)
     incomplete_.push_back("none of the selected faults applies to this workload");
   for (; !pending_.empty() && !was_interrupted(); pending_.pop_front(), ++done_) {
@@ -375,10 +373,14 @@ void Search::Explore() {
   } else if (opened_.virtual_clock()) {
     LookBeyondHorizon();
   }
+  // The oracles execute runs too, and one that is missing may have excused a difference.
+  for (const std::string& error : pool_.errors())
+    incomplete_.push_back("a run could not be executed: " + error);
   causes_ = GroupByCause(results_);
 }
 
-// Returns a history whose last fault has fired. Otherwise records the reason, unless interrupted.
+// Returns a history whose last fault has fired. Otherwise records the reason, unless the run is
+// missing.
 std::optional<History> Search::RunUntilFired(const Pending& next) {
   using enum Fault::Kind;
   RunRequest request = next.run.request;
@@ -391,12 +393,7 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
   for (; request.repetition < (nondeterminism_.empty() ? 1 : kInjectionAttempts);
        ++request.repetition) {
     const absl::StatusOr<Segment> segment = Execute(request, pool_);
-    if (!segment.ok()) {
-      const std::string reason(segment.status().message());
-      if (!absl::IsCancelled(segment.status()) && !absl::c_linear_search(incomplete_, reason))
-        incomplete_.push_back(reason);
-      return std::nullopt;
-    }
+    if (!segment.ok()) return std::nullopt;
     // A run that failed before its fault is no evidence that the fault is impossible.
     if (kind == kNone || segment->record->fault_fired ||
         segment->record->end != RunRecord::End::kConverged) {

@@ -61,10 +61,16 @@ class Search {
   // Opens a sandbox. Errors: as WorkerPool::Open.
   absl::Status Open();
 
+  // Executes only the first reference run. Errors: as Begin.
+  absl::Status Probe();
+
   // Executes the reference runs. Errors: InvalidArgument if the input is invalid or the controller
   // fails without faults; Unavailable if the sandbox cannot execute a run; Cancelled if
   // interrupted.
   absl::Status Begin();
+
+  // Returns the plan of Explore in one line, without executing it.
+  std::string Preview();
 
   // Injects faults, and groups the failing runs by cause.
   void Explore();
@@ -77,9 +83,6 @@ class Search {
   // diverges.
   absl::StatusOr<uint32_t> Replay(const engine::Path& path);
 
-  // See WorkerPool::Pause.
-  absl::StatusOr<std::string> Pause(const std::string& snapshot) { return pool_.Pause(snapshot); }
-
   // Returns a one-line progress message.
   std::string Progress() const;
 
@@ -88,6 +91,8 @@ class Search {
   bool is_inconclusive() const { return !health_.problems().empty(); }
   // The indexes of the rules that accept problems of the reference run.
   const std::set<size_t>& reference_rules() const { return reference_rules_; }
+  // The latest run without faults, even if it has failed; null if there is none.
+  const RunRecord* attempt() const { return attempt_; }
   // Whether Begin has succeeded.
   bool has_begun() const { return reference_ != nullptr; }
 
@@ -99,7 +104,7 @@ class Search {
   const RunRecord& reference() const { return *reference_; }
   // The label of each write of the reference run.
   const std::vector<std::string>& labels() const { return labels_; }
-  const WorkerPool& pool() const { return pool_; }
+  WorkerPool& pool() { return pool_; }
   const Oracle& oracle() const { return *oracle_; }
   SnapshotStore& snapshots() { return snapshots_; }
   const std::vector<RunResult>& results() const { return results_; }
@@ -128,7 +133,8 @@ class Search {
   PlannerOptions PlannerOptionsOf() const;
   absl::Status CheckOldVersion();
   void CheckDeterminism();
-  void Select(const Plan& plan);
+  absl::Status CheckReference(const RunRecord* reference);
+  std::string Select(const Plan& plan);
   void Enqueue(PlannedRun run, std::vector<uint32_t> position);
   std::optional<History> RunUntilFired(const Pending& next);
   void SetHealth(protocol::Health health);
@@ -141,6 +147,7 @@ class Search {
   WorkerPool pool_;
   protocol::Opened opened_;
   std::unique_ptr<Oracle> oracle_;
+  const RunRecord* attempt_ = nullptr;
   const RunRecord* reference_ = nullptr;
   std::vector<std::string> labels_;
   const RunRecord* old_version_ = nullptr;

@@ -445,7 +445,9 @@ TEST_F(SearchTest, InjectsNoFaultsIntoNoOpPeriodicOrElectionWrites) {
 
 TEST_F(SearchTest, ExplainsAFailedReferenceRun) {
   for (const auto& [controller, message] :
-       {std::pair("exits", "exited with code 7: look at its flags\n  no such flag"),
+       {std::pair(
+            "exits",
+            "exited with code 7: the sandbox does not run its init container a\n  no such flag"),
         std::pair("never-idle", "did not converge"), std::pair("idle", "made no writes"),
         std::pair("invalid-job", "could not create Job default/a: no image"),
         std::pair("misnamed", "there is no Task default/b to delete")}) {

@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
 
@@ -38,7 +39,7 @@ RunRecord::End EndOf(protocol::Ended::Reason reason) {
 void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.end = EndOf(ended.reason());
   record.code = ended.code();
-  record.hint = ended.hint();
+  record.detail = ended.detail();
   record.health = ended.health();
   record.ms = ended.ms();
   record.log = ended.log();
@@ -56,6 +57,23 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
 }
 
 }  // namespace
+
+absl::Status RunError(const RunRecord& record) {
+  const std::string detail = record.detail.empty() ? "" : absl::StrCat(": ", record.detail);
+  const std::string output =
+      record.output.empty() ? "" : absl::StrCat("\n  ", absl::StrJoin(record.output, "\n  "));
+  switch (record.end) {
+    case RunRecord::End::kExited:
+      return absl::InvalidArgumentError(
+          absl::StrCat("the controller exited with code ", record.code, detail, output));
+    case RunRecord::End::kTimeout:
+      return absl::InvalidArgumentError(
+          absl::StrCat("the controller did not converge", detail, output));
+    default:
+      return absl::UnavailableError(
+          absl::StrCat("the controller could not be run", detail, output));
+  }
+}
 
 WorkerPool::WorkerPool(WorkerPoolOptions options) : options_(std::move(options)) {}
 
@@ -107,9 +125,9 @@ void WorkerPool::Prefetch(const RunRequest& request, uint32_t priority) {
 const RunRecord* WorkerPool::Run(const RunRequest& request) {
   Job& job = Enqueue(request, 0);
   while (!job.done && !IsInterrupted() && lost_in_a_row_ < kLostMax) Poll();
-  if (job.done) return &job.record;
-  if (IsInterrupted()) return nullptr;
-  job.record.hint = failed_->message();
+  if (!job.done && IsInterrupted()) return nullptr;
+  if (!job.done) job.record.detail = failed_->message();
+  if (job.record.end == RunRecord::End::kError) errors_.insert(job.record.detail);
   return &job.record;
 }
 
@@ -118,39 +136,71 @@ void WorkerPool::DropQueued() {
   queue_.clear();
 }
 
-absl::StatusOr<std::string> WorkerPool::Pause(const std::string& snapshot) {
+// Waits until the first sandbox is idle, and returns the address that leads to it.
+absl::StatusOr<std::string> WorkerPool::StartForwarder() {
   DropQueued();
-  Worker& worker = workers_[0];
-  while ((!worker.is_open || worker.job != nullptr) && !IsInterrupted()) {
+  while ((!workers_[0].is_open || workers_[0].job != nullptr) && !IsInterrupted()) {
     if (lost_in_a_row_ >= kLostMax) return absl::UnavailableError(failed_->message());
     Poll();
   }
   std::vector<std::string> command = options_.sandbox;
   command.insert(command.end(), {"--directory", options_.directory, "--forward"});
   forwarder_ = std::make_unique<SandboxClient>(command, options_.directory + "/forward.log");
-  ASSIGN_OR_RETURN(protocol::Paused paused, AwaitPaused(*forwarder_));
+  ASSIGN_OR_RETURN(const protocol::Paused paused, AwaitPaused(*forwarder_));
+  return paused.address();
+}
+
+absl::StatusOr<std::string> WorkerPool::Pause(const std::string& snapshot) {
   protocol::Request request;
   request.mutable_pause()->set_snapshot(snapshot);
-  request.mutable_pause()->set_address(paused.address());
-  worker.sandbox->Send(request);
-  ASSIGN_OR_RETURN(paused, AwaitPaused(*worker.sandbox));
+  ASSIGN_OR_RETURN(*request.mutable_pause()->mutable_address(), StartForwarder());
+  workers_[0].sandbox->Send(request);
+  ASSIGN_OR_RETURN(const protocol::Paused paused, AwaitPaused(*workers_[0].sandbox));
   return paused.kubeconfig();
 }
 
-absl::StatusOr<protocol::Paused> WorkerPool::AwaitPaused(SandboxClient& sandbox) const {
-  const int64_t deadline_ms = NowMs() + kOpenMs;
-  while (!IsInterrupted()) {
-    pollfd wait = {.fd = sandbox.fd(), .events = POLLIN, .revents = 0};
-    poll(&wait, 1, kPollMs);
-    sandbox.Receive();
-    while (const auto response = sandbox.Next()) {
-      if (response->has_paused()) return response->paused();
-      if (response->has_failed()) return absl::UnavailableError(response->failed().message());
-    }
-    if (!sandbox.IsAlive() || NowMs() > deadline_ms)
-      return absl::UnavailableError("the sandbox did not pause: " + sandbox.LastLogLine());
+absl::StatusOr<std::string> WorkerPool::StartRecording() {
+  protocol::Request request;
+  *request.mutable_run() = ToSandbox({.snapshot = opened_->snapshot(), .avoids_shortcuts = true});
+  ASSIGN_OR_RETURN(*request.mutable_run()->mutable_record_at(), StartForwarder());
+  workers_[0].sandbox->Send(request);
+  ASSIGN_OR_RETURN(const protocol::Paused paused, AwaitPaused(*workers_[0].sandbox));
+  return paused.kubeconfig();
+}
+
+absl::Status WorkerPool::AwaitRecorded(std::vector<protocol::Recorded>& changes) {
+  ASSIGN_OR_RETURN(const auto responses, Receive(*workers_[0].sandbox));
+  for (const protocol::Response& response : responses) {
+    if (response.has_recorded()) changes.push_back(response.recorded());
   }
-  return absl::CancelledError("interrupted");
+  return absl::OkStatus();
+}
+
+// Waits up to kPollMs for the responses of a sandbox that serves the host.
+absl::StatusOr<std::vector<protocol::Response>> WorkerPool::Receive(SandboxClient& sandbox) const {
+  if (IsInterrupted()) return absl::CancelledError("interrupted");
+  pollfd wait = {.fd = sandbox.fd(), .events = POLLIN, .revents = 0};
+  poll(&wait, 1, kPollMs);
+  sandbox.Receive();
+  std::vector<protocol::Response> responses;
+  while (const auto response = sandbox.Next()) {
+    if (response->has_failed()) return absl::UnavailableError(response->failed().message());
+    if (RunRecord record; response->has_ended()) {
+      RecordEnd(response->ended(), record);
+      return RunError(record);
+    }
+    responses.push_back(*response);
+  }
+  if (sandbox.IsAlive()) return responses;
+  return absl::UnavailableError("the sandbox exited: " + sandbox.LastLogLine());
+}
+
+absl::StatusOr<protocol::Paused> WorkerPool::AwaitPaused(SandboxClient& sandbox) const {
+  for (const int64_t end_ms = NowMs() + kOpenMs + ConvergenceTimeoutMs(); NowMs() < end_ms;) {
+    ASSIGN_OR_RETURN(const auto responses, Receive(sandbox));
+    if (!responses.empty() && responses.back().has_paused()) return responses.back().paused();
+  }
+  return absl::UnavailableError("the sandbox did not respond");
 }
 
 int64_t WorkerPool::EstimateMs(size_t runs) const {
@@ -189,26 +239,31 @@ void WorkerPool::AssignJobs() {
   Grow();
 }
 
+protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
+  protocol::RunRequest run;
+  run.set_snapshot(request.snapshot);
+  const config::Campaign& campaign = options_.open.campaign();
+  std::vector<std::string> command = config::CommandOf(campaign);
+  // `env` accepts leading assignments, and `exec` lets the program receive signals.
+  if (request.old_version) command = {"sh", "-c", "exec env " + campaign.upgrade_from()};
+  run.mutable_command()->Assign(command.begin(), command.end());
+  *run.mutable_environment() = options_.open.environment();
+  *run.mutable_fault() = ToProto(request.fault);
+  run.mutable_fault()->set_skipped_versions(request.skipped_versions);
+  run.mutable_fault()->set_skipped_seconds(request.skipped_seconds);
+  run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);
+  run.set_longest_wait_ms(request.avoids_shortcuts ? 0 : longest_wait_ms_);
+  run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
+  return run;
+}
+
 void WorkerPool::Begin(Worker& worker, Job& job) {
   worker.job = &job;
   worker.started_ms = NowMs();
   job.record = {};
   job.record.snapshot = job.request.snapshot;
   protocol::Request request;
-  protocol::RunRequest& run = *request.mutable_run();
-  run.set_snapshot(job.request.snapshot);
-  const config::Campaign& campaign = options_.open.campaign();
-  std::vector<std::string> command = config::CommandOf(campaign);
-  // `env` accepts leading assignments, and `exec` lets the program receive signals.
-  if (job.request.old_version) command = {"sh", "-c", "exec env " + campaign.upgrade_from()};
-  run.mutable_command()->Assign(command.begin(), command.end());
-  *run.mutable_environment() = options_.open.environment();
-  *run.mutable_fault() = ToProto(job.request.fault);
-  run.mutable_fault()->set_skipped_versions(job.request.skipped_versions);
-  run.mutable_fault()->set_skipped_seconds(job.request.skipped_seconds);
-  run.set_seed(uint64_t{campaign.seed()} << 8 | job.request.seed);
-  run.set_longest_wait_ms(job.request.avoids_shortcuts ? 0 : longest_wait_ms_);
-  run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
+  *request.mutable_run() = ToSandbox(job.request);
   Send(worker, request, ConvergenceTimeoutMs());
 }
 
@@ -275,6 +330,7 @@ void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) 
     failed_ = failed;
     return Replace(worker, message);
   }
+  if (worker.job != nullptr) worker.job->record.log = failed.log();
   // Retrying does not help with invalid input or a controller that cannot start.
   if (failed.source() != protocol::Failure::SERVER) return FailJob(worker, message, false);
   // A control plane that has failed twice is probably broken, and would fail every later run.
@@ -294,7 +350,7 @@ void WorkerPool::FailJob(Worker& worker, const std::string& reason, bool try_aga
   if (worker.job == nullptr) return;
   Job& job = *worker.job;
   job.record.end = RunRecord::End::kError;
-  job.record.hint = reason;
+  job.record.detail = reason;
   if (!try_again || ++job.failures == kFailuresMax) return Finish(worker);
   worker.job = nullptr;
   job.position = Position{0, sequence_++};

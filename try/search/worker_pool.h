@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,6 +36,9 @@ struct WorkerPoolOptions {
   const volatile std::sig_atomic_t* interrupted = nullptr;
 };
 
+// Returns the error for a run without faults that did not converge.
+absl::Status RunError(const RunRecord& record);
+
 class WorkerPool final : public Runner {
  public:
   explicit WorkerPool(WorkerPoolOptions options);
@@ -51,6 +55,18 @@ class WorkerPool final : public Runner {
   // Serves `snapshot` on the host's loopback interface until the pool is destroyed, and returns the
   // text of a kubeconfig. No run may follow. Errors: Unavailable; Cancelled if interrupted.
   absl::StatusOr<std::string> Pause(const std::string& snapshot);
+
+  // Starts a run for a client on the host's loopback interface, and returns the text of a
+  // kubeconfig. No other run may follow. Errors: as Pause, and InvalidArgument if the controller
+  // fails.
+  absl::StatusOr<std::string> StartRecording();
+  // Appends that client's further changes, after waiting briefly for one. Errors: as above.
+  absl::Status AwaitRecorded(std::vector<protocol::Recorded>& changes);
+
+  // Why the sandbox could not execute runs that Run has returned.
+  const std::set<std::string>& errors() const { return errors_; }
+  // The log of the controller if that has made Open fail; see RunRecord::log.
+  std::string failed_log() const { return failed_ ? failed_->log() : ""; }
 
   // Sets protocol::RunRequest::longest_wait_ms for the runs that start later and are not marked
   // `avoids_shortcuts`.
@@ -92,13 +108,17 @@ class WorkerPool final : public Runner {
   void FailJob(Worker& worker, const std::string& reason, bool try_again);
   void Replace(Worker& worker, const std::string& reason);
   bool IsInterrupted() const;
+  protocol::RunRequest ToSandbox(const RunRequest& request) const;
+  absl::StatusOr<std::string> StartForwarder();
+  absl::StatusOr<std::vector<protocol::Response>> Receive(SandboxClient& sandbox) const;
   absl::StatusOr<protocol::Paused> AwaitPaused(SandboxClient& sandbox) const;
 
   WorkerPoolOptions options_;
   std::vector<Worker> workers_;
-  std::unique_ptr<SandboxClient> forwarder_;  // Set by Pause.
+  std::unique_ptr<SandboxClient> forwarder_;  // For a client on the host.
   std::map<RunRequest, Job> jobs_;
   std::map<Position, RunRequest> queue_;
+  std::set<std::string> errors_;
   uint64_t sequence_ = 0;
   uint64_t runs_done_ = 0;
   int64_t busy_ms_ = 0;  // The real duration of the completed runs.

@@ -14,7 +14,7 @@ import (
 // hello sends one request, which shows that the process has started.
 const hello = "exec 3<>/dev/tcp/127.0.0.1/16443; printf 'GET /api/v1/namespaces/default HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3 >/dev/null; "
 
-func TestStartupErrorsHaveHints(t *testing.T) {
+func TestStartupErrorsStateWhatWasObserved(t *testing.T) {
 	c := given(t)
 	notes := write(t, "notes.txt", "no program")
 	for command, want := range map[string]string{
@@ -24,43 +24,19 @@ func TestStartupErrorsHaveHints(t *testing.T) {
 			t.Errorf("%s: %+v", command, s.failed)
 		}
 	}
-	for output, want := range map[string]string{
-		"listen tcp :8080: bind: address already in use":                                       "port 8080 is",
-		"OSError: [Errno 98] Address already in use":                                           "a port",
-		`no matches for kind "Certificate" in version "cert-manager.io/v1"`:                    "the kind Certificate of cert-manager.io/v1",
-		"open /certificates/tls.crt: no such file or directory":                                "no certificate at /certificates/tls.crt",
-		"flag provided but not defined: -leader":                                               "-leader",
-		"attempting to acquire leader lease default/x...":                                      "leader",
-		"unable to find leader election namespace: not running in-cluster, please specify one": "namespace",
-		"something else": "controller's output",
-	} {
-		if s := c.run(t, c.start, nil, "sh", "-c", "echo '"+output+"'; exit 1"); s.ended.GetReason() != protocol.Ended_EXITED || !strings.Contains(s.ended.GetHint(), want) {
-			t.Errorf("%s: %+v", output, s.ended)
-		}
+	const line = "TLS error: skipTLSVerify is not set"
+	if end := c.run(t, c.start, nil, "sh", "-c", "echo "+line+"; exit 1").ended; end.GetReason() != protocol.Ended_EXITED || end.Detail != "" || !slices.Contains(end.Output, line) {
+		t.Errorf("an exit: %v", end)
 	}
-	if s := c.run(t, c.start, nil, "true"); !strings.Contains(s.ended.GetHint(), "must keep running") {
-		t.Errorf("one that ends without an error: %+v", s.ended)
-	}
-}
-
-// A controller that is blocked during startup appears idle.
-func TestBlockedStartupIsATimeout(t *testing.T) {
-	c := given(t)
-	for output, want := range map[string]protocol.Ended_Reason{
-		`{"error":"no matches for kind \"Certificate\" in version \"cert-manager.io/v1\""}`: protocol.Ended_TIMEOUT,
-		"Attempting to acquire leader lease...":                                             protocol.Ended_TIMEOUT,
-		"Attempting to acquire leader lease...\nSuccessfully acquired lease":                protocol.Ended_FINISHED,
-	} {
-		if s := c.run(t, c.start, nil, "bash", "-c", hello+"echo '"+output+"'; sleep infinity"); s.ended.GetReason() != want || (want == protocol.Ended_TIMEOUT) != (s.ended.GetHint() != "") {
-			t.Errorf("%s: %+v", output, s.ended)
-		}
+	if end := c.run(t, c.start, nil, "sleep", "infinity").ended; end.GetReason() != protocol.Ended_TIMEOUT || !strings.Contains(end.Detail, "requested no resource") {
+		t.Errorf("no request: %v", end)
 	}
 }
 
 func TestAHotLoopIsATimeout(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "restless")
-	if s.ended.GetReason() != protocol.Ended_TIMEOUT || !strings.Contains(s.ended.GetHint(), "update ConfigMap task") {
+	if s.ended.GetReason() != protocol.Ended_TIMEOUT || !strings.Contains(s.ended.GetDetail(), "update ConfigMap task") {
 		t.Errorf("%+v", s.ended)
 	}
 }
@@ -84,7 +60,7 @@ func TestWorksWithoutNamespacesInRealTime(t *testing.T) {
 	}
 	expect(t, writes(c.run(t, c.start, nil, "follow")), []string{"create Secret 201", "update ConfigMap 200"})
 	s := c.run(t, c.start, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
-	if !strings.Contains(s.ended.GetHint(), "KUBECONFIG") {
+	if s.ended.GetReason() != protocol.Ended_EXITED {
 		t.Errorf("in-cluster configuration: %+v", s.ended)
 	}
 	if _, err := os.Stat(isolate.ServiceAccountDir); err == nil {

@@ -16,15 +16,22 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: operator, namespace: system}
 spec:
+  selector: {matchLabels: {app: operator}}
   template:
+    metadata: {labels: {app: operator}}
     spec:
       serviceAccountName: operator
+      volumes: [{name: settings, configMap: {name: settings}}]
       containers:
-      - {name: kube-rbac-proxy, args: [--wrong]}
+      - {name: kube-rbac-proxy, image: any, args: [--wrong]}
       - name: main
+        image: any
+        volumeMounts: [{name: settings, mountPath: /stopgap-settings}]
         command: [/manager, serve]
         args: ["--namespace=$(OWN)"]
         env: [{name: OWN, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}, {name: BE_CONTROLLER, value: hooked}]
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: system}, data: {mode: mounted}}
 ---
 {apiVersion: cert-manager.io/v1, kind: Certificate, metadata: {name: serving, namespace: system}}
 ---
@@ -83,6 +90,39 @@ func TestABundleInstallsTheOperator(t *testing.T) {
 	os.Chmod(script, 0o755)
 	expect(t, c.run(t, c.start, nil, script).ended.GetOutput(), []string{"serve --namespace=system --extra system"})
 	expect(t, c.run(t, c.start, nil, script, "own").ended.GetOutput(), []string{"own --namespace=system --extra system"})
+}
+
+func TestAProcessFindsWhatItsPodWould(t *testing.T) {
+	c := launchAlone(t)
+	const everything = `{apiVersion: v1, kind: ServiceAccount, metadata: {name: operator, namespace: system}}
+---
+{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: {name: all},
+  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}, subjects: [{kind: ServiceAccount, name: operator, namespace: system}]}`
+	q := &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", everything+"\n---\n"+operatorDeployment)}, Campaign: &protocol.Campaign{
+		Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}, Files: []string{"absent:/stopgap-app/template"}, WorkingDir: new("/stopgap-app")}},
+	}}
+	c.refuses(t, q, "files: absent:/stopgap-app/template: no such file")
+	q.Campaign.Processes[0].Files[0] = write(t, "template", "copied\n") + ":/stopgap-app/template"
+	c.open(t, q)
+	const script = `
+import json, os, socket, urllib.request
+print(open("/stopgap-settings/mode").read(), open("template").read().strip(), os.getcwd())
+print(socket.gethostname() == os.environ["HOSTNAME"], socket.gethostbyname(socket.gethostname()))
+get = lambda path: json.load(urllib.request.urlopen("http://127.0.0.1:16443/" + path))
+one = get("api/v1/namespaces/system/pods/" + socket.gethostname())
+print(one["status"]["phase"])
+for owner in (one["metadata"]["ownerReferences"] for _ in range(2)):
+    one = get(f"apis/apps/v1/namespaces/system/{owner[0]['kind'].lower()}s/{owner[0]['name']}")
+    print(one["kind"], one["metadata"]["uid"] == owner[0]["uid"])
+`
+	s := c.run(t, c.start, nil, "/usr/bin/python3", write(t, "own.py", script))
+	expect(t, s.ended.GetOutput(), []string{"mounted copied /stopgap-app", "True 127.0.0.1", "Running", "ReplicaSet True", "Deployment True"})
+	if len(s.writes) > 0 {
+		t.Errorf("the built-in controllers had work left: %v", s.writes)
+	}
+	if _, err := os.Stat("/stopgap-app"); err == nil {
+		t.Error("the host has changed")
+	}
 }
 
 func expectStep(expression string) *protocol.Step {

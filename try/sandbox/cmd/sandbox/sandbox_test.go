@@ -544,6 +544,16 @@ func TestInClusterConfiguration(t *testing.T) {
 	}
 }
 
+func TestTheAPIHasItsClusterName(t *testing.T) {
+	c := given(t)
+	const curl = `cd ` + isolate.ServiceAccountDir + `; curl -sS -o /dev/null -w '%{http_code}\n' --cacert ca.crt https://$0/api/v1/namespaces/default`
+	for _, name := range []string{"kubernetes.default.svc", "kubernetes.default.svc.cluster.local", "kubernetes"} {
+		expect(t, c.run(t, c.start, nil, "sh", "-c", curl, name).ended.GetOutput(), []string{"200"})
+	}
+	// A controller that does not use the name may have its port.
+	expect(t, c.run(t, c.start, nil, "/usr/bin/python3", "-c", "import socket; print(socket.create_server(('', 443)).getsockname()[1])").ended.GetOutput()[:1], []string{"443"})
+}
+
 func TestListensOnlyOnLoopback(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "sh", "-c", "cat /proc/net/tcp /proc/net/tcp6 | grep ' 0A '")
@@ -551,7 +561,7 @@ func TestListensOnlyOnLoopback(t *testing.T) {
 		t.Error("nothing listens at all")
 	}
 	for _, line := range s.ended.GetOutput() {
-		if address := strings.Fields(line)[1]; !strings.HasPrefix(address, "0100007F:") {
+		if address := strings.Fields(line)[1]; address[6:9] != "7F:" {
 			t.Errorf("something listens on %s", address)
 		}
 	}

@@ -1,6 +1,7 @@
 package apiserver
 
 import (
+	"crypto/subtle"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
@@ -50,6 +51,11 @@ func (s *Server) Kubeconfig() (string, error) {
 // KubeconfigAt returns an administrator's kubeconfig for a loopback address that leads to Address.
 func (s *Server) KubeconfigAt(address string) string {
 	return fmt.Sprintf(adminKubeconfig, address, base64.StdEncoding.EncodeToString(s.options.Authority.Certificate), s.token)
+}
+
+// Authenticates reports whether a request has the token of KubeconfigAt.
+func (s *Server) Authenticates(q *http.Request) bool {
+	return subtle.ConstantTimeCompare([]byte(q.Header.Get("Authorization")), []byte("Bearer "+s.token)) == 1
 }
 
 // Address returns the HOST:PORT at which kube-apiserver listens.

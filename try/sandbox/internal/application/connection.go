@@ -51,13 +51,13 @@ func (r *Router) serve(client *lockstep.Conn, key listenerKey) {
 	stub := Stub{key, r}
 	if requestLine.Match(client.Buffered()) {
 		r.isHTTP[key.port] = true
-		lockstep.ServeHTTP(client, nil, func(x *lockstep.Exchange) *lockstep.Response { return r.handler.Call(x, stub) })
+		lockstep.ServeHTTP(client, nil, func(x *lockstep.Exchange) *lockstep.Response { return r.Handler.Call(x, stub) })
 	} else if client.Ended() && len(client.Buffered()) == 0 {
 		return
 	} else if server, err := stub.dial(); err == nil {
-		r.handler.Relay(client, server)
+		r.Handler.Relay(client, server)
 	} else {
-		r.handler.Failed(err)
+		r.Handler.Failed(err)
 	}
 }
 
@@ -76,7 +76,7 @@ func (s Stub) send(x *lockstep.Exchange) (*lockstep.Conn, error) {
 }
 
 func (s Stub) fail(x *lockstep.Exchange, err error) *lockstep.Response {
-	s.router.handler.Failed(fmt.Errorf("%s %s %s: %w", x.Method, s.Target, x.URL.Path, err))
+	s.router.Handler.Failed(fmt.Errorf("%s %s %s: %w", x.Method, s.Target, x.URL.Path, err))
 	return &lockstep.Response{Code: http.StatusBadGateway}
 }
 
@@ -123,6 +123,6 @@ func (s Stub) Stream(x *lockstep.Exchange) *lockstep.Response {
 	response.Body = nil
 	response.Write(x.Stream)
 	io.CopyN(x.Stream, reader, int64(reader.Buffered()))
-	s.router.handler.Relay(x.Conn, server)
+	s.router.Handler.Relay(x.Conn, server)
 	return nil
 }

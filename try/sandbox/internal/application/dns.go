@@ -16,13 +16,18 @@ import (
 
 const nameserver = "127.0.0.53"
 
+// The name and the address of the Service default/kubernetes.
+const apiName = "kubernetes.default.svc." + domain
+
+var apiAddress = netip.MustParseAddrPort("10.96.0.1:443")
+
 // ResolvConf returns the /etc/resolv.conf of a Pod in a namespace. It asks for TCP, because responses are never truncated.
 func ResolvConf(namespace string) string {
 	return fmt.Sprintf("nameserver %s\nsearch %s.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5 use-vc\n", nameserver, namespace)
 }
 
 // respond returns the response to a DNS query, or nothing if it is malformed. It forwards no query.
-func (t table) respond(query []byte) []byte {
+func (r *Router) respond(network *isolate.Network, query []byte) []byte {
 	var m dnsmessage.Message
 	asked, records := &m.Questions, &m.Answers // the terms of RFC 1035. NOLINT(retired-term)
 	if m.Unpack(query) != nil || len(*asked) != 1 {
@@ -40,13 +45,13 @@ func (t table) respond(query []byte) []byte {
 			*records = append(*records, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: wanted.Name, Class: dnsmessage.ClassINET}, Body: body})
 		}
 	}
-	for _, address := range t.names[name] {
+	for _, address := range r.resolve(network, name) {
 		add(dnsmessage.TypeA, &dnsmessage.AResource{A: address.As4()})
 	}
 	if reversed, ok := strings.CutSuffix(name, ".in-addr.arpa."); ok {
 		parts := strings.Split(reversed, ".")
 		slices.Reverse(parts)
-		if pointer, err := dnsmessage.NewName(t.pointers[addressOf(strings.Join(parts, "."))]); err == nil && pointer.Length > 0 {
+		if pointer, err := dnsmessage.NewName(r.table.pointers[addressOf(strings.Join(parts, "."))]); err == nil && pointer.Length > 0 {
 			add(dnsmessage.TypePTR, &dnsmessage.PTRResource{PTR: pointer})
 		}
 	}
@@ -54,9 +59,26 @@ func (t table) respond(query []byte) []byte {
 	return response
 }
 
+// resolve opens the API's port only for a client that asks for its name, because a controller cannot
+// listen at that port of all addresses afterwards.
+func (r *Router) resolve(network *isolate.Network, name string) []netip.Addr {
+	switch name {
+	case r.Hostname + ".":
+		return []netip.Addr{lockstep.Loopback(0).Addr()}
+	case apiName:
+		r.world.Go(nil, func() {
+			if l, err := r.world.Listen(network, apiAddress, r.API); err == nil {
+				r.api[network] = l
+			}
+		})
+		return []netip.Addr{apiAddress.Addr()}
+	}
+	return r.table.names[name]
+}
+
 func (r *Router) serveDNS(network *isolate.Network) error {
 	address := netip.MustParseAddrPort(nameserver + ":53")
-	if _, err := r.world.ListenUDP(network, address, func(query []byte) []byte { return r.table.respond(query) }); err != nil {
+	if _, err := r.world.ListenUDP(network, address, func(query []byte) []byte { return r.respond(network, query) }); err != nil {
 		return err
 	}
 	_, err := r.world.Listen(network, address, func(client *lockstep.Conn) {
@@ -65,7 +87,7 @@ func (r *Router) serveDNS(network *isolate.Network) error {
 			if _, err := io.ReadFull(client, query); err != nil {
 				return
 			}
-			response := r.table.respond(query)
+			response := r.respond(network, query)
 			client.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(response))), response...))
 		}
 	})

@@ -17,9 +17,13 @@ var Addresses = netip.MustParsePrefix("10.0.0.0/8")
 
 // Router accepts connections at the addresses that have a route.
 type Router struct {
-	world   *lockstep.World
-	handler Handler
-	isHTTP  map[uint16]bool // the stub's ports that have received an HTTP request in this run
+	Handler  Handler              // is needed only if there are ports
+	API      func(*lockstep.Conn) // serves the Service default/kubernetes
+	Hostname string               // resolves to loopback
+
+	world  *lockstep.World
+	api    map[*isolate.Network]*lockstep.Listener
+	isHTTP map[uint16]bool // the stub's ports that have received an HTTP request in this run
 
 	networks  []*isolate.Network
 	objects   []*unstructured.Unstructured // the source of table
@@ -35,8 +39,8 @@ type listenerKey struct {
 }
 
 // NewRouter returns a router without networks.
-func NewRouter(world *lockstep.World, handler Handler) *Router {
-	return &Router{world: world, handler: handler, isHTTP: map[uint16]bool{}, listeners: map[listenerKey]*lockstep.Listener{}}
+func NewRouter(world *lockstep.World) *Router {
+	return &Router{world: world, api: map[*isolate.Network]*lockstep.Listener{}, isHTTP: map[uint16]bool{}, listeners: map[listenerKey]*lockstep.Listener{}}
 }
 
 // AddNetwork serves DNS and the routes in a network namespace. The stub must be in that of this
@@ -54,6 +58,10 @@ func (r *Router) AddNetwork(network *isolate.Network) error {
 
 // Reset removes all names and routes, and forgets the protocols.
 func (r *Router) Reset() {
+	for _, l := range r.api {
+		l.Close()
+	}
+	clear(r.api)
 	clear(r.isHTTP)
 	r.Update(nil, nil)
 }

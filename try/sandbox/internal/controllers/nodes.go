@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -43,7 +44,7 @@ func untaint(w *state, node *object) *Act {
 // node labels.
 func schedulePod(w *state) *Act {
 	for _, pod := range w.kinds[podKind] {
-		if pod.deleting || ended(pod) || text(pod.spec, "nodeName") != "" || len(list(pod.spec, "schedulingGates")) > 0 || !claimsBound(w, pod) {
+		if pod.deleting || ended(pod) || text(pod.spec, "nodeName") != "" || len(list(pod.spec, "schedulingGates")) > 0 || unboundClaim(w, pod) != "" {
 			continue
 		}
 		node := affinityNode(pod)
@@ -63,56 +64,60 @@ func schedulePod(w *state) *Act {
 	return nil
 }
 
-func claimsBound(w *state, pod *object) bool {
+// unboundClaim describes the first claim that keeps a Pod from being scheduled, or returns "".
+func unboundClaim(w *state, pod *object) string {
 	for _, volume := range list(pod.spec, "volumes") {
 		name := text(volume, "persistentVolumeClaim", "claimName")
-		if name == "" {
-			continue
-		}
-		claim := w.find(claimKind, pod.namespace, name)
-		if claim == nil || claim.deleting || text(claim.status, "phase") != "Bound" {
-			return false
+		switch claim := w.find(claimKind, pod.namespace, name); {
+		case name == "":
+		case claim == nil:
+			return fmt.Sprintf("the PersistentVolumeClaim %s does not exist", name)
+		case claim.deleting:
+			return fmt.Sprintf("the PersistentVolumeClaim %s is terminating", name)
+		case text(claim.status, "phase") != "Bound":
+			return fmt.Sprintf("the PersistentVolumeClaim %s of the StorageClass %q is not bound", name, text(claim.spec, "storageClassName"))
 		}
 	}
-	return true
+	return ""
 }
 
-// canStart reports whether the objects that a Pod's containers need exist. Without them, a real Pod
-// waits in ContainerCreating or CreateContainerConfigError.
-func canStart(w *state, pod *object) bool {
-	there := func(kind schema.GroupKind, from fields, name string) bool {
-		return from == nil || yes(from, "optional") || hasKeys(w.find(kind, pod.namespace, text(from, name)), from)
+// missingInput describes the first Secret or ConfigMap that a Pod's containers need and lack, or returns
+// "". A real Pod then waits in ContainerCreating or CreateContainerConfigError.
+func missingInput(w *state, pod *object) (missing string) {
+	need := func(kind schema.GroupKind, from fields, key string) {
+		if missing != "" || from == nil || yes(from, "optional") {
+			return
+		}
+		name := text(from, key)
+		if source := w.find(kind, pod.namespace, name); source == nil {
+			missing = fmt.Sprintf("the %s %s does not exist", kind.Kind, name)
+		} else if key := missingKey(source, from); key != "" {
+			missing = fmt.Sprintf("the %s %s has no key %s", kind.Kind, name, key)
+		}
 	}
 	for _, volume := range list(pod.spec, "volumes") {
-		if !there(secretKind, part(volume, "secret"), "secretName") || !there(configMapKind, part(volume, "configMap"), "name") {
-			return false
-		}
+		need(secretKind, part(volume, "secret"), "secretName")
+		need(configMapKind, part(volume, "configMap"), "name")
 		for _, source := range list(volume, "projected", "sources") {
-			if !there(secretKind, part(source, "secret"), "name") || !there(configMapKind, part(source, "configMap"), "name") {
-				return false
-			}
+			need(secretKind, part(source, "secret"), "name")
+			need(configMapKind, part(source, "configMap"), "name")
 		}
 	}
-	for _, container := range append(append([]any{}, list(pod.spec, "initContainers")...), list(pod.spec, "containers")...) {
+	for _, container := range slices.Concat(list(pod.spec, "initContainers"), list(pod.spec, "containers")) {
 		for _, all := range list(container, "envFrom") {
-			if !there(secretKind, part(all, "secretRef"), "name") || !there(configMapKind, part(all, "configMapRef"), "name") {
-				return false
-			}
+			need(secretKind, part(all, "secretRef"), "name")
+			need(configMapKind, part(all, "configMapRef"), "name")
 		}
 		for _, one := range list(container, "env") {
-			if !there(secretKind, part(one, "valueFrom", "secretKeyRef"), "name") || !there(configMapKind, part(one, "valueFrom", "configMapKeyRef"), "name") {
-				return false
-			}
+			need(secretKind, part(one, "valueFrom", "secretKeyRef"), "name")
+			need(configMapKind, part(one, "valueFrom", "configMapKeyRef"), "name")
 		}
 	}
-	return true
+	return missing
 }
 
-// hasKeys reports whether a Secret or ConfigMap exists and has the referenced keys.
-func hasKeys(source *object, from fields) bool {
-	if source == nil {
-		return false
-	}
+// missingKey returns a referenced key that a Secret or ConfigMap lacks, or "".
+func missingKey(source *object, from fields) string {
 	keys := []any{}
 	if key := text(from, "key"); key != "" {
 		keys = append(keys, key)
@@ -122,8 +127,8 @@ func hasKeys(source *object, from fields) bool {
 	}
 	for _, key := range keys {
 		if at(source.all, "data", key.(string)) == nil && at(source.all, "binaryData", key.(string)) == nil {
-			return false
+			return key.(string)
 		}
 	}
-	return true
+	return ""
 }

@@ -44,7 +44,7 @@ func runPod(w *state) *Act {
 			act = stopPod(w, pod)
 		case ended(pod) || text(pod.spec, "nodeName") == "":
 		case phase(pod) != "Running":
-			if canStart(w, pod) {
+			if missingInput(w, pod) == "" {
 				act = w.patchStatus(pod, startedStatus(w, pod))
 			}
 		case !runsForever(pod):

@@ -22,11 +22,18 @@ func podFrom(owner *object, name string, template fields) fields {
 // createPod returns a request that creates a Pod, or nil while its ServiceAccount is missing, since
 // the API server would reject it.
 func (w *state) createPod(pod fields) *Act {
-	account := text(pod, "spec", "serviceAccountName")
-	if account != "" && account != "default" && w.find(serviceAccountKind, text(pod, "metadata", "namespace"), account) == nil {
+	if w.missingAccount(text(pod, "metadata", "namespace"), part(pod, "spec")) != "" {
 		return nil
 	}
 	return w.create(podKind, pod)
+}
+
+// missingAccount returns the name of the ServiceAccount of a Pod's spec if it does not exist, or "".
+func (w *state) missingAccount(namespace string, spec fields) string {
+	if account := text(spec, "serviceAccountName"); account != "default" && w.find(serviceAccountKind, namespace, account) == nil {
+		return account
+	}
+	return ""
 }
 
 // hash returns a short content hash in Kubernetes' vowel-free encoding.

@@ -1,5 +1,5 @@
 // Package health collects evidence that a controller did not do its work, in which case equal end
-// states would prove nothing. See "Inconclusive results" in docs/try/guide.md.
+// states would prove nothing. See "Inconclusive results" in docs/try/debugging.md.
 package health
 
 import (

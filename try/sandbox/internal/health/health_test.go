@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -92,7 +93,7 @@ func TestReadinessAcrossTheWorkload(t *testing.T) {
 			if point == "gone" {
 				objects = nil
 			}
-			r.Observe(objects, afterDeletion)
+			r.Observe(objects, afterDeletion, noObstacle)
 		}
 		if _, unready := r.Report(); (len(unready) > 0) != isUnready {
 			t.Errorf("%s: %q", script, unready)
@@ -131,7 +132,7 @@ func TestFailedPhasesAndOutdatedConditionsAreUnready(t *testing.T) {
 		`"phase":"Failed"`: true, `"phase":"Running"`: false,
 		fmt.Sprintf(ready, 0): false, fmt.Sprintf(ready, 1): true, fmt.Sprintf(ready, 2): false,
 	} {
-		if got := NewReadiness().Observe(app(t, `"generation":2`, status), false); got != want {
+		if got := NewReadiness().Observe(app(t, `"generation":2`, status), false, noObstacle); got != want {
 			t.Errorf("%s: unready is %t", status, got)
 		}
 	}
@@ -141,7 +142,7 @@ func TestDeletionMustFinish(t *testing.T) {
 	terminating := app(t, `"deletionTimestamp":"2026-01-01T00:00:00Z"`, "")
 	r := NewReadiness()
 	for _, objects := range [][]*unstructured.Unstructured{terminating, nil} {
-		waits := r.Observe(objects, true)
+		waits := r.Observe(objects, true, noObstacle)
 		if _, unready := r.Report(); len(unready) != len(objects) || waits != (objects != nil) {
 			t.Errorf("%d terminating: waits is %t, reasons are %q", len(objects), waits, unready)
 		}
@@ -164,3 +165,5 @@ func TestOnlyALastingRefusalIsAProblem(t *testing.T) {
 		}
 	}
 }
+
+func noObstacle(types.UID) string { return "" }

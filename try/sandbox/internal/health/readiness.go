@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -26,6 +27,7 @@ type resource struct {
 	name, title string
 	conditions  []condition
 	unready     *condition // nil if the resource is ready, or need not be
+	cause       string     // see protocol.Problem
 	deleted     bool
 }
 
@@ -42,12 +44,13 @@ func (c condition) String() string {
 func NewReadiness() *Readiness { return &Readiness{resources: map[types.UID]*resource{}} }
 
 func (r *resource) problem(format string, values ...any) *protocol.Problem {
-	return &protocol.Problem{Kind: protocol.Problem_UNREADY, Subject: r.title, Text: oneLine(fmt.Sprintf(format, values...))}
+	return &protocol.Problem{Kind: protocol.Problem_UNREADY, Subject: r.title, Text: oneLine(fmt.Sprintf(format, values...)), Cause: oneLine(r.cause)}
 }
 
 // Observe records the objects at an idle point, and reports whether any of them is unready. If the
-// last workload step was a deletion, a resource that was ready before it need not stay so.
-func (r *Readiness) Observe(objects []*unstructured.Unstructured, afterDeletion bool) (anyUnready bool) {
+// last workload step was a deletion, a resource that was ready before it need not stay so. obstacle
+// returns why a built-in object is stuck, or "".
+func (r *Readiness) Observe(objects []*unstructured.Unstructured, afterDeletion bool, obstacle func(types.UID) string) (anyUnready bool) {
 	for _, known := range r.resources {
 		known.deleted = true
 	}
@@ -72,10 +75,32 @@ func (r *Readiness) Observe(objects []*unstructured.Unstructured, afterDeletion 
 		if !isPart && !wasReady {
 			now.unready = unreadyIn(now.conditions)
 		}
+		if now.unready != nil {
+			now.cause = stuckDependent(o, objects, obstacle, map[types.UID]bool{})
+		}
 		r.resources[o.GetUID()] = now
 		anyUnready = anyUnready || now.unready != nil
 	}
 	return anyUnready
+}
+
+// stuckDependent follows owner references down to an object that is stuck, and returns a clause such as
+// "owns Job/a/b, which owns Pod/a/b-c, which cannot start: ...", or "".
+func stuckDependent(owner *unstructured.Unstructured, objects []*unstructured.Unstructured, obstacle func(types.UID) string, seen map[types.UID]bool) string {
+	seen[owner.GetUID()] = true
+	for _, o := range objects {
+		if seen[o.GetUID()] || !slices.ContainsFunc(o.GetOwnerReferences(), func(one metav1.OwnerReference) bool { return one.UID == owner.GetUID() }) {
+			continue
+		}
+		reason := cmp.Or(stuckDependent(o, objects, obstacle, seen), obstacle(o.GetUID()))
+		if c := unreadyIn(conditionsOf(o)); reason == "" && c != nil {
+			reason = "has " + c.String()
+		}
+		if reason != "" {
+			return "owns " + invariant.NameOf(o) + ", which " + reason
+		}
+	}
+	return ""
 }
 
 // conditionsOf returns an object's conditions or, if it has none, its phase.

@@ -8,7 +8,7 @@ import (
 )
 
 // inherited lists the variables that locate programs and libraries or select the locale. Keep
-// docs/try/guide.md in step with it.
+// docs/try/sandbox.md in step with it.
 var inherited = []string{
 	"PATH", "LD_LIBRARY_PATH", "TMPDIR", "USER", "LOGNAME", "TZ", "LANG", "LC_ALL", "LC_CTYPE",
 	"PYTHONPATH", "PYTHONHOME", "VIRTUAL_ENV", "PYENV_VERSION", "NODE_PATH", "JAVA_HOME", "CLASSPATH",

@@ -30,22 +30,19 @@ func MountPrivate(private, account string) (string, error) {
 }
 
 // Link makes the clean, absolute path a symbolic link to target in this mount namespace, and leaves
-// the host unchanged. It does nothing if the host has that path outside /tmp, or if the link would
-// need a new entry in the root directory.
+// the host unchanged. It does nothing if the host has that path outside /tmp.
 func Link(path, target, private string) error {
 	if _, err := os.Lstat(path); err == nil && !strings.HasPrefix(path, "/tmp/") {
 		return nil
 	}
-	for missing := path; filepath.Dir(missing) != "/"; missing = filepath.Dir(missing) {
-		if _, err := os.Stat(filepath.Dir(missing)); err != nil {
-			continue
-		}
-		if err := cover(filepath.Dir(missing), filepath.Base(missing), private); err != nil {
-			return err
-		}
-		return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.Symlink(target, path))
+	missing := path
+	for _, err := os.Stat(filepath.Dir(missing)); err != nil; _, err = os.Stat(filepath.Dir(missing)) {
+		missing = filepath.Dir(missing)
 	}
-	return nil
+	if err := cover(filepath.Dir(missing), filepath.Base(missing), private); err != nil {
+		return err
+	}
+	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.Symlink(target, path))
 }
 
 // cover mounts a new directory under private over dir. It shows all entries of dir but one.
@@ -74,7 +71,15 @@ func cover(dir, omitted, private string) error {
 			return err
 		}
 	}
-	return unix.Mount(mirrored, dir, "", unix.MS_BIND|unix.MS_REC, "")
+	if dir != "/" {
+		return unix.Mount(mirrored, dir, "", unix.MS_BIND|unix.MS_REC, "")
+	}
+	// A mount over the root does not change any process's root.
+	current, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	return errors.Join(unix.Mount(mirrored, mirrored, "", unix.MS_BIND|unix.MS_REC, ""), unix.Chroot(mirrored), os.Chdir(current))
 }
 
 // mirror makes the file, directory or symlink at from also appear at to.

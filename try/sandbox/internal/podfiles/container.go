@@ -17,7 +17,7 @@ import (
 
 // Container is a container of the controller's Pod, for which a local process runs.
 type Container struct {
-	Pod       core.PodTemplateSpec // with its name and namespace
+	Pod       core.PodTemplateSpec // with its name, namespace and UID
 	Spec      core.Container
 	Overrides map[string]string // variables that replace those of Spec
 	// Certificate holds the files of each mounted Secret that is missing or empty, or whose tls.crt
@@ -152,6 +152,9 @@ func (c *Container) certificates(s sources) (secrets sources) {
 
 func (c *Container) variables(s sources) (map[string]string, error) {
 	variables := map[string]string{}
+	if c.Pod.Name != "" {
+		variables["HOSTNAME"] = c.Pod.Name
+	}
 	for _, from := range c.Spec.EnvFrom {
 		var data map[string]string
 		if from.ConfigMapRef != nil {
@@ -204,7 +207,7 @@ func (c *Container) field(path string) string {
 	path, key, _ := strings.Cut(strings.TrimSuffix(path, "']"), "['")
 	const loopback = "127.0.0.1"
 	return map[string]string{
-		"metadata.name": c.Pod.Name, "metadata.namespace": c.Pod.Namespace, "metadata.uid": "uid-of-" + c.Pod.Name,
+		"metadata.name": c.Pod.Name, "metadata.namespace": c.Pod.Namespace, "metadata.uid": string(c.Pod.UID),
 		"metadata.labels": c.Pod.Labels[key], "metadata.annotations": c.Pod.Annotations[key],
 		"spec.serviceAccountName": c.Pod.Spec.ServiceAccountName, "spec.nodeName": "sandbox",
 		"status.podIP": loopback, "status.podIPs": loopback, "status.hostIP": loopback, "status.hostIPs": loopback,

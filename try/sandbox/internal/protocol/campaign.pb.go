@@ -182,6 +182,8 @@ type Campaign struct {
 	Install *Install `protobuf:"bytes,3,opt,name=install" json:"install,omitempty"`
 	// The namespace of the Helm release and of all objects that name none.
 	Namespace *string `protobuf:"bytes,4,opt,name=namespace,def=default" json:"namespace,omitempty"`
+	// The minor version of kube-apiserver, in quotes. A source checkout installs it on first use.
+	Kubernetes *string `protobuf:"bytes,7,opt,name=kubernetes,def=1.34" json:"kubernetes,omitempty"`
 	// The workloads by name, such as `{basic: {sample: sample.yaml}}`.
 	//
 	// Each is tested separately. Its lists extend those of the top level, and its other values
@@ -283,6 +285,7 @@ type Campaign struct {
 // Default values for Campaign fields.
 const (
 	Default_Campaign_Namespace   = string("default")
+	Default_Campaign_Kubernetes  = string("1.34")
 	Default_Campaign_Name        = string("default")
 	Default_Campaign_Seed        = uint32(1)
 	Default_Campaign_StatesMax   = uint32(2000)
@@ -348,6 +351,13 @@ func (x *Campaign) GetNamespace() string {
 		return *x.Namespace
 	}
 	return Default_Campaign_Namespace
+}
+
+func (x *Campaign) GetKubernetes() string {
+	if x != nil && x.Kubernetes != nil {
+		return *x.Kubernetes
+	}
+	return Default_Campaign_Kubernetes
 }
 
 func (x *Campaign) GetWorkloads() []*Campaign {
@@ -614,7 +624,16 @@ type Process struct {
 	// Its Deployment in the bundle. Required if there are several.
 	Deployment *string `protobuf:"bytes,5,opt,name=deployment" json:"deployment,omitempty"`
 	// Its container. By default kubectl's choice, `manager`, or the first that is not a proxy.
-	Container     *string `protobuf:"bytes,6,opt,name=container" json:"container,omitempty"`
+	Container *string `protobuf:"bytes,6,opt,name=container" json:"container,omitempty"`
+	// Files and directories of the image, as PATH:ABSOLUTE_PATH, such as `templates:/opt/templates`.
+	//
+	// An absolute path that exists on this machine is not replaced.
+	Files []string `protobuf:"bytes,7,rep,name=files" json:"files,omitempty"`
+	// The absolute path of its working directory. By default, the container's, or else the current
+	// one.
+	//
+	// If it does not exist, it leads to the current directory. Files in `command` are still found.
+	WorkingDir    *string `protobuf:"bytes,8,opt,name=working_dir,json=workingDir" json:"working_dir,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -687,6 +706,20 @@ func (x *Process) GetDeployment() string {
 func (x *Process) GetContainer() string {
 	if x != nil && x.Container != nil {
 		return *x.Container
+	}
+	return ""
+}
+
+func (x *Process) GetFiles() []string {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *Process) GetWorkingDir() string {
+	if x != nil && x.WorkingDir != nil {
+		return *x.WorkingDir
 	}
 	return ""
 }
@@ -782,7 +815,7 @@ func (x *Paths) GetPaths() []string {
 	return nil
 }
 
-// The operator's bundle. Its Deployments are not created, because `processes` stand for them.
+// The operator's bundle. `processes` stand for the containers of its Deployments.
 type Install struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Source:
@@ -1069,7 +1102,7 @@ type Patch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// KIND/NAME or KIND/NAMESPACE/NAME.
 	Object *string `protobuf:"bytes,1,opt,name=object" json:"object,omitempty"`
-	// A JSON merge patch.
+	// A JSON merge patch. Its `status` goes to the status subresource, if there is one.
 	Merge         *string `protobuf:"bytes,2,opt,name=merge" json:"merge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1330,12 +1363,15 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\x95\x11\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\x85\x12\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
 	"\ainstall\x18\x03 \x01(\v2\x14.try_.config.InstallB\x06\x82\xb5\x18\x02\x10\x01R\ainstall\x12C\n" +
-	"\tnamespace\x18\x04 \x01(\t:\adefaultB\x1c\x82\xb5\x18\x18\x10\x01B\x14^[a-z0-9][a-z0-9-]*$R\tnamespace\x12;\n" +
+	"\tnamespace\x18\x04 \x01(\t:\adefaultB\x1c\x82\xb5\x18\x18\x10\x01B\x14^[a-z0-9][a-z0-9-]*$R\tnamespace\x12n\n" +
+	"\n" +
+	"kubernetes\x18\a \x01(\t:\x041.34BH\x82\xb5\x18D\x10\x01R\x041.21R\x041.22R\x041.23R\x041.24R\x041.25R\x041.29R\x041.30R\x041.31R\x041.32R\x041.33R\x041.34R\n" +
+	"kubernetes\x12;\n" +
 	"\tworkloads\x18\x05 \x03(\v2\x15.try_.config.CampaignB\x06\x82\xb5\x18\x02\x10\x01R\tworkloads\x129\n" +
 	"\x04name\x18\x06 \x01(\t:\adefaultB\x1c\x82\xb5\x18\x18 \x01B\x14^[a-z0-9][a-z0-9-]*$R\x04name\x12 \n" +
 	"\x04crds\x18\n" +
@@ -1388,7 +1424,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"dependency\x18? \x01(\tR\n" +
 	"dependency\x12'\n" +
 	"\x0fdependency_dump\x18@ \x01(\tR\x0edependencyDump\x12-\n" +
-	"\x12dependency_restore\x18A \x01(\tR\x11dependencyRestore\"\x88\x02\n" +
+	"\x12dependency_restore\x18A \x01(\tR\x11dependencyRestore\"\xdf\x02\n" +
 	"\aProcess\x12\"\n" +
 	"\acommand\x18\x01 \x03(\tB\b\x82\xb5\x18\x04\x18\x018\x01R\acommand\x12*\n" +
 	"\x04args\x18\x02 \x01(\v2\x16.try_.config.ArgumentsR\x04args\x12%\n" +
@@ -1398,7 +1434,10 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\n" +
 	"deployment\x18\x05 \x01(\tR\n" +
 	"deployment\x12\x1c\n" +
-	"\tcontainer\x18\x06 \x01(\tR\tcontainer\")\n" +
+	"\tcontainer\x18\x06 \x01(\tR\tcontainer\x12*\n" +
+	"\x05files\x18\a \x03(\tB\x14\x82\xb5\x18\x10B\x0e^[^:]+:/[^:]+$R\x05files\x12)\n" +
+	"\vworking_dir\x18\b \x01(\tB\b\x82\xb5\x18\x04B\x02^/R\n" +
+	"workingDir\")\n" +
 	"\tArguments\x12\x1c\n" +
 	"\x05words\x18\x01 \x03(\tB\x06\x82\xb5\x18\x028\x01R\x05words\"'\n" +
 	"\x05Paths\x12\x1e\n" +

@@ -4,7 +4,7 @@
 // output, one message per line in the proto3 JSON mapping. Closing the input stops the sandbox.
 //
 //   open -> opened
-//   run  -> any number of write and converged, then ended
+//   run  -> any number of write and converged, then ended; or with `record_at`, paused and recorded
 //   control -> controlled
 //   pause -> paused; must be the last request
 //
@@ -167,7 +167,7 @@ func (x Fault_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fault_Kind.Descriptor instead.
 func (Fault_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{7, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{8, 0}
 }
 
 type WriteRecord_Writer int32
@@ -219,7 +219,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{10, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11, 0}
 }
 
 type Problem_Kind int32
@@ -275,7 +275,7 @@ func (x Problem_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Problem_Kind.Descriptor instead.
 func (Problem_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15, 0}
 }
 
 type Ended_Reason int32
@@ -285,7 +285,7 @@ const (
 	Ended_FINISHED    Ended_Reason = 1 // The system converged, and no further workload step can be applied.
 	Ended_TERMINATED  Ended_Reason = 2 // A TERMINATION fault stopped the controller.
 	Ended_EXITED      Ended_Reason = 3 // The controller is in a crash loop.
-	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not converge, or is stuck during startup.
+	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not converge, or made no request.
 )
 
 // Enum value maps for Ended_Reason.
@@ -330,7 +330,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type Failure_Source int32
@@ -379,7 +379,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21, 0}
 }
 
 type Facts_Field_Type int32
@@ -428,7 +428,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0, 0}
 }
 
 type Request struct {
@@ -556,6 +556,7 @@ type Response struct {
 	//	*Response_Failed
 	//	*Response_Controlled
 	//	*Response_Paused
+	//	*Response_Recorded
 	Response      isResponse_Response `protobuf_oneof:"response"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -661,6 +662,15 @@ func (x *Response) GetPaused() *Paused {
 	return nil
 }
 
+func (x *Response) GetRecorded() *Recorded {
+	if x != nil {
+		if x, ok := x.Response.(*Response_Recorded); ok {
+			return x.Recorded
+		}
+	}
+	return nil
+}
+
 type isResponse_Response interface {
 	isResponse_Response()
 }
@@ -693,6 +703,10 @@ type Response_Paused struct {
 	Paused *Paused `protobuf:"bytes,120,opt,name=paused,proto3,oneof"`
 }
 
+type Response_Recorded struct {
+	Recorded *Recorded `protobuf:"bytes,121,opt,name=recorded,proto3,oneof"`
+}
+
 func (*Response_Opened) isResponse_Response() {}
 
 func (*Response_Write) isResponse_Response() {}
@@ -706,6 +720,8 @@ func (*Response_Failed) isResponse_Response() {}
 func (*Response_Controlled) isResponse_Response() {}
 
 func (*Response_Paused) isResponse_Response() {}
+
+func (*Response_Recorded) isResponse_Response() {}
 
 // Starts the control plane and creates the initial objects. Must be the first request.
 type OpenRequest struct {
@@ -819,6 +835,9 @@ type RunRequest struct {
 	// If positive, the run takes two shortcuts. Jumps grow quickly if the controller is silent once
 	// nothing relevant has changed for this long, and the dependency is dumped only if it has run.
 	LongestWaitMs int64 `protobuf:"varint,7,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
+	// As PauseRequest.address. If set, a client on the host takes the place of the workload, from the
+	// first convergence point on. The run ends only if the controller fails.
+	RecordAt      string `protobuf:"bytes,8,opt,name=record_at,json=recordAt,proto3" json:"record_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -902,6 +921,104 @@ func (x *RunRequest) GetLongestWaitMs() int64 {
 	return 0
 }
 
+func (x *RunRequest) GetRecordAt() string {
+	if x != nil {
+		return x.RecordAt
+	}
+	return ""
+}
+
+// A change by the client of RunRequest.record_at. It precedes the response to that client.
+type Recorded struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Change:
+	//
+	//	*Recorded_Created
+	//	*Recorded_Step
+	Change        isRecorded_Change `protobuf_oneof:"change"`
+	FollowsRead   bool              `protobuf:"varint,3,opt,name=follows_read,json=followsRead,proto3" json:"follows_read,omitempty"` // Whether the client has read or watched objects since its last change.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Recorded) Reset() {
+	*x = Recorded{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recorded) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recorded) ProtoMessage() {}
+
+func (x *Recorded) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recorded.ProtoReflect.Descriptor instead.
+func (*Recorded) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Recorded) GetChange() isRecorded_Change {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *Recorded) GetCreated() string {
+	if x != nil {
+		if x, ok := x.Change.(*Recorded_Created); ok {
+			return x.Created
+		}
+	}
+	return ""
+}
+
+func (x *Recorded) GetStep() *Step {
+	if x != nil {
+		if x, ok := x.Change.(*Recorded_Step); ok {
+			return x.Step
+		}
+	}
+	return nil
+}
+
+func (x *Recorded) GetFollowsRead() bool {
+	if x != nil {
+		return x.FollowsRead
+	}
+	return false
+}
+
+type isRecorded_Change interface {
+	isRecorded_Change()
+}
+
+type Recorded_Created struct {
+	Created string `protobuf:"bytes,1,opt,name=created,proto3,oneof"` // The object in YAML.
+}
+
+type Recorded_Step struct {
+	Step *Step `protobuf:"bytes,2,opt,name=step,proto3,oneof"` // A patch or a deletion.
+}
+
+func (*Recorded_Created) isRecorded_Change() {}
+
+func (*Recorded_Step) isRecorded_Change() {}
+
 // Restores a snapshot and serves it to the user, without the controller or built-in controllers.
 // `sandbox --forward` relays connections from the host's network.
 type PauseRequest struct {
@@ -914,7 +1031,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -926,7 +1043,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -939,7 +1056,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{4}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PauseRequest) GetSnapshot() string {
@@ -966,7 +1083,7 @@ type Paused struct {
 
 func (x *Paused) Reset() {
 	*x = Paused{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -978,7 +1095,7 @@ func (x *Paused) String() string {
 func (*Paused) ProtoMessage() {}
 
 func (x *Paused) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -991,7 +1108,7 @@ func (x *Paused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Paused.ProtoReflect.Descriptor instead.
 func (*Paused) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{5}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Paused) GetAddress() string {
@@ -1026,7 +1143,7 @@ type WriteTarget struct {
 
 func (x *WriteTarget) Reset() {
 	*x = WriteTarget{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1038,7 +1155,7 @@ func (x *WriteTarget) String() string {
 func (*WriteTarget) ProtoMessage() {}
 
 func (x *WriteTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1051,7 +1168,7 @@ func (x *WriteTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteTarget.ProtoReflect.Descriptor instead.
 func (*WriteTarget) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{6}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WriteTarget) GetVerb() string {
@@ -1135,7 +1252,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1264,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1277,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{7}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Fault) GetKind() Fault_Kind {
@@ -1262,7 +1379,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1274,7 +1391,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1287,7 +1404,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{8}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -1351,7 +1468,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1363,7 +1480,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1376,7 +1493,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{9}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -1442,7 +1559,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1571,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1584,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{10}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -1671,7 +1788,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1683,7 +1800,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1696,7 +1813,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -1770,7 +1887,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1782,7 +1899,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1795,7 +1912,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -1837,7 +1954,7 @@ type Health struct {
 
 func (x *Health) Reset() {
 	*x = Health{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +1966,7 @@ func (x *Health) String() string {
 func (*Health) ProtoMessage() {}
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1979,7 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Health.ProtoReflect.Descriptor instead.
 func (*Health) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Health) GetConditions() []string {
@@ -1884,14 +2001,15 @@ type Problem struct {
 	Kind  Problem_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=try_.protocol.Problem_Kind" json:"kind,omitempty"`
 	// For UNREADY, "KIND NAMESPACE/NAME". For REJECTION, "VERB RESOURCE[/SUBRESOURCE]".
 	Subject       string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
-	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // One line for the user.
+	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`   // One line for the user.
+	Cause         string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"` // For UNREADY, the chain of owners down to an object that is stuck, if any.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Problem) Reset() {
 	*x = Problem{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +2021,7 @@ func (x *Problem) String() string {
 func (*Problem) ProtoMessage() {}
 
 func (x *Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +2034,7 @@ func (x *Problem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Problem.ProtoReflect.Descriptor instead.
 func (*Problem) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Problem) GetKind() Problem_Kind {
@@ -1940,6 +2058,13 @@ func (x *Problem) GetText() string {
 	return ""
 }
 
+func (x *Problem) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 // The run is over and its processes are gone.
 type Ended struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -1948,7 +2073,7 @@ type Ended struct {
 	Snapshot   string                 `protobuf:"bytes,3,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	Ms         int64                  `protobuf:"varint,4,opt,name=ms,proto3" json:"ms,omitempty"`        // Duration of the run.
 	Output     []string               `protobuf:"bytes,5,rep,name=output,proto3" json:"output,omitempty"` // The controller's last lines of output.
-	Hint       string                 `protobuf:"bytes,6,opt,name=hint,proto3" json:"hint,omitempty"`     // Advice for the user after EXITED or TIMEOUT.
+	Detail     string                 `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"` // After EXITED or TIMEOUT, what else was observed.
 	Health     *Health                `protobuf:"bytes,7,opt,name=health,proto3" json:"health,omitempty"`
 	Watched    []string               `protobuf:"bytes,8,rep,name=watched,proto3" json:"watched,omitempty"`                          // Kinds watched during this run, as in Fault.group_kind.
 	FaultFired bool                   `protobuf:"varint,9,opt,name=fault_fired,json=faultFired,proto3" json:"fault_fired,omitempty"` // Whether the requested fault was injected.
@@ -1965,7 +2090,8 @@ type Ended struct {
 	// The name of a file in logs/ with the output of all the controller's processes, up to 16 MiB.
 	// The file with the suffix .trace has a line "DIGEST NANOSECONDS TEXT" for each of its requests
 	// and watch events, and for each change of the external state. The digest covers the text and all
-	// data, but not the time.
+	// data, but not the time. A run from the initial snapshot without a fault also has a file with
+	// the suffix .events, with one Event in JSON on each line.
 	Log           string `protobuf:"bytes,120,opt,name=log,proto3" json:"log,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1973,7 +2099,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2111,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2124,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -2036,9 +2162,9 @@ func (x *Ended) GetOutput() []string {
 	return nil
 }
 
-func (x *Ended) GetHint() string {
+func (x *Ended) GetDetail() string {
 	if x != nil {
-		return x.Hint
+		return x.Detail
 	}
 	return ""
 }
@@ -2132,7 +2258,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2270,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2283,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -2209,7 +2335,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2221,7 +2347,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2234,7 +2360,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -2371,7 +2497,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2383,7 +2509,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2396,7 +2522,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -2470,7 +2596,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2608,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2621,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -2545,13 +2671,14 @@ type Failure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Source        Failure_Source         `protobuf:"varint,1,opt,name=source,proto3,enum=try_.protocol.Failure_Source" json:"source,omitempty"`
 	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	Log           string                 `protobuf:"bytes,3,opt,name=log,proto3" json:"log,omitempty"` // As in Ended, if the controller was running.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2690,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2703,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -2589,6 +2716,13 @@ func (x *Failure) GetSource() Failure_Source {
 func (x *Failure) GetMessage() string {
 	if x != nil {
 		return x.Message
+	}
+	return ""
+}
+
+func (x *Failure) GetLog() string {
+	if x != nil {
+		return x.Log
 	}
 	return ""
 }
@@ -2621,7 +2755,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2633,7 +2767,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2646,7 +2780,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2753,7 +2887,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +2899,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +2912,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -2840,7 +2974,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2852,7 +2986,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2865,7 +2999,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -2971,7 +3105,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2983,7 +3117,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2996,7 +3130,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -3025,7 +3159,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3037,7 +3171,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3050,7 +3184,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -3085,7 +3219,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3097,7 +3231,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3110,7 +3244,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -3144,7 +3278,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x03run\x18\x02 \x01(\v2\x19.try_.protocol.RunRequestH\x00R\x03run\x12:\n" +
 	"\acontrol\x18\x8c\x01 \x01(\v2\x1d.try_.protocol.ControlRequestH\x00R\acontrol\x123\n" +
 	"\x05pause\x18x \x01(\v2\x1b.try_.protocol.PauseRequestH\x00R\x05pauseB\t\n" +
-	"\arequest\"\x84\x03\n" +
+	"\arequest\"\xbb\x03\n" +
 	"\bResponse\x12/\n" +
 	"\x06opened\x18\x01 \x01(\v2\x15.try_.protocol.OpenedH\x00R\x06opened\x122\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteRecordH\x00R\x05write\x128\n" +
@@ -3154,7 +3288,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"controlled\x18\x8c\x01 \x01(\v2\x19.try_.protocol.ControlledH\x00R\n" +
 	"controlled\x12/\n" +
-	"\x06paused\x18x \x01(\v2\x15.try_.protocol.PausedH\x00R\x06pausedB\n" +
+	"\x06paused\x18x \x01(\v2\x15.try_.protocol.PausedH\x00R\x06paused\x125\n" +
+	"\brecorded\x18y \x01(\v2\x17.try_.protocol.RecordedH\x00R\brecordedB\n" +
 	"\n" +
 	"\bresponse\"\xe6\x02\n" +
 	"\vOpenRequest\x121\n" +
@@ -3167,7 +3302,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x12allow_host_network\x18\a \x01(\bR\x10allowHostNetwork\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd7\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf4\x02\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -3177,10 +3312,16 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x12\x12\n" +
 	"\x04seed\x18\x06 \x01(\x04R\x04seed\x12&\n" +
-	"\x0flongest_wait_ms\x18\a \x01(\x03R\rlongestWaitMs\x1a>\n" +
+	"\x0flongest_wait_ms\x18\a \x01(\x03R\rlongestWaitMs\x12\x1b\n" +
+	"\trecord_at\x18\b \x01(\tR\brecordAt\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"D\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"|\n" +
+	"\bRecorded\x12\x1a\n" +
+	"\acreated\x18\x01 \x01(\tH\x00R\acreated\x12'\n" +
+	"\x04step\x18\x02 \x01(\v2\x11.try_.config.StepH\x00R\x04step\x12!\n" +
+	"\ffollows_read\x18\x03 \x01(\bR\vfollowsReadB\b\n" +
+	"\x06change\"D\n" +
 	"\fPauseRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\"B\n" +
@@ -3311,24 +3452,25 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"conditions\x18\x01 \x03(\tR\n" +
 	"conditions\x122\n" +
-	"\bproblems\x18\x02 \x03(\v2\x16.try_.protocol.ProblemR\bproblems\"\xad\x01\n" +
+	"\bproblems\x18\x02 \x03(\v2\x16.try_.protocol.ProblemR\bproblems\"\xc3\x01\n" +
 	"\aProblem\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.try_.protocol.Problem.KindR\x04kind\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"C\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x14\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"C\n" +
 	"\x04Kind\x12\t\n" +
 	"\x05ERROR\x10\x00\x12\t\n" +
 	"\x05PANIC\x10\x01\x12\r\n" +
 	"\tREJECTION\x10\x02\x12\v\n" +
 	"\aUNREADY\x10\x03\x12\t\n" +
-	"\x05UNMET\x10\x04\"\xec\x04\n" +
+	"\x05UNMET\x10\x04\"\xf0\x04\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
 	"\bsnapshot\x18\x03 \x01(\tR\bsnapshot\x12\x0e\n" +
 	"\x02ms\x18\x04 \x01(\x03R\x02ms\x12\x16\n" +
-	"\x06output\x18\x05 \x03(\tR\x06output\x12\x12\n" +
-	"\x04hint\x18\x06 \x01(\tR\x04hint\x12-\n" +
+	"\x06output\x18\x05 \x03(\tR\x06output\x12\x16\n" +
+	"\x06detail\x18\x06 \x01(\tR\x06detail\x12-\n" +
 	"\x06health\x18\a \x01(\v2\x15.try_.protocol.HealthR\x06health\x12\x18\n" +
 	"\awatched\x18\b \x03(\tR\awatched\x12\x1f\n" +
 	"\vfault_fired\x18\t \x01(\bR\n" +
@@ -3393,10 +3535,11 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a:\n" +
 	"\fPodLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x8b\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x9d\x01\n" +
 	"\aFailure\x125\n" +
 	"\x06source\x18\x01 \x01(\x0e2\x1d.try_.protocol.Failure.SourceR\x06source\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\"/\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x10\n" +
+	"\x03log\x18\x03 \x01(\tR\x03log\"/\n" +
 	"\x06Source\x12\n" +
 	"\n" +
 	"\x06SERVER\x10\x00\x12\t\n" +
@@ -3477,7 +3620,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -3489,85 +3632,89 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Response)(nil),               // 7: try_.protocol.Response
 	(*OpenRequest)(nil),            // 8: try_.protocol.OpenRequest
 	(*RunRequest)(nil),             // 9: try_.protocol.RunRequest
-	(*PauseRequest)(nil),           // 10: try_.protocol.PauseRequest
-	(*Paused)(nil),                 // 11: try_.protocol.Paused
-	(*WriteTarget)(nil),            // 12: try_.protocol.WriteTarget
-	(*Fault)(nil),                  // 13: try_.protocol.Fault
-	(*Opened)(nil),                 // 14: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 15: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 16: try_.protocol.WriteRecord
-	(*Converged)(nil),              // 17: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 18: try_.protocol.PeriodicChange
-	(*Health)(nil),                 // 19: try_.protocol.Health
-	(*Problem)(nil),                // 20: try_.protocol.Problem
-	(*Ended)(nil),                  // 21: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 22: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 23: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 24: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 25: try_.protocol.Controlled
-	(*Failure)(nil),                // 26: try_.protocol.Failure
-	(*Snapshot)(nil),               // 27: try_.protocol.Snapshot
-	(*ExecRecord)(nil),             // 28: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 29: try_.protocol.Facts
-	nil,                            // 30: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 31: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 32: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 33: try_.protocol.ControlRequest.Cluster
-	nil,                            // 34: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 35: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 36: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 37: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 38: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 39: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 40: try_.config.Campaign
+	(*Recorded)(nil),               // 10: try_.protocol.Recorded
+	(*PauseRequest)(nil),           // 11: try_.protocol.PauseRequest
+	(*Paused)(nil),                 // 12: try_.protocol.Paused
+	(*WriteTarget)(nil),            // 13: try_.protocol.WriteTarget
+	(*Fault)(nil),                  // 14: try_.protocol.Fault
+	(*Opened)(nil),                 // 15: try_.protocol.Opened
+	(*SkippedInput)(nil),           // 16: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 17: try_.protocol.WriteRecord
+	(*Converged)(nil),              // 18: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 19: try_.protocol.PeriodicChange
+	(*Health)(nil),                 // 20: try_.protocol.Health
+	(*Problem)(nil),                // 21: try_.protocol.Problem
+	(*Ended)(nil),                  // 22: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 23: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 24: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 25: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 26: try_.protocol.Controlled
+	(*Failure)(nil),                // 27: try_.protocol.Failure
+	(*Snapshot)(nil),               // 28: try_.protocol.Snapshot
+	(*ExecRecord)(nil),             // 29: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 30: try_.protocol.Facts
+	nil,                            // 31: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 32: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 33: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 34: try_.protocol.ControlRequest.Cluster
+	nil,                            // 35: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 36: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 37: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 38: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 39: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 40: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 41: try_.config.Campaign
+	(*Step)(nil),                   // 42: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	8,  // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	9,  // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	23, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
-	10, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
-	14, // 4: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	16, // 5: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	17, // 6: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	21, // 7: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	26, // 8: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	25, // 9: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
-	11, // 10: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
-	40, // 11: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	30, // 12: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	31, // 13: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
-	13, // 14: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	0,  // 15: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
-	12, // 16: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
-	15, // 17: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	1,  // 18: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	22, // 19: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	22, // 20: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	18, // 21: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	20, // 22: try_.protocol.Health.problems:type_name -> try_.protocol.Problem
-	2,  // 23: try_.protocol.Problem.kind:type_name -> try_.protocol.Problem.Kind
-	3,  // 24: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	19, // 25: try_.protocol.Ended.health:type_name -> try_.protocol.Health
-	32, // 26: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	24, // 27: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	24, // 28: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	33, // 29: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	24, // 30: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	24, // 31: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	34, // 32: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	35, // 33: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	4,  // 34: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	36, // 35: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	37, // 36: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	28, // 37: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	38, // 38: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	39, // 39: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	5,  // 40: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	41, // [41:41] is the sub-list for method output_type
-	41, // [41:41] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	24, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	11, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
+	15, // 4: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	17, // 5: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	18, // 6: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	22, // 7: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	27, // 8: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	26, // 9: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	12, // 10: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
+	10, // 11: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
+	41, // 12: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	31, // 13: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	32, // 14: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	14, // 15: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
+	42, // 16: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	0,  // 17: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
+	13, // 18: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
+	16, // 19: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	1,  // 20: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	23, // 21: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	23, // 22: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	19, // 23: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	21, // 24: try_.protocol.Health.problems:type_name -> try_.protocol.Problem
+	2,  // 25: try_.protocol.Problem.kind:type_name -> try_.protocol.Problem.Kind
+	3,  // 26: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	20, // 27: try_.protocol.Ended.health:type_name -> try_.protocol.Health
+	33, // 28: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	25, // 29: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	25, // 30: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	34, // 31: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	25, // 32: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	25, // 33: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	35, // 34: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	36, // 35: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	4,  // 36: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	37, // 37: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	38, // 38: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	29, // 39: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	39, // 40: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	40, // 41: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	5,  // 42: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -3590,8 +3737,13 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Response_Failed)(nil),
 		(*Response_Controlled)(nil),
 		(*Response_Paused)(nil),
+		(*Response_Recorded)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[17].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[4].OneofWrappers = []any{
+		(*Recorded_Created)(nil),
+		(*Recorded_Step)(nil),
+	}
+	file_try_sandbox_sandbox_proto_msgTypes[18].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -3606,7 +3758,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

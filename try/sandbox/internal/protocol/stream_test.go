@@ -11,7 +11,7 @@ import (
 
 func TestSendReplacesInvalidUTF8(t *testing.T) {
 	var line bytes.Buffer
-	NewWriter(&line).Send(&Ended{Output: []string{"a\xffb"}, Hint: "\xff\n"})
+	NewWriter(&line).Send(&Ended{Output: []string{"a\xffb"}, Detail: "\xff\n"})
 	if bytes.Count(line.Bytes(), []byte("\n")) != 1 {
 		t.Errorf("not one line: %q", &line)
 	}
@@ -19,7 +19,7 @@ func TestSendReplacesInvalidUTF8(t *testing.T) {
 	if err := protojson.Unmarshal(line.Bytes(), got); err != nil {
 		t.Fatal(err)
 	}
-	if want := (&Ended{Output: []string{"a\uFFFDb"}, Hint: "\uFFFD\n"}); !proto.Equal(got.GetEnded(), want) {
+	if want := (&Ended{Output: []string{"a\uFFFDb"}, Detail: "\uFFFD\n"}); !proto.Equal(got.GetEnded(), want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

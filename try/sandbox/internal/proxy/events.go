@@ -15,7 +15,7 @@ func (s *Session) event(q *request) *response {
 	}
 	isNew, isUpdate := q.Method == http.MethodPost && name != "" && s.events[name] == nil, q.Method == http.MethodPatch && s.events[name] != nil
 	if !isNew && !isUpdate {
-		s.storeEvents()
+		s.StoreEvents()
 	}
 	if s.readsEvents {
 		return s.Upstream.Do(q.upstream())
@@ -31,8 +31,8 @@ func (s *Session) event(q *request) *response {
 	return s.events[name]
 }
 
-// storeEvents performs the deferred writes of Events, and defers no more.
-func (s *Session) storeEvents() {
+// StoreEvents performs the deferred writes of Events, and defers no more.
+func (s *Session) StoreEvents() {
 	deferred := s.deferred
 	s.deferred, s.readsEvents = nil, true
 	for _, q := range deferred {

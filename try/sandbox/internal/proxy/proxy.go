@@ -39,7 +39,8 @@ type request struct {
 	user string
 }
 
-var resolver = &apirequest.RequestInfoFactory{APIPrefixes: sets.NewString("api", "apis"), GrouplessAPIPrefixes: sets.NewString("api")}
+// Resolver parses the path of a request.
+var Resolver = &apirequest.RequestInfoFactory{APIPrefixes: sets.NewString("api", "apis"), GrouplessAPIPrefixes: sets.NewString("api")}
 
 // Handle serves one request; see lockstep.ServeHTTP. Those of stubs have an administrator's permissions.
 func (p *Proxy) Handle(x *lockstep.Exchange) *response {
@@ -47,7 +48,7 @@ func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 	if p.Token != "" && subtle.ConstantTimeCompare([]byte(token), []byte(p.Token)) != 1 {
 		return textResponse(http.StatusUnauthorized, "the token in KUBECONFIG is required")
 	}
-	info, err := resolver.NewRequestInfo(x.Request)
+	info, err := Resolver.NewRequestInfo(x.Request)
 	if err != nil {
 		return textResponse(http.StatusBadRequest, err.Error())
 	}

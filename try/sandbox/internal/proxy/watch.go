@@ -158,7 +158,7 @@ func (s *Session) watch(q *request) *response {
 	s.host.Read(q.kind, q.info.Namespace, q.info.Name)
 	s.host.Accessed(health.Access{Resource: q.resource(), Served: q.isKnown(), Needed: true})
 	if q.info.Resource == "events" {
-		s.storeEvents()
+		s.StoreEvents()
 	}
 	if s.isExpired(q) {
 		return expiredResponse(q)

@@ -1,7 +1,6 @@
 package sandbox
 
 import (
-	"fmt"
 	"net/http"
 	"net/netip"
 	"path/filepath"
@@ -20,23 +19,32 @@ import (
 type appStub struct {
 	server
 	sandbox *sandbox
-	router  *application.Router
 	ports   []uint16
 }
 
-// openApplication sets up the cluster's network. It does nothing without a stub.
+// openRouter sets up the cluster's DNS and network, if the sandbox is isolated.
+func (s *sandbox) openRouter() error {
+	if !s.isolated {
+		return nil
+	}
+	if s.resolverErr = isolate.UseResolver(filepath.Join(s.private, resolvConf)); s.resolverErr != nil {
+		return nil
+	}
+	s.router = application.NewRouter(s.world)
+	s.router.API = s.serveAPI
+	return s.router.AddNetwork(nil)
+}
+
+// openApplication does nothing without a stub.
 func (s *sandbox) openApplication(command string) error {
 	if command == "" {
 		return nil
 	}
+	if s.router == nil {
+		return protocol.InputErrorf("app-stub cannot replace the resolver's configuration: %v", s.resolverErr)
+	}
 	s.app = &appStub{server: server{key: "app-stub", kind: appKind, command: command}, sandbox: s}
-	s.app.router = application.NewRouter(s.world, s.app)
-	if err := isolate.UseResolver(filepath.Join(s.private, resolvConf)); err != nil {
-		return protocol.InputErrorf("app-stub cannot replace the resolver's configuration: %v", err)
-	}
-	if err := s.app.router.AddNetwork(nil); err != nil {
-		return fmt.Errorf("setting up the network for app-stub: %w", err)
-	}
+	s.router.Handler = s.app
 	return nil
 }
 
@@ -70,7 +78,7 @@ func (s *sandbox) updateRoutes() error {
 	if _, err := s.snapshots.Refresh(); err != nil {
 		return err
 	}
-	if err := s.app.router.Update(s.snapshots.Objects(), s.app.ports); err != nil {
+	if err := s.router.Update(s.snapshots.Objects(), s.app.ports); err != nil {
 		return protocol.InputErrorf("app-stub: %v", err)
 	}
 	return nil

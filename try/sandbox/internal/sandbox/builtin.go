@@ -1,10 +1,14 @@
 package sandbox
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"path"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/controllers"
@@ -13,8 +17,9 @@ import (
 
 // builtIn is the state of the built-in controllers in one run.
 type builtIn struct {
-	deadline  time.Time // their next timer, or zero
-	isBlocked bool      // their next action keeps failing, and nothing has changed since
+	deadline   time.Time            // their next timer, or zero
+	isBlocked  bool                 // their next action keeps failing, and nothing has changed since
+	rejections map[types.UID]string // why it fails, by the owners of the object that it would create
 	// The result of isClusterPending, which holds for this version of the objects until the deadline.
 	isPending bool
 	version   uint64
@@ -67,6 +72,7 @@ func (r *run) stepCluster() *controllers.Act {
 	if r.builtIn.isBlocked || r.ctx.Err() != nil {
 		return nil
 	}
+	r.builtIn.rejections = nil
 	if r.errors.SetClusterError(""); !r.isClusterPending() {
 		return nil
 	}
@@ -89,6 +95,7 @@ func (r *run) stepCluster() *controllers.Act {
 	if code >= http.StatusBadRequest {
 		w.Message = apiserver.ErrorMessage(response)
 		r.errors.SetClusterError(fmt.Sprintf("the %s cannot %s %s %s: %s", act.Actor, act.Verb, act.Kind, path.Join(act.Namespace, act.Name), w.Message))
+		r.builtIn.rejections = rejectionsOf(act, w.Message)
 	} else if s.cluster.injecting != "" {
 		r.state.ClusterFaults = append(r.state.ClusterFaults, s.cluster.injecting)
 	}
@@ -102,6 +109,16 @@ func (r *run) stepCluster() *controllers.Act {
 	// A webhook may deny a request because its own read has failed.
 	r.builtIn.isBlocked = !w.Changed && !s.cluster.mayRetry(act) && r.session.FailedReads() == failedReads
 	return act
+}
+
+func rejectionsOf(act *controllers.Act, message string) map[types.UID]string {
+	var o metav1.PartialObjectMetadata
+	json.Unmarshal(act.Body, &o)
+	all := map[types.UID]string{}
+	for _, owner := range o.OwnerReferences {
+		all[owner.UID] = fmt.Sprintf("cannot %s a %s: %s", act.Verb, act.Kind, message)
+	}
+	return all
 }
 
 // isClusterPending reports whether the built-in controllers have work now, and notes their next

@@ -22,7 +22,7 @@ func (s *sandbox) openProxy() (err error) {
 	if s.address = lockstep.Loopback(proxyPort); !s.isolated {
 		s.address, s.proxy.Token = lockstep.Loopback(0), s.token
 	}
-	if s.tls, err = s.authority.ServerConfig("kubernetes.default.svc", "kubernetes.default", "kubernetes"); err != nil {
+	if s.tls, err = s.authority.ServerConfig("kubernetes.default.svc", "kubernetes.default.svc.cluster.local", "kubernetes.default", "kubernetes"); err != nil {
 		return err
 	}
 	listener, err := s.world.Listen(nil, s.address, s.serveAPI)
@@ -53,7 +53,7 @@ func (s *sandbox) kubeconfigAt(address netip.AddrPort, namespace string) []byte 
 // accountDir is in the private directory, and holds the files of the in-cluster configuration.
 const accountDir = "account"
 
-// resolvConf is in the private directory. It is mounted only for app-stub.
+// resolvConf is in the private directory.
 const resolvConf = "resolv.conf"
 
 // writeCredentials writes the kubeconfig and the in-cluster files of a controller in a namespace.

@@ -1,10 +1,15 @@
 package sandbox
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
+	"k8s.io/apimachinery/pkg/types"
+
+	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/health"
 	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -22,7 +27,10 @@ func (r *run) Responded(request string, code int, body []byte) {
 func (r *run) observeHealth() bool {
 	s, done := r.sandbox, int(r.state.StepsDone)
 	objects := s.snapshots.Objects()
-	unfinished := r.readiness.Observe(objects, s.isDeletion(done))
+	obstacles := sync.OnceValue(func() map[types.UID]string { return controllers.Obstacles(objects) })
+	unfinished := r.readiness.Observe(objects, s.isDeletion(done), func(uid types.UID) string {
+		return cmp.Or(r.builtIn.rejections[uid], obstacles()[uid])
+	})
 	last := len(s.workload) // expectations apply before the final deletions
 	for s.isDeletion(last) {
 		last--

@@ -40,7 +40,7 @@ type journal struct {
 	sent         uint32
 	hasConverged bool
 	attempts     *convergence.Tracker // of writes that change nothing
-	own          []string             // the controller's writes, for hints
+	own          []string             // the controller's writes, for Ended.detail
 	repeats      map[string]int       // of these, since the controller was last idle
 }
 

@@ -31,7 +31,7 @@ type wait struct {
 // loop drives the run until it is over. See docs/internals/run-loop.md.
 func (r *run) loop() {
 	for r.settle() {
-		if !r.act() && r.ctx.Err() == nil {
+		if !r.act() && !r.serveClient() && r.ctx.Err() == nil {
 			r.jumpOrConverge()
 		}
 	}
@@ -147,6 +147,10 @@ func (r *run) beginStage() {
 func (r *run) converge() {
 	now := r.Now()
 	if r.checkRenewals(); r.ctx.Err() != nil {
+		return
+	}
+	if r.request.RecordAt != "" {
+		r.awaitClient()
 		return
 	}
 	if r.interference != nil {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,6 +14,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/manifest"
 	"stopgap.dev/sandbox/internal/podfiles"
+	"stopgap.dev/sandbox/internal/process"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -19,16 +22,21 @@ import (
 type pods struct {
 	processes   []*protocol.Process
 	containers  []podfiles.Container // one for each process; empty containers without a Deployment
+	deployments []*ownDeployment     // likewise; nil without one
 	namespace   string               // of the first container
 	account     string               // in the syntax of Campaign.service_account
 	warning     string               // why the bundle's RBAC is not applied
 	notRun      []string             // the names of init containers
+	files       map[string]string    // see imageLinks
 	certificate map[string][]byte    // of the webhooks, by file name
 }
 
 // choosePods finds each process's container in the bundle.
-func (s *sandbox) choosePods(processes []*protocol.Process) error {
-	s.pods = pods{processes: processes, containers: make([]podfiles.Container, len(processes))}
+func (s *sandbox) choosePods(processes []*protocol.Process) (err error) {
+	s.pods = pods{processes: processes, containers: make([]podfiles.Container, len(processes)), deployments: make([]*ownDeployment, len(processes))}
+	if s.pods.files, err = imageLinks(processes); err != nil {
+		return err
+	}
 	idle, accounts := slices.Clone(s.input.Deployments), map[string]bool{}
 	for i, p := range processes {
 		if len(s.input.Deployments) == 0 && p.GetDeployment() == "" && p.GetContainer() == "" {
@@ -39,6 +47,10 @@ func (s *sandbox) choosePods(processes []*protocol.Process) error {
 			return err
 		}
 		idle = slices.DeleteFunc(idle, func(other *manifest.Manifest) bool { return other == m })
+		s.pods.deployments[i] = &ownDeployment{Manifest: m}
+		if at := slices.IndexFunc(s.pods.deployments, func(d *ownDeployment) bool { return d.Manifest == m }); at < i {
+			s.pods.deployments[i] = s.pods.deployments[at]
+		}
 		c := &s.pods.containers[i]
 		template, _ := json.Marshal(fieldOf(m.Object.Object, "spec", "template"))
 		if err := json.Unmarshal(template, &c.Pod); err != nil {
@@ -114,7 +126,9 @@ func (s *sandbox) commandLine(q *protocol.RunRequest, replica int) ([]string, ma
 		if p.Args != nil {
 			c.Spec.Args = nil
 		}
-		c.Pod.Name = fmt.Sprint(c.Pod.Name, "-", replica)
+		if d := s.pods.deployments[i]; d != nil {
+			c.Pod.Name, c.Pod.UID = d.pod(replica)
+		}
 		c.Overrides = map[string]string{}
 		for _, pair := range p.Env {
 			name, value, _ := strings.Cut(pair, "=")
@@ -124,6 +138,11 @@ func (s *sandbox) commandLine(q *protocol.RunRequest, replica int) ([]string, ma
 		arguments, variables, err := c.Prepare(s.snapshots.Objects(), s.volumeRoot(replica, i))
 		if err != nil {
 			return nil, nil, protocol.InputErrorf("container %s: %v", c.Spec.Name, err)
+		}
+		if directory := s.pods.workingDir(i); directory != "" {
+			if own, err = inDirectory(directory, own); err != nil {
+				return nil, nil, err
+			}
 		}
 		command := slices.Concat(own, arguments, p.Args.GetWords(), p.ExtraArgs)
 		if len(s.pods.processes) == 1 {
@@ -138,6 +157,35 @@ func (s *sandbox) commandLine(q *protocol.RunRequest, replica int) ([]string, ma
 		script += fmt.Sprintf(processScript, shellWords(append(words, command...)), i+1)
 	}
 	return []string{"sh", "-c", script + "wait"}, q.Environment, nil
+}
+
+// initNote returns a clause about the init containers, which starts with "; ", or "".
+func (p *pods) initNote() string {
+	if len(p.notRun) == 0 {
+		return ""
+	}
+	return "; the sandbox does not run its init container " + strings.Join(p.notRun, " or ")
+}
+
+// workingDir returns "" for the current directory.
+func (p *pods) workingDir(process int) string {
+	return cmp.Or(p.processes[process].GetWorkingDir(), p.containers[process].Spec.WorkingDir)
+}
+
+// inDirectory returns a command that runs another one in a directory. The files that it names remain
+// those of the current one.
+func inDirectory(directory string, command []string) ([]string, error) {
+	program, err := process.FindExecutable(command[0])
+	if err != nil {
+		return nil, notStarted(command[0], err)
+	}
+	command = append([]string{program}, command[1:]...)
+	for i, word := range command {
+		if about, err := os.Stat(word); err == nil && about.Mode().IsRegular() {
+			command[i], _ = filepath.Abs(word)
+		}
+	}
+	return append([]string{"sh", "-c", `cd "$0" && exec "$@"`, directory}, command...), nil
 }
 
 // Several processes run under one shell. It forwards SIGTERM, and otherwise exits with the first of

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/manifest"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -27,6 +28,9 @@ func (s *sandbox) populate(q *protocol.OpenRequest) (string, error) {
 	state := &protocol.Snapshot{Logs: map[string]string{}}
 	late, err := s.applyInStages(requests, state)
 	if err != nil {
+		return "", err
+	}
+	if err := s.hideOwnPods(state); err != nil {
 		return "", err
 	}
 	if err := s.mountVolumes(); err != nil {
@@ -120,9 +124,14 @@ func (s *sandbox) applyInStages(requests []*userRequest, state *protocol.Snapsho
 			if !isLate {
 				err = s.applyInitial(a)
 			}
-			if isLate || err == errNoWebhook {
+			if isLate || isNoWebhook(err) {
 				late = append(late, a)
 			} else if err != nil {
+				return nil, err
+			}
+		}
+		if stage == 0 {
+			if err := s.createOwnDeployments(); err != nil {
 				return nil, err
 			}
 		}
@@ -133,7 +142,7 @@ func (s *sandbox) applyInStages(requests []*userRequest, state *protocol.Snapsho
 	return late, nil
 }
 
-// applyInitial returns errNoWebhook if the request needs a webhook that is not being served.
+// applyInitial returns a noWebhook if the request needs a webhook that is not being served.
 func (s *sandbox) applyInitial(a *userRequest) error {
 	if a.subresource != "" && !s.created[a.source] {
 		return nil
@@ -143,7 +152,7 @@ func (s *sandbox) applyInitial(a *userRequest) error {
 	case err != nil:
 		return err
 	case isWebhookUnavailable(code, response):
-		return errNoWebhook
+		return noWebhook(a.origin + ": " + apiserver.ErrorMessage(response))
 	case code < http.StatusBadRequest:
 		s.created[a.source] = true
 	case a.source.Source == manifest.InDirectory && a.subresource == "":
@@ -154,7 +163,15 @@ func (s *sandbox) applyInitial(a *userRequest) error {
 	return nil
 }
 
-var errNoWebhook = protocol.InputErrorf("the controller's webhook does not respond; check that it serves every configured path")
+// noWebhook is the API server's message about a webhook that it could not call.
+type noWebhook string
+
+func (e noWebhook) Error() string { return string(e) }
+
+func isNoWebhook(err error) bool {
+	_, is := err.(noWebhook)
+	return is
+}
 
 // converge runs the built-in controllers until they have no work left.
 func (s *sandbox) converge(state *protocol.Snapshot) error {

@@ -20,8 +20,8 @@ func (s *sandbox) openNetwork() (err error) {
 	if _, err := s.world.Listen(s.network, s.address, s.serveAPI); err != nil {
 		return err
 	}
-	if s.app != nil {
-		return s.app.router.AddNetwork(s.network)
+	if s.router != nil {
+		return s.router.AddNetwork(s.network)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -54,6 +55,7 @@ type run struct {
 	unmet      map[int][]string // expectations, by step
 	fired      bool             // for the faults that the proxy does not inject
 
+	recorder     *recorder    // nil unless a client replaces the workload
 	interference *userRequest // is due at the next convergence point
 
 	hasAppFiles bool // at any time in the run
@@ -79,7 +81,7 @@ func (r *run) Now() time.Time { return r.sandbox.world.Now() }
 
 // run executes a request and sends its responses, unless it returns an error.
 func (s *sandbox) run(q *protocol.RunRequest) error {
-	for isCautious := false; ; isCautious = true {
+	for isCautious := q.RecordAt != ""; ; isCautious = true {
 		r, err := s.begin(q, isCautious)
 		if err != nil {
 			return err
@@ -94,7 +96,7 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 			r.reportEnd(protocol.Ended_Reason(reason))
 			return nil
 		} else if cause != errLeaseOverrun {
-			return cause
+			return r.withLog(cause)
 		}
 	}
 }
@@ -154,8 +156,8 @@ func (s *sandbox) endWorld() {
 	s.world.Close()
 	s.upstream.CloseWebhooks()
 	s.stopRelays()
-	if s.app != nil {
-		s.app.router.Reset()
+	if s.router != nil {
+		s.router.Reset()
 	}
 }
 
@@ -247,17 +249,29 @@ func (r *run) longestWait() time.Duration {
 func (r *run) reportEnd(reason protocol.Ended_Reason) {
 	first, session := r.replicas[0], r.session
 	code, lines := first.process.ExitCode(), first.output.Lines(20)
-	if reason == protocol.Ended_FINISHED && r.isStuck(lines) {
-		reason = protocol.Ended_TIMEOUT
-	}
 	r.flush()
 	r.sandbox.out.Send(&protocol.Ended{
 		Reason: reason, Code: int32(code), Snapshot: r.name, Ms: r.Now().Sub(r.began).Milliseconds(),
-		Output: lines, Hint: r.hintAt(reason, code, lines), Health: r.healthAt(reason),
+		Output: lines, Detail: r.detailAt(reason), Health: r.healthAt(reason),
 		Watched: session.Watched(), Notified: session.Notified(), StaleReadable: session.StaleReadable(),
 		StreamsLists: session.StreamsLists(), ReadDirectly: session.ReadDirectly(),
 		FaultFired: r.fired || session.Fired(), Restarts: r.restarts,
 		LongestWaitMs: r.longestWait().Milliseconds(), WasPreempted: r.sandbox.world.WasPreempted,
-		Log: r.log.save(r.sandbox.dir, session.Trace),
+		Log: r.saveLog(),
 	})
+}
+
+// detailAt returns the value of Ended.detail.
+func (r *run) detailAt(reason protocol.Ended_Reason) string {
+	switch {
+	case reason == protocol.Ended_EXITED:
+		return strings.TrimPrefix(r.sandbox.pods.initNote(), "; ")
+	case reason != protocol.Ended_TIMEOUT:
+		return ""
+	case r.startup.phase == beforeFirstRequest:
+		return "it requested no resource from the API server"
+	case len(r.journal.own) == 0:
+		return "it made no writes"
+	}
+	return fmt.Sprintf("it made %d writes, most recently %s", len(r.journal.own), strings.Join(r.latest(), ", "))
 }

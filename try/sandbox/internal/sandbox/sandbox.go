@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/application"
 	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/lockstep"
@@ -47,30 +48,33 @@ type sandbox struct {
 	network             *isolate.Network     // the second network namespace, created on demand
 	serverPorts         []uint16             // of the dependency and the application stub
 	relays              []*lockstep.Listener // of those ports, in the second namespace
+	router              *application.Router  // nil without cluster DNS
+	resolverErr         error                // why there is none in an isolated sandbox
 	interceptDependency bool                 // whether the controller runs in it
 
-	authority        *pki.Authority
-	account          account
-	inputs           []*unstructured.Unstructured // the objects in the user's files
-	server           *apiserver.Server
-	world            *lockstep.World
-	upstream         *upstream.Client
-	entropy          *rand.Rand // seeds the programs of the current run
-	dump             string     // the digest of the dependency's last dump
-	proxy            *proxy.Proxy
-	kinds            *apiserver.Kinds
-	snapshots        *snapshot.Store
-	dependency       *dependency
-	stubs            *stubFiles
-	app              *appStub // nil without app-stub
-	cluster          *cluster
-	execStub         string
-	webhookPorts     []int64
-	mayCertify       bool   // see installsCertificate
-	needsCertificate bool   // whether the controller has attempted such a write
-	start            string // ID of the initial snapshot
-	workload         [][]*userRequest
-	manual           *manual // nil before the first ControlRequest
+	authority         *pki.Authority
+	account           account
+	inputs            []*unstructured.Unstructured // the objects in the user's files
+	server            *apiserver.Server
+	world             *lockstep.World
+	upstream          *upstream.Client
+	entropy           *rand.Rand // seeds the programs of the current run
+	dump              string     // the digest of the dependency's last dump
+	proxy             *proxy.Proxy
+	kinds             *apiserver.Kinds
+	snapshots         *snapshot.Store
+	dependency        *dependency
+	stubs             *stubFiles
+	app               *appStub // nil without app-stub
+	cluster           *cluster
+	execStub          string
+	webhookPorts      []int64
+	webhookNamespaces []string // of the webhooks' Services
+	mayCertify        bool     // see installsCertificate
+	needsCertificate  bool     // whether the controller has attempted such a write
+	start             string   // ID of the initial snapshot
+	workload          [][]*userRequest
+	manual            *manual // nil before the first ControlRequest
 
 	input     *manifest.Input
 	created   map[*manifest.Manifest]bool // the initial objects that were not skipped
@@ -150,7 +154,10 @@ func (s *sandbox) startControlPlane(ctx context.Context, q *protocol.OpenRequest
 		return err
 	}
 	s.upstream.Server = s.server
-	return s.openProxy()
+	if err := s.openProxy(); err != nil {
+		return err
+	}
+	return s.openRouter()
 }
 
 // prepare validates the input and creates the initial snapshot.
@@ -249,6 +256,9 @@ func (s *sandbox) limits() []string {
 	}
 	if !s.isolated {
 		limits = append(limits, "the controller can reach the host's network, and runs cannot execute in parallel; "+namespacesRemedy)
+	}
+	if s.resolverErr != nil {
+		limits = append(limits, fmt.Sprintf("kubernetes.default.svc does not resolve: %v", s.resolverErr))
 	}
 	if !s.hasAccount {
 		limits = append(limits, "in-cluster configuration is unavailable; the controller must use KUBECONFIG")

@@ -1,8 +1,10 @@
 package sandbox
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +14,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/podfiles"
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // volumeRoot returns the directory with the volumes of a replica's process. Both count from 0.
@@ -39,8 +42,8 @@ func (s *sandbox) volumeLinks() map[string]string {
 	return links
 }
 
-// mountVolumes makes the volumes appear at their mount paths, where that is possible. It also notes
-// the certificates that the bundle came with, which the sandbox's own replaces.
+// mountVolumes makes the volumes and the image's files appear at their paths; see isolate.Link. It also
+// notes the certificates that the bundle came with, which the sandbox's own replaces.
 func (s *sandbox) mountVolumes() error {
 	for i := range s.pods.containers {
 		c := &s.pods.containers[i]
@@ -49,12 +52,37 @@ func (s *sandbox) mountVolumes() error {
 	if !s.isolated {
 		return nil
 	}
-	for path, target := range s.volumeLinks() {
-		if err := isolate.Link(path, target, s.private); err != nil {
-			return fmt.Errorf("providing the volume at %s: %w", path, err)
+	links := s.volumeLinks()
+	maps.Copy(links, s.pods.files)
+	for _, path := range slices.Sorted(maps.Keys(links)) {
+		if err := isolate.Link(path, links[path], s.private); err != nil {
+			return fmt.Errorf("providing %s: %w", path, err)
+		}
+	}
+	current, _ := os.Getwd()
+	for i := range s.pods.processes {
+		if _, err := os.Stat(cmp.Or(s.pods.workingDir(i), current)); err != nil {
+			if err := isolate.Link(filepath.Clean(s.pods.workingDir(i)), current, s.private); err != nil {
+				return fmt.Errorf("providing the working directory: %w", err)
+			}
 		}
 	}
 	return nil
+}
+
+// imageLinks maps the absolute path of each of the processes' files to its source.
+func imageLinks(processes []*protocol.Process) (map[string]string, error) {
+	links := map[string]string{}
+	for _, p := range processes {
+		for _, pair := range p.Files {
+			source, path, _ := strings.Cut(pair, ":")
+			if _, err := os.Stat(source); err != nil {
+				return nil, protocol.InputErrorf("files: %s: %v", pair, errors.Unwrap(err))
+			}
+			links[filepath.Clean(path)], _ = filepath.Abs(source)
+		}
+	}
+	return links, nil
 }
 
 // linkTemporaryVolumes makes the volumes below /tmp appear in the controller's TMPDIR as well. An

@@ -36,7 +36,7 @@ func (s *sandbox) trustWebhooks(input *manifest.Input) error {
 		for _, config := range serviceConfigs(m.Object) {
 			config["caBundle"] = base64.StdEncoding.EncodeToString(s.authority.Certificate)
 			namespace, name := fmt.Sprint(fieldOf(config, "service", "namespace")), fmt.Sprint(fieldOf(config, "service", "name"))
-			names = append(names, name+"."+namespace+".svc")
+			names, s.webhookNamespaces = append(names, name+"."+namespace+".svc"), append(s.webhookNamespaces, namespace)
 			port := targetPort(s.inputs, namespace, name, cmp.Or(integer(fieldOf(config, "service", "port")), 443))
 			if i < initial && !slices.Contains(s.webhookPorts, port) {
 				s.webhookPorts = append(s.webhookPorts, port)

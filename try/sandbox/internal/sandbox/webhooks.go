@@ -48,7 +48,7 @@ func (s *sandbox) populateWithWebhooks(q *protocol.OpenRequest, requests []*user
 
 // admitInitial is one attempt of populateWithWebhooks, from the snapshot with the given name. It
 // leaves the built-in controllers' work to the first run, because a Pod's effects must not be undone.
-func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []*userRequest, mayCertify bool) error {
+func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []*userRequest, mayCertify bool) (err error) {
 	s.mayCertify = mayCertify
 	r, err := s.begin(&protocol.RunRequest{
 		Snapshot: name, Command: s.pods.processes[0].Command, Environment: q.Environment, TimeoutMs: 60000,
@@ -57,7 +57,10 @@ func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []
 	if err != nil {
 		return err
 	}
-	defer r.end()
+	defer func() {
+		r.end()
+		err = r.withLog(err)
+	}()
 	for _, port := range s.webhookPorts {
 		if err := r.awaitPort(port); err != nil {
 			return err
@@ -75,7 +78,7 @@ func (s *sandbox) admitInitial(q *protocol.OpenRequest, name string, requests []
 // installsCertificate reports whether a write stores the controller's certificate or makes the API
 // server trust it. It is false once the first object is sent, so that no reconcile has an effect.
 func (s *sandbox) installsCertificate(resource, namespace, name string) bool {
-	isCertificate := s.isMounted("Secret", namespace, name) || strings.Contains(name, "webhook")
+	isCertificate := s.isMounted("Secret", namespace, name) || slices.Contains(s.webhookNamespaces, namespace)
 	if !(resource == "secrets" && isCertificate || resource == "customresourcedefinitions" || strings.HasSuffix(resource, "webhookconfigurations")) {
 		return false
 	}
@@ -89,7 +92,10 @@ func (r *run) applyWhenServed(a *userRequest) error {
 	for wait := 100 * time.Millisecond; ; wait *= 2 {
 		isFirst := s.mayCertify
 		s.mayCertify = false
-		if err := s.applyInitial(a); err != errNoWebhook || !isFirst || wait > s.horizon/8 || len(s.webhookPorts) == 0 {
+		if err := s.applyInitial(a); !isNoWebhook(err) || !isFirst || wait > s.horizon/8 || len(s.webhookPorts) == 0 {
+			if isNoWebhook(err) {
+				return protocol.InputErrorf("%v", err)
+			}
 			return err
 		}
 		s.mayCertify = true
@@ -119,12 +125,12 @@ func (r *run) awaitPort(port int64) error {
 			break
 		}
 	}
-	reason := "if it listens on another port, set that as targetPort in the webhook's Service; to test without webhooks, leave out their configurations"
+	reason := fmt.Sprintf("it still does not listen there after %v", r.Now().Sub(r.began).Round(time.Minute))
 	if p := one.process; p.Exited() {
-		reason = fmt.Sprintf("it exited with code %d: %s", p.ExitCode(), r.hintAt(protocol.Ended_EXITED, p.ExitCode(), one.output.Lines(20)))
+		reason = fmt.Sprintf("it exited with code %d%s", p.ExitCode(), r.sandbox.pods.initNote())
 	}
 	lines := append([]string{reason}, one.output.Lines(10)...)
-	return protocol.InputErrorf("the controller serves no webhook at port %d: %s", port, strings.Join(lines, "\n  "))
+	return protocol.InputErrorf("the controller serves no webhook at port %d, the targetPort of its Service: %s", port, strings.Join(lines, "\n  "))
 }
 
 func (one *replica) listensAt(port int64) (isListening bool) {

@@ -97,15 +97,20 @@ func (s *sandbox) planNamed(verb, what string, body []byte) ([]*userRequest, err
 		return nil, protocol.InputErrorf("%s %s: %v", verb, what, err)
 	}
 	a := &userRequest{verb: verb, kind: mapping.GroupVersionKind, resource: mapping.Resource, name: parts[len(parts)-1], body: body, origin: verb + " " + what}
-	if isNamespaced := mapping.Scope.Name() == meta.RESTScopeNameNamespace; isNamespaced {
-		a.namespace = s.namespace
-		if len(parts) == 3 {
+	if mapping.Scope.Name() == meta.RESTScopeNameNamespace { // like kubectl, it ignores a namespace otherwise
+		if a.namespace = s.namespace; len(parts) == 3 {
 			a.namespace = parts[1]
 		}
-	} else if len(parts) == 3 {
-		return nil, protocol.InputErrorf("%s %s: %s is not namespaced", verb, what, mapping.GroupVersionKind.Kind)
 	}
-	return []*userRequest{a}, nil
+	var merge map[string]json.RawMessage
+	if json.Unmarshal(body, &merge); merge["status"] == nil || !s.kinds.HasStatus(a.resource) {
+		return []*userRequest{a}, nil
+	}
+	status := *a
+	if status.subresource = "status"; len(merge) == 1 {
+		return []*userRequest{&status}, nil
+	}
+	return []*userRequest{a, &status}, nil
 }
 
 func (s *sandbox) planApply(manifests []*manifest.Manifest) ([]*userRequest, error) {

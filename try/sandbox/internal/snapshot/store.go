@@ -63,8 +63,8 @@ func NewStore(dir string, s *apiserver.Server) (*Store, error) {
 	return &Store{dir: dir, server: s, objects: objectSet{}, hidden: objectSet{}, saved: map[string]bool{}}, nil
 }
 
-// HideExisting hides each current object, except Namespaces, until it is next written.
-func (w *Store) HideExisting() error {
+// Hide hides each selected object until it is next written.
+func (w *Store) Hide(selects func(*unstructured.Unstructured) bool) error {
 	if err := w.server.Sync(); err != nil {
 		return err
 	}
@@ -74,12 +74,17 @@ func (w *Store) HideExisting() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for key, o := range w.objects {
-		if apiserver.ResourceOfKey(key) != "namespaces" {
+		if selects(o.Parsed) {
 			w.hidden[key], w.hiddenID, w.encoded = o, "", nil
 			delete(w.objects, key)
 		}
 	}
 	return nil
+}
+
+// HideExisting hides all objects except Namespaces.
+func (w *Store) HideExisting() error {
+	return w.Hide(func(o *unstructured.Unstructured) bool { return o.GetKind() != "Namespace" })
 }
 
 // Refresh returns the visible objects created or modified since the previous call or restore, in

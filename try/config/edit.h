@@ -1,7 +1,7 @@
-// Writes rules in the syntax of a project file.
+// Adds rules and workloads to the text of a project file.
 
-#ifndef TRY_CONFIG_FINDINGS_H_
-#define TRY_CONFIG_FINDINGS_H_
+#ifndef TRY_CONFIG_EDIT_H_
+#define TRY_CONFIG_EDIT_H_
 
 #include <string>
 #include <vector>
@@ -21,6 +21,11 @@ absl::StatusOr<std::string> WithRules(const std::string& text, const std::string
                                       const std::vector<std::string>& matches,
                                       const std::string& reason);
 
+// Likewise adds a workload named `key`, with the `apply` and `steps` of `workload`. Errors: as
+// above, and if the name is malformed or in use, or the top level is the file's only workload.
+absl::StatusOr<std::string> WithWorkload(const std::string& text, const std::string& name,
+                                         const std::string& key, const Campaign& workload);
+
 }  // namespace try_::config
 
-#endif  // TRY_CONFIG_FINDINGS_H_
+#endif  // TRY_CONFIG_EDIT_H_

@@ -1,0 +1,17 @@
+// `stopgap check`: executes only the runs without faults. See docs/try/debugging.md.
+
+#ifndef TRY_CHECK_H_
+#define TRY_CHECK_H_
+
+#include "absl/status/statusor.h"
+#include "try/options.h"
+
+namespace try_ {
+
+// Prints and saves each workload's reference run, and prints its plan. Returns the exit code that
+// `try` would have if it found nothing. Errors: as RunTry.
+absl::StatusOr<int> RunCheck(const CheckOptions& options);
+
+}  // namespace try_
+
+#endif  // TRY_CHECK_H_

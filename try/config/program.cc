@@ -1,0 +1,221 @@
+#include "try/config/program.h"
+
+#include <filesystem>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+
+namespace try_::config {
+namespace {
+
+using Path = std::filesystem::path;
+using Words = std::vector<std::string>;
+
+bool Exists(const Path& path) {
+  std::error_code error;
+  return std::filesystem::exists(path, error);
+}
+
+bool IsDirectory(const Path& path) {
+  std::error_code error;
+  return std::filesystem::is_directory(path, error);
+}
+
+// Resolves dots and removes a final slash.
+std::string Cleaned(const Path& path) {
+  const Path normal = path.lexically_normal();
+  return normal.has_filename() || !normal.has_relative_path() ? normal : normal.parent_path();
+}
+
+// Returns the lines of a Dockerfile or a Makefile, with continued ones joined.
+Words LinesOf(const std::string& text) {
+  return absl::StrSplit(absl::StrReplaceAll(text, {{"\\\n", " "}, {"\\\r\n", " "}}), '\n');
+}
+
+// Splits the JSON or the shell form of an instruction's arguments.
+Words WordsOf(const std::string& text) {
+  const Yaml list = Yaml::parse(text, nullptr, /*allow_exceptions=*/false);
+  if (list.is_array()) return TextsAt(list, {});
+  return absl::StrSplit(absl::StrReplaceAll(text, {{"\"", ""}}), absl::ByAnyChar(" \t\r"),
+                        absl::SkipEmpty());
+}
+
+// The last stage of a Dockerfile.
+struct Image {
+  std::string dockerfile, working_dir = "/";
+  Words entrypoint = {}, arguments = {};
+  std::map<std::string, std::string> copies = {};  // Paths in the repository, by absolute path.
+  Words absent = {};  // The sources of other copies from the repository.
+};
+
+// `stages` has the working directories of earlier stages, which usually hold the repository.
+void AddCopies(Words words, const std::set<std::string>& stages, Image& image) {
+  const bool is_from_stage =
+      absl::c_any_of(words, [](const std::string& word) { return word.starts_with("--from"); });
+  std::erase_if(words, [](const std::string& word) { return word.starts_with("--"); });
+  for (size_t i = 0; i + 1 < words.size(); ++i) {
+    std::string source = is_from_stage ? "" : Cleaned("./" + words[i]);
+    for (const std::string& stage : stages) {
+      if (is_from_stage && words[i].starts_with(stage + "/"))
+        source = Cleaned(words[i].substr(stage.size() + 1));
+    }
+    if (source.empty()) continue;
+    const Path nearby = Cleaned(Path(DirectoryOf(image.dockerfile)) / source);
+    if (!Exists(source) && Exists(nearby)) source = nearby;
+    Path target = (Path(image.working_dir) / words.back()).lexically_normal();
+    if (!IsDirectory(source) && !target.has_filename()) target /= Path(source).filename();
+    if (Exists(source) && Cleaned(target) != "/") {
+      image.copies.emplace(Cleaned(target), source);
+    } else if (!is_from_stage && !Exists(source)) {
+      image.absent.push_back(absl::StrCat(source, " to ", Cleaned(target)));
+    }
+  }
+}
+
+Image ImageOf(const std::string& dockerfile, const std::string& text) {
+  Image image = {dockerfile};
+  std::set<std::string> stages;
+  for (const std::string& line : LinesOf(text)) {
+    const std::pair<std::string, std::string> parts =
+        absl::StrSplit(absl::StripAsciiWhitespace(line), absl::MaxSplits(' ', 1));
+    const std::string instruction = absl::AsciiStrToUpper(parts.first);
+    const Words words = WordsOf(parts.second);
+    if (words.empty()) continue;
+    if (instruction == "FROM") stages.insert(std::exchange(image, {dockerfile}).working_dir);
+    if (instruction == "WORKDIR") image.working_dir = Cleaned(Path(image.working_dir) / words[0]);
+    if (instruction == "ENTRYPOINT") image.entrypoint = words;
+    if (instruction == "CMD") image.arguments = words;
+    if (instruction == "COPY" || instruction == "ADD") AddCopies(words, stages, image);
+  }
+  return image;
+}
+
+// Returns the words that start a container, except for the container's own `args`.
+Words StartOf(const Image& image, const Yaml& container) {
+  Words words = TextsAt(container, {"command"});
+  if (!words.empty()) return words;
+  words = image.entrypoint;
+  if (At(container, {"args"}).empty()) absl::c_copy(image.arguments, std::back_inserter(words));
+  return words;
+}
+
+std::string ProgramName(const Words& command) {
+  return command.empty() ? "" : Path(command[0]).filename();
+}
+
+// Prefers an image whose program the container's command or image names, then one near the root.
+Image FindImage(const Repository& files, const Yaml& container) {
+  const std::string name = ProgramName(TextsAt(container, {"command"}));
+  std::set<std::tuple<bool, bool, size_t, std::string>> candidates;
+  for (const auto& [path, text] : files) {
+    if (!IsDockerfile(path) || IsTestPath(path) || IsSamplePath(path)) continue;
+    const std::string own = ProgramName(StartOf(ImageOf(path, text), {}));
+    const bool is_named =
+        name.empty() ? absl::StrContains(TextAt(container, {"image"}), own) : own == name;
+    candidates.emplace(own.empty(), !is_named, path.size(), path);
+  }
+  if (candidates.empty()) return {};
+  const std::string& path = std::get<3>(*candidates.begin());
+  return ImageOf(path, files.at(path));
+}
+
+// Returns the directory of each package that a `go build` in the text names, with its output's
+// name.
+std::multimap<std::string, std::string> GoBuildsIn(const std::string& text) {
+  std::multimap<std::string, std::string> builds;
+  for (const std::string& line : LinesOf(text)) {
+    const Words words = WordsOf(line);
+    std::string output;
+    for (auto at = absl::c_find(words, "build"); at != words.end() && ++at != words.end();) {
+      if (at[-1] == "-o") {
+        output = Path(*at).filename();
+      } else if (!output.empty() && (at->ends_with(".go") || at->starts_with(".")) && Exists(*at)) {
+        builds.emplace(Cleaned(at->ends_with(".go") ? DirectoryOf(*at) : *at), output);
+      }
+    }
+  }
+  return builds;
+}
+
+// Returns the directory of the main package, or "".
+std::string FindGoPackage(const Repository& files, const Image& image, const std::string& name,
+                          Words& doubts) {
+  enum Evidence : uint8_t { kBuiltWithName, kHasName, kBuiltInImage, kConventional, kOther };
+  std::set<std::tuple<Evidence, size_t, std::string>> candidates;
+  for (const auto& [path, text] : files) {
+    if (IsTestPath(path) || IsSamplePath(path) || IsYamlFile(path)) continue;
+    if (!path.ends_with("main.go")) {
+      for (const auto& [directory, output] : GoBuildsIn(text)) {
+        if (output == name || path == image.dockerfile)
+          candidates.emplace(output == name ? kBuiltWithName : kBuiltInImage,
+                             path == image.dockerfile ? 0 : directory.size(), directory);
+      }
+    } else if (absl::StrContains("\n" + text, "\npackage main") &&
+               !absl::StrContains(text, "func main() {}")) {
+      const std::string directory = DirectoryOf(path);
+      const bool is_conventional = directory == "." || directory == "cmd" ||
+                                   Mentions(directory, {"manager", "operator", "controller"});
+      candidates.emplace(Path(directory).filename() == name ? kHasName
+                         : is_conventional                  ? kConventional
+                                                            : kOther,
+                         directory.size(), directory);
+    }
+  }
+  if (candidates.empty()) return "";
+  const auto& [evidence, size, directory] = *candidates.begin();
+  if (evidence >= kConventional && candidates.size() > 1)
+    doubts.push_back("no Dockerfile or Makefile shows which Go package the container runs");
+  return directory;
+}
+
+}  // namespace
+
+Program FindProgram(const Repository& files, const Yaml& container) {
+  Image image = FindImage(files, container);
+  Words command = StartOf(image, container);
+  const std::string name = ProgramName(command);
+  Program program;
+  const std::string package =
+      Exists("go.mod") ? FindGoPackage(files, image, name, program.doubts) : "";
+  std::string binary;
+  if (!package.empty()) {
+    program.build = "go build -o bin/manager " + (package == "." ? "." : "./" + package);
+    binary = "bin/manager";
+  } else if (Exists("Cargo.toml") && !name.empty()) {
+    program.build = "cargo build --release --bin " + name;
+    binary = "target/release/" + name;
+  } else if (!command.empty()) {
+    program.doubts.push_back(
+        "this is the image's command; its program and libraries must be installed here");
+  }
+  if (!binary.empty()) {
+    // One word keeps the rest of the container's own command.
+    if (command.empty() || !At(container, {"command"}).empty()) command.resize(1);
+    command[0] = binary;
+    std::erase_if(image.copies, [&](const auto& copy) {
+      return Path(copy.first).filename() == name && !IsDirectory(copy.second);
+    });
+    std::erase_if(image.absent,
+                  [&](const std::string& copy) { return copy.ends_with("/" + name); });
+  }
+  program.process.mutable_command()->Assign(command.begin(), command.end());
+  for (const auto& [target, source] : image.copies)
+    program.process.add_files(absl::StrCat(source, ":", target));
+  if (!image.copies.empty() && At(container, {"workingDir"}).is_null())
+    program.process.set_working_dir(image.working_dir);
+  for (const std::string& copy : image.absent) {
+    program.doubts.push_back(
+        absl::StrCat(image.dockerfile, " also copies ", copy, ", but the former does not exist"));
+  }
+  return program;
+}
+
+}  // namespace try_::config

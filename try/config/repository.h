@@ -1,0 +1,36 @@
+// The files of the operator's repository in the working directory, for `stopgap init`.
+
+#ifndef TRY_CONFIG_REPOSITORY_H_
+#define TRY_CONFIG_REPOSITORY_H_
+
+#include <initializer_list>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "try/config/yaml.h"
+
+namespace try_::config {
+
+using Repository = std::map<std::string, std::string>;  // Contents by relative path.
+
+// Reads the YAML files, Dockerfiles, Makefiles and each main.go, except for those of dependencies.
+Repository ReadRepository();
+
+// These classify a path by the conventions of kubebuilder, operator-sdk and Docker.
+bool IsSamplePath(const std::string& path);
+bool IsTestPath(const std::string& path);
+bool IsDockerfile(const std::string& path);
+bool IsYamlFile(const std::string& path);
+
+// Returns "." for a file in the root.
+std::string DirectoryOf(const std::string& path);
+
+bool Mentions(const std::string& text, std::initializer_list<const char*> parts);
+
+// Returns the documents of a text, or none if it is invalid.
+std::vector<Yaml> ObjectsIn(const std::string& text);
+
+}  // namespace try_::config
+
+#endif  // TRY_CONFIG_REPOSITORY_H_

@@ -1,0 +1,219 @@
+#include "try/init.h"
+
+#include <cstdio>
+#include <filesystem>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/command.h"
+#include "base/files.h"
+#include "base/interruption.h"
+#include "base/status_macros.h"
+#include "reports/result.h"
+#include "try/config/survey.h"
+#include "try/search/targets.h"
+#include "try/tester.h"
+
+namespace try_ {
+namespace {
+
+using config::kDefaultFile;
+using config::Sample;
+using config::Survey;
+using config::YamlScalar;
+
+// An attempt takes about ten seconds.
+constexpr size_t kAttemptsMax = 10;
+constexpr size_t kAttemptsPerKindMax = 3;
+
+std::string FlowList(const auto& items) {
+  const auto format = [](std::string* out, const std::string& one) { *out += YamlScalar(one); };
+  return absl::StrCat("[", absl::StrJoin(items, ", ", format), "]");
+}
+
+std::string ProcessesText(const Survey& survey) {
+  const auto& [build, process, doubts] = survey.program;
+  std::string text;
+  for (const std::string& doubt : doubts) absl::StrAppend(&text, "# Uncertain: ", doubt, ".\n");
+  if (process.command().empty())
+    absl::StrAppend(&text, "# Uncertain: no program was found; set `command`.\n");
+  if (!build.empty()) absl::StrAppend(&text, "build: ", YamlScalar(build), "\n");
+  absl::StrAppend(&text, "processes:\n  - command: ",
+                  process.command().empty() ? "[bin/manager]" : FlowList(process.command()), "\n");
+  if (process.has_working_dir())
+    absl::StrAppend(&text, "    working-dir: ", YamlScalar(process.working_dir()), "\n");
+  if (!process.files().empty())
+    absl::StrAppend(&text, "    files: ", FlowList(process.files()), "\n");
+  for (size_t i = 0; survey.deployments.size() > 1 && i < survey.deployments.size(); ++i) {
+    absl::StrAppend(&text, i == 0 ? "    " : "  # - command: [PROGRAM]\n  #   ", "deployment: ",
+                    YamlScalar(config::TextAt(survey.deployments[i], {"metadata", "name"})), "\n");
+  }
+  return text;
+}
+
+std::string InstallText(const Survey& survey) {
+  std::string text;
+  if (!survey.tool.empty()) {
+    const std::string source = YamlScalar(survey.source);
+    absl::StrAppend(&text, "install:\n  ", survey.tool, ": ",
+                    survey.tool == "manifests" ? "[" + source + "]" : source, "\n");
+  }
+  if (!survey.name_space.empty() && survey.name_space != "default")
+    absl::StrAppend(&text, "namespace: ", YamlScalar(survey.name_space), "\n");
+  if (!survey.crds.empty()) absl::StrAppend(&text, "crds: [", YamlScalar(survey.crds), "]\n");
+  return text;
+}
+
+// The reference run of a sample's creation.
+struct Attempt {
+  const Sample* sample;
+  size_t changes = 0;                 // By the controller.
+  size_t children = 0;                // The objects that the sample owns in the end.
+  std::string problem = "not tried";  // Empty if the run is conclusive. It may have several lines.
+  bool is_final = false;              // Whether another sample would fail in the same way.
+
+  // A controller also writes when it starts, or to say that it waits for another object. Children
+  // show that it has done its work. Higher is better.
+  auto Rank() const { return std::tuple(children > 0, problem.empty(), changes); }
+};
+
+std::string WorkloadText(const Sample& sample, const std::string& margin) {
+  std::string text = absl::StrCat(margin, absl::AsciiStrToLower(sample.kind), ":\n", margin,
+                                  "  sample: ", YamlScalar(sample.file), "\n");
+  if (!sample.needs.empty())
+    absl::StrAppend(&text, margin, "  apply: ", FlowList(sample.needs), "\n");
+  if (!sample.scale.empty()) absl::StrAppend(&text, margin, "  scale: ", sample.scale, "\n");
+  return text;
+}
+
+// The other kinds are commented out, because each takes its own campaigns.
+std::string WorkloadsText(const Survey& survey, const Attempt& best) {
+  std::string text =
+      "# Each sample is created, deleted and recreated. It is also scaled and has an option\n"
+      "# switched if it has such fields, or if `scale:` and `toggle:` name them.\nworkloads:\n";
+  if (best.sample == nullptr)
+    return text +
+           "  # Uncertain: no sample was found; write one.\n  basic:\n    sample: sample.yaml\n";
+  if (!best.problem.empty()) {
+    text += "  # Uncertain: no reference run has worked with this sample.\n";
+  } else if (best.children == 0) {
+    absl::StrAppend(&text, "  # Uncertain: the sample owns no object, and the controller makes ",
+                    reports::Plural(best.changes, "change"), ".\n");
+  }
+  text += WorkloadText(*best.sample, "  ");
+  for (const std::vector<Sample>& samples : survey.samples) {
+    if (samples[0].kind != best.sample->kind) text += WorkloadText(samples[0], "  # ");
+  }
+  return text;
+}
+
+// `head` is the project file without workloads.
+Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOptions& init) {
+  base::Warn("trying " + sample.file);
+  Attempt attempt = {&sample};
+  const auto probe = [&](Search& search, const Environment&) -> absl::StatusOr<reports::Result> {
+    const absl::Status status = search.Probe();
+    ClearProgress();
+    attempt.problem = std::string(status.message());
+    if (status.ok() && search.is_inconclusive())
+      attempt.problem = search.health().problems(0).text();
+    if (const RunRecord* run = search.attempt()) {
+      attempt.changes = absl::c_count_if(run->writes, [](const WriteRecord& write) {
+        return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
+      });
+      for (const auto& [title, object] : search.snapshots().Get(run->snapshot).objects)
+        attempt.children += object->owner.starts_with(sample.kind + " ") ? 1 : 0;
+      attempt.is_final = run->end != RunRecord::End::kConverged && attempt.changes == 0;
+    }
+    return reports::Result();
+  };
+  const TryOptions options = {.allow_host_network = init.allow_host_network, .schedule_dir = ""};
+  Tester tester(options);
+  const auto test = [&]() -> absl::StatusOr<reports::Result> {
+    ASSIGN_OR_RETURN(
+        config::File file,
+        config::ParseFile(head + "workloads:\n" + WorkloadText(sample, "  "), kDefaultFile));
+    file.campaign.clear_build();
+    RETURN_IF_ERROR(tester.Prepare(std::move(file)));
+    return tester.Test(tester.project().workloads()[0], probe, probe);
+  };
+  if (const absl::StatusOr<reports::Result> result = test(); !result.ok()) {
+    attempt.problem = std::string(result.status().message());
+    attempt.is_final = true;
+  } else if (!result->headline().empty()) {  // The sandbox has not opened, and that is printed.
+    attempt.problem = result->headline();
+    const auto is_named = [&](const std::string& file) {
+      return absl::StrContains(attempt.problem, file);
+    };
+    attempt.is_final = !is_named(sample.file) && absl::c_none_of(sample.needs, is_named);
+    return attempt;
+  }
+  if (!attempt.problem.empty()) std::fprintf(stderr, "stopgap: %s\n", attempt.problem.c_str());
+  return attempt;
+}
+
+// Tries kinds until one has children, and its samples until one works. Returns the best attempt, or
+// the first of equal ones.
+Attempt BestAttempt(const std::string& head, const Survey& survey, const InitOptions& options) {
+  const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
+  Attempt best = {&survey.samples[0][0]};
+  size_t left = kAttemptsMax;
+  for (const std::vector<Sample>& samples : survey.samples) {
+    for (size_t i = 0; i < std::min(samples.size(), kAttemptsPerKindMax); ++i) {
+      if (left-- == 0 || *interrupted != 0) return best;
+      const Attempt attempt = RunAttempt(head, samples[i], options);
+      if (attempt.Rank() > best.Rank()) best = attempt;
+      if (attempt.is_final || (attempt.children > 0 && attempt.problem.empty())) return best;
+    }
+    if (best.children > 0) break;
+  }
+  return best;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunInit(const InitOptions& options) {
+  if (options.schema || options.reference) {
+    std::fputs((options.schema ? config::JsonSchema() : config::ReferencePage()).c_str(), stdout);
+    return base::kExitOk;
+  }
+  if (std::error_code error; !options.force && std::filesystem::exists(kDefaultFile, error))
+    return base::UsageError(kDefaultFile, " exists; pass --force to replace it");
+  RETURN_IF_ERROR(base::CheckWritableFile(kDefaultFile));
+  const base::TempDirectory scratch;
+  if (scratch.name().empty())
+    return base::UsageError("cannot create a directory in /dev/shm or /tmp");
+  const Survey survey = config::SurveyRepository(scratch.name());
+  for (const std::string& line : survey.rejected) base::Warn("skipped " + line);
+  if (survey.tool.empty() && survey.crds.empty()) {
+    return base::UsageError("found no install bundle and no CRDs; run this in the root of the ",
+                            "operator's repository, after generating its manifests");
+  }
+  const std::string head =
+      absl::StrCat("# Read by `stopgap try`. `stopgap init --reference` describes all keys.\n",
+                   ProcessesText(survey), InstallText(survey), "\n");
+  Attempt best = {survey.samples.empty() ? nullptr : &survey.samples[0][0]};
+  if (!options.no_check && best.sample != nullptr && !survey.program.process.command().empty()) {
+    const std::string& build = survey.program.build;
+    if (!build.empty()) base::Warn("building: " + build);
+    if (build.empty() || config::RunShell(build)) {
+      best = BestAttempt(head, survey, options);
+    } else {
+      base::Warn("the build failed");
+    }
+  }
+  const std::string text = head + WorkloadsText(survey, best);
+  RETURN_IF_ERROR(config::ParseFile(text, kDefaultFile).status());
+  RETURN_IF_ERROR(base::WriteFile(kDefaultFile, text));
+  const bool works = best.problem.empty();
+  std::printf("%s\nWrote %s. %s %s %s\n", text.c_str(), kDefaultFile,
+              works ? "Next, run:" : "It is not verified. Review it, and run:",
+              base::Program().c_str(), works ? "try" : "check");
+  return works || options.no_check ? base::kExitOk : base::kExitIncomplete;
+}
+
+}  // namespace try_

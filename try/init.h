@@ -1,0 +1,18 @@
+// `stopgap init`: writes stopgap.yaml for the repository in the working directory.
+// See: docs/try/project.md#stopgap-init
+
+#ifndef TRY_INIT_H_
+#define TRY_INIT_H_
+
+#include "absl/status/statusor.h"
+#include "try/options.h"
+
+namespace try_ {
+
+// Returns the exit code, which is 3 if the file is written but no sample has worked. Errors:
+// InvalidArgument if the file exists, or if the repository has neither a bundle nor CRDs.
+absl::StatusOr<int> RunInit(const InitOptions& options);
+
+}  // namespace try_
+
+#endif  // TRY_INIT_H_

@@ -1,0 +1,243 @@
+#!/usr/bin/python3
+"""Tests `stopgap check`, the evidence of a failing reference run, and `stopgap record`.
+
+    reference_test.py STOPGAP CLOCK [--nightly]
+
+--nightly builds chainsaw and kuttl, and records their tests.
+"""
+
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import yaml
+
+TREE = pathlib.Path(__file__).resolve().parents[1]
+EXAMPLES = TREE / "examples/controllers"
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(TREE / "tools"))
+import browser  # noqa: E402
+import cases  # noqa: E402
+import try_setup  # noqa: E402
+
+STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+NIGHTLY = "--nightly" in sys.argv
+CONTROLLERS = str(TREE / ".stopgap/example-controllers")
+TASK = {"apiVersion": "example.dev/v1", "kind": "Task", "metadata": {"name": "backup"},
+        "spec": {"command": "save"}}
+PASSWORD = "correct-horse-battery"
+
+# Creates a Deployment with the Pod in $POD, and reports that its Task waits for it.
+WAITING = """
+task=$(kubectl get task backup -o 'jsonpath={.metadata.uid}')
+owner="{apiVersion: example.dev/v1, kind: Task, name: backup, uid: $task}"
+kubectl create --validate=false -f - <<END
+apiVersion: v1
+kind: List
+items:
+- apiVersion: apps/v1
+  kind: Deployment
+  metadata: {name: web, ownerReferences: [$owner]}
+  spec:
+    selector: {matchLabels: {a: b}}
+    template: {metadata: {labels: {a: b}}, spec: $POD}
+- {apiVersion: v1, kind: Event, metadata: {name: e}, message: waiting,
+   involvedObject: {namespace: default}}
+- {apiVersion: v1, kind: Secret, metadata: {name: made}, stringData: {key: PASSWORD}}
+END
+echo using PASSWORD
+kubectl patch task backup --subresource=status --type=merge -p '{"status": {"phase": "Pending"}}'
+exec sleep infinity
+""".replace("PASSWORD", PASSWORD)
+
+
+class ReferenceTestCase(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.write("task.yaml", TASK)
+
+    def write(self, name, content):
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text(content if isinstance(content, str) else yaml.dump(content))
+
+    def read(self, name="stopgap.yaml"):
+        return (self.root / name).read_text()
+
+    def configure(self, *command, **settings):
+        self.write("stopgap.yaml", "# Kept.\n" + yaml.dump({
+            "processes": [{"command": list(command)}], "crds": [str(EXAMPLES / "crds.yaml")],
+            **settings}))
+
+    def stopgap(self, code, *arguments):
+        run = subprocess.run([STOPGAP, *arguments], cwd=self.root, text=True, check=False,
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(run.returncode, code, run.stdout)
+        return run.stdout
+
+
+class CheckTest(ReferenceTestCase):
+    def test_prints_the_writes_and_the_cost_and_pauses(self):
+        self.configure(CONTROLLERS, "random-name", "--with-bug", apply=["task.yaml"])
+        with subprocess.Popen([STOPGAP, "check", "--pause"], cwd=self.root, text=True,
+                              stdout=subprocess.PIPE) as check:
+            try:
+                output = ""
+                while "Ctrl-C" not in output and (line := check.stdout.readline()):
+                    output += line
+                self.assertIn("create Job default/backup-", output)
+                self.assertRegex(output, r"plan: \d+ runs, about \w+: \d+ crashes")
+                self.assertEqual(subprocess.check_output(
+                    ["kubectl", "--kubeconfig", re.search("KUBECONFIG=(.*)", output)[1],
+                     "--cache-dir", self.root, "get", "jobs", "-o=jsonpath={..status.succeeded}"],
+                    text=True), "1")
+            finally:
+                check.send_signal(signal.SIGINT)
+            self.assertRegex(check.stdout.read(), r"default: ready; \d+ writes; \d+ runs, about")
+        self.assertEqual(check.returncode, 0)
+
+    def test_an_unready_resource_leads_to_the_object_that_is_stuck(self):
+        container = "{name: a, image: b, envFrom: [secretRef: {name: login}]}"
+        for key, cause in (
+                ("serviceAccountName", "which cannot create a Pod: the ServiceAccount absent does"),
+                ("priorityClassName", "which cannot create a Pod: .*no PriorityClass with name"),
+                ("hostname", r"which owns Pod/\S+, which cannot start: the Secret login does not")):
+            self.configure("sh", "-c", WAITING, apply=["task.yaml"],
+                           env=[f"POD={{{key}: absent, containers: [{container}]}}"])
+            output = self.stopgap(3, "check")
+            self.assertRegex(output, "problem: Task/default/backup did not become ready: .*; it "
+                             r"owns Deployment/default/web, which owns ReplicaSet/\S+, " + cause)
+            self.assertNotIn("add a rule", output)
+        self.assertIn("saved schedules/3/reference.{html,log,objects.json,events.json}", output)
+        self.assertIn("using <redacted>", self.read("schedules/3/reference.log"))
+        self.assertIn('"Pending"', self.read("schedules/3/reference.objects.json"))
+        event, = json.loads(self.read("schedules/3/reference.events.json"))["items"]
+        self.assertEqual(event["message"], "waiting")
+        for file in self.root.glob("schedules/3/*"):
+            self.assertNotIn(PASSWORD, file.read_text(), file)
+        page = browser.start()
+        self.addCleanup(page.quit)
+        page.get(f"file://{self.root}/schedules/3/reference.html")
+        self.assertIn("create Deployment default/web", page.find_element("id", "cause").text)
+        self.assertEqual(page.get_log("browser"), [])
+
+    def test_try_saves_the_whole_log_of_a_controller_that_exits(self):
+        self.configure("sh", "-c", "seq 100; echo skipTLSVerify must be set; exit 1")
+        output = self.stopgap(2, "try")
+        self.assertIn("the controller exited with code 1\n", output)
+        self.assertIn("1\n2\n3\n", self.read("schedules/1/reference.log"))
+
+    def test_try_saves_the_log_of_a_webhook_that_does_not_start(self):
+        self.configure("sh", "-c", "seq 100; exit 1",
+                       apply=[str(EXAMPLES / "webhook.yaml"), "task.yaml"])
+        self.assertIn("serves no webhook at port 9443", self.stopgap(2, "try"))
+        self.assertIn("1\n2\n3\n", self.read("schedules/1/set-up.log"))
+
+
+class RecordTest(ReferenceTestCase):
+    def setUp(self):
+        super().setUp()
+        self.configure(CONTROLLERS, "early-release", "--with-bug",
+                       apply=[str(EXAMPLES / "scripts.yaml")])
+
+    def test_a_script_becomes_a_workload_that_finds_a_bug(self):
+        self.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
+            kubectl create configmap notes --from-literal=a=b
+            kubectl apply -f task.yaml
+            kubectl wait --for=create configmap/backup -n scripts --timeout=20s
+            kubectl create configmap later
+            kubectl apply --dry-run=server -f task.yaml
+            kubectl create configmap later 2>/dev/null && exit 1
+            kubectl patch task backup --type=json \\
+                -p '[{"op": "add", "path": "/spec/command", "value": "x"}]'
+            kubectl patch task backup --subresource=status --type=merge \\
+                -p '{"status": {"phase": "A"}}'
+            kubectl get configmap notes -o yaml | sed 's/  a: b/  c: d/' | kubectl replace -f -
+            kubectl delete task backup --timeout=20s
+            kubectl get --token=other tasks 2>/dev/null && exit 1 || true""")
+        task = "Task.example.dev/default/backup"
+        self.assertEqual(yaml.safe_load(self.read())["workloads"], {"e2e": {
+            "apply": ["stopgap-workloads/e2e/1.yaml"],
+            "steps": [
+                {"apply": "stopgap-workloads/e2e/2.yaml"},
+                {"patch": {"object": task, "merge": {"spec": {"command": "x"}}}},
+                {"patch": {"object": task, "merge": {"status": {"phase": "A"}}}},
+                {"patch": {"object": "ConfigMap/default/notes",
+                           "merge": {"data": {"a": None, "c": "d"}}}},
+                {"delete": task}]}})
+        self.assertIn("# Kept.", self.read())
+        first = list(yaml.safe_load_all(self.read("stopgap-workloads/e2e/1.yaml")))
+        self.assertEqual(first[1], {**TASK, "metadata": {"name": "backup", "namespace": "default"}})
+        self.assertIn("Extra ConfigMap scripts/backup", self.stopgap(1, "try", "--faults=crash"))
+        self.assertIn("exists", self.stopgap(2, "record", "e2e", "--", "true"))
+
+    def test_a_failure_changes_no_file(self):
+        before = self.read()
+        self.assertIn("lowercase", self.stopgap(2, "record", "A", "--", "true"))
+        self.assertIn("expected a client", self.stopgap(2, "record", "a"))
+        self.stopgap(1, "record", "a", "--", "sh", "-c", "kubectl apply -f task.yaml; false")
+        self.assertEqual(self.read(), before)
+        self.assertFalse((self.root / "stopgap-workloads").exists())
+
+    def test_a_client_waits_for_a_long_timer_in_little_real_time(self):
+        self.configure("sh", "-c", """kubectl wait --for=create task/backup --timeout=24h
+            sleep 600; kubectl create configmap late; exec sleep infinity""")
+        self.stopgap(0, "record", "a", "--", "sh", "-ec", """kubectl create -f task.yaml
+            kubectl wait --for=create configmap/late --timeout=120s""")
+
+
+class TestRunnersTest(ReferenceTestCase):
+    def record(self, *command):
+        self.configure(CONTROLLERS, "early-release", "--with-bug",
+                       apply=[str(EXAMPLES / "scripts.yaml")])
+        self.stopgap(0, "record", "e2e", "--", *command)
+        self.assertIn('merge: {"spec":{"command":"new"}}', self.read())
+        self.assertIn("Extra ConfigMap scripts/backup", self.stopgap(1, "try", "--faults=crash"))
+
+    def build(self, module, package):
+        subprocess.run([TREE / "tools/install", "go"], check=True)
+        source = json.loads(subprocess.check_output(
+            [TREE / "tools/go", "mod", "download", "-json", module], cwd=self.root))["Dir"]
+        subprocess.run([TREE / "tools/go", "-C", source, "build", "-o", self.root / "runner",
+                        package], check=True)
+        return "./runner"
+
+    @staticmethod
+    def script(command):
+        return {"apiVersion": "v1", "kind": "ConfigMap", "data": {"command": command},
+                "metadata": {"name": "backup", "namespace": "scripts"}}
+
+    def test_chainsaw(self):
+        self.write("e2e/chainsaw-test.yaml", {
+            "apiVersion": "chainsaw.kyverno.io/v1alpha1", "kind": "Test",
+            "metadata": {"name": "update"}, "spec": {"steps": [{"try": [
+                {"apply": {"resource": TASK}}, {"assert": {"resource": self.script("save")}},
+                {"apply": {"resource": {**TASK, "spec": {"command": "new"}}}}]}]}})
+        self.record(self.build("github.com/kyverno/chainsaw@v0.2.15", "."), "test", "e2e")
+
+    def test_kuttl(self):
+        self.write("e2e/update/0-create.yaml", TASK)
+        self.write("e2e/update/0-assert.yaml", self.script("save"))
+        self.write("e2e/update/1-update.yaml", {**TASK, "spec": {"command": "new"}})
+        self.record(self.build("github.com/kudobuilder/kuttl@v0.26.0", "./cmd/kubectl-kuttl"),
+                    "test", "e2e")
+
+
+def load_tests(loader, tests, _):
+    """Selects either the nightly cases or the others, or those named in the remaining arguments."""
+    if names := [name for name in sys.argv[1:] if name != "--nightly"]:
+        return loader.loadTestsFromNames(names, sys.modules[__name__])
+    return unittest.TestSuite(test for suite in tests for test in suite
+                              if isinstance(test, TestRunnersTest) == NIGHTLY)
+
+
+if __name__ == "__main__":
+    try_setup.prepare(CLOCK, "example-controllers")
+    subprocess.run([TREE / "tools/install", "kubectl"], check=True)
+    os.environ["PATH"] = f"{TREE}/.stopgap/kubectl/bin:{os.environ['PATH']}"
+    cases.main()

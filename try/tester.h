@@ -1,0 +1,74 @@
+// Runs a search for each workload of a project. `try`, `replay`, `check`, `record` and `init`
+// differ only in what they do with it.
+
+#ifndef TRY_TESTER_H_
+#define TRY_TESTER_H_
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "base/temp_directory.h"
+#include "try/project.h"
+#include "try/results/environment.h"
+#include "try/search/search.h"
+
+namespace try_ {
+
+class Tester {
+ public:
+  // Executes a search that has begun, or only its reference run if that is inconclusive.
+  using Body = absl::FunctionRef<absl::StatusOr<reports::Result>(Search&, const Environment&)>;
+  // Receives an opened search. If it returns a result, there are no reference runs.
+  using Shortcut =
+      std::function<std::optional<absl::StatusOr<reports::Result>>(Search&, const Environment&)>;
+
+  explicit Tester(const TryOptions& options)
+      : options_(options), sample_left_(options.sample.value_or(0)) {}
+
+  // Builds the operator and installs the sandbox. Errors: InvalidArgument.
+  absl::Status Prepare(config::File file);
+
+  // Executes the reference runs, and returns the result of `body`. If they fail because of invalid
+  // input or an interruption, prints that and returns a result without checks. A reference run that
+  // fails or is inconclusive is saved, unless `schedule_dir` is empty.
+  absl::StatusOr<reports::Result> Test(const config::Workload& workload, Body body,
+                                       const Shortcut& shortcut = nullptr);
+  // Makes Test call `body` for any reference run that has failed.
+  void IncludeFailures() { includes_failures_ = true; }
+
+  // Returns the redacted result of a search, not yet concluded.
+  reports::Result Collect(Search& search, const Environment& environment,
+                          const std::vector<std::string>& schedules) const;
+
+  // See SaveReference. Prints the paths.
+  void Save(Search& search, const Environment& environment, const std::string& title) const;
+
+  Project& project() { return project_; }
+  const std::optional<reports::Shard>& shard() const { return shard_; }
+
+ private:
+  SearchOptions SearchOptionsFor(const config::Campaign& campaign,
+                                 const Environment& environment) const;
+
+  const TryOptions& options_;
+  const base::TempDirectory scratch_;
+  std::optional<reports::Shard> shard_;
+  Project project_;
+  WorkerPoolOptions pool_;
+  size_t sample_left_;
+  size_t tested_ = 0;  // Workloads.
+  bool includes_failures_ = false;
+};
+
+// Erases the progress line of a terminal.
+void ClearProgress();
+
+// Prints the timeline and the last output of a history.
+void PrintHistory(const RunResult& run, Search& search, const Environment& environment);
+
+}  // namespace try_
+
+#endif  // TRY_TESTER_H_
