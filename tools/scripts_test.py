@@ -104,7 +104,8 @@ class ScriptTestCase(unittest.TestCase):
         self.write("a clone/tools/rattler.py", RATTLER)
         with open(os.path.join(TREE, "tools/install"), encoding="utf-8") as script:
             text = script.read()
-        self.write("checksum", text.split("KUBERNETES_SHA256=")[1][:64])
+        self.checksums = dict(re.findall(r"'(1\.\d+)\.\S+ (\w{64})'", text))
+        self.write("checksum", self.checksums[max(self.checksums)])
         self.write("client-checksum", text.split("KUBECTL_SHA256=")[1][:64])
         self.assets = ""
         self.write("a clone/WORKSPACE", "")
@@ -156,6 +157,18 @@ class ComponentTest(ScriptTestCase):
                              os.path.dirname(self.server))
         self.assertTrue(os.path.exists(self.server))
         self.assertEqual(len(self.calls("conda")), 1)
+
+    def test_each_version_of_kubernetes_has_its_own_directory(self):
+        for version, checksum in self.checksums.items():
+            self.write("checksum", checksum)
+            self.assertEqual(self.run_script("tools/component", f"kubernetes-{version}").out,
+                             os.path.join(self.clone, f".stopgap/kubernetes-{version}/bin"))
+            self.assertIn(f"kubernetes-server-{version}.", self.calls("conda")[-1])
+
+    def test_an_unsupported_version_of_kubernetes_is_an_error(self):
+        run = self.run_script("tools/component", "kubernetes-1.2")
+        self.assertEqual((run.returncode, run.out), (2, ""))
+        self.assertIn("1.2 is not supported; choose one of " + " ".join(self.checksums), run.err)
 
     def test_the_ptah_example_installs_postgresql(self):
         self.write("missing", "postgresql\n")
