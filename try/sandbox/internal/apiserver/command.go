@@ -31,19 +31,19 @@ func environment(tunnel string) []string {
 	return []string{"GOMAXPROCS=1", "GOGC=200", "HTTPS_PROXY=http://" + tunnel, "NO_PROXY=localhost"}
 }
 
-// command returns the command line for the storage's socket.
-func (s *Server) command(program, socket string) []string {
+// command returns the command line, which must run in Options.Dir.
+func (s *Server) command(program string) []string {
 	host, port, _ := net.SplitHostPort(s.address)
 	return slices.Concat(withLoader(program), []string{
 		"--bind-address=" + host, "--advertise-address=" + host, "--secure-port=" + port,
-		"--tls-cert-file=" + s.path("apiserver.crt"), "--tls-private-key-file=" + s.path("apiserver.key"),
-		"--anonymous-auth=false", "--token-auth-file=" + s.path("tokens.csv"), "--authorization-mode=RBAC",
+		"--tls-cert-file=apiserver.crt", "--tls-private-key-file=apiserver.key",
+		"--anonymous-auth=false", "--token-auth-file=tokens.csv", "--authorization-mode=RBAC",
 		"--service-account-issuer=https://kubernetes.default.svc",
-		"--service-account-key-file=" + s.path("accounts.key"), "--service-account-signing-key-file=" + s.path("accounts.key"),
+		"--service-account-key-file=accounts.key", "--service-account-signing-key-file=accounts.key",
 		"--service-cluster-ip-range=10.96.0.0/16", "--allow-privileged=true",
 
 		// Snapshots hold JSON. The watch cache requires resourceVersions that only increase.
-		"--etcd-servers=unix://" + socket, "--etcd-prefix=" + strings.TrimSuffix(Prefix, "/"),
+		"--etcd-servers=unix://" + storageSocket, "--etcd-prefix=" + strings.TrimSuffix(Prefix, "/"),
 		"--storage-media-type=application/json", "--watch-cache=false",
 
 		// Turn off background work.
@@ -74,7 +74,10 @@ func (s *Server) runChild(command, environment []string) (<-chan struct{}, func(
 		command = s.options.Wrap(command)
 	}
 	child := exec.Command(command[0], command[1:]...)
-	child.Env, child.Stderr = append(os.Environ(), environment...), log
+	if child.Path, err = filepath.Abs(child.Path); err != nil {
+		return nil, nil, err
+	}
+	child.Dir, child.Env, child.Stderr = s.options.Dir, append(os.Environ(), environment...), log
 	child.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	started, ended := make(chan error), make(chan struct{})
 	go func() {

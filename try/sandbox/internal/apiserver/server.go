@@ -125,8 +125,7 @@ func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 	if err := s.writeCredentials(); err != nil {
 		return err
 	}
-	socket, err := s.serveStorage()
-	if err != nil {
+	if err := s.serveStorage(); err != nil {
 		return err
 	}
 	tunnel, err := s.serveTunnel()
@@ -139,7 +138,7 @@ func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 		}
 	}
 	s.connect()
-	s.ended, s.lastLine, err = s.runChild(s.command(program, socket), environment(tunnel))
+	s.ended, s.lastLine, err = s.runChild(s.command(program), environment(tunnel))
 	if err != nil {
 		return err
 	}

@@ -17,21 +17,24 @@ import (
 // firstRevision gives every resourceVersion enough digits for the oracles to learn a copy of one.
 const firstRevision = 1000
 
-// serveStorage serves the storage on a Unix socket in the private directory, and returns its path.
-func (s *Server) serveStorage() (string, error) {
-	const name = "storage.sock"
-	path := s.path(name)
+// storageSocket is given to kube-apiserver as a relative path, which is the host of its URL. Version
+// 1.21 does not start until it can connect to that host.
+const storageSocket = "storage.sock"
+
+// serveStorage serves the storage on a Unix socket in the private directory.
+func (s *Server) serveStorage() error {
+	path := s.path(storageSocket)
 	if len(path) >= len(syscall.RawSockaddrUnix{}.Path) {
 		dir, err := os.Open(s.options.Dir)
 		if err != nil {
-			return "", err
+			return err
 		}
 		s.closers = append(s.closers, func() { dir.Close() })
-		path = fmt.Sprintf("/proc/%d/fd/%d/%s", os.Getpid(), dir.Fd(), name)
+		path = fmt.Sprintf("/proc/%d/fd/%d/%s", os.Getpid(), dir.Fd(), storageSocket)
 	}
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: path})
 	if err != nil {
-		return "", err
+		return err
 	}
 	s.Storage.Skip(firstRevision)
 	server := storage.NewServer(s.Storage, func(key, value, previous []byte, revision int64) ([]byte, []byte) {
@@ -42,7 +45,7 @@ func (s *Server) serveStorage() (string, error) {
 	})
 	s.closers = append(s.closers, server.Stop)
 	go server.Serve(peerListener{listener, &s.pid})
-	return path, nil
+	return nil
 }
 
 // peerListener records its client's process ID. Options.Wrap may start the server as a grandchild.
