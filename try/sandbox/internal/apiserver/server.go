@@ -60,6 +60,7 @@ type Server struct {
 	Client  *http.Client // an administrator's client; request URLs must start with URL
 	Config  *rest.Config // an administrator's configuration
 	Storage *storage.Store
+	Minor   int // 34 for version 1.34; 0 if unknown
 
 	options  Options
 	address  string
@@ -115,6 +116,9 @@ func (s *Server) PID() int { return int(s.pid.Load()) }
 func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 	program, err := findProgram(s.options.Assets)
 	if err != nil {
+		return err
+	}
+	if s.Minor, err = minorOf(ctx, program); err != nil {
 		return err
 	}
 	if s.options.Authority == nil {
