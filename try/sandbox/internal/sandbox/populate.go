@@ -186,11 +186,13 @@ func (s *sandbox) converge(state *protocol.Snapshot) error {
 		if err != nil || next == nil {
 			return err
 		}
+		before := s.server.Storage.Revision()
 		code, response, err := s.perform(next)
 		if err != nil {
 			return err
 		}
-		if isWebhookUnavailable(code, response) || code >= http.StatusBadRequest && !s.cluster.mayRetry(next) {
+		hasFailed := code >= http.StatusBadRequest || s.server.Storage.Revision() == before
+		if isWebhookUnavailable(code, response) || hasFailed && !s.cluster.mayRetry(next) {
 			return nil // retried when the controller runs
 		}
 	}
