@@ -29,7 +29,7 @@ func isManaged(job *object) bool {
 
 // runJob creates a Job's Pods, counts terminated ones and finishes the Job. To count each Pod
 // exactly once, it records the UID in status.uncountedTerminatedPods, removes the Pod's tracking
-// finalizer, and only then increments the counter.
+// finalizer, and only then increments the counter. Older versions count the Pods that exist.
 func runJob(w *state) *Act {
 	if act := releaseOrphans(w); act != nil {
 		return act
@@ -99,6 +99,7 @@ type job struct {
 	o                  *object
 	pods, active       []*object
 	indexed            bool
+	tracked            bool            // whether its Pods have the tracking finalizer
 	uncounted          map[string]bool // UIDs in status.uncountedTerminatedPods
 	succeeded, failed  int             // including uncounted Pods
 	justDone, justLost []any           // UIDs of succeeded and failed Pods not yet recorded
@@ -107,7 +108,7 @@ type job struct {
 
 func newJob(w *state, o *object) *job {
 	j := &job{w: w, o: o, pods: w.controlled(o, podKind), uncounted: map[string]bool{}, indexed: text(o.spec, "completionMode") == "Indexed"}
-	j.active = active(j.pods)
+	j.active, j.tracked = active(j.pods), w.since(jobTrackingMinor)
 	noted := part(o.status, "uncountedTerminatedPods")
 	for _, uid := range append(append([]any{}, list(noted, "succeeded")...), list(noted, "failed")...) {
 		j.uncounted[uid.(string)] = true
@@ -125,6 +126,13 @@ func newJob(w *state, o *object) *job {
 	}
 	j.succeeded = number(0, o.status, "succeeded") + len(list(noted, "succeeded")) + len(j.justDone)
 	j.failed = number(0, o.status, "failed") + len(list(noted, "failed")) + len(j.justLost)
+	if !j.tracked {
+		phases := map[string]int{}
+		for _, pod := range j.pods {
+			phases[phase(pod)]++
+		}
+		j.succeeded, j.failed = phases["Succeeded"], phases["Failed"]
+	}
 	if j.indexed {
 		j.succeeded = len(j.doneIndexes())
 	}
@@ -198,13 +206,13 @@ func (j *job) managePods() *Act {
 		wanted = 0
 	}
 	for _, pod := range j.active {
-		if !contains(pod.finalizers(), jobTracking) { // released below; its result would not be counted
+		if j.tracked && !contains(pod.finalizers(), jobTracking) { // released below; its result would not be counted
 			return j.w.remove(pod, nil)
 		}
 	}
 	if len(j.active) > wanted {
 		pod := leastUseful(j.active)
-		if j.verdict == nil { // it must not count as failed
+		if j.tracked && j.verdict == nil { // it must not count as failed
 			return j.w.removeFinalizer(pod, jobTracking)
 		}
 		return j.w.remove(pod, nil)
@@ -227,13 +235,17 @@ func (j *job) startPod() *Act {
 	}
 	metadata["labels"] = labels
 	metadata["name"], metadata["generateName"] = j.w.freeName(podKind, j.o.namespace, prefix), prefix
-	metadata["finalizers"] = append(without(list(metadata, "finalizers"), jobTracking), jobTracking)
+	if j.tracked {
+		metadata["finalizers"] = append(without(list(metadata, "finalizers"), jobTracking), jobTracking)
+	}
 	return j.w.createPod(pod)
 }
 
 // note records newly terminated Pods and the Job's pending outcome in its status.
 func (j *job) note() *Act {
-	if len(j.justDone)+len(j.justLost) == 0 && (j.verdict == nil || isTrue(j.o, text(j.verdict, "type"))) {
+	// Older versions have no such condition, but the outcome may depend on Pods that are to be deleted.
+	notesVerdict := j.verdict != nil && (j.w.since(jobVerdictMinor) || len(j.active) > 0)
+	if len(j.justDone)+len(j.justLost) == 0 && (!notesVerdict || isTrue(j.o, text(j.verdict, "type"))) {
 		return nil
 	}
 	noted := part(j.o.status, "uncountedTerminatedPods")
@@ -245,7 +257,7 @@ func (j *job) note() *Act {
 		status["uncountedTerminatedPods"].(fields)["succeeded"] = []any{} // completedIndexes records them
 		status["completedIndexes"], status["succeeded"] = indexText(j.doneIndexes()), j.succeeded
 	}
-	if j.verdict != nil {
+	if notesVerdict {
 		status["conditions"] = j.condition(text(j.verdict, "type"))
 	}
 	return j.w.patchStatus(j.o, merged(j.activity(), status))
@@ -301,6 +313,12 @@ func (j *job) going() int {
 // activity returns the status fields that count the current Pods.
 func (j *job) activity() fields {
 	status := fields{"active": len(j.active), "ready": countReady(j.active), "terminating": j.going()}
+	if !j.tracked {
+		status["succeeded"], status["failed"] = j.succeeded, j.failed
+		if j.indexed {
+			status["completedIndexes"] = indexText(j.doneIndexes())
+		}
+	}
 	if at(j.o.status, "uncountedTerminatedPods") == nil {
 		status["uncountedTerminatedPods"] = fields{}
 	}

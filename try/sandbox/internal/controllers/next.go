@@ -50,6 +50,9 @@ func (a *Act) HTTP() (method, path, contentType string) {
 type Options struct {
 	Now time.Time
 
+	// Minor is the API server's minor version: 24 for 1.24. Zero stands for the newest.
+	Minor int
+
 	// OnDeadline, if not nil, receives each future time at which a controller may have work.
 	OnDeadline func(time.Time)
 

@@ -82,6 +82,11 @@ func sliceEndpoints(w *state) *Act {
 func writeSlice(w *state, service *object, content fields) *Act {
 	for _, slice := range w.controlled(service, sliceKind) {
 		if text(slice.labels(), sliceManager) == "endpointslice-controller.k8s.io" {
+			if text(slice.all, "apiVersion") == "discovery.k8s.io/v1beta1" { // as stored, it repeats the node's name
+				for _, endpoint := range list(content, "endpoints") {
+					endpoint.(fields)["topology"] = fields{"kubernetes.io/hostname": text(endpoint, "nodeName")}
+				}
+			}
 			return w.patch(slice, replacingLabels(slice, content))
 		}
 	}

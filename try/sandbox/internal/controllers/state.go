@@ -131,7 +131,7 @@ func (w *state) create(kind schema.GroupKind, body fields) *Act {
 		return nil
 	}
 	resource := w.resource(kind, "")
-	body = merged(body, fields{"apiVersion": resource.GroupVersion().String(), "kind": kind.Kind})
+	body = merged(w.withoutNewFields(kind, body), fields{"apiVersion": resource.GroupVersion().String(), "kind": kind.Kind})
 	return w.act(&Act{Verb: "create", Resource: resource, Kind: kind.Kind, Namespace: namespace, Name: text(body, "metadata", "name")}, body)
 }
 
@@ -144,7 +144,7 @@ func (w *state) patchStatus(o *object, status fields) *Act {
 }
 
 func (w *state) patchPart(o *object, subresource string, change fields) *Act {
-	if !changes(o.all, change) {
+	if change = w.withoutNewFields(o.kind, change); !changes(o.all, change) {
 		return nil
 	}
 	change = with(change, "metadata", merged(part(change, "metadata"), o.identity()))

@@ -167,6 +167,8 @@ func (s *store) do(act *Act) {
 		s.store(key, merge(old, fields{"spec": fields{"nodeName": text(body, "target", "name")}}))
 	case act.Subresource == "finalize":
 		s.store(key, body)
+	case act.Subresource == "status" && s.options.Minor != 0: // the validator has the newest version's rules
+		s.store(key, merge(old, body))
 	case act.Verb == "patch" && (act.Subresource == "status" || body["status"] == nil) && (act.Subresource == "" || body["spec"] == nil):
 		s.store(key, admit(s.t, merge(old, body), old, act.Subresource == "status"))
 	default:

@@ -199,7 +199,7 @@ func (s *sandbox) prepare(q *protocol.OpenRequest) error {
 	}
 	s.execStub = c.GetExecStub()
 	s.cluster = &cluster{pod: c.GetPodStub(), environment: s.stubs.environment(podKind), shell: s.shell, objects: s.snapshots.Objects, failed: map[string]int{}, options: controllers.Options{
-		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.Certificate),
+		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.Certificate), Minor: s.server.Minor,
 	}}
 	s.cluster.options.PodEnd, s.cluster.options.Hidden = s.cluster.podEnd, s.snapshots.Hidden
 	if s.cluster.options.Disabled, err = controllers.Select(c.GetDisableController()...); err != nil {
