@@ -56,6 +56,7 @@ var rules = []struct {
 	{namespaceController, emptyNamespace},
 	{accountController, createServiceAccount},
 	{tokenController, issueToken},
+	{tokenController, forEach(serviceAccountKind, attachToken)},
 	{certificatePublisher, publishRootCertificate},
 	{deploymentController, claimChildren(deploymentKind, replicaSetKind)},
 	{deploymentController, forEach(deploymentKind, rollOut)},

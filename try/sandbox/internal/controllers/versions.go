@@ -20,6 +20,7 @@ var newFields = []struct {
 
 // The minor versions from which the real controllers behave in a new way by default.
 const (
+	noTokenMinor     = 24 // a ServiceAccount gets no Secret with a token
 	jobTrackingMinor = 25 // a Job's Pods have a finalizer until they are counted
 	jobVerdictMinor  = 31 // a Job always has a condition for its outcome before it finishes
 )

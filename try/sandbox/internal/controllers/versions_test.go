@@ -44,3 +44,19 @@ func TestFieldsThatAreNewerThanTheServerAreOmitted(t *testing.T) {
 		}
 	}
 }
+
+func TestAServiceAccountHasATokenOnlyOnOlderVersions(t *testing.T) {
+	for minor, want := range map[int]int{23: 1, 24: 0} {
+		s := newStore(t, "{apiVersion: v1, kind: ServiceAccount, metadata: {name: app, namespace: default}}")
+		s.options.Minor = minor
+		s.settle()
+		secrets := list(s.one("ServiceAccount/default/app"), "secrets")
+		if len(secrets) != want || want > 0 && text(s.one("Secret/default/"+text(secrets[0], "name")), "data", "token") == "" {
+			t.Errorf("minor version %d: %v", minor, secrets)
+		}
+		s.remove("ServiceAccount/default/app")
+		if s.settle(); len(s.keys("Secret/default/app")) > 0 {
+			t.Errorf("minor version %d: the Secret remains", minor)
+		}
+	}
+}
