@@ -100,3 +100,9 @@ func TestTimes(t *testing.T) {
 		}
 	}
 }
+
+func TestAllVersionsOfACRDMayShareASchema(t *testing.T) {
+	crd := parse(t, `{kind: CustomResourceDefinition, spec: {group: a.dev, names: {kind: App}, versions: [{name: v1}],
+  validation: {openAPIV3Schema: {properties: {zones: {x-kubernetes-list-type: set}}}}}}`)
+	expect(t, OfObject(parse(t, `{apiVersion: a.dev/v1, kind: App, zones: [2, 1]}`), []*unstructured.Unstructured{crd}, today), "zones=2\n1")
+}

@@ -84,6 +84,9 @@ func shapeOf(kind schema.GroupVersionKind, crds []*unstructured.Unstructured) sh
 		versions, _ := spec["versions"].([]any)
 		at := slices.IndexFunc(versions, func(version any) bool { return version.(map[string]any)["name"] == kind.Version })
 		if spec["group"] == kind.Group && spec.at("names")["kind"] == kind.Kind && at >= 0 {
+			if shared := spec.at("validation", "openAPIV3Schema"); shared != nil { // v1beta1, in which CRDs are stored
+				return shared
+			}
 			return openAPI(versions[at].(map[string]any)).at("schema", "openAPIV3Schema")
 		}
 	}
