@@ -59,7 +59,8 @@ func serviceConfigs(o *unstructured.Unstructured) (configs []map[string]any) {
 	case "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration":
 		webhooks = itemsOf(o.Object, "webhooks")
 	case "CustomResourceDefinition":
-		webhooks = []any{fieldOf(o.Object, "spec", "conversion", "webhook")}
+		conversion := fieldOf(o.Object, "spec", "conversion")
+		webhooks = []any{fieldOf(conversion, "webhook"), map[string]any{"clientConfig": fieldOf(conversion, "webhookClientConfig")}} // v1 and v1beta1
 	}
 	for _, webhook := range webhooks {
 		if config, _ := fieldOf(webhook, "clientConfig").(map[string]any); config["service"] != nil {

@@ -158,17 +158,17 @@ func (s *sandbox) planObject(m *manifest.Manifest) ([]*userRequest, error) {
 
 // define creates the CRDs and waits until they are served.
 func (s *sandbox) define(definitions []*manifest.Manifest) error {
-	resource := schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
 	for _, m := range definitions {
-		if m.Object.GetAPIVersion() != "apiextensions.k8s.io/v1" {
-			return protocol.InputErrorf("%s: CustomResourceDefinitions must use apiextensions.k8s.io/v1", m.Origin())
+		mapping, err := s.kinds.ResourceOf(m.Object.GroupVersionKind())
+		if err != nil {
+			return protocol.InputErrorf("%s: this version of Kubernetes does not serve CustomResourceDefinitions of %s; use apiextensions.k8s.io/v1, or set `kubernetes: \"1.21\"` for v1beta1", m.Origin(), m.Object.GetAPIVersion())
 		}
 		unstructured.RemoveNestedField(m.Object.Object, "status")
 		body, err := json.Marshal(m.Object.Object)
 		if err != nil {
 			return err
 		}
-		code, response, err := (&userRequest{verb: "apply", resource: resource, name: m.Object.GetName(), body: body}).sendWith(s.server.Request)
+		code, response, err := (&userRequest{verb: "apply", resource: mapping.Resource, name: m.Object.GetName(), body: body}).sendWith(s.server.Request)
 		if err != nil {
 			return err
 		}
@@ -209,6 +209,9 @@ func (s *sandbox) awaitServed(m *manifest.Manifest) error {
 	group, _, _ := unstructured.NestedString(m.Object.Object, "spec", "group")
 	plural, _, _ := unstructured.NestedString(m.Object.Object, "spec", "names", "plural")
 	versions, _, _ := unstructured.NestedSlice(m.Object.Object, "spec", "versions")
+	if only := fieldOf(m.Object.Object, "spec", "version"); len(versions) == 0 { // v1beta1
+		versions = []any{map[string]any{"name": only, "served": true}}
+	}
 	for _, v := range versions {
 		version, _ := v.(map[string]any)
 		if served, _ := version["served"].(bool); !served {
