@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/lockstep"
@@ -50,6 +51,15 @@ func (s *sandbox) nextAct(state *protocol.Snapshot) (*controllers.Act, error) {
 }
 
 func (s *sandbox) perform(act *controllers.Act) (int, []byte, error) {
+	// A built-in kind may be stored in a version that is no longer served, as EndpointSlice is in 1.30.
+	if kind := act.Resource.GroupVersion().WithKind(act.Kind); scheme.Scheme.Recognizes(kind) {
+		if _, err := s.kinds.ResourceOf(kind); err != nil {
+			kind.Version = ""
+			if preferred, err := s.kinds.ResourceOf(kind); err == nil {
+				act.Resource = preferred.Resource
+			}
+		}
+	}
 	method, path, contentType := act.HTTP()
 	return s.upstream.Admin(method, path, contentType, act.Body)
 }
