@@ -11,6 +11,8 @@ package controllers
 
 import (
 	"net/http"
+	"reflect"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -31,6 +33,19 @@ type Act struct {
 	Name        string
 	Subresource string // status, binding, finalize or empty
 	Body        []byte // JSON: the object, a merge patch, or for delete its DeleteOptions
+
+	target *object // as it was before; nil for a new object
+}
+
+// HadEffect reports whether the stored objects show a change from the request. The server's own
+// metadata does not count: it may change even if the server discards the requested fields.
+func (a *Act) HadEffect(objects []*unstructured.Unstructured) bool {
+	content := func(all fields) fields {
+		return with(all, "metadata", merged(part(all, "metadata"), fields{"resourceVersion": nil, "generation": nil, "managedFields": nil}))
+	}
+	return a.target == nil || !slices.ContainsFunc(objects, func(o *unstructured.Unstructured) bool {
+		return string(o.GetUID()) == a.target.uid && reflect.DeepEqual(content(o.Object), content(a.target.all))
+	})
 }
 
 // HTTP returns the method, URL path and content type with which to send Body.

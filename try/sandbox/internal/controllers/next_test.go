@@ -39,3 +39,17 @@ spec: {nodeName: node}
 status: {phase: Running, containerStatuses: [{name: web, ready: true, started: true}]}`)
 	}
 }
+
+func TestANewGenerationAloneIsNoEffect(t *testing.T) {
+	s := newStore(t, "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: default}}")
+	w := newState(s.all(), Options{})
+	act := w.patch(w.find(configMapKind, "default", "a"), fields{"data": fields{"a": "b"}})
+	s.store("ConfigMap/default/a", merge(s.one("ConfigMap/"), fields{"metadata": fields{"generation": 2}}))
+	if act.HadEffect(s.all()) {
+		t.Error("a discarded patch had an effect")
+	}
+	s.store("ConfigMap/default/a", merge(s.one("ConfigMap/"), fields{"data": fields{"a": "b"}}))
+	if !act.HadEffect(s.all()) {
+		t.Error("an applied patch had no effect")
+	}
+}

@@ -160,7 +160,7 @@ func (w *state) remove(o *object, more fields) *Act {
 
 // on builds a request for an existing object.
 func (w *state) on(o *object, verb string) *Act {
-	return &Act{Verb: verb, Resource: w.resource(o.kind, text(o.all, "apiVersion")), Kind: o.kind.Kind, Namespace: o.namespace, Name: o.name}
+	return &Act{Verb: verb, Resource: w.resource(o.kind, text(o.all, "apiVersion")), Kind: o.kind.Kind, Namespace: o.namespace, Name: o.name, target: o}
 }
 
 func (w *state) act(act *Act, body fields) *Act {

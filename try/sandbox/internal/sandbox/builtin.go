@@ -105,12 +105,14 @@ func (r *run) stepCluster() *controllers.Act {
 	if hasRunStub := len(s.cluster.logs) > 0; hasRunStub {
 		r.observeExternal()
 	}
-	if r.Record(w); code < http.StatusBadRequest && !w.Changed {
+	r.Record(w)
+	isDiscarded := code < http.StatusBadRequest && !act.HadEffect(s.snapshots.Objects())
+	if isDiscarded {
 		r.errors.SetClusterError(fmt.Sprintf("the %s's request to %s %s %s has no effect, so the built-in controllers cannot proceed; the API server or a webhook discards the change",
 			act.Actor, act.Verb, act.Kind, path.Join(act.Namespace, act.Name, act.Subresource)))
 	}
 	// A webhook may deny a request because its own read has failed.
-	r.builtIn.isBlocked = !w.Changed && !s.cluster.mayRetry(act) && r.session.FailedReads() == failedReads
+	r.builtIn.isBlocked = (!w.Changed || isDiscarded) && !s.cluster.mayRetry(act) && r.session.FailedReads() == failedReads
 	return act
 }
 

@@ -175,10 +175,10 @@ func isNoWebhook(err error) bool {
 
 // converge runs the built-in controllers until they have no work left.
 func (s *sandbox) converge(state *protocol.Snapshot) error {
+	if _, err := s.snapshots.Refresh(); err != nil {
+		return err
+	}
 	for {
-		if _, err := s.snapshots.Refresh(); err != nil {
-			return err
-		}
 		if err := s.updateRoutes(); err != nil { // for Pod stubs
 			return err
 		}
@@ -186,12 +186,14 @@ func (s *sandbox) converge(state *protocol.Snapshot) error {
 		if err != nil || next == nil {
 			return err
 		}
-		before := s.server.Storage.Revision()
 		code, response, err := s.perform(next)
 		if err != nil {
 			return err
 		}
-		hasFailed := code >= http.StatusBadRequest || s.server.Storage.Revision() == before
+		if _, err := s.snapshots.Refresh(); err != nil {
+			return err
+		}
+		hasFailed := code >= http.StatusBadRequest || !next.HadEffect(s.snapshots.Objects())
 		if isWebhookUnavailable(code, response) || hasFailed && !s.cluster.mayRetry(next) {
 			return nil // retried when the controller runs
 		}
