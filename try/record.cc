@@ -92,6 +92,7 @@ absl::StatusOr<int> RecordWorkload(const RecordOptions& options) {
   if (std::error_code error; std::filesystem::exists(directory, error))
     return base::UsageError(directory, " exists; remove it, or choose another name");
   RETURN_IF_ERROR(base::CheckWritableDirectory(directory));
+  const bool was_workload = file.campaign.workloads().empty() && !file.campaign.apply().empty();
   file.campaign.clear_workloads();
   std::erase_if(file.values, [](const auto& one) { return one.path.starts_with("workloads."); });
   Tester tester(options.test);
@@ -116,6 +117,8 @@ absl::StatusOr<int> RecordWorkload(const RecordOptions& options) {
   for (const auto& [path, content] : recording.files)
     RETURN_IF_ERROR(base::WriteFile(path, content));
   RETURN_IF_ERROR(base::WriteFile(name, text));
+  if (was_workload)
+    base::Warn("the top level is no longer a workload; add `default: {}` to `workloads` to keep it");
   std::printf("Added the workload %s to %s, with %s. Run: %s try --workload %s\n",
               options.name.c_str(), name.c_str(),
               reports::Plural(recording.workload.steps_size(), "step").c_str(),

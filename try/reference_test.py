@@ -146,7 +146,7 @@ class RecordTest(ReferenceTestCase):
                        apply=[str(EXAMPLES / "scripts.yaml")])
 
     def test_a_script_becomes_a_workload_that_finds_a_bug(self):
-        self.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
+        output = self.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
             kubectl create configmap notes --from-literal=a=b
             kubectl apply -f task.yaml
             kubectl wait --for=create configmap/backup -n scripts --timeout=20s
@@ -160,6 +160,7 @@ class RecordTest(ReferenceTestCase):
             kubectl get configmap notes -o yaml | sed 's/  a: b/  c: d/' | kubectl replace -f -
             kubectl delete task backup --timeout=20s
             kubectl get --token=other tasks 2>/dev/null && exit 1 || true""")
+        self.assertIn("the top level is no longer a workload", output)
         task = "Task.example.dev/default/backup"
         self.assertEqual(yaml.safe_load(self.read())["workloads"], {"e2e": {
             "apply": ["stopgap-workloads/e2e/1.yaml"],
