@@ -31,8 +31,9 @@ DELETED = {"steps": [{"delete": "Task/default/backup"}]}
 TWICE = "Job default/backup-* was run more than once"
 CRASH = "crashes after"
 KOPF_BUG = {"rules": [{
-    "match": {"check": ["state"], "fault": ['"patch Task *" is temporarily rejected *']},
-    "action": "ignore", "reason": "kopf 1.38 gives up on an object after HTTP 429; 1.45 retries."}]}
+    "match": {"check": ["state"], "fault": ['the response to "patch Task default/backup" is lost']},
+    "action": "ignore",
+    "reason": "kopf 1.45 runs no handlers if it repeats a stored patch that adds its finalizer."}]}
 
 # Controller, settings, expected bug title and the fault that exposes it.
 IN_GO = (
