@@ -278,6 +278,9 @@ func (w *World) collect(p *Process) {
 }
 
 func (c *Conn) receive() {
+	// The tracer turns Nagle's algorithm off, but kube-rs turns it on again. The peer then holds small
+	// writes until earlier ones are acknowledged, which the kernel would delay by a real time.
+	unix.SetsockoptInt(c.fd, unix.IPPROTO_TCP, unix.TCP_QUICKACK, 1)
 	c.isEnded = c.world.drain(c.fd, func(b []byte) { c.in = append(c.in, b...) })
 }
 

@@ -74,6 +74,20 @@ func TestDataLargerThanAnyBufferGetsThrough(t *testing.T) {
 	}
 }
 
+func TestNaglesAlgorithmDoesNotHoldARequest(t *testing.T) {
+	f, paths := newFixture(t), ""
+	f.finish(f.startAs(Program{Environment: f.serve(&paths), Command: []string{python, "-c", `
+import os, socket
+s = socket.create_connection(os.environ["URL"].removeprefix("http://").split(":"))
+s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 0)
+for _ in range(50):
+    for part in b"GET /a HTTP/1.1\r\n", b"Host: a\r\n", b"\r\n": s.send(part)
+    s.recv(1000)`}}))
+	if paths != strings.Repeat("/a", 50) {
+		t.Errorf("got %q", paths)
+	}
+}
+
 func TestAControllerDoesNotRunDuringACommand(t *testing.T) {
 	f := newFixture(t)
 	controller := f.start("sh", "-c", "sleep 1; date +%s")
