@@ -490,7 +490,7 @@ def read_tree(root):
 def _is_checked(path):
     extension = os.path.splitext(path)[1]
     return extension in (".h", ".cc", ".proto", ".bazel", ".bzl", ".sh", ".py", ".md", ".toml",
-                         ".textproto", *UNWRAPPED) or (
+                         ".textproto", ".java", ".rs", *UNWRAPPED) or (
         extension == "" and path.startswith(("tools/", ".ci/", "operator/example/")))
 
 
