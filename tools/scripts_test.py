@@ -432,6 +432,15 @@ class TestScriptTest(ScriptTestCase):
         self.run_script("tools/install", "go")
         self.assertEqual(len(self.calls("pip")), 2)
 
+    def test_toolchains_are_unpacked_once_and_only_with_the_right_checksum(self):
+        toolchains = os.path.join(self.clone, ".stopgap/toolchains")
+        self.write("a clone/tools/toolchains.txt", "# A comment.\nlinux-64/node.conda ab\n")
+        for checksum, code in (("cd", 2), ("ab", 0), ("ab", 0)):
+            self.write("checksum", checksum)
+            self.assertEqual(self.run_script("tools/install", "clients").returncode, code)
+            self.assertEqual(sorted(os.listdir(toolchains)), [] if code else ["bin", "pinned"])
+        self.assertEqual(len(self.calls("conda")), 2)
+
     def test_reports_a_failed_go_download(self):
         self.write("offline", "")
         run = self.run_script("tools/install", "go")
@@ -524,7 +533,8 @@ class NightlyTest(ScriptTestCase):
         for name in ("stopgap", "tools/test", "tools/go", "tools/mutants.py",
                      "tools/mutation_score.py", "tools/same_bytes", "try/cases/cases_test.py",
                      "tools/job_test.py", "try/project_test.py", "tools/tidy.py",
-                     "tools/tidy_test.py", "tools/fresh_debian", "try/versions_test.py"):
+                     "tools/tidy_test.py", "tools/fresh_debian", "try/versions_test.py",
+                     "try/clients_test.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                                           '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)

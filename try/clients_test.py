@@ -1,0 +1,96 @@
+#!/usr/bin/env python3
+"""Runs `stopgap try` on a controller for each client library in examples/clients.
+
+    clients_test.py STOPGAP CLOCK
+
+With its bug, a controller gets only the in-cluster configuration, and must be reported. Without the
+bug, it gets KUBECONFIG, and must pass. The builds take minutes, so only tools/nightly runs this.
+"""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+TREE = pathlib.Path(__file__).resolve().parents[1]
+EXAMPLES = TREE / "examples/controllers"
+STATE = TREE / ".stopgap"
+TOOLCHAINS = STATE / "toolchains/bin"
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(TREE / "tools"))
+import cases  # noqa: E402
+import try_setup  # noqa: E402
+
+STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+
+
+def build(client, *command):
+    """Runs `command` in a copy of the client's sources, and returns the copy's directory."""
+    directory = STATE / "clients" / client
+    shutil.copytree(TREE / "examples/clients" / client, directory, dirs_exist_ok=True)
+    environment = dict(os.environ, PATH=f"{TOOLCHAINS}:{os.environ['PATH']}",
+                       CARGO_HOME=str(STATE / "clients/cargo"))
+    subprocess.run(command, cwd=directory, env=environment, check=True)
+    return directory
+
+
+class ClientsTest(unittest.TestCase):
+    def campaign(self, command, expect):
+        """Returns the exit code, the titles of the bugs and the output."""
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        config = try_setup.write_config(directory, {
+            "processes": [{"command": [str(word) for word in command]}],
+            "crds": [str(EXAMPLES / "crds.yaml")],
+            "apply": [str(EXAMPLES / "task.yaml")],
+            "expect": [expect]})
+        run = subprocess.run([STOPGAP, "try", config, "--faults=crash", "--json=report.json"],
+                             cwd=directory, text=True, check=False, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT)
+        self.assertIn(run.returncode, (0, 1), run.stdout)
+        self.assertNotIn("not deterministic", run.stdout)
+        bugs = json.loads((directory / "report.json").read_text())["causes"]
+        return run.returncode, [bug["title"] for bug in bugs], run.stdout
+
+    def check(self, command, title, expect):
+        """`title` is that of the first bug. `expect` fails a controller that does nothing."""
+        buggy = ["env", "--unset=KUBECONFIG", "WITH_BUG=1", *command]
+        code, titles, output = self.campaign(buggy, expect)
+        self.assertEqual((code, titles[:1]), (1, [title]), output)
+        code, titles, output = self.campaign(command, expect)
+        self.assertEqual((code, titles), (0, []), output)
+
+    def test_kopf(self):
+        self.check(["env", f"PYTHONPATH={STATE}/kopf", "/usr/bin/python3", "-m", "kopf", "run",
+                    "--standalone", "--all-namespaces",
+                    TREE / "examples/clients/kopf/controller.py"],
+                   "Missing Service default/backup", "StatefulSet: object.spec.replicas == 1")
+
+    def test_client_node(self):
+        built = build("node", "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund",
+                      f"--cache={STATE}/clients/npm")
+        self.check([TOOLCHAINS / "node", built / "controller.js"],
+                   "Missing ConfigMap default/backup", 'Task: object.status.phase == "Ready"')
+
+    def test_java_operator_sdk(self):
+        # Maven does not remove the libraries of an earlier build.
+        shutil.rmtree(STATE / "clients/java", ignore_errors=True)
+        built = build("java", "mvn", "--batch-mode", "--quiet",
+                      f"-Dmaven.repo.local={STATE}/clients/maven") / "target"
+        self.check(["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp",
+                    f"{built}/classes:{built}/dependency/*", "dev.example.TaskReconciler"],
+                   "Job default/backup-* was run more than once", "Task: has(object.status.job)")
+
+    def test_kube_rs(self):
+        built = build("rust", "cargo", "build", "--locked", "--quiet")
+        self.check([built / "target/debug/task-controller"], "Missing ConfigMap default/backup",
+                   'Task: object.status.phase == "Published"')
+
+
+if __name__ == "__main__":
+    subprocess.run([TREE / "tools/install", "clients"], check=True)
+    try_setup.prepare(CLOCK)
+    cases.main()
