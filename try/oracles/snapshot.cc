@@ -198,7 +198,7 @@ Snapshot SnapshotStore::Load(const std::string& id) {
     snapshot.objects[kExternalState] = &object;
   }
   for (const protocol::ExecRecord& exec : stored.execs())
-    snapshot.commands.push_back(CommandOf(exec, renamer));
+    snapshot.commands.emplace_back(*commands_.insert(CommandOf(exec, renamer)).first);
   snapshot.steps_done = stored.steps_done();
   snapshot.key = KeyOfContent(snapshot, stored);
   return snapshot;

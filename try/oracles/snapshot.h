@@ -8,6 +8,7 @@
 #define TRY_ORACLES_SNAPSHOT_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -43,14 +44,15 @@ struct Command {
   std::string title;  // `"rabbitmqctl ..." in Pod default/a-0` or `POST Service default/a /users`.
   std::string text;   // `rabbitmqctl ...` or `POST /users`.
   bool is_call = false;
+  friend auto operator<=>(const Command&, const Command&) = default;
 };
 
 struct Snapshot {
   engine::Key128 key;  // Hash of the canonical content.
   // By title, such as "Task default/a". The store owns the objects.
   std::map<std::string, const Object*> objects;
-  std::vector<Command> commands;   // In order.
-  int64_t steps_done = 0;          // Workload steps already applied.
+  std::vector<std::reference_wrapper<const Command>> commands;  // In order.
+  int64_t steps_done = 0;                                       // Workload steps already applied.
   std::vector<uint64_t> versions;  // The objects' resourceVersions. Not part of `key`.
 
   // These return null if there is no such object.
@@ -118,6 +120,7 @@ class SnapshotStore {
   Texts kinds_;                                 // Of all objects so far.
   std::map<std::string, StoredObject> stored_;  // By digest.
   std::map<std::string, Object> objects_;       // By all inputs of the conversion.
+  std::set<Command> commands_;  // Each snapshot has all earlier ones of its history.
   std::map<std::string, Snapshot> snapshots_;
   std::map<std::string, std::string> generated_names_;  // See Renamer.
 };
