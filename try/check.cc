@@ -23,6 +23,10 @@ reports::Result ShowReference(Search& search, const Environment& environment,
   std::string text;
   for (const std::string& condition : search.health().conditions())
     absl::StrAppend(&text, "condition: ", condition, "\n");
+  if (search.campaign().expect().empty()) {
+    for (const std::string& line : search.health().unstated())
+      absl::StrAppend(&text, "unchecked: ", line, "; add `expect` to state its result\n");
+  }
   for (const protocol::Problem& problem : search.health().problems())
     absl::StrAppend(&text, "problem: ", problem.text(), "\n");
   reports::Result result;

@@ -44,6 +44,7 @@ std::string ProcessesText(const Survey& survey) {
   if (!build.empty()) absl::StrAppend(&text, "build: ", YamlScalar(build), "\n");
   absl::StrAppend(&text, "processes:\n  - command: ",
                   process.command().empty() ? "[bin/manager]" : FlowList(process.command()), "\n");
+  if (!process.env().empty()) absl::StrAppend(&text, "    env: ", FlowList(process.env()), "\n");
   if (process.has_working_dir())
     absl::StrAppend(&text, "    working-dir: ", YamlScalar(process.working_dir()), "\n");
   if (!process.files().empty())
@@ -57,7 +58,9 @@ std::string ProcessesText(const Survey& survey) {
 
 std::string InstallText(const Survey& survey) {
   std::string text;
-  if (!survey.tool.empty()) {
+  if (survey.tool.empty()) {
+    text += "# Uncertain: no install bundle was found, so the controller gets no flags or RBAC.\n";
+  } else {
     const std::string source = YamlScalar(survey.source);
     absl::StrAppend(&text, "install:\n  ", survey.tool, ": ",
                     survey.tool == "manifests" ? "[" + source + "]" : source, "\n");
@@ -75,6 +78,8 @@ struct Attempt {
   size_t children = 0;                // The objects that the sample owns in the end.
   std::string problem = "not tried";  // Empty if the run is conclusive. It may have several lines.
   bool is_final = false;              // Whether another sample would fail in the same way.
+
+  bool states_readiness = true;
 
   // A controller also writes when it starts, or to say that it waits for another object. Children
   // show that it has done its work. Higher is better.
@@ -104,6 +109,10 @@ std::string WorkloadsText(const Survey& survey, const Attempt& best) {
     absl::StrAppend(&text, "  # Uncertain: the sample owns no object, and the controller makes ",
                     reports::Plural(best.changes, "change"), ".\n");
   }
+  if (best.problem.empty() && !best.states_readiness)
+    text +=
+        "  # Uncertain: no condition shows success. Read the status in `check`, and add "
+        "`expect`.\n";
   text += WorkloadText(*best.sample, "  ");
   for (const std::vector<Sample>& samples : survey.samples) {
     if (samples[0].kind != best.sample->kind) text += WorkloadText(samples[0], "  # ");
@@ -121,6 +130,7 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
     attempt.problem = std::string(status.message());
     if (status.ok() && search.is_inconclusive())
       attempt.problem = search.health().problems(0).text();
+    attempt.states_readiness = search.health().unstated().empty();
     if (const RunRecord* run = search.attempt()) {
       attempt.changes = absl::c_count_if(run->writes, [](const WriteRecord& write) {
         return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);

@@ -391,11 +391,11 @@ class InitTest(ProjectTestCase):
             "deploy/all.yaml": CRD + "---\n" + re.sub(", command: .*ARGS", "", OPERATOR),
             "src/handlers.py": "", "ui/Dockerfile": 'CMD ["serve"]',
             "docker/Dockerfile": "FROM a\nCOPY ui /ui\nFROM b\nWORKDIR /app\n"
-                                 "COPY src/handlers.py dist .\n"
-                                 'ENTRYPOINT ["operator", "run"]\nCMD handlers.py'})
+                                 "COPY src/*.py dist .\nENV A b c\nENV PATH=/a B=\"d e\" C=$A\n"
+                                 'ENTRYPOINT ["/absent/operator", "run"]\nCMD handlers.py'})
         self.assertEqual(config["processes"], [{
             "command": ["operator", "run", "handlers.py"], "working-dir": "/app",
-            "files": ["src/handlers.py:/app/handlers.py"]}])
+            "env": ["A=b c", "B=d e"], "files": ["src/handlers.py:/app/handlers.py"]}])
         self.assertIn("# Uncertain: docker/Dockerfile also copies dist to /app/dist", output)
 
     def test_the_controller_precedes_a_webhook_server_and_a_dashboard(self):
@@ -420,6 +420,7 @@ class InitTest(ProjectTestCase):
             "manifests/login.yaml": file("Secret", "login"),
             "other/login.yaml": file("Secret", "login"),
             "manifests/wrong-kind.yaml": file("ConfigMap", "login"),
+            "manifests/a.yaml": file("Service", "runner"),
             "manifests/account.yaml": file("ServiceAccount", "runner"),
             "manifests/binding.yaml": file(
                 "RoleBinding", "b", "subjects: [name: runner], roleRef: {kind: Role, name: r}"),

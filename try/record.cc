@@ -84,7 +84,11 @@ absl::StatusOr<int> RecordWorkload(const RecordOptions& options) {
   const std::string name = file.name;
   const auto add = [&](const config::Campaign& workload) -> absl::StatusOr<std::string> {
     ASSIGN_OR_RETURN(const std::string text, base::ReadFile(name));
-    return config::WithWorkload(text, name, options.name, workload);
+    ASSIGN_OR_RETURN(std::string extended,
+                     config::WithWorkload(text, name, options.name, workload));
+    ASSIGN_OR_RETURN(const config::File after, config::ParseFile(extended, name));
+    RETURN_IF_ERROR(config::WorkloadsOf(after, {}).status());  // A generated one may have the name.
+    return extended;
   };
   RETURN_IF_ERROR(add({}).status());
   RETURN_IF_ERROR(base::CheckWritableFile(name));
@@ -118,7 +122,8 @@ absl::StatusOr<int> RecordWorkload(const RecordOptions& options) {
     RETURN_IF_ERROR(base::WriteFile(path, content));
   RETURN_IF_ERROR(base::WriteFile(name, text));
   if (was_workload)
-    base::Warn("the top level is no longer a workload; add `default: {}` to `workloads` to keep it");
+    base::Warn(
+        "the top level is no longer a workload; add `default: {}` to `workloads` to keep it");
   std::printf("Added the workload %s to %s, with %s. Run: %s try --workload %s\n",
               options.name.c_str(), name.c_str(),
               reports::Plural(recording.workload.steps_size(), "step").c_str(),

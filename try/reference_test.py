@@ -126,10 +126,17 @@ class CheckTest(ReferenceTestCase):
         self.assertIn("create Deployment default/web", page.find_element("id", "cause").text)
         self.assertEqual(page.get_log("browser"), [])
 
+    def test_shows_a_status_that_no_condition_explains(self):
+        self.configure("sh", "-c", WAITING.replace("Pending", "Broken"), apply=["task.yaml"],
+                       env=["POD={containers: [{name: a, image: b}]}"])
+        self.assertRegex(self.stopgap(0, "check"), 'unchecked: Task/default/backup .*"Broken"')
+
     def test_try_saves_the_whole_log_of_a_controller_that_exits(self):
-        self.configure("sh", "-c", "seq 100; echo skipTLSVerify must be set; exit 1")
+        self.configure("sh", "-c",
+                       "seq 100; echo skipTLSVerify must be set; seq -f '  at %g' 30; exit 1")
         output = self.stopgap(2, "try")
         self.assertIn("the controller exited with code 1\n", output)
+        self.assertIn("skipTLSVerify must be set\n", output)
         self.assertIn("1\n2\n3\n", self.read("schedules/1/reference.log"))
 
     def test_try_saves_the_log_of_a_webhook_that_does_not_start(self):
@@ -177,7 +184,23 @@ class RecordTest(ReferenceTestCase):
         self.assertIn("Extra ConfigMap scripts/backup", self.stopgap(1, "try", "--faults=crash"))
         self.assertIn("exists", self.stopgap(2, "record", "e2e", "--", "true"))
 
+    def test_an_owner_reference_holds_in_other_runs(self):
+        self.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
+            kubectl create -f task.yaml
+            uid=$(kubectl create configmap owner -o 'jsonpath={.metadata.uid}')
+            owners='"ownerReferences": [{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner",
+                "uid": "'$uid'"}]'
+            echo '{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a", '$owners'}}' |
+                kubectl create -f -
+            kubectl patch task backup --type=merge -p '{"metadata": {'"$owners"'}}'
+            ! kubectl delete configmap owner --cascade=orphan""")
+        self.write("stopgap.yaml", self.read() + "expect: ['Secret: true', 'Task: true']\n")
+        self.assertNotIn("unchecked", self.stopgap(0, "check", "--seed=2"))
+
     def test_a_failure_changes_no_file(self):
+        self.configure("true", workloads={"b": {"sample": "task.yaml"}})
+        self.assertIn("already a workload", self.stopgap(2, "record", "b-create", "--", "true"))
+        self.configure(CONTROLLERS, "random-name")
         before = self.read()
         self.assertIn("lowercase", self.stopgap(2, "record", "A", "--", "true"))
         self.assertIn("expected a client", self.stopgap(2, "record", "a"))

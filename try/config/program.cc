@@ -1,5 +1,7 @@
 #include "try/config/program.h"
 
+#include <glob.h>
+
 #include <filesystem>
 #include <map>
 #include <set>
@@ -9,9 +11,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 
 namespace try_::config {
 namespace {
@@ -27,6 +29,14 @@ bool Exists(const Path& path) {
 bool IsDirectory(const Path& path) {
   std::error_code error;
   return std::filesystem::is_directory(path, error);
+}
+
+Words Matches(const std::string& pattern) {
+  glob_t found = {};
+  glob(pattern.c_str(), 0, nullptr, &found);
+  Words paths(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+  globfree(&found);
+  return paths;
 }
 
 // Resolves dots and removes a final slash.
@@ -53,6 +63,7 @@ struct Image {
   std::string dockerfile, working_dir = "/";
   Words entrypoint = {}, arguments = {};
   std::map<std::string, std::string> copies = {};  // Paths in the repository, by absolute path.
+  std::map<std::string, std::string> variables = {};
   Words absent = {};  // The sources of other copies from the repository.
 };
 
@@ -62,20 +73,40 @@ void AddCopies(Words words, const std::set<std::string>& stages, Image& image) {
       absl::c_any_of(words, [](const std::string& word) { return word.starts_with("--from"); });
   std::erase_if(words, [](const std::string& word) { return word.starts_with("--"); });
   for (size_t i = 0; i + 1 < words.size(); ++i) {
-    std::string source = is_from_stage ? "" : Cleaned("./" + words[i]);
+    std::string pattern = is_from_stage ? "" : Cleaned("./" + words[i]);
     for (const std::string& stage : stages) {
       if (is_from_stage && words[i].starts_with(stage + "/"))
-        source = Cleaned(words[i].substr(stage.size() + 1));
+        pattern = Cleaned(words[i].substr(stage.size() + 1));
     }
-    if (source.empty()) continue;
-    const Path nearby = Cleaned(Path(DirectoryOf(image.dockerfile)) / source);
-    if (!Exists(source) && Exists(nearby)) source = nearby;
-    Path target = (Path(image.working_dir) / words.back()).lexically_normal();
-    if (!IsDirectory(source) && !target.has_filename()) target /= Path(source).filename();
-    if (Exists(source) && Cleaned(target) != "/") {
-      image.copies.emplace(Cleaned(target), source);
-    } else if (!is_from_stage && !Exists(source)) {
-      image.absent.push_back(absl::StrCat(source, " to ", Cleaned(target)));
+    if (pattern.empty()) continue;
+    // The context of the build is the root or the Dockerfile's directory.
+    Words sources = Matches(pattern);
+    if (sources.empty()) sources = Matches(Cleaned(Path(DirectoryOf(image.dockerfile)) / pattern));
+    const auto target_of = [&](const std::string& source) {
+      const Path target = (Path(image.working_dir) / words.back()).lexically_normal();
+      const bool is_inside = !IsDirectory(source) && !target.has_filename();
+      return Cleaned(is_inside ? target / Path(source).filename() : target);
+    };
+    for (const std::string& source : sources) {
+      if (target_of(source) != "/") image.copies.emplace(target_of(source), source);
+    }
+    if (sources.empty() && !is_from_stage)
+      image.absent.push_back(absl::StrCat(pattern, " to ", target_of(pattern)));
+  }
+}
+
+// Accepts both `ENV A=b C=d` and `ENV A b`.
+void AddVariables(const Words& words, Image& image) {
+  if (!absl::StrContains(words[0], '=')) {
+    image.variables[words[0]] = absl::StrJoin(words.begin() + 1, words.end(), " ");
+    return;
+  }
+  std::string* value = nullptr;
+  for (const std::string& word : words) {
+    if (const size_t at = word.find('='); at != word.npos && at > 0 && word[0] != '-') {
+      *(value = &image.variables[word.substr(0, at)]) = word.substr(at + 1);
+    } else if (value != nullptr) {
+      absl::StrAppend(value, " ", word);
     }
   }
 }
@@ -92,6 +123,7 @@ Image ImageOf(const std::string& dockerfile, const std::string& text) {
     if (instruction == "FROM") stages.insert(std::exchange(image, {dockerfile}).working_dir);
     if (instruction == "WORKDIR") image.working_dir = Cleaned(Path(image.working_dir) / words[0]);
     if (instruction == "ENTRYPOINT") image.entrypoint = words;
+    if (instruction == "ENV") AddVariables(words, image);
     if (instruction == "CMD") image.arguments = words;
     if (instruction == "COPY" || instruction == "ADD") AddCopies(words, stages, image);
   }
@@ -195,6 +227,10 @@ Program FindProgram(const Repository& files, const Yaml& container) {
   } else if (!command.empty()) {
     program.doubts.push_back(
         "this is the image's command; its program and libraries must be installed here");
+    const auto provides = [&](const auto& copy) { return command[0].starts_with(copy.first); };
+    if (command[0].starts_with('/') && !Exists(command[0]) &&
+        absl::c_none_of(image.copies, provides))
+      command[0] = name;  // It may be on PATH.
   }
   if (!binary.empty()) {
     // One word keeps the rest of the container's own command.
@@ -207,6 +243,13 @@ Program FindProgram(const Repository& files, const Yaml& container) {
                   [&](const std::string& copy) { return copy.ends_with("/" + name); });
   }
   program.process.mutable_command()->Assign(command.begin(), command.end());
+  // The container's own variables take precedence, and the sandbox provides the directories.
+  for (const Yaml& variable : At(container, {"env"}))
+    image.variables.erase(TextAt(variable, {"name"}));
+  for (const auto& [key, value] : image.variables) {
+    if (key != "PATH" && key != "HOME" && key != "KUBECONFIG" && !absl::StrContains(value, '$'))
+      program.process.add_env(absl::StrCat(key, "=", value));
+  }
   for (const auto& [target, source] : image.copies)
     program.process.add_files(absl::StrCat(source, ":", target));
   if (!image.copies.empty() && At(container, {"workingDir"}).is_null())

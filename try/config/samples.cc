@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "try/config/generate.h"
 
 namespace try_::config {
@@ -84,7 +85,7 @@ std::string SampleProblem(const std::vector<Yaml>& objects, const std::vector<Ya
 }
 
 struct Reference {
-  std::string kind;  // A text that contains the kind in lowercase, such as "secretkeyref".
+  std::string kind;  // A text that ends with the kind in lowercase, such as "imagepullsecrets".
   std::string name;
   bool is_certain;  // Whether it must exist; a field such as secretName may name an output.
 };
@@ -95,7 +96,11 @@ struct Reference {
 void AddReferences(const std::string& key, const Yaml& value, std::vector<Reference>& all) {
   const std::string name = value.is_string() ? value.get<std::string>() : TextAt(value, {"name"});
   if (!name.empty()) {
-    all.push_back({absl::AsciiStrToLower(key + TextAt(value, {"kind"})), name,
+    const std::string text = absl::AsciiStrToLower(key);
+    absl::string_view kind = text;
+    for (const char* suffix : {"ref", "key", "name"}) absl::ConsumeSuffix(&kind, suffix);
+    const std::string given = absl::AsciiStrToLower(TextAt(value, {"kind"}));
+    all.push_back({given.empty() ? std::string(kind) : given, name,
                    key.ends_with("Ref") || key == "serviceAccountName"});
   }
   if (!value.is_structured()) return;
@@ -106,12 +111,12 @@ void AddReferences(const std::string& key, const Yaml& value, std::vector<Refere
 
 bool Satisfies(const Yaml& object, const Reference& reference) {
   const std::string kind = absl::AsciiStrToLower(TextAt(object, {"kind"}));
-  if (reference.kind == "subjects") {  // Stands for the bindings of a ServiceAccount.
+  if (reference.kind == "binding") {  // Stands for the bindings of a ServiceAccount.
     return absl::c_any_of(At(object, {"subjects"}),
                           [&](const Yaml& one) { return TextAt(one, {"name"}) == reference.name; });
   }
   return TextAt(object, {"metadata", "name"}) == reference.name &&
-         absl::StrContains(reference.kind, kind);
+         (reference.kind.ends_with(kind) || reference.kind.ends_with(kind + "s"));
 }
 
 // Returns the file nearest to `from` that has the object, or "". A sample's own files come first.
@@ -134,12 +139,12 @@ void FollowReferences(const std::string& file, const ObjectsByFile& usable, Samp
   for (const Yaml& object : usable.at(file)) {
     AddReferences("", object, references);
     if (At(object, {"kind"}) == "ServiceAccount")
-      references.push_back({"subjects", TextAt(object, {"metadata", "name"}), false});
+      references.push_back({"binding", TextAt(object, {"metadata", "name"}), false});
   }
   for (const Reference& reference : references) {
     const std::string found =
         reference.is_certain ||
-                Mentions(reference.kind, {"secret", "configmap", "serviceaccount", "subjects"})
+                Mentions(reference.kind, {"secret", "configmap", "serviceaccount", "binding"})
             ? FileWith(reference, sample, usable)
             : "";
     if (found.empty() && reference.is_certain) sample.missing.push_back(reference.name);

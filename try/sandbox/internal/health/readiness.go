@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
@@ -28,6 +29,7 @@ type resource struct {
 	conditions  []condition
 	unready     *condition // nil if the resource is ready, or need not be
 	cause       string     // see protocol.Problem
+	status      []byte     // in JSON; nil if a condition states its readiness, or its owner does
 	deleted     bool
 }
 
@@ -74,6 +76,11 @@ func (r *Readiness) Observe(objects []*unstructured.Unstructured, afterDeletion 
 		wasReady := afterDeletion && before != nil && before.unready == nil
 		if !isPart && !wasReady {
 			now.unready = unreadyIn(now.conditions)
+		}
+		if !isPart && !slices.ContainsFunc(now.conditions, func(c condition) bool { return slices.Contains(readyTypes, c.kind) }) {
+			status, _, _ := unstructured.NestedMap(o.Object, "status")
+			delete(status, "conditions")
+			now.status, _ = json.Marshal(status)
 		}
 		if now.unready != nil {
 			now.cause = stuckDependent(o, objects, obstacle, map[types.UID]bool{})
@@ -158,6 +165,17 @@ func unreadyIn(conditions []condition) *condition {
 		return phase
 	}
 	return nil
+}
+
+// Unstated returns the value of protocol.Health.Unstated.
+func (r *Readiness) Unstated() (lines []string) {
+	for _, one := range r.resources {
+		if one.status != nil && one.unready == nil {
+			lines = append(lines, oneLine(fmt.Sprintf("%s has no condition for its readiness, and the status %s", one.name, one.status)))
+		}
+	}
+	slices.Sort(lines)
+	return lines
 }
 
 // Report returns a sorted line for each last known condition, and a problem for each unready resource.

@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -53,5 +54,15 @@ func (t *Tail) Lines(most int) []string {
 		return []string{}
 	}
 	lines := strings.Split(text, "\n")
+	return lines[max(0, len(lines)-most):]
+}
+
+// Summary is like Lines, but first omits indented lines if there are too many. The frames of a stack
+// trace would otherwise displace its message.
+func (t *Tail) Summary(most int) []string {
+	lines := t.Lines(tailBytes)
+	if len(lines) > most {
+		lines = slices.DeleteFunc(lines, func(line string) bool { return line == "" || line[0] == ' ' || line[0] == '\t' })
+	}
 	return lines[max(0, len(lines)-most):]
 }

@@ -936,7 +936,7 @@ type Recorded struct {
 	//	*Recorded_Created
 	//	*Recorded_Step
 	Change        isRecorded_Change `protobuf_oneof:"change"`
-	FollowsRead   bool              `protobuf:"varint,3,opt,name=follows_read,json=followsRead,proto3" json:"follows_read,omitempty"` // Whether the client has read or watched objects since its last change.
+	FollowsRead   bool              `protobuf:"varint,3,opt,name=follows_read,json=followsRead,proto3" json:"follows_read,omitempty"` // Whether it may depend on something that the client has observed.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1945,9 +1945,11 @@ func (x *PeriodicChange) GetPaths() []string {
 
 // Evidence on whether the controller did its work in a run.
 type Health struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Conditions    []string               `protobuf:"bytes,1,rep,name=conditions,proto3" json:"conditions,omitempty"` // A line for each last condition of a custom resource.
-	Problems      []*Problem             `protobuf:"bytes,2,rep,name=problems,proto3" json:"problems,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Conditions []string               `protobuf:"bytes,1,rep,name=conditions,proto3" json:"conditions,omitempty"` // A line for each last condition of a custom resource.
+	Problems   []*Problem             `protobuf:"bytes,2,rep,name=problems,proto3" json:"problems,omitempty"`
+	// A line with the status of each custom resource that has no condition for its readiness.
+	Unstated      []string `protobuf:"bytes,3,rep,name=unstated,proto3" json:"unstated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1992,6 +1994,13 @@ func (x *Health) GetConditions() []string {
 func (x *Health) GetProblems() []*Problem {
 	if x != nil {
 		return x.Problems
+	}
+	return nil
+}
+
+func (x *Health) GetUnstated() []string {
+	if x != nil {
+		return x.Unstated
 	}
 	return nil
 }
@@ -3447,12 +3456,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
-	"\x05paths\x18\x04 \x03(\tR\x05paths\"\\\n" +
+	"\x05paths\x18\x04 \x03(\tR\x05paths\"x\n" +
 	"\x06Health\x12\x1e\n" +
 	"\n" +
 	"conditions\x18\x01 \x03(\tR\n" +
 	"conditions\x122\n" +
-	"\bproblems\x18\x02 \x03(\v2\x16.try_.protocol.ProblemR\bproblems\"\xc3\x01\n" +
+	"\bproblems\x18\x02 \x03(\v2\x16.try_.protocol.ProblemR\bproblems\x12\x1a\n" +
+	"\bunstated\x18\x03 \x03(\tR\bunstated\"\xc3\x01\n" +
 	"\aProblem\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.try_.protocol.Problem.KindR\x04kind\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +

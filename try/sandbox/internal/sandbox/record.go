@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"encoding/json"
+	"fmt"
 	"io"
 	"maps"
 	"net"
@@ -13,10 +14,12 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apiserver/pkg/endpoints/request"
@@ -129,12 +132,17 @@ func (r *run) perform(q *clientRequest) bool {
 		}
 		return false
 	}
+	if isOrphaning(q) {
+		response = &upstream.Response{Code: http.StatusBadRequest, Body: []byte("stopgap record cannot save a deletion that orphans dependents"), Header: http.Header{"Content-Type": {"text/plain"}}}
+		return false
+	}
 	r.beginStage()
+	uids := uidExpressions(s.snapshots.Objects())
 	kind := schema.GroupKind{Group: info.APIGroup, Kind: s.kinds.KindOf(schema.GroupVersionResource{Group: info.APIGroup, Version: info.APIVersion, Resource: info.Resource})}
 	before := s.listAsSteps(kind, info)
 	if response = s.upstream.Do(q.Request); response.Code < http.StatusBadRequest {
-		for _, change := range changesOf(q, kind, before, s.listAsSteps(kind, info)) {
-			change.FollowsRead = r.recorder.hasRead.Swap(false)
+		for _, change := range changesOf(q, kind, before, s.listAsSteps(kind, info), uids) {
+			change.FollowsRead = r.recorder.hasRead.Swap(false) || strings.Contains(change.GetCreated(), "${cel:")
 			s.out.Send(change)
 		}
 	}
@@ -142,6 +150,22 @@ func (r *run) perform(q *clientRequest) bool {
 		By: protocol.WriteRecord_USER, Verb: info.Verb, Group: kind.Group, Kind: kind.Kind, Namespace: info.Namespace, Name: info.Name, Code: int32(response.Code),
 	})
 	return true
+}
+
+func isOrphaning(q *clientRequest) bool {
+	return q.Method == http.MethodDelete && strings.Contains(q.URI+string(q.Body), string(metav1.DeletePropagationOrphan))
+}
+
+// uidExpressions replaces each JSON string that is an object's UID, which differs in other runs, with
+// a placeholder of invariant.Template.
+func uidExpressions(objects []*unstructured.Unstructured) *strings.Replacer {
+	var pairs []string
+	for _, o := range objects {
+		pairs = append(pairs, strconv.Quote(string(o.GetUID())), strconv.Quote(fmt.Sprintf(
+			"${cel: objects.filter(o, o.kind == '%s' && o.metadata.name == '%s' && o.metadata.?namespace.orValue('') == '%s')[0].metadata.uid}",
+			o.GetKind(), o.GetName(), o.GetNamespace())))
+	}
+	return strings.NewReplacer(pairs...)
 }
 
 // listAsSteps returns the objects that a write may change, by NAMESPACE/NAME or NAME. They have the
@@ -168,10 +192,10 @@ func (s *sandbox) listAsSteps(kind schema.GroupKind, info *request.RequestInfo) 
 }
 
 // changesOf describes a write by its effect, so that every verb and kind of patch becomes a step.
-func changesOf(q *clientRequest, kind schema.GroupKind, before, after map[string]*unstructured.Unstructured) (changes []*protocol.Recorded) {
+func changesOf(q *clientRequest, kind schema.GroupKind, before, after map[string]*unstructured.Unstructured, uids *strings.Replacer) (changes []*protocol.Recorded) {
 	for _, name := range slices.Sorted(maps.Keys(after)) {
 		if before[name] == nil {
-			changes = append(changes, &protocol.Recorded{Change: &protocol.Recorded_Created{Created: manifestOf(q.Body, after[name])}})
+			changes = append(changes, &protocol.Recorded{Change: &protocol.Recorded_Created{Created: manifestOf(q.Body, after[name], uids)}})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
@@ -179,7 +203,7 @@ func changesOf(q *clientRequest, kind schema.GroupKind, before, after map[string
 		merge := `{"metadata":{"finalizers":null}}` // the only way for an update to remove an object
 		if now != nil {
 			patch, _ := jsonpatch.CreateMergePatch(patchable(old), patchable(now))
-			merge = string(patch)
+			merge = uids.Replace(string(patch))
 		}
 		switch isGone := now == nil || now.GetDeletionTimestamp() != nil; {
 		case old.GetDeletionTimestamp() == nil && isGone:
@@ -211,7 +235,7 @@ func patchable(o *unstructured.Unstructured) []byte {
 
 // manifestOf returns the YAML of what a client has sent to create an object. The stored object has
 // defaults and allocations, which a workload must leave to the server and the webhooks.
-func manifestOf(body []byte, stored *unstructured.Unstructured) string {
+func manifestOf(body []byte, stored *unstructured.Unstructured, uids *strings.Replacer) string {
 	o := &unstructured.Unstructured{}
 	if yaml.Unmarshal(body, &o.Object) != nil {
 		typed, _, _ := scheme.Codecs.UniversalDeserializer().Decode(body, nil, nil) // protobuf
@@ -224,6 +248,6 @@ func manifestOf(body []byte, stored *unstructured.Unstructured) string {
 	o.SetName(stored.GetName())
 	o.SetNamespace(stored.GetNamespace())
 	delete(o.Object, "status")
-	text, _ := yaml.JSONToYAML(patchable(o))
+	text, _ := yaml.JSONToYAML([]byte(uids.Replace(string(patchable(o)))))
 	return string(text)
 }

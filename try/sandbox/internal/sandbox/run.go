@@ -249,6 +249,9 @@ func (r *run) longestWait() time.Duration {
 func (r *run) reportEnd(reason protocol.Ended_Reason) {
 	first, session := r.replicas[0], r.session
 	code, lines := first.process.ExitCode(), first.output.Lines(20)
+	if reason == protocol.Ended_EXITED {
+		lines = first.output.Summary(20)
+	}
 	r.flush()
 	r.sandbox.out.Send(&protocol.Ended{
 		Reason: reason, Code: int32(code), Snapshot: r.name, Ms: r.Now().Sub(r.began).Milliseconds(),

@@ -129,7 +129,7 @@ func (r *run) awaitPort(port int64) error {
 	if p := one.process; p.Exited() {
 		reason = fmt.Sprintf("it exited with code %d%s", p.ExitCode(), r.sandbox.pods.initNote())
 	}
-	lines := append([]string{reason}, one.output.Lines(10)...)
+	lines := append([]string{reason}, one.output.Summary(10)...)
 	return protocol.InputErrorf("the controller serves no webhook at port %d, the targetPort of its Service: %s", port, strings.Join(lines, "\n  "))
 }
 
