@@ -155,6 +155,7 @@ class RecordTest(ReferenceTestCase):
     def test_a_script_becomes_a_workload_that_finds_a_bug(self):
         output = self.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
             kubectl create configmap notes --from-literal=a=b
+            kubectl get crd,namespaces
             kubectl apply -f task.yaml
             kubectl wait --for=create configmap/backup -n scripts --timeout=20s
             kubectl create configmap later

@@ -105,7 +105,8 @@ func (c *client) listeningPorts() (ports []uint64) {
 	held := map[string]bool{}
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, dir := range processes {
-		if arguments, _ := os.ReadFile(dir + "/cmdline"); strings.Contains(string(arguments), c.dir) {
+		current, _ := os.Readlink(dir + "/cwd") // of kube-apiserver
+		if arguments, _ := os.ReadFile(dir + "/cmdline"); strings.Contains(string(arguments)+current, c.dir) {
 			files, _ := filepath.Glob(dir + "/fd/*")
 			for _, file := range files {
 				target, _ := os.Readlink(file)

@@ -243,5 +243,5 @@ func TestAControllerThatExitsDuringSetUpIsExplained(t *testing.T) {
 		Processes:      []*protocol.Process{{Command: []string{"sh", "-c", "echo no package; exit 4"}}},
 		ServiceAccount: new("none"),
 		Apply:          []string{write(t, "task.yaml", task)},
-	}}, "exited with code 4: it may need the init container fetch, which does not run\n  no package")
+	}}, "exited with code 4; the sandbox does not run its init container fetch\n  no package")
 }

@@ -53,7 +53,7 @@ func TestAProcessGetsItsContainersArgumentsVariablesAndFiles(t *testing.T) {
 	if want := []string{"--certs=root/tmp/certs", "--other=/tmp/certsX", "--config", "root/etc/config.yaml", "system/debug"}; !slices.Equal(arguments, want) {
 		t.Errorf("arguments: %q, %v", arguments, err)
 	}
-	if !maps.Equal(variables, map[string]string{"P_k": "configured", "NAMESPACE": "system", "APP": "a", "MEMORY": "2", "LEVEL": "debug", "KEY": "root/tmp/certs/tls.key"}) {
+	if !maps.Equal(variables, map[string]string{"HOSTNAME": "operator-0", "P_k": "configured", "NAMESPACE": "system", "APP": "a", "MEMORY": "2", "LEVEL": "debug", "KEY": "root/tmp/certs/tls.key"}) {
 		t.Errorf("variables: %q", variables)
 	}
 	for path, want := range map[string]string{"tmp/certs/tls.key": "ours", "etc/config.yaml": "configured", "s/k": "1", "s/tls.key": ""} {

@@ -127,7 +127,9 @@ func (r *run) perform(q *clientRequest) bool {
 	var response *upstream.Response
 	defer func() { q.response <- response }()
 	if !info.IsResourceRequest || q.Method == http.MethodGet || strings.Contains(q.URI, "dryRun=") {
-		if response = s.upstream.Do(q.Request); info.IsResourceRequest && q.Method == http.MethodGet && response.Code == http.StatusOK {
+		// kubectl reads these for its own checks, depending on how soon the server has published a schema.
+		isLookup := info.Resource == "customresourcedefinitions" || info.Resource == "namespaces"
+		if response = s.upstream.Do(q.Request); info.IsResourceRequest && !isLookup && q.Method == http.MethodGet && response.Code == http.StatusOK {
 			r.recorder.hasRead.Store(true)
 		}
 		return false
