@@ -44,6 +44,12 @@ rules:
           o.status.conditions.exists(c, c.type == "Consumed" && c.status == "True"))
     action: ignore
     reason: A marked claim without its Job has an unknown outcome.
+  - match: {object: [Lease], field: [spec.leaseDurationSeconds]}
+    action: ignore
+    reason: The two resources share a realm, and either may hold its Lease last.
+  - match: {check: [order], object: [external]}
+    action: ignore
+    reason: Either resource may change the database first.
 
 # These also hold after an unknown outcome (docs/lifecycle/overview.md#outcomes).
 converged-invariant:

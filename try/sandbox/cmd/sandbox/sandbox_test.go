@@ -243,6 +243,21 @@ func TestEachWriteHasASnapshot(t *testing.T) {
 	expect(t, writes(c.run(t, s.writes[1].Snapshot, nil, "follow")), nil)
 }
 
+func TestAStepContinuesAfterACrash(t *testing.T) {
+	c := given(t)
+	byUser := func(s *transcript) []*protocol.WriteRecord {
+		return slices.DeleteFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.By != protocol.WriteRecord_USER })
+	}
+	first := byUser(c.run(t, c.start, nil, "follow"))[0]
+	restarted := c.run(t, first.Snapshot, nil, "follow")
+	if step := restarted.converged[0].Step; step != 1 {
+		t.Errorf("it converged after %d steps, in the middle of one", step)
+	}
+	if next := byUser(restarted)[0]; first.Name != "wanted" || next.Name != "wanted-too" {
+		t.Errorf("%s is followed by %s", first.Name, next.Name)
+	}
+}
+
 func TestRestorePreservesMetadata(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "follow")

@@ -2754,6 +2754,7 @@ type Snapshot struct {
 	// ID of a Snapshot with the objects that no writer is responsible for: unmodified bootstrap
 	// objects and input CRDs, and the API server's own records, such as allocated addresses.
 	Hidden         string `protobuf:"bytes,15,opt,name=hidden,proto3" json:"hidden,omitempty"`
+	RequestsDone   int32  `protobuf:"varint,11,opt,name=requests_done,json=requestsDone,proto3" json:"requests_done,omitempty"`          // Of the next step. The user continues it after a crash.
 	AdvanceUntilMs int64  `protobuf:"varint,100,opt,name=advance_until_ms,json=advanceUntilMs,proto3" json:"advance_until_ms,omitempty"` // Unix time at which the last Step.advance ends.
 	// Digest of the stubs' files and the dependency's dump, in a form that only the sandbox reads.
 	// `external` is then a JSON view of both. If this is empty, `external` is the dump itself.
@@ -2867,6 +2868,13 @@ func (x *Snapshot) GetHidden() string {
 		return x.Hidden
 	}
 	return ""
+}
+
+func (x *Snapshot) GetRequestsDone() int32 {
+	if x != nil {
+		return x.RequestsDone
+	}
+	return 0
 }
 
 func (x *Snapshot) GetAdvanceUntilMs() int64 {
@@ -3555,7 +3563,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x06SERVER\x10\x00\x12\t\n" +
 	"\x05INPUT\x10\x01\x12\x0e\n" +
 	"\n" +
-	"CONTROLLER\x10\x02\"\xb4\x05\n" +
+	"CONTROLLER\x10\x02\"\xd9\x05\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.try_.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.try_.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -3569,7 +3577,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\atime_ms\x18\t \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05locks\x18\n" +
 	" \x03(\tR\x05locks\x12\x16\n" +
-	"\x06hidden\x18\x0f \x01(\tR\x06hidden\x12(\n" +
+	"\x06hidden\x18\x0f \x01(\tR\x06hidden\x12#\n" +
+	"\rrequests_done\x18\v \x01(\x05R\frequestsDone\x12(\n" +
 	"\x10advance_until_ms\x18d \x01(\x03R\x0eadvanceUntilMs\x12\x1e\n" +
 	"\n" +
 	"stub_files\x18\xa0\x01 \x01(\tR\tstubFiles\x1a:\n" +

@@ -217,6 +217,9 @@ func (r *run) restore() (staleVersion int64, err error) {
 
 func (r *run) injectBeforeStart() {
 	r.sandbox.server.Storage.Skip(int64(r.fault.GetSkippedVersions()))
+	if r.state.RequestsDone > 0 && !r.injects(protocol.Fault_EARLY_STEP) { // no convergence point lies within a step
+		r.steps = steps{due: 1, isOverdue: true}
+	}
 	switch r.fault.GetKind() {
 	case protocol.Fault_NO_CLUSTER_FAULTS:
 		r.state.ClusterFaults, r.fired = slices.Clone(r.sandbox.cluster.faults), true

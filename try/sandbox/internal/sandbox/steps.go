@@ -14,7 +14,6 @@ import (
 type steps struct {
 	due       int    // steps to apply as soon as possible
 	isOverdue bool   // the system has converged before the next step
-	sent      int    // completed requests of the next step
 	obstacle  string // why the last attempt to apply it failed
 }
 
@@ -53,7 +52,7 @@ func (r *run) applyDueStep() (hasActed bool) {
 	if r.steps.due == 0 || r.Now().Before(r.advanceEnd()) {
 		return false
 	}
-	requests := r.sandbox.workload[r.state.StepsDone][r.steps.sent:]
+	requests := r.sandbox.workload[r.state.StepsDone][r.state.RequestsDone:]
 	if r.steps.obstacle = r.unfinishedDeletion(requests); r.steps.obstacle != "" {
 		return false
 	}
@@ -68,7 +67,7 @@ func (r *run) applyDueStep() (hasActed bool) {
 			return i > 0
 		}
 		r.Observe(w)
-		if r.steps.sent++; i == len(requests)-1 { // after an earlier crash, the whole step is repeated
+		if r.state.RequestsDone++; i == len(requests)-1 {
 			r.completeStep()
 		}
 		r.Record(w)
@@ -93,7 +92,7 @@ func (r *run) advanceEnd() time.Time { return time.UnixMilli(r.state.AdvanceUnti
 
 func (r *run) completeStep() {
 	r.fired = r.fired || !r.steps.isOverdue
-	r.state.StepsDone++
+	r.state.StepsDone, r.state.RequestsDone = r.state.StepsDone+1, 0
 	r.steps = steps{due: r.steps.due - 1}
 	r.beginStage()
 }

@@ -212,7 +212,7 @@ func (w *Store) Save(state *protocol.Snapshot) (id string, err error) {
 		}
 	}
 	state = &protocol.Snapshot{
-		Execs: state.Execs, Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, ClusterFaults: state.ClusterFaults,
+		Execs: state.Execs, Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, RequestsDone: state.RequestsDone, ClusterFaults: state.ClusterFaults,
 		TimeMs: state.TimeMs, Locks: state.Locks, AdvanceUntilMs: state.AdvanceUntilMs, StubFiles: state.StubFiles, Hidden: w.hiddenID, Version: w.version,
 	}
 	for _, o := range w.hidden {
