@@ -439,7 +439,7 @@ TEST(ReplayTest, ShowsTheSavedViolationAgain) {
   const std::string file = SavedSchedule();
   const auto run = [&] { EXPECT_EQ(Replay({file}), base::kExitFailed); };
   const std::string first = Printed(run);
-  EXPECT_TRUE(absl::StrContains(first, "(withdrawal-is-narrow)")) << first;
+  EXPECT_TRUE(absl::StrContains(first, "(unmarked-apply-has-no-job)")) << first;
   EXPECT_EQ(first, Printed(run));
 }
 
@@ -612,7 +612,7 @@ TEST(ReplayTest, LocatesUnknownNames) {
       .IsRefused(scenario, "expected a scenario");
   const size_t violates = good.Of("violates: ");
   for (const char* what :
-       {"withdrawal-is-wide: nothing", "nonsense", "withdrawal-is-narrow and more"}) {
+       {"withdrawal-is-wide: nothing", "nonsense", "unmarked-apply-has-no-job and more"}) {
     BadSchedule("violates.schedule", good.With(violates, absl::StrCat("violates: '", what, "'")))
         .IsRefused(violates, "expected a property");
   }
@@ -657,7 +657,7 @@ TEST(ReplayTest, ReportsAFixedViolation) {
   const auto [message, code] =
       ReplayText("fixed.schedule", good.With(good.Of("design: "), "design: 'current'"));
   EXPECT_EQ(code, base::kExitOk) << message;
-  EXPECT_TRUE(absl::StartsWith(message, "holds now: withdrawal-is-narrow")) << message;
+  EXPECT_TRUE(absl::StartsWith(message, "holds now: unmarked-apply-has-no-job")) << message;
   const auto [shorter, ends] =
       ReplayText("short.schedule", good.UpTo(good.Of("step {") + 1, "step_count: 1\n"));
   EXPECT_EQ(ends, base::kExitOk) << shorter;

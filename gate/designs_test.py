@@ -72,7 +72,7 @@ class DesignFlagTest(unittest.TestCase):
     def test_only_the_current_design_finishes_a_run_across_a_new_binding(self):
         for scenario in ["schema-upgraded-meanwhile", "migration-upgraded-meanwhile"]:
             rules = self.rules_of("newer", scenario)
-            self.assertIn("doubt-a-rotated-run", rules)
+            self.assertIn("unknown-if-binding-changed", rules)
             self.assertNotIn("finish-a-run-before-the-upgrade", rules)
 
     def test_only_the_current_design_pauses_a_suspended_proof(self):

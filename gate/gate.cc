@@ -28,7 +28,7 @@ namespace {
 // The canary is a deliberate bug that every gate run must detect.
 constexpr char kCanaryExchange[] = "mark,create";
 constexpr char kCanaryScenario[] = "schema-always";
-constexpr char kCanaryProperty[] = "withdrawal-is-narrow";
+constexpr char kCanaryProperty[] = "unmarked-apply-has-no-job";
 // Far more than it needs; bounds the search if the lifecycle never converges.
 constexpr uint64_t kCanaryStatesMax = 20'000;
 

@@ -204,7 +204,7 @@ void AddViolated(Property property, std::vector<Property>& violated) {
   if (!Has(violated, property)) violated.push_back(property);
 }
 
-// Parses the property from a schedule's `violates` field, "withdrawal-is-narrow: ...".
+// Parses the property from a schedule's `violates` field, "unmarked-apply-has-no-job: ...".
 std::optional<Property> ViolatedBy(absl::string_view violates) {
   return PropertyByName(violates.substr(0, violates.find(':')));
 }
@@ -629,7 +629,7 @@ absl::StatusOr<CheckOptions> OptionsOf(const engine::ScheduleFile& file) {
   if (!schedule.violates.empty() && !ViolatedBy(schedule.violates)) {
     return file.Expected(
         file.violates_line,
-        absl::StrCat("a property and a message, such as \"withdrawal-is-narrow: ...\", got \"",
+        absl::StrCat("a property and a message, such as \"unmarked-apply-has-no-job: ...\", got \"",
                      schedule.violates, "\""));
   }
   return options;

@@ -93,11 +93,11 @@ rules::JobEvaluation EvaluateJob(rules::Family family, const api::ObjectMeta& re
 void JournalJobMismatch(rules::JobCause cause, bool mutating, api::Client& client) {
   switch (cause) {
     case rules::JobCause::kMissing:
-      return client.Journal("doubt-a-missing-job");
+      return client.Journal("unknown-if-job-is-missing");
     case rules::JobCause::kReplaced:
-      return client.Journal(mutating ? "doubt-a-replaced-job" : "retry-over-a-replaced-job");
+      return client.Journal(mutating ? "unknown-if-job-was-replaced" : "retry-over-a-replaced-job");
     case rules::JobCause::kDisowned:
-      return client.Journal(mutating ? "doubt-a-disowned-job" : "retry-over-a-disowned-job");
+      return client.Journal(mutating ? "unknown-if-job-is-not-owned" : "retry-over-a-disowned-job");
     case rules::JobCause::kNone:
       break;
   }

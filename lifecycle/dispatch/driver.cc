@@ -220,7 +220,7 @@ class DispatchPass {
       confirmed_ = std::move(read);
       return std::nullopt;
     }
-    context_.client.Journal(family_.operation().mutating ? "doubt-a-mismatched-job"
+    context_.client.Journal(family_.operation().mutating ? "unknown-if-read-back-differs"
                                                          : "retry-over-a-mismatched-job");
     switch (DispositionOf(rules::DispatchStage::kIntent, rules::CreateClass::kStored)) {
       case rules::DispatchDisposition::kUnaccounted:

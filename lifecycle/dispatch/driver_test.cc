@@ -362,7 +362,7 @@ TEST_F(DriverTest, AJobThatIsNotTheOneSentIsNotRecorded) {
   EXPECT_TRUE(Pass().status.ok());
   EXPECT_EQ(steps_.back(), "unaccounted with a Job");
   EXPECT_TRUE(family_.claim().job_uid().empty());
-  EXPECT_EQ(env_.journal().back(), "doubt-a-mismatched-job");
+  EXPECT_EQ(env_.journal().back(), "unknown-if-read-back-differs");
 }
 
 // --- Swapped steps: each step runs in any position. ---

@@ -19,8 +19,8 @@ constexpr char kRunnerRefused[] = "RunnerProtocolRefused";
 // Returns the name of the rule to log for untrustworthy Pods.
 const char* RuleForProblem(EvidenceProblem problem, bool mutating) {
   if (problem == EvidenceProblem::kMultiplicity)
-    return mutating ? "doubt-two-pods" : "retry-over-two-pods";
-  return mutating ? "doubt-a-foreign-pod" : "retry-over-a-foreign-pod";
+    return mutating ? "unknown-if-executed-twice" : "retry-over-two-pods";
+  return mutating ? "unknown-if-pod-differs" : "retry-over-a-foreign-pod";
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ PassResult Harvest::Read() {
 
 PassResult Harvest::SettleMovedInputs() {
   context_.client.Journal("leave-results-of-moved-inputs-unread");
-  if (holder_.operation().mutating) context_.client.Journal("doubt-moved-inputs");
+  if (holder_.operation().mutating) context_.client.Journal("unknown-if-inputs-changed");
   return HandleFault(rules::HarvestFault::kInputsChanged,
                      "the operation's inputs changed while it ran");
 }
@@ -98,7 +98,7 @@ PassResult Harvest::EvaluateUnread(const api::FrameResult& frame, const std::str
   }
   if (holder_.operation().mutating) {
     if (StepResult ended = StandIn(frame, log)) return *std::move(ended);
-    context_.client.Journal("doubt-a-missing-frame");
+    context_.client.Journal("unknown-if-frame-is-missing");
   }
   return HandleFault(rules::HarvestFault::kUnreadableResult,
                      absl::StrCat("no result of this attempt could be read: ", frame.why));

@@ -57,8 +57,8 @@ class Harvest {
   // Called for a mutating claim without a readable frame; `log` is whatever could be read. Returns
   // a result if other evidence determines the outcome (fall-back-to-the-summary), or else nullopt.
   virtual StepResult StandIn(const api::FrameResult& frame, const std::string& log);
-  // Handle a claim without a usable result: record an unknown outcome (doubt-the-run), start
-  // another attempt (retry-the-reading), or drop a read-only claim
+  // Handle a claim without a usable result: record an unknown outcome (record-an-unknown-outcome),
+  // start another attempt (retry-the-reading), or drop a read-only claim
   // (leave-results-of-moved-inputs-unread). `why` is a message for users.
   virtual api::PassResult Unaccounted(absl::string_view why) = 0;
   virtual api::PassResult Retry(absl::string_view why) = 0;

@@ -144,7 +144,7 @@ TEST_F(HarvestTest, TwoPodsMeanUnknownOutcomeOrRetry) {
   MakeReading();
   EXPECT_EQ(Read(), "retry");
   EXPECT_TRUE(Journaled("gather-pod-evidence"));
-  EXPECT_TRUE(Journaled("doubt-two-pods"));
+  EXPECT_TRUE(Journaled("unknown-if-executed-twice"));
   EXPECT_TRUE(Journaled("retry-over-two-pods"));
 }
 

@@ -70,12 +70,12 @@ StepResult HoldToClaim(const StoredJob& job, Inputs inputs, Pass& pass) {
                                      std::move(rebuilt));
     if (held.ok()) return std::nullopt;
     pass.client().Journal(!mutating     ? "retry-a-reading-whose-job-changed"
-                          : rebuildable ? "doubt-a-run-whose-job-changed"
-                                        : "doubt-what-cannot-be-rebuilt");
+                          : rebuildable ? "unknown-if-job-changed"
+                                        : "unknown-if-rebuild-fails");
   } else {
     held = dispatch::MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, context, *job);
     if (held.ok()) return std::nullopt;
-    pass.client().Journal(mutating ? "doubt-a-job-unlike-its-snapshot"
+    pass.client().Journal(mutating ? "unknown-if-snapshot-differs"
                                    : "retry-a-reading-whose-job-changed");
   }
   return GiveUpOn(job, held.message(), pass);
@@ -146,7 +146,7 @@ PassResult ReconcileActive(Pass& pass) {
   }
   if (pass.claim().lease_continuity_lost()) {
     pass.client().Journal("account-first-for-a-lost-lease");
-    pass.client().Journal("doubt-after-a-lost-lease");
+    pass.client().Journal("unknown-if-lease-was-lost");
     return RecordUncertainRun(nullptr, "the realm's Lease was lost during the run", "", pass);
   }
   ASSIGN_OR_RETURN(const std::optional<StoredJob> job,

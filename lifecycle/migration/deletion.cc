@@ -74,7 +74,7 @@ PassResult EndMutatingClaim(Pass& pass) {
     return DiscardToPending(pass);
   }
   pass.client().Journal("record-a-deleted-migrations-run");
-  pass.client().Journal("doubt-a-deleted-run");
+  pass.client().Journal("unknown-if-deleted");
   RETURN_IF_ERROR(
       RecordEndedRun(own, "the resource was deleted before its run's outcome was recorded", pass));
   return PassResult::After(kAfterRecordMs);

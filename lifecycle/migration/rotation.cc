@@ -25,7 +25,7 @@ using dispatch::StepResult;
 PassResult RecordRunFirst(Pass& pass) {
   ASSIGN_OR_RETURN(const std::optional<api::Stored<api::Job>> job,
                    dispatch::ReadClaimedJob(pass.client(), pass.metadata(), pass.claim()));
-  pass.client().Journal("doubt-a-rotated-run");
+  pass.client().Journal("unknown-if-binding-changed");
   const PassResult recorded = RecordUncertainRun(
       job ? &*job : nullptr, "the execution binding was rotated during the run", "", pass);
   return recorded.status.ok() ? PassResult::Now() : recorded;

@@ -53,13 +53,13 @@ api::PassResult SettleRun(const api::Stored<api::Job>& job, const api::FramePayl
                           absl::string_view note, Pass& pass) {
   const rules::SettleFacts facts = FactsOf(payload, pass.claim());
   if (!facts.report_present && !facts.started_nothing) {
-    pass.client().Journal("doubt-a-missing-report");
+    pass.client().Journal("unknown-if-report-is-missing");
     return RecordUncertainRun(&job, "the result contains no run report",
                               payload.target_identity_digest(), pass);
   }
   if (facts.report_present && !rules::IsUncertain(facts) &&
       !(facts.coordination_equal && facts.target_equal)) {
-    pass.client().Journal("doubt-another-database");
+    pass.client().Journal("unknown-if-database-differs");
     return RecordUncertainRun(&job, kReachedAnother, payload.target_identity_digest(), pass);
   }
   RunAccount account;

@@ -138,7 +138,7 @@ absl::Status Hold(Pass& pass, ClaimWork& work, const api::Job& job, bool inputs_
     absl::Status held =
         dispatch::MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, context, job);
     if (!held.ok())
-      pass.client().Journal(mutating ? "doubt-a-job-unlike-its-snapshot"
+      pass.client().Journal(mutating ? "unknown-if-snapshot-differs"
                                      : "retry-a-reading-whose-job-changed");
     return held;
   }
@@ -150,8 +150,8 @@ absl::Status Hold(Pass& pass, ClaimWork& work, const api::Job& job, bool inputs_
                                                 std::move(rebuilt));
   if (held.ok()) return held;
   pass.client().Journal(!mutating     ? "retry-a-reading-whose-job-changed"
-                        : rebuildable ? "doubt-a-run-whose-job-changed"
-                                      : "doubt-what-cannot-be-rebuilt");
+                        : rebuildable ? "unknown-if-job-changed"
+                                      : "unknown-if-rebuild-fails");
   return held;
 }
 

@@ -35,7 +35,7 @@ bool BelongsToClaim(const ClaimWork& work, const api::Job& job) {
 // Records an unknown outcome for an Apply whose Job is missing, once the realm is acquired.
 PassResult LoseAccountOfDeleted(Pass& pass, ClaimWork& work) {
   if (StepResult ended = dispatch::TakeRealm(work, pass.context())) return *std::move(ended);
-  pass.client().Journal("doubt-a-deleted-run");
+  pass.client().Journal("unknown-if-deleted");
   return RecordUnknownOutcome(pass, {.why = kWhy});
 }
 
@@ -48,7 +48,7 @@ PassResult RenewAndWait(Pass& pass, ClaimWork& work) {
 // with its owner.
 PassResult Account(Pass& pass, const StoredJob& job) {
   ASSIGN_OR_RETURN(const std::optional<dispatch::PodEvidence> evidence, ApplyEvidence(pass, &job));
-  pass.client().Journal("doubt-a-deleted-run");
+  pass.client().Journal("unknown-if-deleted");
   return RecordUnknownOutcome(pass, {.evidence = evidence ? &*evidence : nullptr, .why = kWhy});
 }
 

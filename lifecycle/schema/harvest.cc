@@ -36,7 +36,7 @@ class SchemaHarvest final : public dispatch::Harvest {
   PassResult AccountForApply(const api::FramePayload& frame) {
     pass_.client().Journal("read-a-schema-run");
     if (!end().succeeded || frame.has_error() || frame.uncertain()) {
-      pass_.client().Journal("doubt-a-frame-with-an-error");
+      pass_.client().Journal("unknown-if-schema-run-failed");
       return HandleFault(rules::HarvestFault::kUnreadableResult,
                          frame.has_error() ? frame.error().message()
                                            : "the run failed or reported an uncertain result");
@@ -44,7 +44,7 @@ class SchemaHarvest final : public dispatch::Harvest {
     const api::ActiveOperation& claim = *pass_.claim();
     if (frame.coordination_digest() != claim.coordination_digest() ||
         frame.target_identity_digest() != claim.target_identity_digest()) {
-      pass_.client().Journal("doubt-another-database");
+      pass_.client().Journal("unknown-if-database-differs");
       return HandleFault(rules::HarvestFault::kUnreadableResult,
                          "the run connected to a different database");
     }

@@ -125,7 +125,7 @@ PassResult Install(Pass& pass, const api::ExecutionBinding& binding) {
 PassResult RotateDispatchedApply(Pass& pass) {
   pass.client().Journal("keep-a-run-through-a-rotation");
   pass.client().Journal("record-the-run-and-rotate");
-  pass.client().Journal("doubt-a-rotated-run");
+  pass.client().Journal("unknown-if-binding-changed");
   const api::ExecutionBinding binding =
       dispatch::NewBinding(pass.client(), pass.metadata().uid(), pass.context().configuration);
   const api::PtahSchemaStatus before = pass.status();

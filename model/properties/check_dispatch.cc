@@ -1,7 +1,7 @@
 // Checks dispatch: each Apply creates at most one Job, and only after its prerequisites are stored.
 //
 // See: never-dispatched-twice, snapshot-before-job, all-before-the-mark,
-// recorded-job-was-read-back, unresolved-run-blocks, withdrawal-is-narrow,
+// recorded-job-was-read-back, unresolved-run-blocks, unmarked-apply-has-no-job,
 // refused-create-is-not-lost.
 
 #include <algorithm>
@@ -160,13 +160,13 @@ void UnresolvedRunBlocks(const CheckContext& context, Findings& findings) {
   });
 }
 
-void WithdrawalIsNarrow(const CheckContext& context, Findings& findings) {
+void UnmarkedApplyHasNoJob(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kMarkWithdrawn)) return;
   // A later pass of the same process may retry a withdrawal that failed.
   const bool refused = context.trace.create_refused && !context.trace.create_ambiguous;
   const bool known =
       context.operation != nullptr && context.operation->refused_to == context.process().name;
-  findings.Expect(Property::kWithdrawalIsNarrow, refused || known, [&] {
+  findings.Expect(Property::kUnmarkedApplyHasNoJob, refused || known, [&] {
     return absl::StrCat(context.Name(),
                         ": the mark was withdrawn by a process whose create was not refused before "
                         "storage");
@@ -196,7 +196,7 @@ void UnmarkedClaimHasNoJob(const sim::World& world, const ResourceView& view, Fi
       found == world.truth.operations.end()) {
     return;
   }
-  findings.Expect(Property::kWithdrawalIsNarrow, found->second.created == Count::kNone, [&] {
+  findings.Expect(Property::kUnmarkedApplyHasNoJob, found->second.created == Count::kNone, [&] {
     return absl::StrCat(api::ShortName(*view.key),
                         ": a Job exists for a claim without the dispatch mark");
   });
@@ -221,7 +221,7 @@ void CheckDispatchStored(const CheckContext& context, Findings& findings) {
 void CheckDispatchChanged(const CheckContext& context, Findings& findings) {
   AllBeforeTheMark(context, findings);
   RecordedJobWasReadBack(context, findings);
-  WithdrawalIsNarrow(context, findings);
+  UnmarkedApplyHasNoJob(context, findings);
 }
 
 void CheckDispatchedTemplate(const ResourceView& view, const api::Job& sent,

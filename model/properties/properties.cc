@@ -430,7 +430,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "If the spec changes during an Apply, or the binding changes incompatibly, the "
                    "result is not read and the outcome is unknown.",
      .check = "When the claim of a finished Job is removed, the pass has not read the log."},
-    {.name = "withdrawal-is-narrow",
+    {.name = "unmarked-apply-has-no-job",
      .kind = kState,
      .promise = "only a rejected create withdraws the mark",
      .risk = kSqlTwice,

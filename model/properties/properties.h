@@ -69,7 +69,7 @@ enum class Property : uint32_t {
   kOnlyReadsUnderAProof,
   kProofWaitsForTheExecutor,
   kChangedInputsVoidTheResult,
-  kWithdrawalIsNarrow,
+  kUnmarkedApplyHasNoJob,
   kProjectionIsExactlyItsPlan,
   kAuthorizationNeedsNoRealm,
   kLossIsAnnounced,

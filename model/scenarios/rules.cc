@@ -28,7 +28,7 @@ constexpr Named kPassesRules[] = {
               "may have been dispatched is never discarded or dispatched again, unless the create "
               "was provably rejected.",
      .exempt = "principle checked by dispatched-is-never-discarded; cases counted under "
-               "doubt-the-run and retry-the-reading"},
+               "record-an-unknown-outcome and retry-the-reading"},
     {.name = "decide-without-phases",
      .definition = "Base safety decisions only on records in status, never on a schema's or "
                    "migration's phase or conditions.",
@@ -648,7 +648,7 @@ constexpr Named kOutcomesRules[] = {
     {.name = "retry-over-a-foreign-pod",
      .part_of = "retry-the-reading",
      .definition = "Retry the reading because its Job's Pod does not match the claim."},
-    {.name = "doubt-the-run",
+    {.name = "record-an-unknown-outcome",
      .definition = "If the effect of an Apply cannot be established, replace its claim with a "
                    "record of an unknown outcome. Never repeat or discard the run.",
      .notes = "Exit codes, conditions and missing objects prove nothing about the database."},
@@ -662,80 +662,80 @@ constexpr Named kOutcomesRules[] = {
                    "until a history reading or a user settles the run.",
      .notes = "If the run may still write, the Lease is left to expire, which happens after the "
               "executor ends."},
-    {.name = "doubt-a-mismatched-job",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-read-back-differs",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the Job read back after the create differs "
                    "from the Job that was sent. Its Pod may already be running."},
-    {.name = "doubt-a-missing-job",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-job-is-missing",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because a Job may have been created but none has the "
                    "reserved name.",
      .notes = "A crash between the mark and the create is indistinguishable from a deleted Job. "
               "give-the-create-time applies first."},
-    {.name = "doubt-a-replaced-job",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-job-was-replaced",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the Job with the reserved name does not have "
                    "the recorded UID."},
-    {.name = "doubt-a-disowned-job",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-job-is-not-owned",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because this resource is not the sole owner of the "
                    "Job with the reserved name.",
      .notes = "This applies even to an undispatched claim, since that Job may have run under the "
               "operation's name."},
-    {.name = "doubt-a-run-whose-job-changed",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-job-changed",
+     .part_of = "record-an-unknown-outcome",
      .definition =
          "Record an unknown outcome because the Job differs from the one rebuilt from the claim. "
          "Either the Job was edited or a new manager release builds it differently."},
-    {.name = "doubt-what-cannot-be-rebuilt",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-rebuild-fails",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the Job cannot be rebuilt for comparison, "
                    "for example after its plan was deleted or replaced."},
-    {.name = "doubt-a-job-unlike-its-snapshot",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-snapshot-differs",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the claim's inputs changed and the Job does "
                    "not match the claim's stored envelope either."},
-    {.name = "doubt-moved-inputs",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-inputs-changed",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the claim's inputs changed during the run. "
                    "The result is not read."},
-    {.name = "doubt-after-a-lost-lease",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-lease-was-lost",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the realm's Lease was lost during the run."},
-    {.name = "doubt-two-pods",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-executed-twice",
+     .part_of = "record-an-unknown-outcome",
      .definition =
          "Record an unknown outcome because the Job may have had more than one Pod, or its "
          "executor started more than once. Each execution may have changed the database."},
-    {.name = "doubt-a-foreign-pod",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-pod-differs",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the Job's Pod does not match the claim."},
-    {.name = "doubt-a-missing-frame",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-frame-is-missing",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the log is lost or has no valid frame, and "
                    "there is no usable termination summary."},
-    {.name = "doubt-a-frame-with-an-error",
+    {.name = "unknown-if-schema-run-failed",
      .migration = false,
-     .part_of = "doubt-the-run",
+     .part_of = "record-an-unknown-outcome",
      .definition =
          "Record an unknown outcome for a schema because its Job failed, or its frame reports an "
          "error or uncertainty. A failed Apply may have made some of its changes."},
-    {.name = "doubt-a-missing-report",
+    {.name = "unknown-if-report-is-missing",
      .schema = false,
-     .part_of = "doubt-the-run",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome for a migration because its frame or summary "
                    "contains no run report.",
      .exempt = "defensive; a runner without per-file results reports that it started nothing"},
-    {.name = "doubt-another-database",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-database-differs",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the run reports a different database than "
                    "the claim's."},
-    {.name = "doubt-a-rotated-run",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-binding-changed",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the execution binding changed during the run "
                    "and this manager cannot interpret its report."},
-    {.name = "doubt-a-deleted-run",
-     .part_of = "doubt-the-run",
+    {.name = "unknown-if-deleted",
+     .part_of = "record-an-unknown-outcome",
      .definition = "Record an unknown outcome because the resource was deleted before the run was "
                    "accounted for. The result is not read."},
 };

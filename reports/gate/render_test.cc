@@ -68,7 +68,7 @@ TEST(TerminalTest, EndsWithAnIndexOfCauses) {
   ScenarioReport* scenario = report.add_scenarios();
   scenario->set_scenario("one");
   for (const char* source : {"a.cc:1", "b.cc:2", "c.cc:3", "d.cc:4"}) {
-    AddViolation("withdrawal-is-narrow", source, 0, *report.add_scenarios());
+    AddViolation("unmarked-apply-has-no-job", source, 0, *report.add_scenarios());
   }
   GatherCauses(report);
   for (CauseReport& cause : *report.mutable_causes()) {

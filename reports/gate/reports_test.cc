@@ -22,7 +22,7 @@ TEST(CausesTest, OneLineThatBreaksManyScenariosIsOneCause) {
   for (const char* name : {"one", "two", "three"}) {
     ScenarioReport* scenario = report.add_scenarios();
     scenario->set_scenario(name);
-    AddViolation("withdrawal-is-narrow", "a.cc:5", name[0] == 'o' ? 1 : 0, *scenario);
+    AddViolation("unmarked-apply-has-no-job", "a.cc:5", name[0] == 'o' ? 1 : 0, *scenario);
   }
   AddViolation("no-spin", "b.cc:7", 0, *report.mutable_scenarios(2));
   GatherCauses(report);
@@ -30,7 +30,7 @@ TEST(CausesTest, OneLineThatBreaksManyScenariosIsOneCause) {
   const CauseReport& cause = report.causes(0);
   EXPECT_EQ(cause.seen_in_size(), 3);
   EXPECT_EQ(cause.scenario(), "two") << "the simplest run";
-  EXPECT_EQ(cause.expected(), model::InfoOf(model::Property::kWithdrawalIsNarrow).definition);
+  EXPECT_EQ(cause.expected(), model::InfoOf(model::Property::kUnmarkedApplyHasNoJob).definition);
   EXPECT_EQ(cause.where(0).source(), "a.cc:5");
   EXPECT_EQ(report.causes(1).property(), "no-spin");
   EXPECT_EQ(report.scenarios(0).violations(0).cause(), 1u);
@@ -42,12 +42,13 @@ TEST(CausesTest, OneRunThatBreaksTwoPropertiesIsOneCause) {
   ScenarioReport* scenario = report.add_scenarios();
   scenario->set_scenario("one");
   AddViolation("every-verdict-is-sound", "a.cc:5", 0, *scenario);
-  ViolationReport& both = AddViolation("withdrawal-is-narrow", "b.cc:7", 1, *scenario);
+  ViolationReport& both = AddViolation("unmarked-apply-has-no-job", "b.cc:7", 1, *scenario);
   both.mutable_timeline()->mutable_steps(0)->add_violations()->set_property(
       "every-verdict-is-sound");
   GatherCauses(report);
   ASSERT_EQ(report.causes_size(), 1);
-  EXPECT_EQ(report.causes(0).property(), "withdrawal-is-narrow") << "the more specific property";
+  EXPECT_EQ(report.causes(0).property(), "unmarked-apply-has-no-job")
+      << "the more specific property";
   EXPECT_EQ(report.causes(0).also_violates(0), "every-verdict-is-sound");
 }
 
@@ -64,7 +65,7 @@ TEST(CausesTest, CausesWithTheSameDivergenceAreMerged) {
   for (const char* name : {"one", "two"}) {
     ScenarioReport* scenario = report.add_scenarios();
     scenario->set_scenario(name);
-    AddViolation("withdrawal-is-narrow", absl::StrCat(name, ".cc:5"), 0, *scenario);
+    AddViolation("unmarked-apply-has-no-job", absl::StrCat(name, ".cc:5"), 0, *scenario);
   }
   GatherCauses(report);
   ASSERT_EQ(report.causes_size(), 2);

@@ -6,7 +6,7 @@
 // except resuming a Job are faults. Jobs created here are not attributed to the manager.
 //
 // See: create-the-job, confirm-the-job, evaluate-the-job, hold-the-job-to-its-claim,
-// gather-pod-evidence, doubt-the-run.
+// gather-pod-evidence, record-an-unknown-outcome.
 
 #ifndef SIM_USERS_EXTERNAL_EDITS_H_
 #define SIM_USERS_EXTERNAL_EDITS_H_
