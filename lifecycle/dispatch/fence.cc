@@ -36,7 +36,9 @@ absl::Status CheckVersions(const Object& object, std::initializer_list<Version> 
 }
 
 template <class Object>
-absl::Status CheckAll(api::Client& client, int64_t supported) {
+absl::Status CheckAll(api::Client& client, int64_t supported,
+                      const std::set<api::Kind>& undefined) {
+  if (undefined.contains(api::KindOf<Object>())) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::vector<api::Stored<Object>> listed, client.List<Object>(""));
   for (const api::Stored<Object>& one : listed) {
     RETURN_IF_ERROR(StateSupported(*one, supported));
@@ -72,11 +74,12 @@ absl::Status StateSupported(const api::PtahMigrationPlan& plan, int64_t supporte
   return CheckVersions(plan, {Version(plan.spec().controller_state_version())}, supported);
 }
 
-absl::Status CheckStoredState(api::Client& client, int64_t supported) {
-  RETURN_IF_ERROR(CheckAll<api::PtahSchema>(client, supported));
-  RETURN_IF_ERROR(CheckAll<api::PtahMigration>(client, supported));
-  RETURN_IF_ERROR(CheckAll<api::PtahSchemaPlan>(client, supported));
-  return CheckAll<api::PtahMigrationPlan>(client, supported);
+absl::Status CheckStoredState(api::Client& client, int64_t supported,
+                              const std::set<api::Kind>& undefined) {
+  RETURN_IF_ERROR(CheckAll<api::PtahSchema>(client, supported, undefined));
+  RETURN_IF_ERROR(CheckAll<api::PtahMigration>(client, supported, undefined));
+  RETURN_IF_ERROR(CheckAll<api::PtahSchemaPlan>(client, supported, undefined));
+  return CheckAll<api::PtahMigrationPlan>(client, supported, undefined);
 }
 
 }  // namespace lifecycle::dispatch

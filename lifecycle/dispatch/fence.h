@@ -11,6 +11,7 @@
 #define LIFECYCLE_DISPATCH_FENCE_H_
 
 #include <cstdint>
+#include <set>
 
 #include "absl/status/status.h"
 #include "lifecycle/api/client.h"
@@ -37,8 +38,10 @@ absl::Status FencePass(const Resource& resource, const Context& context) {
 }
 
 // Calls StateSupported on all objects of the four kinds above in all namespaces, using uncached
-// lists. Returns the first FailedPrecondition or API error.
-absl::Status CheckStoredState(api::Client& client, int64_t supported);
+// lists. Skips the kinds in `undefined`, whose CRDs are not installed. Returns the first
+// FailedPrecondition or API error.
+absl::Status CheckStoredState(api::Client& client, int64_t supported,
+                              const std::set<api::Kind>& undefined = {});
 
 }  // namespace lifecycle::dispatch
 

@@ -108,14 +108,28 @@ absl::Status ApiClient::CreateEvent(const api::EventCall& event, const std::stri
 }
 
 absl::StatusOr<std::set<std::string>> ApiClient::Discover(const std::string& group_version) {
+  ASSIGN_OR_RETURN(const std::string body, Fetch({.path = "/apis/" + group_version}));
+  const Json group = ParseJson(body);
   std::set<std::string> names;
-  const absl::StatusOr<std::string> body = Fetch({.path = "/apis/" + group_version});
-  if (const auto error = api::ApiErrorOf(body.status()); error && error->code == 404) return names;
-  RETURN_IF_ERROR(body.status());
-  const Json group = ParseJson(*body);
   for (const Json& resource : Member(group, "resources"))
     names.insert(TextMember(resource, "name"));
   return names;
+}
+
+absl::StatusOr<std::set<std::string>> ApiClient::VersionsOf(const std::string& group) {
+  // Unlike a 404 for the group itself, the list of all groups cannot come from a load balancer.
+  ASSIGN_OR_RETURN(const std::string body, Fetch({.path = "/apis"}));
+  const Json list = ParseJson(body);
+  if (TextMember(list, "kind") != "APIGroupList") {
+    return absl::UnavailableError("/apis did not return a list of API groups");
+  }
+  std::set<std::string> versions;
+  for (const Json& served : Member(list, "groups")) {
+    if (TextMember(served, "name") != group) continue;
+    for (const Json& version : Member(served, "versions"))
+      versions.insert(TextMember(version, "groupVersion"));
+  }
+  return versions;
 }
 
 absl::StatusOr<Listing> ApiClient::ReadCollection(const Collection& collection) {

@@ -58,8 +58,9 @@ class ApiClient {
   // Creates an Event for the object with the given UID.
   absl::Status CreateEvent(const api::EventCall& event, const std::string& uid, int64_t wall_ms);
   // Returns the resources of a named API group, such as "jobs" and "jobs/status" for "batch/v1".
-  // The result is empty if the group is not served.
   absl::StatusOr<std::set<std::string>> Discover(const std::string& group_version);
+  // Returns the versions in which an API group is served, such as "batch/v1" for "batch".
+  absl::StatusOr<std::set<std::string>> VersionsOf(const std::string& group);
 
   // Reads all pages of a collection.
   absl::StatusOr<Listing> ReadCollection(const Collection& collection);

@@ -49,19 +49,28 @@ absl::StatusOr<kube::Credentials> FindCredentials(const Options& options) {
   return absl::InvalidArgumentError("not running in a Pod; pass --kubeconfig or set KUBECONFIG");
 }
 
-absl::Status CheckDefinitions(const Process& process) {
-  const absl::StatusOr<std::set<std::string>> served =
-      kube::ApiClient(process.credentials, process.stop).Discover(api::kGroupVersion);
-  if (!served.ok()) {
+// Returns the names of the served resources of the operator's group, and their subresources.
+absl::StatusOr<std::set<std::string>> ServedResources(const Process& process) {
+  kube::ApiClient client(process.credentials, process.stop);
+  const absl::StatusOr<std::set<std::string>> versions = client.VersionsOf(api::kGroup);
+  if (!versions.ok()) {
     return absl::UnavailableError(absl::StrCat("cannot use the API server at ",
                                                process.credentials.server, ": ",
-                                               served.status().message()));
+                                               versions.status().message()));
   }
+  if (versions->empty()) return std::set<std::string>();
+  if (versions->contains(api::kGroupVersion)) return client.Discover(api::kGroupVersion);
+  return absl::FailedPreconditionError(
+      absl::StrCat("the cluster serves ", absl::StrJoin(*versions, ", "),
+                   ", but this manager reads only ", api::kGroupVersion));
+}
+
+absl::Status CheckDefinitions(const std::set<std::string>& served) {
   std::vector<std::string> missing;
   for (const api::Kind kind : api::kAllKinds) {
     const std::string needed =
         kube::PluralOf(kind) + (api::HasStatusSubresource(kind) ? "/status" : "");
-    if (api::IsCustom(kind) && !served->contains(needed)) missing.push_back(api::KindName(kind));
+    if (api::IsCustom(kind) && !served.contains(needed)) missing.push_back(api::KindName(kind));
   }
   if (missing.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
@@ -69,12 +78,19 @@ absl::Status CheckDefinitions(const Process& process) {
                    "; run `kubectl apply -k operator/config/crd`"));
 }
 
+// check-stored-state runs before this release's CRDs are installed, so it accepts missing ones.
 absl::Status CheckCluster(Process& process) {
-  RETURN_IF_ERROR(CheckDefinitions(process));
+  ASSIGN_OR_RETURN(const std::set<std::string> served, ServedResources(process));
+  if (!process.options.check_only) RETURN_IF_ERROR(CheckDefinitions(served));
+  std::set<api::Kind> undefined;
+  for (const api::Kind kind : api::kAllKinds) {
+    if (api::IsCustom(kind) && !served.contains(kube::PluralOf(kind))) undefined.insert(kind);
+  }
   const api::Configuration& configuration = process.options.configuration;
   ClusterEnv env(process, process.stop);
   api::Client client(env, configuration.user);
-  return lifecycle::dispatch::CheckStoredState(client, configuration.controller_state_version);
+  return lifecycle::dispatch::CheckStoredState(client, configuration.controller_state_version,
+                                               undefined);
 }
 
 absl::Status RunAsLeader(Process& process) {

@@ -53,8 +53,6 @@ void AddProcessOptions(CLI::App& app, Options& options) {
                  "HOST:PORT of /healthz, /readyz and /metrics");
   app.add_flag("!--no-leader-election", options.leader_election,
                "Start without an election, if no other manager can be running");
-  app.add_flag("--check", options.check_only,
-               "Check the credentials, CRDs and stored state versions, and exit");
   app.add_flag("--verbose", options.verbose, "Log each lifecycle rule that a pass applies");
 }
 
@@ -69,6 +67,14 @@ std::variant<Options, int> ParseOptions(int argc, char** argv) {
   Options options;
   AddConfiguration(app, options.configuration);
   AddProcessOptions(app, options);
+  app.add_subcommand("check-stored-state",
+                     "Fail if the cluster holds state that this release cannot read. Run it before "
+                     "updating the CRDs; it needs only --kubeconfig")
+      ->fallthrough()
+      ->preparse_callback([&](size_t) {
+        options.check_only = true;
+        for (CLI::Option* option : app.get_options()) option->required(false);
+      });
   try {  // CLI11 reports errors as exceptions. NOLINT(exceptions)
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {  // NOLINT(exceptions)

@@ -100,10 +100,15 @@ func (m *manager) start(flags ...string) *manager {
 	m.webhook, m.health = freePorts()
 	webhookPort.Store(m.webhook)
 	image := "registry.example/ptah@sha256:" + strings.Repeat("a", 64)
-	m.command = exec.Command(os.Getenv("PTAH_MANAGER"), append([]string{
+	return m.run(append([]string{
 		"--executor-image", image, "--runner-image", image, "--controller-image", image, "--webhook-cert-dir", m.dir,
 		"--webhook-address", loopback(m.webhook), "--http-address", loopback(m.health),
 	}, flags...)...)
+}
+
+// run starts the binary with exactly these arguments.
+func (m *manager) run(arguments ...string) *manager {
+	m.command = exec.Command(os.Getenv("PTAH_MANAGER"), arguments...)
 	output := must(os.Create(m.dir + "/log"))
 	defer output.Close()
 	m.command.Env, m.command.Stderr = []string{"KUBECONFIG=" + m.dir + "/kubeconfig"}, output

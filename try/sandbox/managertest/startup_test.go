@@ -23,7 +23,7 @@ func TestBadInputIsExplained(t *testing.T) {
 
 func TestUnusableServerIsExplained(t *testing.T) {
 	direct := must(server.Kubeconfig())
-	newManager(t).start("--check", "--kubeconfig", direct).expectExit(0, "^$")
+	newManager(t).run("check-stored-state", "--kubeconfig", direct).expectExit(0, "^$")
 	m := newManager(t)
 	m.write("kubeconfig", strings.Replace(string(must(os.ReadFile(direct))), `token: "`, `token: "wrong`, 1))
 	m.start().expectExit(1, "cannot use the API server.*Unauthorized")
@@ -35,10 +35,14 @@ func TestUnusableServerIsExplained(t *testing.T) {
 	m.start().expectExit(1, "cannot use the API server.*connect")
 }
 
+func removeCRD(t *testing.T, plural string) {
+	must(asAdmin("DELETE", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"+plural+".operator.ptah.run", object{}))
+	await(t, "the CRD's removal", func() bool { return !strings.Contains(fmt.Sprint(get("/apis/"+group)), plural) })
+}
+
 func TestMissingCRDIsNamed(t *testing.T) {
 	setUp(t)
-	must(asAdmin("DELETE", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/ptahrealms.operator.ptah.run", object{}))
-	await(t, "the CRD's removal", func() bool { return !strings.Contains(fmt.Sprint(get("/apis/"+group)), "ptahrealms") })
+	removeCRD(t, "ptahrealms")
 	newManager(t).start().expectExit(1, "missing CRDs in .*: PtahRealm; run")
 }
 
@@ -49,10 +53,16 @@ func TestNewerStatePreventsTheStart(t *testing.T) {
 	}
 	status := must(create(resource(t, "PtahSchema", "last"))).path() + "/status"
 	must(asManager("PATCH", status, parse(`status: {executionBinding: {controllerStateVersion: 1}}`)))
-	newManager(t).start("--check").expectExit(0, "^$")
+	newManager(t).run("check-stored-state").expectExit(0, "^$")
 	must(asManager("PATCH", status, parse(`status: {executionBinding: {controllerStateVersion: 2}}`)))
 	newManager(t).start().expectExit(1, "/last holds state of version 2")
 	expect(t, errorOf(asAdmin("GET", leaderLease, nil)), "^404")
+
+	// Before a CRD update, a kind that the new release adds is still missing.
+	removeCRD(t, "ptahmigrationplans")
+	newManager(t).run("check-stored-state").expectExit(1, "/last holds state of version 2")
+	must(asManager("PATCH", status, parse(`status: {executionBinding: {controllerStateVersion: 1}}`)))
+	newManager(t).run("check-stored-state").expectExit(0, "^$")
 }
 
 func TestCredentialsRotateWithoutARestart(t *testing.T) {
