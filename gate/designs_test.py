@@ -78,6 +78,27 @@ class DesignFlagTest(unittest.TestCase):
     def test_only_the_current_design_pauses_a_suspended_proof(self):
         self.assertNotIn("pause-a-suspended-proof", self.rules_of("newer", "schema-suspended"))
 
+    def test_only_the_current_design_takes_these_shortcuts(self):
+        for scenario, rule in [("schema-tag-pushed", "end-a-proof-without-its-artifact"),
+                               ("schema-approval-withdrawn", "ask-for-another-approval")]:
+            self.assertIn(rule, self.rules_of("current", scenario))
+            self.assertNotIn(rule, self.rules_of("newer", scenario))
+        self.assertIn("snapshot-dropped", self.writes_of("current", "migration-reimaged"))
+        self.assertNotIn("snapshot-dropped", self.writes_of("newer", "migration-reimaged"))
+
+    def writes_of(self, design, scenario):
+        return {write["name"] for write in self.gate(design, scenario)["scenarios"][0]["writes"]}
+
+    def test_the_guarantees_design_takes_the_census_before_each_job(self):
+        self.gate("guarantees", "schema-grant", "migration-grant", faults=2)
+
+    def test_the_older_design_loses_a_retired_job_with_its_reason(self):
+        report = self.gate("older", "schema-upgraded-reason-rewritten", faults=3)
+        self.assertIn("rewritten-reason-loses-the-job", [one["name"] for one in report["admitted"]])
+        writes = {write["name"] for write in report["scenarios"][0]["writes"]}
+        self.assertLessEqual({"retired-apply-found", "retirement-reason-cleared"}, writes)
+        self.assertFalse(writes & {"retired-plan-cleared", "retired-apply-ended"})
+
     def test_a_paused_pass_may_leave_the_lease_to_expire(self):
         self.gate("newer", "migration-stands-for-a-day", faults=2)
 

@@ -154,7 +154,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
                         absl::StrCat(scenario.path, ": ", initial.status().message()));
   }
   parts->initial = *std::move(initial);
-  AdaptUsers(parts->runner.contract(), parts->initial);
+  AdaptWorld(parts->runner.contract(), parts->initial);
   if (const std::set<lifecycle::api::Kind> kinds = KindsAltered(*parts->scenario); !kinds.empty()) {
     parts->actors.OfferFieldMutations(
         RelevantFieldMutations(parts->initial, kinds, OperationsOf(*parts->scenario), parts->server,

@@ -34,7 +34,8 @@ engine::Retaken<sim::World> RetakeEntry(OperatorSystem& system,
 
 }  // namespace
 
-void AdaptUsers(const Contract& contract, sim::World& initial) {
+void AdaptWorld(const Contract& contract, sim::World& initial) {
+  initial.truth.kills_at_deadline = contract.kills_at_deadline;
   const sim::ActBudget listed = initial.person;
   for (const auto& [key, left] : listed) {
     if (IsPossible(key.act, contract)) continue;

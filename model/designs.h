@@ -14,9 +14,9 @@
 
 namespace model {
 
-// Removes the user actions that need a mechanism which the design lacks. A user who would
-// acknowledge a run repairs the database instead.
-void AdaptUsers(const Contract& contract, sim::World& initial);
+// Gives `initial` the design's runner, and removes the user actions that need a mechanism which the
+// design lacks. A user who would acknowledge a run repairs the database instead.
+void AdaptWorld(const Contract& contract, sim::World& initial);
 
 // Returns the admitted windows that the steps of `replayed` open, in order of first occurrence.
 std::vector<AdmittedWindow> WindowsOpenedBy(OperatorSystem& system,

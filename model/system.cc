@@ -341,8 +341,8 @@ engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& vis
   if (state.truth.apply_claims > 0 && !AccountOpen(state) && !DecisionOpen(state)) {
     return engine::StateStatus::kSettled;
   }
-  return WaitsForPeople(state, actors_) ? engine::StateStatus::kWaiting
-                                        : engine::StateStatus::kOpen;
+  return WaitsForPeople(state, actors_, runner_.contract()) ? engine::StateStatus::kWaiting
+                                                            : engine::StateStatus::kOpen;
 }
 
 OperatorSystem::FirstPass OperatorSystem::FirstPassOf(const State& state, PassId id,

@@ -11,6 +11,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/workload.h"
@@ -119,7 +120,7 @@ absl::Status ReviewRetiredTtl(const Job& job, const api::PtahSchema& schema) {
 
 absl::Status ReviewSchemaTtl(const Job& job, const api::PtahSchema& schema) {
   const api::PtahSchemaStatus& status = schema.status();
-  if (IsRetired(job, status.pending_binding_retirement())) return ReviewRetiredTtl(job, schema);
+  if (IsRetired(job, api::RetirementOf(status))) return ReviewRetiredTtl(job, schema);
   return ReviewClaimedTtl(job,
                           {.family = Family::kSchema,
                            .owner = schema.metadata(),

@@ -53,12 +53,19 @@ std::vector<Design> NamedDesigns() {
   newer.policy.waits_for_create = false;
   newer.policy.finishes_run_before_rotation = false;
   newer.policy.pauses_suspended_proof = false;
+  newer.policy.ends_proof_without_artifact = false;
+  newer.policy.refreshes_snapshot = false;
+  newer.policy.keeps_plan_of_invalid_approval = false;
 
   Design guarantees{.name = "guarantees", .policy = newer.policy};
   guarantees.policy.stages_uncertain_release = false;
   guarantees.policy.user_settles_proof = false;
+  guarantees.policy.dispatches_in_refused_realm = false;
 
-  Design older{.name = "older", .policy = guarantees.policy};
+  Design older{.name = "older", .policy = newer.policy};
+  older.policy.stages_uncertain_release = false;
+  older.policy.user_settles_proof = false;
+  older.policy.records_retirement = false;
   older.policy.retries_refused_create = false;
   older.policy.stages_other_release = false;
   older.policy.matches_supervised_job = false;

@@ -48,6 +48,18 @@ struct Policy {
   bool finishes_run_before_rotation = true;
   // Suspending a schema pauses its proof. Otherwise the proof completes first.
   bool pauses_suspended_proof = true;
+  // A proof ends if its artifact is gone from the registry. Otherwise it waits for the artifact.
+  bool ends_proof_without_artifact = true;
+  // A claim takes a new snapshot once if its Pod template differs. Otherwise it is refused.
+  bool refreshes_snapshot = true;
+  // A plan is kept if its approval is no longer valid. Otherwise it is computed again.
+  bool keeps_plan_of_invalid_approval = true;
+  // A claim is dispatched although the census would now refuse its resource. Otherwise it is
+  // dropped, unless it serves a proof.
+  bool dispatches_in_refused_realm = true;
+  // A schema's rotation writes pendingBindingRetirement. Otherwise it first ends the plan and any
+  // reading, and a condition reason stands for an Apply's Job (lifecycle/api/retirement.h).
+  bool records_retirement = true;
   // A migration stages its release in the write that retires an uncertain run, or any other claim.
   // Otherwise it releases after that write, and records only a release that failed.
   bool stages_uncertain_release = true;

@@ -83,7 +83,8 @@ class DispatchPass {
   StepResult Snapshot() {
     const api::ActiveOperation& claim = family_.claim();
     rules::SnapshotFacts facts = {.present = claim.has_admission_snapshot(),
-                                  .refreshed_before = claim.admission_snapshot_refreshed()};
+                                  .refreshed_before = claim.admission_snapshot_refreshed() ||
+                                                      !context_.design.policy.refreshes_snapshot};
     absl::Status why;
     if (facts.present) {
       context_.client.Journal("check-the-stored-snapshot");
@@ -97,7 +98,7 @@ class DispatchPass {
     if (facts.present) {
       facts.digest = StateOfTemplate(claim);
       why = absl::FailedPreconditionError(
-          "the Pod template changed again after the snapshot was refreshed");
+          "the Pod template differs from the claim's admission snapshot");
     } else {
       resolved = family_.ResolveSnapshot(*built_);
       facts.resolvable = resolved.ok();

@@ -8,6 +8,7 @@
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/job_claim.h"
@@ -108,8 +109,8 @@ absl::Status MatchRetiredReading(rules::JobMatchCaller caller, const api::PtahSc
   if (!rules::SchemaOperation(claim.type()).read_only) {
     return absl::FailedPreconditionError("there is no read-only claim from a retired epoch");
   }
-  RETURN_IF_ERROR(HoldToRecord(schema.status().pending_binding_retirement(), claim.type(),
-                               claim.job_name(), claim.execution_binding_id(), live));
+  RETURN_IF_ERROR(HoldToRecord(api::RetirementOf(schema.status()), claim.type(), claim.job_name(),
+                               claim.execution_binding_id(), live));
   const rules::ClaimIdentity identity =
       IdentityOf(rules::Family::kSchema, schema.metadata(), claim);
   return MatchRetired(caller, identity, live);
@@ -122,7 +123,7 @@ absl::Status MatchRetiredApply(rules::JobMatchCaller caller, const api::PtahSche
       proof.outcome() != api::proof_outcome::kOutcomeUnknown) {
     return absl::FailedPreconditionError("no Apply from a retired epoch has an unknown outcome");
   }
-  RETURN_IF_ERROR(HoldToRecord(schema.status().pending_binding_retirement(), api::operation::kApply,
+  RETURN_IF_ERROR(HoldToRecord(api::RetirementOf(schema.status()), api::operation::kApply,
                                proof.apply_job_name(), proof.plan().execution_binding_id(), live));
   const rules::PlanIdentity plan = PlanOf(proof.plan());
   const rules::ClaimIdentity identity = {

@@ -6,6 +6,7 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/binding.h"
+#include "lifecycle/dispatch/census.h"
 #include "lifecycle/dispatch/envelope.h"
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/workload.h"
@@ -80,6 +81,11 @@ StepResult MigrationDispatch::Authorize() {
     return DiscardUnderUnresolvedRun(pass_);
   }
   if (StepResult ended = AuthorizeInputs()) return ended;
+  if (!pass_.policy().dispatches_in_refused_realm) {
+    ASSIGN_OR_RETURN(const auto refusal,
+                     dispatch::TakeCensus(dispatch::ClaimantOf(pass_), pass_.context()));
+    if (refusal) return DiscardToPending(pass_);
+  }
   if (!applies) return std::nullopt;
   if (StepResult ended = AuthorizePlan()) return ended;
   return AuthorizeApproval();
@@ -112,7 +118,8 @@ StepResult MigrationDispatch::AuthorizeApproval() {
     case rules::ConsumeStep::kWriteConsumed:
       return std::nullopt;
     case rules::ConsumeStep::kRetire:
-      return DiscardAndWaitForDecision(pass_);
+      return pass_.policy().keeps_plan_of_invalid_approval ? DiscardAndWaitForDecision(pass_)
+                                                           : DiscardWithPlan(pass_);
     case rules::ConsumeStep::kError:
       break;
   }

@@ -236,4 +236,12 @@ absl::StatusOr<bool> MarkOneOfUnsupportedEngine(Pass& pass) {
   return false;
 }
 
+api::RetiredPlan RetiredPlanOf(const api::PlanRecord& plan) {
+  api::RetiredPlan retired;
+  retired.set_name(plan.name());
+  retired.set_uid(plan.uid());
+  retired.set_fingerprint(plan.fingerprint());
+  return retired;
+}
+
 }  // namespace lifecycle::schema

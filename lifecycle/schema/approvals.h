@@ -66,6 +66,9 @@ absl::Status SweepApprovals(Pass& pass, const api::RetiredPlan& plan);
 // (refuse-an-unsupported-engine). Returns false if none was left to mark.
 absl::StatusOr<bool> MarkOneOfUnsupportedEngine(Pass& pass);
 
+// Returns the plan's identity, as SweepApprovals needs it.
+api::RetiredPlan RetiredPlanOf(const api::PlanRecord& plan);
+
 }  // namespace lifecycle::schema
 
 #endif  // LIFECYCLE_SCHEMA_APPROVALS_H_

@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/binding.h"
+#include "lifecycle/dispatch/census.h"
 #include "lifecycle/dispatch/envelope.h"
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/workload.h"
@@ -71,6 +72,14 @@ StepResult ClaimWork::Authorize() {
   if (!InputsHold(pass_.schema(), claim())) {
     constexpr char kWhy[] = "the claim's inputs changed before dispatch";
     return apply ? DropUndecidedPlan(pass_, kWhy) : DiscardReading(pass_, kWhy);
+  }
+  if (!pass_.context().design.policy.dispatches_in_refused_realm && !ServesProof()) {
+    ASSIGN_OR_RETURN(const auto refusal,
+                     dispatch::TakeCensus(dispatch::ClaimantOf(pass_), pass_.context()));
+    if (refusal) {
+      return apply ? DropUndecidedPlan(pass_, refusal->message)
+                   : DiscardReading(pass_, refusal->message);
+    }
   }
   if (apply) return AuthorizeApply();
   return claim().type() == api::operation::kVerify ? AuthorizeVerify() : std::nullopt;

@@ -122,6 +122,9 @@ PassResult DropChangedPolicy(Pass& pass) {
 }
 
 PassResult DropInvalidApproval(Pass& pass) {
+  if (!pass.context().design.policy.keeps_plan_of_invalid_approval) {
+    return DropStalePlan(pass, "the plan's approval is no longer valid");
+  }
   pass.client().Journal("ask-for-another-approval");
   constexpr char kReason[] = "ApprovalNoLongerValid";
   const absl::Status written = WriteOrRetire(pass, [&](api::PtahSchemaStatus& next) {

@@ -8,6 +8,7 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/realm.h"
@@ -24,8 +25,8 @@ namespace {
 using dispatch::StepResult;
 using StoredJob = api::Stored<api::Job>;
 
-const api::PendingBindingRetirement& OpenRetirement(const Pass& pass) {
-  return pass.status().pending_binding_retirement();
+api::PendingBindingRetirement OpenRetirement(const Pass& pass) {
+  return api::RetirementOf(pass.status());
 }
 
 void RemoveJob(api::PtahSchemaStatus& next) {
@@ -63,7 +64,7 @@ PassResult RetirePlan(Pass& pass) {
 
 // Returns true if a Pod of the deleted or replaced Job may still read the database.
 absl::StatusOr<bool> PodsMayStillRead(Pass& pass) {
-  const api::RetiredJob& job = OpenRetirement(pass).job();
+  const api::RetiredJob job = OpenRetirement(pass).job();
   ASSIGN_OR_RETURN(const auto pods, dispatch::PodsOf(pass.client(), {pass.metadata().namespace_(),
                                                                      job.name(), job.uid()}));
   return std::any_of(pods.begin(), pods.end(), [&](const auto& pod) {
@@ -73,7 +74,7 @@ absl::StatusOr<bool> PodsMayStillRead(Pass& pass) {
 
 // Returns true if this resource owns `job` and it has the recorded UID, if any.
 bool MayBeRetiredJob(const Pass& pass, const api::Job& job) {
-  const std::string& recorded = OpenRetirement(pass).job().uid();
+  const std::string recorded = OpenRetirement(pass).job().uid();
   return (recorded.empty() || recorded == job.metadata().uid()) &&
          rules::OwnedExactly(rules::Family::kSchema, pass.metadata(), job);
 }
@@ -198,6 +199,7 @@ absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running) {
       const std::string& uid = (*job)->metadata().uid();
       return pass.WriteStatus([&](api::PtahSchemaStatus& next) {
         next.mutable_pending_observation()->set_apply_job_uid(uid);
+        if (!next.has_pending_binding_retirement()) return;
         next.mutable_pending_binding_retirement()->mutable_job()->set_uid(uid);
       });
     }
@@ -210,7 +212,38 @@ absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running) {
     case rules::RetiredApplyAction::kClear:
       break;
   }
-  return pass.WriteStatus(RemoveJob);
+  if (pass.status().has_pending_binding_retirement()) return pass.WriteStatus(RemoveJob);
+  return pass.WriteStatus([&](api::PtahSchemaStatus& next) {
+    pass.SetCondition(api::condition::kReady, false, api::reason::kExecutionBindingChanged, "",
+                      next);
+  });
+}
+
+PassResult EndReadingBeforeRotation(Pass& pass) {
+  ClaimWork work(pass);
+  ASSIGN_OR_RETURN(std::optional<StoredJob> job, ReadJob(pass, work.claim().job_name()));
+  const std::string& recorded = work.claim().job_uid();
+  const bool own = job && (recorded.empty() || recorded == (*job)->metadata().uid()) &&
+                   rules::OwnedExactly(rules::Family::kSchema, pass.metadata(), **job);
+  bool over = true;
+  if (own) {
+    ASSIGN_OR_RETURN(over,
+                     dispatch::ReadingIsOver(pass.client(), **job, pass.timing(), pass.NowMs()));
+  } else if (!recorded.empty()) {
+    ASSIGN_OR_RETURN(const bool reads, work.MayStillRead());
+    over = !reads;
+  }
+  if (!over) return WaitForReading(pass);
+  const dispatch::ClaimContext claimed = {.family = rules::Family::kSchema,
+                                          .owner = work.metadata(),
+                                          .claim = work.claim(),
+                                          .binding = work.binding(),
+                                          .plan = work.plan_record()};
+  if (own && !recorded.empty() && dispatch::EndOf(**job).terminal &&
+      dispatch::MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved, claimed, **job).ok()) {
+    RETURN_IF_ERROR(SetCleanupTtl(pass, *job));
+  }
+  return DiscardReading(pass, "the execution binding changed");
 }
 
 }  // namespace lifecycle::schema

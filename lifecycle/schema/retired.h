@@ -33,6 +33,10 @@ bool RetirementNamesApply(const Pass& pass);
 // only if the Job's UID is known. Propagates API errors.
 absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running);
 
+// For a design without a retirement record: waits until the Job of a read-only claim can no longer
+// read, then drops the claim. The next pass rotates.
+api::PassResult EndReadingBeforeRotation(Pass& pass);
+
 }  // namespace lifecycle::schema
 
 #endif  // LIFECYCLE_SCHEMA_RETIRED_H_

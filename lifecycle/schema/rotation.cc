@@ -4,9 +4,11 @@
 
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/dispatch/binding.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/rules/binding_rule.h"
+#include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/outcome.h"
 #include "lifecycle/schema/retired.h"
 
@@ -38,7 +40,7 @@ rules::ClaimEpoch EpochOfClaim(const Pass& pass) {
 // finish-a-run-before-the-upgrade.
 bool RunsUnderItsBinding(const Pass& pass) {
   if (!pass.context().design.policy.finishes_run_before_rotation) return false;
-  return !pass.status().has_pending_binding_retirement() && MayHaveDispatchedApply(pass) &&
+  return !api::HasRetirement(pass.status()) && MayHaveDispatchedApply(pass) &&
          EpochOfClaim(pass) == rules::ClaimEpoch::kSame &&
          dispatch::CanFollow(pass.status().execution_binding(), pass.context().configuration);
 }
@@ -84,16 +86,30 @@ api::RetiredJob JobOf(rules::RetirementJob job, const api::PtahSchemaStatus& bef
   return retired;
 }
 
-// Sets pendingBindingRetirement if there is a plan or Job to clean up.
-void RecordRetirement(const api::PtahSchemaStatus& before, const std::string& retired_epoch,
-                      rules::RetirementJob job, api::PtahSchemaStatus& next) {
+bool RecordsRetirement(const Pass& pass) { return pass.context().design.policy.records_retirement; }
+
+// Without a record, the plan's approvals must be marked stale before the plan leaves status.
+absl::Status SweepUnrecordedPlan(Pass& pass) {
+  if (RecordsRetirement(pass) || pass.plan() == nullptr) return absl::OkStatus();
+  return SweepApprovals(pass, RetiredPlanOf(*pass.plan()));
+}
+
+// Sets pendingBindingRetirement if there is a plan or Job to clean up, or the reason that replaces
+// it.
+void RecordRetirement(Pass& pass, const api::PtahSchemaStatus& before,
+                      const std::string& retired_epoch, rules::RetirementJob job,
+                      api::PtahSchemaStatus& next) {
+  if (!RecordsRetirement(pass)) {
+    if (job != rules::RetirementJob::kApplyJob) return;
+    pass.SetCondition(api::condition::kReady, false,
+                      before.has_active_operation() ? api::kPredecessorApplyRetirementPending
+                                                    : api::kExecutionBindingCleanupPending,
+                      "", next);
+    return;
+  }
   api::PendingBindingRetirement record;
   record.set_retired_epoch(retired_epoch);
-  if (before.has_plan()) {
-    record.mutable_plan()->set_name(before.plan().name());
-    record.mutable_plan()->set_uid(before.plan().uid());
-    record.mutable_plan()->set_fingerprint(before.plan().fingerprint());
-  }
+  if (before.has_plan()) *record.mutable_plan() = RetiredPlanOf(before.plan());
   if (job != rules::RetirementJob::kNone) *record.mutable_job() = JobOf(job, before);
   if (record.has_plan() || record.has_job()) {
     *next.mutable_pending_binding_retirement() = std::move(record);
@@ -126,6 +142,7 @@ PassResult RotateDispatchedApply(Pass& pass) {
   pass.client().Journal("keep-a-run-through-a-rotation");
   pass.client().Journal("record-the-run-and-rotate");
   pass.client().Journal("unknown-if-binding-changed");
+  RETURN_IF_ERROR(SweepUnrecordedPlan(pass));
   const api::ExecutionBinding binding =
       dispatch::NewBinding(pass.client(), pass.metadata().uid(), pass.context().configuration);
   const api::PtahSchemaStatus before = pass.status();
@@ -134,8 +151,9 @@ PassResult RotateDispatchedApply(Pass& pass) {
   return RecordUnknownOutcome(pass, {.why = "the execution binding was rotated during the run"},
                               [&](api::PtahSchemaStatus& next) {
                                 *next.mutable_execution_binding() = binding;
-                                RecordRetirement(before, RetiredEpoch(before), left.job, next);
                                 MarkForRefresh(pass, next);
+                                RecordRetirement(pass, before, RetiredEpoch(before), left.job,
+                                                 next);
                               });
 }
 
@@ -154,10 +172,14 @@ bool PlanIsInForce(const Pass& pass) {
 
 PassResult RotateBinding(Pass& pass) {
   pass.client().Journal("rebind-the-schema");
-  if (pass.status().has_pending_binding_retirement()) {
+  if (api::HasRetirement(pass.status())) {
     return PassResult::Error(
         absl::FailedPreconditionError("the previous execution binding is still being retired"));
   }
+  if (!RecordsRetirement(pass) && ClaimFacts(pass) == rules::RotatedClaim::kReadOnly) {
+    return EndReadingBeforeRotation(pass);
+  }
+  RETURN_IF_ERROR(SweepUnrecordedPlan(pass));
   const api::ExecutionBinding binding =
       dispatch::NewBinding(pass.client(), pass.metadata().uid(), pass.context().configuration);
   const api::PtahSchemaStatus before = pass.status();
@@ -166,8 +188,8 @@ PassResult RotateBinding(Pass& pass) {
       rules::RecordRotation(ClaimFacts(pass), ProofFacts(pass, retired_epoch));
   const auto edit = [&](api::PtahSchemaStatus& next) {
     *next.mutable_execution_binding() = binding;
-    RecordRetirement(before, retired_epoch, left.job, next);
     MarkForRefresh(pass, next);
+    RecordRetirement(pass, before, retired_epoch, left.job, next);
     next.set_phase(api::phase::kPending);
   };
   const bool drops_claim = left.claim == rules::ClaimAfterRotation::kDropped;
@@ -183,12 +205,12 @@ StepResult ReconcileBinding(Pass& pass) {
     pass.client().Journal("finish-a-run-before-the-upgrade");
     return std::nullopt;
   }
-  const rules::SchemaBindingAction action = rules::DecideSchemaBinding(
-      {.pending_retirement = pass.status().has_pending_binding_retirement(),
-       .binding_current = current,
-       .claim = EpochOfClaim(pass),
-       .mutating_and_dispatched = MayHaveDispatchedApply(pass),
-       .evidence = HasEvidence(pass.status())});
+  const rules::SchemaBindingAction action =
+      rules::DecideSchemaBinding({.pending_retirement = api::HasRetirement(pass.status()),
+                                  .binding_current = current,
+                                  .claim = EpochOfClaim(pass),
+                                  .mutating_and_dispatched = MayHaveDispatchedApply(pass),
+                                  .evidence = HasEvidence(pass.status())});
   switch (action) {
     case rules::SchemaBindingAction::kWorkOffRetirement:
       pass.client().Journal("finish-one-rotation-first");

@@ -59,14 +59,6 @@ absl::StatusOr<ProofValidity> ValidityOf(Pass& pass) {
       .epoch = proof.plan().execution_binding_id() == pass.status().execution_binding().epoch()};
 }
 
-api::RetiredPlan AppliedPlan(const PendingObservation& proof) {
-  api::RetiredPlan plan;
-  plan.set_name(proof.plan().name());
-  plan.set_uid(proof.plan().uid());
-  plan.set_fingerprint(proof.plan().fingerprint());
-  return plan;
-}
-
 api::AppliedRecord AppliedRecordOf(const PendingObservation& proof, int64_t now_ms) {
   const api::PlanRecord& plan = proof.plan();
   api::AppliedRecord applied;
@@ -89,17 +81,15 @@ api::AppliedRecord AppliedRecordOf(const PendingObservation& proof, int64_t now_
   return applied;
 }
 
-// wait-for-the-proofs-database: the URL no longer points to the database that the Apply changed.
-// Only the user can fix this, so retrying immediately would loop forever.
-PassResult WaitForItsDatabase(Pass& pass, StoredJob& job) {
-  pass.client().Journal("wait-for-the-proofs-database");
+// Blocks the proof until the next refresh. Only a user can remove the cause, so retrying
+// immediately would loop forever.
+PassResult BlockProof(Pass& pass, StoredJob& job, absl::string_view reason, absl::string_view why) {
   RETURN_IF_ERROR(SetCleanupTtl(pass, job));
   return NowOr(pass.RetireClaim(rules::Disposition::kDiscard, [&](api::PtahSchemaStatus& next) {
     next.mutable_pending_observation()->clear_plan_required();
     next.set_next_reconciliation_time_ms(pass.NowMs() + pass.IntervalMs());
     next.set_phase(api::phase::kBlocked);
-    pass.SetCondition(api::condition::kReady, false, kTargetMoved,
-                      "the URL no longer points to the database that the last run changed", next);
+    pass.SetCondition(api::condition::kReady, false, reason, why, next);
   }));
 }
 
@@ -107,7 +97,9 @@ PassResult WaitForItsDatabase(Pass& pass, StoredJob& job) {
 PassResult ProveByObserve(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   pass.client().Journal("accept-the-proofs-reading");
   if (!IsTheRecordsDatabase(*pass.proof(), frame)) {
-    return WaitForItsDatabase(pass, job);
+    pass.client().Journal("wait-for-the-proofs-database");
+    return BlockProof(pass, job, kTargetMoved,
+                      "the URL no longer points to the database that the last run changed");
   }
   RETURN_IF_ERROR(SetCleanupTtl(pass, job));
   RETURN_IF_ERROR(MarkRecordedApprovalStale(pass));
@@ -166,7 +158,7 @@ PassResult Settle(Pass& pass, const ProofValidity& current, Found found) {
 PassResult SweepAndSettle(Pass& pass, const ProofValidity& current, Found found) {
   if (!current.epoch) {
     pass.client().Journal("sweep-after-the-proof");
-    RETURN_IF_ERROR(SweepApprovals(pass, AppliedPlan(*pass.proof())));
+    RETURN_IF_ERROR(SweepApprovals(pass, RetiredPlanOf(pass.proof()->plan())));
   }
   RETURN_IF_ERROR(MarkRecordedApprovalStale(pass));
   return Settle(pass, current, std::move(found));
@@ -200,6 +192,10 @@ PassResult ProveByPlan(Pass& pass, StoredJob& job, const api::FramePayload& fram
 // end-a-proof-without-its-artifact. This is safe because the executor has stopped and the database
 // is observed again before planning. Only attribution is lost.
 PassResult EndUnproved(Pass& pass, StoredJob& job) {
+  if (!pass.context().design.policy.ends_proof_without_artifact) {
+    return BlockProof(pass, job, api::error_code::kArtifactNotFound,
+                      "the artifact of the last run is no longer in the registry");
+  }
   pass.client().Journal("end-a-proof-without-its-artifact");
   ASSIGN_OR_RETURN(ProofValidity current, ValidityOf(pass));
   RETURN_IF_ERROR(SetCleanupTtl(pass, job));
@@ -228,7 +224,7 @@ PassResult WaiveProof(Pass& pass) {
   pass.client().Journal("accept-a-users-settlement");
   const PendingObservation waived = *pass.proof();
   if (waived.plan().execution_binding_id() != pass.status().execution_binding().epoch()) {
-    RETURN_IF_ERROR(SweepApprovals(pass, AppliedPlan(waived)));
+    RETURN_IF_ERROR(SweepApprovals(pass, RetiredPlanOf(waived.plan())));
   }
   RETURN_IF_ERROR(MarkRecordedApprovalStale(pass));
   const std::string message =

@@ -190,6 +190,24 @@ bool SameComponents(const api::ExecutionBinding& binding, const api::Configurati
          binding.runner_protocol_version() == configuration.runner_protocol_version;
 }
 
+bool HoldsInvalidApproval(const sim::World& world, const ResourceView& view) {
+  const auto is_invalid = [&](const auto* approval, const std::string& uid) {
+    if (uid.empty()) return false;
+    if (approval == nullptr || approval->metadata().uid() != uid) return true;
+    const auto& conditions = approval->status().conditions();
+    return approval->metadata().deletion_timestamp_ms() != 0 ||
+           IsTrue(conditions, api::condition::kStale) ||
+           (view.claim == nullptr && IsTrue(conditions, api::condition::kConsumed));
+  };
+  const std::string& space = view.key->namespace_;
+  if (view.schema != nullptr) {
+    const api::PlanApproval& held = view.schema->status().plan().approval();
+    return is_invalid(world.Get<api::PtahSchemaApproval>(space, held.name()), held.uid());
+  }
+  const auto& held = view.migration->status().active_operation().approval_ref();
+  return is_invalid(world.Get<api::PtahMigrationApproval>(space, held.name()), held.uid());
+}
+
 bool BuildsDifferentJob(const api::Configuration& configuration, const api::Job& job) {
   const auto& annotations = job.metadata().annotations();
   const auto made_by = annotations.find(api::annotation::kControllerImage);

@@ -101,6 +101,9 @@ bool SameComponents(const lifecycle::api::ExecutionBinding& binding,
 // Whether `configuration` builds Jobs differently from the release that created `job`.
 bool BuildsDifferentJob(const lifecycle::api::Configuration& configuration,
                         const lifecycle::api::Job& job);
+// Whether the approval that a schema has reserved, or that a migration's claim holds, is gone, was
+// replaced, is stale, or was spent by an earlier claim.
+bool HoldsInvalidApproval(const sim::World& world, const ResourceView& view);
 // Returns status.executionBinding. This and the following accessors require a non-empty view.
 const lifecycle::api::ExecutionBinding& BindingOf(const ResourceView& view);
 // Returns spec.target.

@@ -1,6 +1,7 @@
 #include "model/passes/contract.h"
 
 #include <algorithm>
+#include <map>
 
 namespace model {
 
@@ -25,6 +26,10 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window) {
        "expire.",
        {"migration-always"},
        true},
+      {"rewritten-reason-loses-the-job",
+       "If a condition's reason is rewritten, the Job of an Apply from before a rotation is not "
+       "adopted, and the proof waits for observeAfter.",
+       {"schema-upgraded-reason-rewritten"}},
   };
   return kWindows[static_cast<size_t>(window)];
 }
@@ -35,27 +40,34 @@ bool Contract::Admits(AdmittedWindow window) const {
 
 const Contract& ContractOf(absl::string_view design) {
   using enum AdmittedWindow;
-  static const Contract& current = *new Contract;
-  static const Contract& newer =
-      *new Contract{.windows = {kMissingJob, kUnclearCreate}, .keeps_run_across_rotation = false};
-  static const Contract& guarantees =
-      *new Contract{.windows = {kMissingJob, kUnclearCreate, kUncertainRelease},
-                    .has_proof_settlement = false,
-                    .keeps_run_across_rotation = false};
-  static const Contract& older = *new Contract{
-      .windows = {kMissingJob, kUnclearCreate, kRefusedCreate, kUncertainRelease, kOrdinaryRelease},
-      .has_copy = false,
-      .has_acknowledgment = false,
-      .has_proof_settlement = false,
-      .keeps_run_across_rotation = false};
-  static const Contract& patched = *new Contract{.windows = older.windows,
-                                                 .has_copy = false,
-                                                 .has_proof_settlement = false,
-                                                 .keeps_run_across_rotation = false};
-  if (design == "older-patched") return patched;
-  if (design == "newer") return newer;
-  if (design == "guarantees") return guarantees;
-  return design == "older" ? older : current;
+  static const auto& contracts = *new std::map<absl::string_view, Contract>([] {
+    const Contract newer = {.windows = {kMissingJob, kUnclearCreate},
+                            .keeps_run_across_rotation = false,
+                            .ends_proof_without_artifact = false,
+                            .refreshes_snapshot = false,
+                            .keeps_plan_of_invalid_approval = false,
+                            .kills_at_deadline = true};
+    Contract guarantees = newer;
+    guarantees.windows.push_back(kUncertainRelease);
+    guarantees.has_proof_settlement = false;
+    guarantees.dispatches_in_refused_realm = false;
+
+    Contract patched = guarantees;
+    patched.windows = {kMissingJob,       kUnclearCreate,   kRefusedCreate,
+                       kUncertainRelease, kOrdinaryRelease, kRewrittenReason};
+    patched.has_copy = false;
+    patched.has_retirement_record = false;
+    patched.dispatches_in_refused_realm = true;
+
+    Contract older = patched;
+    older.has_acknowledgment = false;
+    return std::map<absl::string_view, Contract>{{"current", {}},
+                                                 {"newer", newer},
+                                                 {"guarantees", guarantees},
+                                                 {"older", older},
+                                                 {"older-patched", patched}};
+  }());
+  return contracts.at(contracts.contains(design) ? design : "current");
 }
 
 }  // namespace model

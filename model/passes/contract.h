@@ -23,9 +23,10 @@ enum class AdmittedWindow : uint8_t {
   kRefusedCreate,
   kUncertainRelease,
   kOrdinaryRelease,
+  kRewrittenReason,
 };
 inline constexpr uint32_t kAdmittedWindowCount =
-    static_cast<uint32_t>(AdmittedWindow::kOrdinaryRelease) + 1;
+    static_cast<uint32_t>(AdmittedWindow::kRewrittenReason) + 1;
 
 struct AdmittedWindowInfo {
   absl::string_view name;  // A heading in docs/gate/designs.md.
@@ -40,10 +41,16 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window);
 // The default is the contract of the current design, which admits nothing.
 struct Contract {
   std::vector<AdmittedWindow> windows = {};
-  bool has_copy = true;                   // An annotation copies the unresolved run.
-  bool has_acknowledgment = true;         // A user can settle a migration's run.
-  bool has_proof_settlement = true;       // A user can settle a schema's proof.
-  bool keeps_run_across_rotation = true;  // A new binding waits for a run with a readable report.
+  bool has_copy = true;                     // An annotation copies the unresolved run.
+  bool has_acknowledgment = true;           // A user can settle a migration's run.
+  bool has_proof_settlement = true;         // A user can settle a schema's proof.
+  bool keeps_run_across_rotation = true;    // A new binding waits for a run with a readable report.
+  bool has_retirement_record = true;        // A schema has status.pendingBindingRetirement.
+  bool ends_proof_without_artifact = true;  // Otherwise such a proof waits for a user.
+  bool refreshes_snapshot = true;           // Otherwise a changed Pod template refuses the claim.
+  bool keeps_plan_of_invalid_approval = true;  // Otherwise the plan goes with its approval.
+  bool dispatches_in_refused_realm = true;     // Otherwise the census also precedes each Job.
+  bool kills_at_deadline = false;              // The runner gives its child no grace period.
 
   bool Admits(AdmittedWindow window) const;
 };

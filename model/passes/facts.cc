@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
 #include "model/passes/objects.h"
 
 namespace model {
@@ -81,7 +82,7 @@ void AddResource(const ResourceView& view, int64_t began_ms, Facts& facts) {
     facts.Add(facts.Of("unresolved run", key), view.unresolved->outcome());
   }
   if (view.release != nullptr) facts.Add(facts.Of("Lease release pending", key), "yes");
-  if (view.schema != nullptr && view.schema->status().has_pending_binding_retirement()) {
+  if (view.schema != nullptr && api::HasRetirement(view.schema->status())) {
     facts.Add(facts.Of("retirement", key), "pending for an earlier release");
   }
 }

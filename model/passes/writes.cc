@@ -15,6 +15,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/api/schema.pb.h"
 #include "model/passes/objects.h"
 
@@ -322,6 +323,15 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
      .definition = "Removes an Apply's Job from the retirement record, which allows the proof's "
                    "readings to start.",
      .migration = false},
+    {.name = "retirement-reason-cleared",
+     .title = "retirement reason cleared",
+     .does = "clears the retirement reason",
+     .fields = "conditions",
+     .definition =
+         "Replaces the condition reason that stands for a retired Apply's Job, which allows the "
+         "proof's readings to start. Only the `older` design makes this write.",
+     .schema = false,
+     .migration = false},
     {.name = "stray-retirement-dropped",
      .title = "stray retirement dropped",
      .does = "drops a retirement that has no Job",
@@ -462,9 +472,17 @@ bool SameEpoch(const ExecutionBinding& a, const ExecutionBinding& b) {
 
 // Classifies progress on the retirement record.
 WriteSet OfRetirement(const PtahSchemaStatus& before, const PtahSchemaStatus& after) {
-  if (!before.has_pending_binding_retirement()) return {};
-  const PendingBindingRetirement& old = before.pending_binding_retirement();
-  const PendingBindingRetirement& now = after.pending_binding_retirement();
+  if (!HasRetirement(before)) return {};
+  const PendingBindingRetirement old = RetirementOf(before);
+  const PendingBindingRetirement now = RetirementOf(after);
+  if (!before.has_pending_binding_retirement() && !now.has_job()) {
+    const bool cleared =
+        std::any_of(after.conditions().begin(), after.conditions().end(), [](const Condition& one) {
+          return one.type() == condition::kReady &&
+                 one.reason() == reason::kExecutionBindingChanged;
+        });
+    return cleared ? Write::kRetirementReasonCleared : WriteSet();
+  }
   WriteSet writes;
   if (old.has_plan() && !now.has_plan()) writes |= Write::kRetiredPlanCleared;
   if (old.has_job() && !now.has_job()) {

@@ -72,6 +72,7 @@ enum class Write : uint8_t {
   kRetiredReadingEnded,
   kRetiredApplyFound,
   kRetiredApplyEnded,
+  kRetirementReasonCleared,
   kStrayRetirementDropped,
   kMigrationBindingRotated,
   kCopyRewritten,
@@ -154,6 +155,11 @@ WriteSet WritesOf(const lifecycle::api::Request& request, sim::Handle before, si
 // Returns the paths that a stored request changes although none of `writes` declares them.
 std::vector<std::string> UndeclaredFields(WriteSet writes, const lifecycle::api::Request& request,
                                           sim::Handle before, sim::Handle after);
+
+// Whether the writes end the cleanup of a retired Apply's Job, in any design.
+inline bool ClearsRetiredApply(WriteSet writes) {
+  return writes.Has(Write::kRetiredApplyEnded) || writes.Has(Write::kRetirementReasonCleared);
+}
 
 }  // namespace model
 

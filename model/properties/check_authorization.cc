@@ -467,6 +467,18 @@ bool HoldsItsRealm(const PassContext& context) {
              api::HolderIdentity(context.start.meta->uid(), claim.id());
 }
 
+// Whether the design refuses a changed Pod template, the scenario has a release that could change
+// it, and the pass reports a failure.
+bool RefusesChangedTemplate(const PassContext& context) {
+  if (context.trace.contract->refreshes_snapshot || *context.now.phase != api::phase::kFailed) {
+    return false;
+  }
+  const sim::ActBudget& acts = context.begin().person;
+  return std::any_of(acts.begin(), acts.end(), [](const auto& entry) {
+    return sim::GroupOf(entry.first.act) == sim::ActGroup::kRelease;
+  });
+}
+
 // The next pass retries a rejected create with the same claim and approval. If the Pod template
 // changed, it first replaces the snapshot; a second change may retire the claim
 // (compare-the-snapshot).
@@ -478,9 +490,11 @@ void RefusedCreateIsNotLost(const PassContext& context, Findings& findings) {
       start.meta->generation() != ObservedGenerationOf(start) ||
       !SameComponents(BindingOf(start), *context.process().configuration) ||
       !NoLongerAuthorized(context).empty() || !CanBeProjected(context.begin(), start) ||
-      JobNameIsTaken(context) || AnotherRunIsOpen(context) || StartsNewer(context.trace)) {
+      JobNameIsTaken(context) || AnotherRunIsOpen(context) || StartsNewer(context.trace) ||
+      RefusesChangedTemplate(context)) {
     return;
   }
+  if (!context.trace.contract->dispatches_in_refused_realm && CensusRefuses(context)) return;
   const bool retained =
       context.now.claim != nullptr && context.now.claim->id() == start.claim->id();
   const bool goes_on = context.trace.create_sent ||

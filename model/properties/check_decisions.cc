@@ -50,8 +50,14 @@ void ApprovalGoesStaleWithItsPlan(const CheckContext& context, Findings& finding
 
 // Approvals become stale before the retirement record drops their plan (sweep-the-retired-plan).
 void RetiredPlanIsSweptFirst(const CheckContext& context, Findings& findings) {
+  if (context.before.schema == nullptr) return;
+  const api::PtahSchemaStatus& before = context.before.schema->status();
+  if (context.write.writes.Has(Write::kSchemaBindingRotated) && before.has_plan() &&
+      !context.trace.contract->has_retirement_record) {
+    Swept(context, before.plan().uid(), "the binding was rotated", findings);
+  }
   if (!context.write.writes.Has(Write::kRetiredPlanCleared)) return;
-  const auto& record = context.before.schema->status().pending_binding_retirement();
+  const auto& record = before.pending_binding_retirement();
   Swept(context, record.plan().uid(), "a retired plan was cleared", findings);
 }
 
@@ -257,6 +263,10 @@ void FittingDecisionIsKept(const CheckContext& context, Findings& findings) {
   if (resource.key == nullptr || PlanUidOf(resource) != before->plan) return;
   if (CountOpen(context.world, before->plan) > 1) return;  // Another one supersedes it.
   if (MayHaveRun(context.world, resource)) return;
+  if (!context.trace.contract->keeps_plan_of_invalid_approval &&
+      HoldsInvalidApproval(context.world, resource)) {
+    return;
+  }
   findings.Expect(Property::kDecisionInTimeIsUsed, !WaitsForADecisionAlone(context, resource), [&] {
     return absl::StrCat(context.Name(), ": approval ", after->meta.name(),
                         " was marked stale although its plan is unchanged");

@@ -12,6 +12,7 @@
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
 #include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 #include "model/properties/compare.h"
@@ -499,7 +500,7 @@ std::optional<std::string> ProofRenewalError(const PassContext& context) {
     return std::nullopt;
   if (context.now.proof == nullptr) return std::nullopt;
   if (!SameComponents(BindingOf(start), *context.process().configuration)) return std::nullopt;
-  if (start.schema->status().has_pending_binding_retirement() || !context.result.status.ok())
+  if (api::HasRetirement(start.schema->status()) || !context.result.status.ok())
     return std::nullopt;
   if (!HoldsProofsRealm(context.begin(), start) || !HoldsProofsRealm(context.end, context.now))
     return std::nullopt;

@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/api/runner_contract.h"
 #include "model/properties/checks.h"
 #include "sim/apiserver/interner.h"
@@ -287,7 +288,7 @@ std::string WhyNotCleanable(const CheckContext& context, const ResourceView& res
                             const api::Job& job) {
   const std::string& uid = job.metadata().uid();
   if (resource.schema != nullptr &&
-      resource.schema->status().pending_binding_retirement().job().uid() == uid) {
+      api::RetirementOf(resource.schema->status()).job().uid() == uid) {
     // A Job retired by a rotation must finish before cleanup.
     if (!IsTerminal(job)) return "the Job is still running";
     // The Pods of a reading are covered by retired-reading-keeps-its-realm.

@@ -15,6 +15,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
 #include "lifecycle/api/realm.pb.h"
+#include "lifecycle/api/retirement.h"
 #include "model/properties/checks.h"
 #include "sim/kube/informers.h"
 
@@ -143,8 +144,7 @@ bool ComesToCensus(const PassContext& context) {
       view.meta->annotations().count(api::annotation::kUnresolvedRun) > 0) {
     return false;
   }
-  if (view.schema != nullptr && view.schema->status().has_pending_binding_retirement())
-    return false;
+  if (view.schema != nullptr && api::HasRetirement(view.schema->status())) return false;
   // refuse-an-unsupported-engine comes first, and waits for an edit instead of requeueing.
   if (api::DialectOfEngine(TargetOf(view).engine()).empty()) return false;
   return SameComponents(BindingOf(view), *context.process().configuration);
@@ -164,6 +164,20 @@ void ClaimNeedsAnOpenRealm(const PassContext& context, Census census, Findings& 
                           ": a claim was written for a realm that does not admit it");
     });
   }
+}
+
+// In a design that takes the census again before a dispatch. A proof needs no census.
+void JobNeedsAnOpenRealm(const PassContext& context, Census census, Findings& findings) {
+  if (context.trace.contract->dispatches_in_refused_realm || context.start.proof != nullptr ||
+      census == Census::kAdmitted) {
+    return;
+  }
+  const bool contested = census == Census::kConflict;
+  findings.Expect(contested ? Property::kContestedRealmStartsNothing : Property::kNoGrantNoJob,
+                  !context.trace.create_sent, [&] {
+                    return absl::StrCat(context.Name(), ": a Job was created although its realm ",
+                                        contested ? "is contested" : "does not admit it");
+                  });
 }
 
 void UnadmittedCausesNoConflict(const PassContext& context, Census census, Findings& findings) {
@@ -220,9 +234,12 @@ void CheckRealmEnded(const PassContext& context, Findings& findings) {
   if (context.trace.resumed) return;
   const Census census = ShownCensus(context);
   ClaimNeedsAnOpenRealm(context, census, findings);
+  JobNeedsAnOpenRealm(context, census, findings);
   UnadmittedCausesNoConflict(context, census, findings);
   GrantIsNoticed(context, census, findings);
 }
+
+bool CensusRefuses(const PassContext& context) { return ShownCensus(context) != Census::kAdmitted; }
 
 bool ClaimedByStaleCensus(const PassContext& context) {
   return !context.trace.resumed && context.start.key != nullptr &&

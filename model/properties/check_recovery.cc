@@ -11,9 +11,11 @@
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
+#include "lifecycle/api/retirement.h"
 #include "model/properties/checker.h"
 #include "model/properties/checks.h"
 #include "sim/kube/kubelet.h"
+#include "sim/ptah/database.h"
 
 namespace model {
 namespace {
@@ -22,7 +24,7 @@ namespace api = lifecycle::api;
 
 // Whether a rotation has left cleanup pending.
 bool RotationOpen(const ResourceView& view) {
-  return view.schema != nullptr && view.schema->status().has_pending_binding_retirement();
+  return view.schema != nullptr && api::HasRetirement(view.schema->status());
 }
 
 bool DeletionOpen(const ResourceView& view) {
@@ -127,8 +129,8 @@ void RotationFinishes(const PassContext& context, Findings& findings) {
       !context.result.status.ok() || context.trace.faulted || context.trace.resumed) {
     return;
   }
-  const auto& was = context.start.schema->status().pending_binding_retirement();
-  const auto& is = context.now.schema->status().pending_binding_retirement();
+  const api::PendingBindingRetirement was = api::RetirementOf(context.start.schema->status());
+  const api::PendingBindingRetirement is = api::RetirementOf(context.now.schema->status());
   if (!was.has_plan() && !JobCanBeWorkedOff(context, was)) return;
   const bool worked_off = was.has_plan() ? !is.has_plan() : !is.has_job();
   findings.Expect(Property::kRotationFinishes, worked_off, [&] {
@@ -299,7 +301,8 @@ bool WaitsForALostPod(const sim::World& world, const ResourceView& view) {
   });
 }
 
-bool WaitsForAPerson(const sim::World& world, const ResourceView& view, const sim::Actors& actors) {
+bool WaitsForAPerson(const sim::World& world, const ResourceView& view, const sim::Actors& actors,
+                     const Contract& contract) {
   if (WaitsForALostPod(world, view)) return true;
   if (view.claim != nullptr || IsDeleting(view) || IsOwed(view)) return false;
   const std::string& phase = *view.phase;
@@ -307,7 +310,12 @@ bool WaitsForAPerson(const sim::World& world, const ResourceView& view, const si
   // read-acknowledgments-early).
   if (phase == api::phase::kSuspended) return IsSuspended(view);
   if (view.proof != nullptr && phase == api::phase::kBlocked) {
-    return ProofIsPointedAway(world, view) && !IsSettledByUser(view);
+    const auto& source = view.proof->source();
+    const bool lacks_artifact =
+        !contract.ends_proof_without_artifact &&
+        sim::IsGoneFromTheRegistry(source.digest(), source.resolved_reference(),
+                                   world.truth.pushes);
+    return (lacks_artifact || ProofIsPointedAway(world, view)) && !IsSettledByUser(view);
   }
   if (view.proof != nullptr || view.unresolved != nullptr) return false;
   const bool schema = view.schema != nullptr;
@@ -335,12 +343,13 @@ bool IsBlockedByRejection(const sim::World& world, const ResourceView& view) {
 
 }  // namespace
 
-bool WaitsForPeople(const sim::World& world, const sim::Actors& actors) {
+bool WaitsForPeople(const sim::World& world, const sim::Actors& actors, const Contract& contract) {
   bool any = false;
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
     if (view.key == nullptr) continue;
-    if (!WaitsForAPerson(world, view, actors) && !IsBlockedByRejection(world, view)) return false;
+    if (!WaitsForAPerson(world, view, actors, contract) && !IsBlockedByRejection(world, view))
+      return false;
     any = true;
   }
   return any;

@@ -12,6 +12,8 @@
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
+#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 
 namespace model {
@@ -92,10 +94,14 @@ void InstalledBindingIsFresh(const CheckContext& context, Findings& findings) {
 std::string Forgotten(const CheckContext& context) {
   const api::PtahSchemaStatus& before = context.before.schema->status();
   const api::PtahSchemaStatus& after = context.after.schema->status();
-  const api::PendingBindingRetirement& record = after.pending_binding_retirement();
-  if (before.has_pending_binding_retirement()) return "an earlier rotation is unfinished";
+  const api::PendingBindingRetirement record = api::RetirementOf(after);
+  const bool has_record = context.trace.contract->has_retirement_record;
+  if (!has_record && after.has_pending_binding_retirement()) return "its design has no record";
+  if (has_record && api::HasRetirement(after) && !after.has_pending_binding_retirement())
+    return "only a condition reason records it";
+  if (api::HasRetirement(before)) return "an earlier rotation is unfinished";
   if (after.has_plan()) return "the plan in status is still the old one";
-  if (before.has_plan() &&
+  if (has_record && before.has_plan() &&
       (record.plan().name() != before.plan().name() || record.plan().uid() != before.plan().uid() ||
        record.plan().fingerprint() != before.plan().fingerprint())) {
     return "its plan is not recorded";
@@ -256,7 +262,10 @@ void ManagerUpgradePreservesWork(const CheckContext& context, Findings& findings
                           ": changed the epoch although only the manager image changed");
     });
     // The plan and its approval remain valid.
-    if (context.before.claim == nullptr && PlanMoved(context.world, context.before).empty()) {
+    const bool goes_with_approval = !context.trace.contract->keeps_plan_of_invalid_approval &&
+                                    HoldsInvalidApproval(context.world, context.before);
+    if (context.before.claim == nullptr && !goes_with_approval &&
+        PlanMoved(context.world, context.before).empty()) {
       findings.Expect(Property::kManagerUpgradePreservesWork,
                       PlanUidOf(context.before) == PlanUidOf(context.after), [&] {
                         return absl::StrCat(
@@ -381,8 +390,8 @@ void RetiredReadingIsWaitedFor(const PassContext& context, Findings& findings) {
 // A retired Apply's Job is cleared only after its Pods stop or the time to find it ends
 // (finish-the-retired-job).
 void RetiredApplyIsProvenFirst(const CheckContext& context, Findings& findings) {
-  if (!context.write.writes.Has(Write::kRetiredApplyEnded)) return;
-  const auto& record = context.before.schema->status().pending_binding_retirement();
+  if (!ClearsRetiredApply(context.write.writes)) return;
+  const api::PendingBindingRetirement record = api::RetirementOf(context.before.schema->status());
   const api::PendingObservation& proof = *context.before.proof;
   const auto pods = PodsOf(context.world, record.job().uid());
   const bool stopped =
@@ -396,6 +405,18 @@ void RetiredApplyIsProvenFirst(const CheckContext& context, Findings& findings) 
                                             ? " was abandoned before observeAfter"
                                             : " was cleared while one of its Pods is running");
                   });
+}
+
+// Without a retirement record, a proof may start although its Apply's Job was never adopted. With
+// one, phases-decide-nothing excludes the cause.
+void AdmitUnadoptedJob(const CheckContext& context, Findings& findings) {
+  const api::PendingObservation* proof = context.before.proof;
+  if (context.write.writes.Has(Write::kClaimWritten) && proof != nullptr &&
+      proof->apply_job_uid().empty() &&
+      proof->plan().execution_binding_id() != BindingOf(context.before).epoch() &&
+      context.world.Get<api::Job>(context.trace.resource.namespace_, proof->apply_job_name())) {
+    Admit(AdmittedWindow::kRewrittenReason, context, findings);
+  }
 }
 
 }  // namespace
@@ -418,6 +439,7 @@ void CheckRotationChanged(const CheckContext& context, Findings& findings) {
   ChangedJobBecomesUnknown(context, findings);
   RetiredReadingKeepsItsRealm(context, findings);
   RetiredApplyIsProvenFirst(context, findings);
+  AdmitUnadoptedJob(context, findings);
 }
 
 void CheckRotationEnded(const PassContext& context, Findings& findings) {

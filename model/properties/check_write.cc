@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "lifecycle/api/kind.h"
+#include "lifecycle/api/retirement.h"
 #include "model/passes/check_context.h"
 #include "model/properties/checker.h"
 #include "model/properties/checks.h"
@@ -79,7 +80,7 @@ void TakenFromAList(const CheckContext& context, Findings& findings) {
 bool AcceptedJob(const CheckContext& context) {
   const WriteSet writes = context.write.writes;
   if (context.trace.read_log || writes.Has(Write::kRetiredReadingEnded) ||
-      writes.Has(Write::kRetiredApplyEnded))
+      ClearsRetiredApply(writes))
     return true;
   return RetiresApply(context) && !context.before.claim->lease_continuity_lost() &&
          context.before.meta->generation() != ObservedGenerationOf(context.before);
@@ -88,7 +89,7 @@ bool AcceptedJob(const CheckContext& context) {
 // A Job eligible for cleanup must get its TTL before the last reference to it is removed.
 void DroppedJobHasTtl(const CheckContext& context, Findings& findings) {
   const api::ActiveOperation* claim = context.before.claim;
-  const bool forgets = claim == nullptr ? context.write.writes.Has(Write::kRetiredApplyEnded)
+  const bool forgets = claim == nullptr ? ClearsRetiredApply(context.write.writes)
                                         : context.after.claim == nullptr ||
                                               context.after.claim->job_name() != claim->job_name();
   if (!forgets || !AcceptedJob(context) || IsDeleting(context.before) || context.trace.faulted)
@@ -97,7 +98,7 @@ void DroppedJobHasTtl(const CheckContext& context, Findings& findings) {
       claim == nullptr ? context.before.proof->apply_job_name() : claim->job_name();
   // After a rotation, the retirement record still refers to the Job (record-the-run-and-rotate).
   if (context.after.schema != nullptr &&
-      context.after.schema->status().pending_binding_retirement().job().name() == name) {
+      api::RetirementOf(context.after.schema->status()).job().name() == name) {
     return;
   }
   const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_, name);
@@ -127,7 +128,9 @@ void WriteIsListed(const CheckContext& context, Findings& findings) {
         undeclared.empty() ? "" : " changes the undeclared ", absl::StrJoin(undeclared, ", "),
         "; if that is intended, declare the write and its `fields` in model/passes/writes.cc");
   });
-  const std::string lack = pruned ? "" : MissingFieldOf(write.writes, write.before, write.after);
+  const std::string lack =
+      pruned ? ""
+             : MissingFieldOf(write.writes, write.before, write.after, *context.trace.contract);
   findings.Expect(Property::kEveryWriteIsListed, lack.empty(),
                   [&] { return absl::StrCat(api::ShortName(write.trace.resource), ": ", lack); });
 }

@@ -72,7 +72,8 @@ bool DecisionOpen(const sim::World& world);
 // Whether resources exist and each is legitimately waiting for a user: it is suspended, awaits
 // approval, is blocked by its policy, realm or database URL, waits for a Pod on a lost node, or has
 // its writes persistently rejected.
-bool WaitsForPeople(const sim::World& world, const sim::Actors& actors);
+bool WaitsForPeople(const sim::World& world, const sim::Actors& actors,
+                    const Contract& contract = ContractOf());
 
 // Returns how a user can settle an unresolved run, such as "repair or acknowledge", or an empty
 // string if there is none.

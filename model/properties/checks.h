@@ -125,6 +125,8 @@ bool ClaimedByStaleCensus(const PassContext& context);
 void CheckRealmState(const sim::World& world, Findings& findings);
 // Whether the realm refuses the resource and its status reports the correct reason.
 bool IsRefusedByRealm(const sim::World& world, const ResourceView& view);
+// Whether the manager's cache shows the resource's realm as contested or not granted.
+bool CensusRefuses(const PassContext& context);
 
 // Outcome records, their copies and acknowledgments (check_record.cc).
 void CheckRecordOfState(const sim::World& world, const ResourceView& view, const Contract& contract,

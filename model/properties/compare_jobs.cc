@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/rules/job_claim.h"
@@ -136,7 +137,7 @@ absl::Status MatchOfCreate(const lifecycle::dispatch::ClaimContext& context, con
 absl::Status MatchOfCleanup(const ResourceView& view, const api::Job& job) {
   const bool retired =
       view.schema != nullptr &&
-      view.schema->status().pending_binding_retirement().job().name() == job.metadata().name();
+      api::RetirementOf(view.schema->status()).job().name() == job.metadata().name();
   const bool ended = IsTerminal(job);
   const absl::Status running = absl::FailedPreconditionError("the Job is still running");
   if (retired) {
@@ -165,7 +166,7 @@ std::string ShapeOf(const ResourceView& view, const std::string& what, const api
 // Returns the Job's operation, such as "Plan" or "a retired Plan".
 std::string KindOf(const ResourceView& view, const api::Job& job) {
   if (view.schema != nullptr) {
-    const api::RetiredJob& retired = view.schema->status().pending_binding_retirement().job();
+    const api::RetiredJob retired = api::RetirementOf(view.schema->status()).job();
     if (retired.name() == job.metadata().name())
       return absl::StrCat("a retired ", retired.operation());
   }
@@ -176,8 +177,7 @@ std::string KindOf(const ResourceView& view, const api::Job& job) {
 bool IsNamed(const ResourceView& view, const api::Job& job) {
   const std::string& uid = job.metadata().uid();
   if (view.claim != nullptr && view.claim->job_uid() == uid) return true;
-  return view.schema != nullptr &&
-         view.schema->status().pending_binding_retirement().job().uid() == uid;
+  return view.schema != nullptr && api::RetirementOf(view.schema->status()).job().uid() == uid;
 }
 
 }  // namespace

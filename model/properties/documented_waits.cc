@@ -5,6 +5,7 @@
 
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
 #include "model/properties/checks.h"
 #include "sim/kube/job_controller.h"
 #include "sim/state/actor.h"
@@ -47,7 +48,7 @@ bool OtherWorkComesFirst(const PassContext& context) {
   if (start.claim != nullptr && start.claim->lease_continuity_lost()) return true;
   if (!SameComponents(BindingOf(start), *context.process().configuration)) return true;
   return start.schema != nullptr
-             ? start.schema->status().has_pending_binding_retirement()
+             ? api::HasRetirement(start.schema->status())
              : start.meta->annotations().contains(api::annotation::kUnresolvedRun);
 }
 

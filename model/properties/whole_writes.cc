@@ -8,6 +8,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/api/schema.pb.h"
 #include "model/passes/check_context.h"
 
@@ -59,11 +60,11 @@ void Attempt(const ResourceView& old, const ResourceView& now, Fields& fields) {
 
 // rotation-forgets-nothing.
 void Rotation(const api::PtahSchemaStatus& before, const ResourceView& old, const ResourceView& now,
-              Fields& fields) {
+              const Contract& contract, Fields& fields) {
   const api::PtahSchemaStatus& after = now.schema->status();
-  const api::PendingBindingRetirement& record = after.pending_binding_retirement();
+  const api::PendingBindingRetirement record = api::RetirementOf(after);
   fields.Need("plan removed", !after.has_plan());
-  if (before.has_plan() && !before.plan().fingerprint().empty()) {
+  if (contract.has_retirement_record && before.has_plan() && !before.plan().fingerprint().empty()) {
     fields.Need("pendingBindingRetirement.plan",
                 record.plan().fingerprint() == before.plan().fingerprint());
   }
@@ -172,18 +173,18 @@ void Acknowledged(const ResourceView& old, const ResourceView& now, Fields& fiel
               now.migration->status().next_reconciliation_time_ms() == run.resolved_at_ms());
 }
 
-void OfResource(Write write, const ResourceView& old, const ResourceView& now, Fields& fields) {
-  const api::PendingBindingRetirement* record =
-      now.schema != nullptr && now.schema->status().has_pending_binding_retirement()
-          ? &now.schema->status().pending_binding_retirement()
-          : nullptr;
+void OfResource(Write write, const ResourceView& old, const ResourceView& now,
+                const Contract& contract, Fields& fields) {
+  const api::PendingBindingRetirement record = now.schema == nullptr
+                                                   ? api::PendingBindingRetirement()
+                                                   : api::RetirementOf(now.schema->status());
   switch (write) {
     case Write::kSnapshotDropped:
       return fields.Need("admissionSnapshotRefreshed", now.claim->admission_snapshot_refreshed());
     case Write::kJobRecorded:
     case Write::kJobAdopted: {
-      const bool retires = record != nullptr && record->job().name() == now.claim->job_name();
-      fields.Need("retirement.job.uid", !retires || record->job().uid() == now.claim->job_uid());
+      const bool retires = record.has_job() && record.job().name() == now.claim->job_name();
+      fields.Need("retirement.job.uid", !retires || record.job().uid() == now.claim->job_uid());
       return fields.Need("dispatchStarted", !IsApply(*now.claim) || now.claim->dispatch_started());
     }
     case Write::kApplySucceeded:
@@ -203,15 +204,15 @@ void OfResource(Write write, const ResourceView& old, const ResourceView& now, F
       Applied(old, now, fields);
       return Settlement(old, now, fields);
     case Write::kSchemaBindingRotated:
-      return Rotation(old.schema->status(), old, now, fields);
+      return Rotation(old.schema->status(), old, now, contract, fields);
     case Write::kRetiredReadingFound:
       return fields.Need("activeOperation.jobUID",
-                         now.claim != nullptr && now.claim->job_uid() == record->job().uid());
+                         now.claim != nullptr && now.claim->job_uid() == record.job().uid());
     case Write::kRetiredReadingEnded:
       return fields.Need("the claim cleared", now.claim == nullptr);
     case Write::kRetiredApplyFound:
       return fields.Need("pendingObservation.applyJobUID",
-                         now.proof != nullptr && now.proof->apply_job_uid() == record->job().uid());
+                         now.proof != nullptr && now.proof->apply_job_uid() == record.job().uid());
     case Write::kMigrationBindingRotated:
       fields.Need("plan removed", !now.migration->status().has_plan());
       return fields.Need("the claim dropped", now.claim == nullptr);
@@ -235,7 +236,8 @@ void OfApproval(const api::DecisionStatus& after, bool schema, Fields& fields) {
 
 }  // namespace
 
-std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle after) {
+std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle after,
+                           const Contract& contract) {
   if (before == nullptr || after == nullptr) return {};
   const ResourceView old = ViewOf(before);
   const ResourceView now = ViewOf(after);
@@ -243,7 +245,7 @@ std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle afte
     if (!writes.Has(write)) continue;
     Fields fields(write);
     if (old.key != nullptr && now.key != nullptr) {
-      OfResource(write, old, now, fields);
+      OfResource(write, old, now, contract, fields);
     } else if (write == Write::kApprovalSpent) {
       const bool schema = after->key.kind == api::Kind::kPtahSchemaApproval;
       const api::DecisionStatus& status = schema ? after->As<api::PtahSchemaApproval>().status()

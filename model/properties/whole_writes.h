@@ -12,6 +12,7 @@
 
 #include <string>
 
+#include "model/passes/contract.h"
 #include "model/passes/writes.h"
 #include "sim/apiserver/interner.h"
 
@@ -19,7 +20,8 @@ namespace model {
 
 // Describes the first field missing from a change classified as `writes`, such as
 // "schema-binding-rotated without plan removed". Returns an empty string if none is missing.
-std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle after);
+std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle after,
+                           const Contract& contract = ContractOf());
 
 }  // namespace model
 

@@ -20,8 +20,10 @@ TEST(RulesTest, NamesAreUnique) {
 TEST(RulesTest, EachIsForAFamily) {
   for (const std::vector<Named>* all : {&Rules(), &Writes()}) {
     for (const Named& one : *all) {
-      // Only the older designs make this write.
-      EXPECT_EQ(one.schema || one.migration, one.name != "failed-release-recorded") << one.name;
+      // Only the older designs make these writes.
+      const bool is_older =
+          one.name == "failed-release-recorded" || one.name == "retirement-reason-cleared";
+      EXPECT_EQ(one.schema || one.migration, !is_older) << one.name;
     }
   }
 }

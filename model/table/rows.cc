@@ -145,11 +145,12 @@ std::vector<std::string> FurtherScenarios() {
           "schema-suspended-for-good"};
 }
 
-// Two faults are needed for a second rotation, a rewritten copy, and a retired Apply whose Job is
-// missing or late.
+// Two faults are needed for a second rotation, a rewritten copy or reason, and a retired Apply
+// whose Job is missing or late.
 uint32_t FaultsMaxOf(const std::string& scenario) {
   const bool two = scenario == "schema-upgraded" || scenario == "schema-rolled-back" ||
-                   scenario == "migration-copy-tampered" || scenario == "schema-create-late";
+                   scenario == "migration-copy-tampered" || scenario == "schema-create-late" ||
+                   scenario == "schema-upgraded-reason-rewritten";
   return two ? 2 : 1;
 }
 

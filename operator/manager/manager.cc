@@ -78,7 +78,7 @@ absl::Status CheckDefinitions(const std::set<std::string>& served) {
                    "; run `kubectl apply -k operator/config/crd`"));
 }
 
-// check-stored-state runs before this release's CRDs are installed, so it accepts missing ones.
+// The check alone runs before this release's CRDs are installed, so it accepts missing ones.
 absl::Status CheckCluster(Process& process) {
   ASSIGN_OR_RETURN(const std::set<std::string> served, ServedResources(process));
   if (!process.options.check_only) RETURN_IF_ERROR(CheckDefinitions(served));

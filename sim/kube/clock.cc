@@ -87,7 +87,7 @@ class Targets {
       earliest_.Consider(NodeForgottenAtMs(run));
     }
     if (run.state == RunState::kEnded || run.pod == nullptr) return;
-    const ProcessSpec spec = process_.SpecOf(run);
+    const ProcessSpec spec = process_.SpecOf(world_, run);
     if (!spec.mutating) return;
     if (run.state == RunState::kWaiting) return earliest_.Consider(spec.start_by_ms);
     earliest_.Consider(spec.stop_at_ms);

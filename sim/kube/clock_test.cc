@@ -167,6 +167,9 @@ TEST(ClockTest, GoesThroughARunsDeadlines) {
   at.Take(RunStep{RunStep::kPause, 0});
   at.world.now_ms = kNow + 900'000;
   EXPECT_EQ(NextClockTarget(at.world), kNow + 920'000) << "the child is killed";
+  World strict = at.world;
+  strict.truth.kills_at_deadline = true;
+  EXPECT_NE(NextClockTarget(strict), kNow + 920'000) << "it was killed at the deadline";
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ struct ProcessExit {
 // In all methods, `run` or `pod_uid` identifies an element of World::runs.
 class ContainerProcess {
  public:
-  virtual ProcessSpec SpecOf(const PodRun& run) const = 0;
+  virtual ProcessSpec SpecOf(const World& world, const PodRun& run) const = 0;
 
   // Returns true if a mutating process has begun its work, or would begin it if advanced now.
   virtual bool WillRun(const World& world, const PodRun& run) const = 0;

@@ -291,7 +291,8 @@ void EndOverdueRuns(const KubeContext& context, World& world) {
   std::vector<std::string> overdue;
   for (const Cow<PodRun>& run : world.runs) {
     if (run->state != RunState::kRunning || !ObeysItsDeadline(world, *run)) continue;
-    if (world.now_ms >= context.process.SpecOf(*run).kill_at_ms) overdue.push_back(run->pod_uid);
+    if (world.now_ms >= context.process.SpecOf(world, *run).kill_at_ms)
+      overdue.push_back(run->pod_uid);
   }
   for (const std::string& uid : overdue) {
     EndContainer(context, world, uid, {.cause = ExitCause::kKilled, .disturbed = true});

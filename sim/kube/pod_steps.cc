@@ -30,7 +30,7 @@ bool IsWatched(const ContainerProcess& process, const World& world, const PodRun
   for (const Cow<PodRun>& other : world.runs) {
     if (other->state == RunState::kEnded || other->pod_uid == run.pod_uid) continue;
     if (other->database != run.database) continue;
-    const ProcessSpec spec = process.SpecOf(*other);
+    const ProcessSpec spec = process.SpecOf(world, *other);
     if (spec.mutating || spec.reads) return true;
   }
   return false;
@@ -88,7 +88,7 @@ class PodOffers {
 
   // The kubelet cannot disrupt an unreported run.
   void OfferRun(const PodRun& run, bool reported) {
-    spec_ = context_.process.SpecOf(run);
+    spec_ = context_.process.SpecOf(world_, run);
     if (run.condition == RunCondition::kPaused) return;
     if (run.condition == RunCondition::kOrphaned) return OfferOrphan(run);
     // An unreported run may take arbitrarily long.

@@ -53,7 +53,7 @@ void NoteEnd(World& world, const PodRun& run, const Instructions& instructions,
 
 class Runner final : public ContainerProcess {
  public:
-  ProcessSpec SpecOf(const PodRun& run) const override {
+  ProcessSpec SpecOf(const World& world, const PodRun& run) const override {
     const Instructions instructions = InstructionsOf(run.pod->As<api::Pod>());
     return {.mutating = instructions.mutating,
             .reads = instructions.reads,
@@ -61,7 +61,8 @@ class Runner final : public ContainerProcess {
                 instructions.operation == api::runner_operation::kMigrationApply,
             .start_by_ms = instructions.dispatch_not_after_ms,
             .stop_at_ms = instructions.execution_not_after_ms,
-            .kill_at_ms = KillTimeOf(instructions)};
+            .kill_at_ms = world.truth.kills_at_deadline ? instructions.execution_not_after_ms
+                                                        : KillTimeOf(instructions)};
   }
 
   bool WillRun(const World& world, const PodRun& run) const override {

@@ -65,6 +65,7 @@ constexpr ActInfo kActInfo[] = {
     {Act::kRestoreWithoutStatus, "restore-without-status", ActGroup::kEdit},
     {Act::kDropStatus, "drop-status", ActGroup::kEdit},
     {Act::kRestoreNewer, "restore-newer", ActGroup::kEdit},
+    {Act::kRewriteReason, "rewrite-reason", ActGroup::kEdit},
     {Act::kEditUrl, "edit-url", ActGroup::kEdit},
     {Act::kEditKey, "edit-key", ActGroup::kEdit},
     {Act::kRepoint, "repoint", ActGroup::kEdit},

@@ -124,6 +124,9 @@ enum class Act : uint8_t {
   // Partly restores a backup from a newer release: a schema's proof, plan or applied record gets
   // the next state version. Also allows one upgrade-state.
   kRestoreNewer,
+  // Replaces the reason of a schema's Ready condition, as a later refusal would, while the schema
+  // proves an Apply of a retired binding. Bypasses admission.
+  kRewriteReason,
   // Points the spec at another Secret, which connects to the second database.
   kEditUrl,
   // Changes the coordination key, which moves the resource to another realm.

@@ -192,6 +192,8 @@ struct Truth {
   std::vector<Cow<Database>> databases;
   // A copy of WorldRules::second_pods: a Job that has a Pod may still start another.
   bool second_pods = false;
+  // Runners kill their child at the execution deadline, without a grace period. Constant.
+  bool kills_at_deadline = false;
   AssumptionSet assumptions;  // Constant within a scenario.
   // Digests of the policies under which the artifact passed verification, sorted.
   std::vector<std::string> verified_under;

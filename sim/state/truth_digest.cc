@@ -188,11 +188,13 @@ void AbsorbRivals(const World& world, base::Hasher& hasher) {
 }  // namespace
 
 base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
-  const auto& [operations, approvals, rejections, databases, second_pods, assumptions,
-               verified_under, planned, pushes, authors, status_tampering_tried, status_tampered,
-               copy_tampered, exclusion_ended, apply_claims, apply_claims_max] = world.truth;
+  const auto& [operations, approvals, rejections, databases, second_pods, kills_at_deadline,
+               assumptions, verified_under, planned, pushes, authors, status_tampering_tried,
+               status_tampered, copy_tampered, exclusion_ended, apply_claims, apply_claims_max] =
+      world.truth;
   // Constant within a scenario.
   static_cast<void>(second_pods);
+  static_cast<void>(kills_at_deadline);
   static_cast<void>(assumptions);
   static_cast<void>(apply_claims_max);
   base::Hasher hasher;

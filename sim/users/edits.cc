@@ -471,6 +471,22 @@ void RestoreNewer(const ApiServer& server, World& world, const Entry& entry) {
   for (const std::string& id : of_it) world.truth.operations.Edit(id).rewritten = true;
 }
 
+bool ProvesRetiredApply(const Entry& entry) {
+  if (entry.object->key.kind != api::Kind::kPtahSchema) return false;
+  const api::PtahSchemaStatus& status = entry.object->As<api::PtahSchema>().status();
+  return status.has_pending_observation() &&
+         status.pending_observation().plan().execution_binding_id() !=
+             status.execution_binding().epoch();
+}
+
+void RewriteReason(const ActContext& at) {
+  auto next = std::make_shared<api::PtahSchema>(at.entry.object->As<api::PtahSchema>());
+  for (api::Condition& condition : *next->mutable_status()->mutable_conditions()) {
+    if (condition.type() == api::condition::kReady) condition.set_reason("Refused");
+  }
+  RestoreStatus(at.server, at.world, std::move(next));
+}
+
 bool HasVersionedRecord(const Entry& entry) {
   if (entry.object->key.kind != api::Kind::kPtahSchema) return false;
   const api::PtahSchemaStatus& status = entry.object->As<api::PtahSchema>().status();
@@ -583,6 +599,7 @@ class EditOffers {
     }
     if (parts.has_record) Offer(Act::kTamperStatus, key, 1);
     if (HasVersionedRecord(entry)) Offer(Act::kRestoreNewer, key, 1);
+    if (ProvesRetiredApply(entry)) Offer(Act::kRewriteReason, key, 1);
     if (const std::string* copy = CopyOf(entry)) {
       OfferOnCopy(entry, *copy);
     } else if (key.kind == api::Kind::kPtahMigration) {
@@ -812,6 +829,7 @@ constexpr ActHandler kEdits[] = {
      [](const ActContext& at) { SetGrant(at.server, at.world, at.entry, false); }},
     {Act::kTamperStatus, [](const ActContext& at) { Tamper(at.server, at.world, at.entry); }},
     {Act::kRestoreNewer, [](const ActContext& at) { RestoreNewer(at.server, at.world, at.entry); }},
+    {Act::kRewriteReason, RewriteReason},
     {Act::kRestoreWithoutStatus, RestoreResource},
     {Act::kDropStatus, RestoreResource},
     {Act::kRepoint, [](const ActContext& at) { Repoint(at.world); }},
