@@ -35,7 +35,7 @@ constexpr uint64_t kCanaryStatesMax = 20'000;
 // Low, to check many pairs briefly instead of a few in depth.
 constexpr uint64_t kRandomPairStates = 1500;
 
-// Several times the size of most finite state spaces.
+// See docs/gate/exhaustive.md for the scenarios that exceed it.
 constexpr uint64_t kExhaustiveStates = 40'000;
 
 // The number of merged states to verify (engine/merge_check.h).
