@@ -264,6 +264,9 @@ class RecoveryText {
       for (const int outcome : one.outcomes) {
         const Summary summary = Summarize(one, outcome);
         alternatives.push_back(TextOf(courses_[outcome], summary.common, summary.job_may_run));
+        const bool others_wait =
+            absl::c_any_of(one.outcomes, [&](int other) { return courses_[other].waits; });
+        if (others_wait && !courses_[outcome].waits) alternatives.back() += " without a wait";
         in_first_pass &= summary.common.in_first_pass;
         if (courses_[outcome].actions.back().records_unknown) row.set_may_be_unknown(true);
         if (style.examples) examples.push_back(summary.example);

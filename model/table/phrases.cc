@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
 
@@ -58,6 +59,8 @@ FactPhrases PhrasesOf(Fact fact) {
       return {"`unresolvedRun` is set", "no run is unresolved"};
     case Fact::kOutcomeRecorded:
       return {"the outcome is recorded", "no outcome is recorded"};
+    case Fact::kExecutorEndUnseen:
+      return {"the executor was not seen to end", "the executor was seen to end"};
     case Fact::kOutcomeUnknown:
       return {"the outcome is unknown", "the outcome is known"};
     case Fact::kRetirement:
@@ -99,7 +102,7 @@ bool HasApplyClaim(const ResourceView& view) {
 }
 
 bool HasRetirement(const ResourceView& view) {
-  return view.schema != nullptr && view.schema->status().has_pending_binding_retirement();
+  return view.schema != nullptr && api::HasRetirement(view.schema->status());
 }
 
 // The table's scenarios have one Apply, so any last run is its outcome.
@@ -213,14 +216,15 @@ Facts FactsOf(const sim::World& world, const api::Key& resource) {
   if (view.schema != nullptr) {
     SetSharedFacts(*view.schema, world, facts);
     facts.Set(Fact::kProofPending, view.proof != nullptr);
+    if (view.proof != nullptr)
+      facts.Set(Fact::kExecutorEndUnseen, view.proof->observe_after_ms() != 0);
     facts.Set(Fact::kRetirement, HasRetirement(view));
   } else {
     SetSharedFacts(*view.migration, world, facts);
     facts.Set(Fact::kUnresolved, view.unresolved != nullptr);
   }
   if (HasRetirement(view)) {
-    const api::PendingBindingRetirement& record =
-        view.schema->status().pending_binding_retirement();
+    const api::PendingBindingRetirement record = api::RetirementOf(view.schema->status());
     facts.Set(Fact::kRetiredJob, record.has_job());
     if (view.claim == nullptr) SetJobFacts(world, resource, record.job().name(), facts);
   }
@@ -263,11 +267,13 @@ Action ActionOf(const SentWrite& sent) {
             absl::StrCat(after.proof != nullptr ? "claims the proof's " : "claims the next ",
                          after.claim->type())};
   }
+  if (writes == (WriteSet(kClaimDiscarded) | kFailureShown))
+    return {kDecisive, "drops the claim and reports a failure"};
   if (writes == kFinalizerRemoved) return {kDecisive, "removes the finalizer"};
   if (writes == kSchemaClaimEndedByDeletion) return {kDecisive, "drops the claim"};
   if (writes == kJobAdopted) return {kDecisive, "adopts the Job"};
   if (writes == kDispatchMark) return {kRoutine, "marks the claim"};
-  if (writes == kLeaseEpochRecorded) return {kRoutine, "records the epoch"};
+  if (writes == kLeaseEpochRecorded) return {kNotable, "records the epoch"};
   if (writes == kSnapshotStored) return {kRoutine, "stores the snapshot"};
   if (writes == kSnapshotDropped) return {kNotable, "clears the snapshot"};
   if (writes == kPlanProjected) return {kRoutine, "projects the plan"};

@@ -42,6 +42,7 @@ enum class Fact : uint8_t {
   kProofPending,
   kUnresolved,
   kOutcomeRecorded,
+  kExecutorEndUnseen,
   kOutcomeUnknown,
   kRetirement,
   kRetiredJob,

@@ -71,7 +71,8 @@ std::vector<RowSpec> ApplyRows() {
        .matches =
            OfApply(WriteSet(Write::kApplySucceeded) | Write::kApplyUnknown | Write::kRunAccounted),
        .stored = {kOutcomeRecorded, kClaim},
-       .anywhere = {Hazard::kBothOrNeither, Hazard::kReleaseDuringProof}},
+       .anywhere = {Hazard::kBothOrNeither, Hazard::kReleaseDuringProof},
+       .scenarios = {"schema-pod-killed"}},
       {.id = "release",
        .title = "`pendingLockRelease`",
        .matches = [](const StoredWrite& write) { return write.stages_release; },
@@ -145,12 +146,12 @@ std::vector<std::string> FurtherScenarios() {
           "schema-suspended-for-good"};
 }
 
-// Two faults are needed for a second rotation, a rewritten copy or reason, and a retired Apply
-// whose Job is missing or late.
+// Two faults are needed for a second rotation, a rewritten copy, and a retired Apply whose Job is
+// missing or late. Rewriting the reason of such an Apply is a third.
 uint32_t FaultsMaxOf(const std::string& scenario) {
+  if (scenario == "schema-upgraded-reason-rewritten") return 3;
   const bool two = scenario == "schema-upgraded" || scenario == "schema-rolled-back" ||
-                   scenario == "migration-copy-tampered" || scenario == "schema-create-late" ||
-                   scenario == "schema-upgraded-reason-rewritten";
+                   scenario == "migration-copy-tampered" || scenario == "schema-create-late";
   return two ? 2 : 1;
 }
 

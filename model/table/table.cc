@@ -186,14 +186,17 @@ class TableBuilder {
         absl::StrCat(
             "\"No run\" covers ", BoundText(explored_.all()),
             ". Other sentences assume that nothing else fails or changes "
-            "unless they name it. Times assume the default settings and an immediate restart."));
+            "unless they name it. Times assume the scenarios' settings and an immediate restart."));
     std::multimap<const RowSpec*, AdmittedWindow> opened;
     for (const AdmittedWindow window : windows) {
       const RowSpec* row = OpeningRow(window, rows_, explored_.all());
       opened.emplace(row == nullptr ? &rows_.back() : row, window);
     }
     for (const RowSpec& row : rows_) {
-      AddRow(row, {.graphs = *explored_.Of(ScenariosOf(row)), .boundaries = &rows_}, section);
+      WriteTable::Row& added =
+          AddRow(row, {.graphs = *explored_.Of(ScenariosOf(row)), .boundaries = &rows_}, section);
+      if (row.id == "retirement" && !ContractOf(table_.design()).has_retirement_record)
+        added.set_write("A schema's retirement record, which is a condition's reason");
       for (auto [at, end] = opened.equal_range(&row); at != end; ++at) {
         const RowSpec spec = RowOf(at->second);
         AddRow(spec, {.graphs = *explored_.Of(ScenariosOf(spec))}, section).set_admitted(true);
