@@ -89,6 +89,10 @@ class DesignFlagTest(unittest.TestCase):
     def writes_of(self, design, scenario):
         return {write["name"] for write in self.gate(design, scenario)["scenarios"][0]["writes"]}
 
+    def test_the_guarantees_design_ignores_a_settlement(self):
+        self.assertIn("proof-waived", self.writes_of("newer", "schema-proof-settled"))
+        self.assertNotIn("proof-waived", self.writes_of("guarantees", "schema-proof-settled"))
+
     def test_the_guarantees_design_takes_the_census_before_each_job(self):
         self.gate("guarantees", "schema-grant", "migration-grant", faults=2)
 

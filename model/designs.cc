@@ -12,7 +12,6 @@ bool IsPossible(sim::Act act, const Contract& contract) {
   using enum sim::Act;
   if (act == kDropCopy || act == kGarbleCopy || act == kRestoreCopy) return contract.has_copy;
   if (act == kAcknowledge || act == kRestoreAcknowledgment) return contract.has_acknowledgment;
-  if (act == kSettleProof || act == kSettleOtherProof) return contract.has_proof_settlement;
   return true;
 }
 

@@ -15,7 +15,8 @@
 namespace model {
 
 // Gives `initial` the design's runner, and removes the user actions that need a mechanism which the
-// design lacks. A user who would acknowledge a run repairs the database instead.
+// design lacks. Settling a proof stays, because the design must ignore the annotation. A user who
+// would acknowledge a run repairs the database instead.
 void AdaptWorld(const Contract& contract, sim::World& initial);
 
 // Returns the admitted windows that the steps of `replayed` open, in order of first occurrence.

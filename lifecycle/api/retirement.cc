@@ -9,7 +9,7 @@ bool HasRetirement(const PtahSchemaStatus& status) {
   if (status.has_pending_binding_retirement()) return true;
   return status.has_pending_observation() &&
          absl::c_any_of(status.conditions(), [](const Condition& condition) {
-           return IsRetirementReason(condition.reason());
+           return condition.type() == condition::kReady && IsRetirementReason(condition.reason());
          });
 }
 

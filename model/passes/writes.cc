@@ -596,6 +596,8 @@ WriteSet OfSchemaStatus(const PtahSchemaStatus& before, const PtahSchemaStatus& 
   if (before.has_pending_observation() && !after.has_pending_observation())
     writes |= deleting ? Write::kProofAbandoned : Write::kProofWaived;
   if (!writes.empty()) return writes;
+  // No listed write changes the plan or the source under a claim that stays.
+  if (after.has_active_operation()) return OfGates(before, after);
   if (!before.plan().has_approval() && after.plan().has_approval()) return Write::kApprovalReserved;
   if (before.plan().has_approval() != after.plan().has_approval()) return Write::kClaimDiscarded;
   if (before.has_plan() && !after.has_plan()) return Write::kClaimDiscarded;
@@ -625,6 +627,8 @@ WriteSet OfMigrationStatus(const PtahMigrationStatus& before, const PtahMigratio
   if (!before.has_unresolved_run() && after.has_unresolved_run()) writes |= Write::kRecordRestored;
   if (before.has_unresolved_run() && !after.has_unresolved_run()) writes |= Write::kRunAcknowledged;
   if (!writes.empty()) return writes;
+  // No listed write changes the plan under a claim that stays.
+  if (after.has_active_operation()) return OfGates(before, after);
   if (after.has_plan() && !SameMessage(before.plan(), after.plan()))
     return Write::kMigrationPlanRecorded;
   if (before.has_plan() && !after.has_plan()) return Write::kMigrationPlanDropped;

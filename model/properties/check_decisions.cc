@@ -42,7 +42,7 @@ void Swept(const CheckContext& context, const std::string& plan_uid, const char*
 
 void ApprovalGoesStaleWithItsPlan(const CheckContext& context, Findings& findings) {
   if (context.before.proof == nullptr || context.after.proof != nullptr) return;
-  if (context.before.claim == nullptr || IsDeleting(context.before)) return;
+  if (IsDeleting(context.before)) return;
   const api::PlanRecord& plan = context.before.proof->plan();
   if (plan.execution_binding_id() == BindingOf(context.before).epoch()) return;
   Swept(context, plan.uid(), "a proof ended under a retired epoch", findings);

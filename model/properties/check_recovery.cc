@@ -315,7 +315,8 @@ bool WaitsForAPerson(const sim::World& world, const ResourceView& view, const si
         !contract.ends_proof_without_artifact &&
         sim::IsGoneFromTheRegistry(source.digest(), source.resolved_reference(),
                                    world.truth.pushes);
-    return (lacks_artifact || ProofIsPointedAway(world, view)) && !IsSettledByUser(view);
+    return (lacks_artifact || ProofIsPointedAway(world, view)) &&
+           !(contract.has_proof_settlement && IsSettledByUser(view));
   }
   if (view.proof != nullptr || view.unresolved != nullptr) return false;
   const bool schema = view.schema != nullptr;

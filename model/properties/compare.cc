@@ -1,7 +1,10 @@
 #include "model/properties/compare.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/kind.h"
+#include "lifecycle/api/retirement.h"
 #include "sim/state/world_hooks.h"
 
 namespace model {
@@ -45,6 +48,15 @@ void Comparer::OfState(const sim::World& world, Findings& findings) {
 }
 
 void Comparer::Scramble(const sim::World& world, Findings& findings) {
+  // Losing a retirement reason is an admitted window of such a design, which a scenario explores.
+  const auto is_retiring = [](const sim::Entry& entry) {
+    return entry.object->key.kind == api::Kind::kPtahSchema &&
+           api::HasRetirement(entry.object->As<api::PtahSchema>().status());
+  };
+  if (!runner_.contract().has_retirement_record &&
+      std::any_of(world.objects.begin(), world.objects.end(), is_retiring)) {
+    return;
+  }
   for (size_t process = 0; process < world.processes.size(); ++process) {
     if (!world.processes[process].running) continue;
     const sim::World fresh = Stopped(world, process, digest_);

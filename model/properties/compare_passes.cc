@@ -6,7 +6,6 @@
 
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
-#include "lifecycle/api/retirement.h"
 #include "model/passes/objects.h"
 #include "model/properties/compare.h"
 
@@ -21,10 +20,7 @@ constexpr uint64_t kScrambleRecipe = 0x5C4A;
 
 template <class Conditions>
 void ScrambleReasons(Conditions& conditions) {
-  for (auto& condition : conditions) {
-    // Losing one of these is an admitted window, which a scenario explores.
-    if (!api::IsRetirementReason(condition.reason())) condition.set_reason(kOtherReason);
-  }
+  for (auto& condition : conditions) condition.set_reason(kOtherReason);
 }
 
 template <class Resource>
