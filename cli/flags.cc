@@ -516,6 +516,11 @@ void AddReports(CLI::App& root, Invocation& parsed) {
        kExitCodes});
   AddReportFlags(guarantees, Kind::kGuarantees, parsed);
 
+  CLI::App& order =
+      AddCommand(app, "order", "List the scenarios by measured size, smallest first",
+                 {"The gate explores them in the order of scenarios/order.txt.", kExitCodes});
+  AddWrite(order, AddReportFlags(order, Kind::kOrder, parsed), "scenarios/order.txt");
+
   CLI::App& reference = AddCommand(
       app, "reference", "Check the pages that define properties, assumptions, rules and writes",
       {"The pages are generated from the declarations in model/. No scenario is explored.",

@@ -8,7 +8,6 @@
 #include <filesystem>
 #include <iterator>
 #include <map>
-#include <numeric>
 #include <set>
 #include <utility>
 
@@ -20,6 +19,7 @@
 #include "base/command.h"
 #include "base/nearest.h"
 #include "base/status_macros.h"
+#include "gate/order.h"
 #include "gate/workers.h"
 #include "model/passes/prepare.h"
 #include "model/scenarios/pairs.h"
@@ -57,28 +57,6 @@ reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std:
 void ShowProgress(const ExploreRequest& request, const std::string& text) {
   if (!request.quiet && isatty(STDERR_FILENO) == 1)
     std::fprintf(stderr, "\r\033[K%s", text.c_str());
-}
-
-// Estimates the relative size of the search from the scenario alone, so that all runs agree on it.
-uint64_t SizeOf(const model::Scenario& scenario) {
-  std::vector<const google::protobuf::FieldDescriptor*> faults;
-  model::Scenario::World::GetReflection()->ListFields(scenario.world(), &faults);
-  uint64_t size =
-      faults.size() + 2 * (scenario.others_size() + scenario.preemptions() + scenario.from_start());
-  // A field mutation stands for many actions.
-  for (const model::Scenario::Act& act : scenario.person())
-    size += act.what().starts_with("alter-") ? 10 : 1;
-  return size;
-}
-
-// Returns the indices of the scenarios, smallest first.
-std::vector<size_t> SmallestFirst(const std::vector<model::LoadedScenario>& scenarios) {
-  std::vector<size_t> order(scenarios.size());
-  std::iota(order.begin(), order.end(), 0);
-  std::stable_sort(order.begin(), order.end(), [&](size_t a, size_t b) {
-    return SizeOf(*scenarios[a].scenario) < SizeOf(*scenarios[b].scenario);
-  });
-  return order;
 }
 
 // Prints the scenario's violations, except those of the properties in `announced`.

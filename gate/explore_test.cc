@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "base/command.h"
 #include "base/files.h"
+#include "gate/order.h"
 #include "gate/workers.h"
 
 namespace gate {
@@ -92,6 +93,20 @@ TEST(ScenariosTest, PlusSelectsCompatiblePairs) {
   EXPECT_EQ(names, (std::vector<std::string>{"b1", "a+b1", "a+b3"}));
   EXPECT_TRUE(absl::StrContains(ScenariosNamed({"a+b2"}).status().message(), "two of migrations"));
   EXPECT_TRUE(absl::StrContains(ScenariosNamed({"a+c"}).status().message(), "\"c\""));
+}
+
+TEST(ScenariosTest, NewOnesComeFirstAndThenTheSmallestAsMeasured) {
+  const TemporaryRoot tree("order");
+  for (const char* name : {"a", "b", "c"}) tree.Add(name, "family: SCHEMA\n");
+  EXPECT_EQ(SmallestFirst(*ScenariosNamed({})), (std::vector<size_t>{0, 1, 2}));
+  reports::GateReport report;
+  for (const auto& [name, passes] : {std::pair{"a", 100}, {"b", 20}, {"removed", 1}}) {
+    reports::ScenarioReport& scenario = *report.add_scenarios();
+    scenario.set_scenario(name);
+    scenario.set_passes(passes);
+  }
+  ASSERT_TRUE(base::WriteFile(OrderPath(), OrderText(report)).ok());
+  EXPECT_EQ(SmallestFirst(*ScenariosNamed({})), (std::vector<size_t>{2, 1, 0}));
 }
 
 TEST(ExploringTest, FormatsProgress) {

@@ -6,6 +6,7 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "gate/documents.h"
+#include "gate/order.h"
 #include "gate/report_input.h"
 #include "reports/gate/summarize.h"
 #include "reports/render/json.h"
@@ -19,10 +20,10 @@
 namespace gate {
 namespace {
 
-// Prints `text`, or with --write saves it as docs/NAME.
-absl::Status PrintOrWrite(const ReportOptions& options, const std::string& name,
+// Prints `text`, or with --write saves it as `file`.
+absl::Status PrintOrWrite(const ReportOptions& options, const std::string& file,
                           const std::string& text) {
-  if (options.write) return base::WriteFile(DocPath(name), text);
+  if (options.write) return base::WriteFile(file, text);
   std::fputs(text.c_str(), stdout);
   return absl::OkStatus();
 }
@@ -55,7 +56,7 @@ absl::StatusOr<int> ReportCoverage(const ReportOptions& options) {
 
 absl::StatusOr<int> ReportSafetyState(const ReportOptions& options) {
   ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
-  RETURN_IF_ERROR(PrintOrWrite(options, "gate/safety-state.md", reports::SafetyStateTable()));
+  RETURN_IF_ERROR(PrintOrWrite(options, DocPath("gate/safety-state.md"), reports::SafetyStateTable()));
   const auto problems = reports::SafetyStateProblems(input.report, {.whole = input.whole});
   return ExitCodeFor(input, PrintProblems("RECORD", problems));
 }
@@ -68,6 +69,12 @@ absl::StatusOr<int> ReportGuarantees(const ReportOptions& options) {
   return ExitCodeFor(input, unproved || input.violated);
 }
 
+absl::StatusOr<int> ReportOrder(const ReportOptions& options) {
+  ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
+  RETURN_IF_ERROR(PrintOrWrite(options, OrderPath(), OrderText(input.report)));
+  return ExitCodeFor(input, input.violated);
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunReport(const ReportOptions& options) {
@@ -76,6 +83,8 @@ absl::StatusOr<int> RunReport(const ReportOptions& options) {
       return ReportCoverage(options);
     case ReportOptions::Kind::kSafetyState:
       return ReportSafetyState(options);
+    case ReportOptions::Kind::kOrder:
+      return ReportOrder(options);
     case ReportOptions::Kind::kGuarantees:
       break;
   }
