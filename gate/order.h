@@ -1,5 +1,5 @@
-// The order in which the gate explores its scenarios: smallest first, so that most bugs are reported
-// early. The sizes are measured and checked in, so that all runs agree on the order.
+// The order in which the gate explores its scenarios: smallest first, so that most bugs are
+// reported early. The sizes are measured and checked in, so that all runs agree on the order.
 //
 // The order changes no verdict, so the file need not be up to date.
 

@@ -56,7 +56,8 @@ absl::StatusOr<int> ReportCoverage(const ReportOptions& options) {
 
 absl::StatusOr<int> ReportSafetyState(const ReportOptions& options) {
   ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
-  RETURN_IF_ERROR(PrintOrWrite(options, DocPath("gate/safety-state.md"), reports::SafetyStateTable()));
+  RETURN_IF_ERROR(
+      PrintOrWrite(options, DocPath("gate/safety-state.md"), reports::SafetyStateTable()));
   const auto problems = reports::SafetyStateProblems(input.report, {.whole = input.whole});
   return ExitCodeFor(input, PrintProblems("RECORD", problems));
 }

@@ -239,7 +239,7 @@ class RecoveryText {
   }
 
   struct Style {
-    const char* label = "";  // Precedes the first sentence, such as "Schema: ".
+    std::string label;  // Precedes the first sentence, such as "schema: ".
     bool lists_steps = false;
     bool examples = false;
   };
@@ -278,7 +278,8 @@ class RecoveryText {
       for (const Source* source : examples)
         sentence.add_examples()->set_schedule(ScheduleOf(*source));
     }
-    if (style.lists_steps && !steps.empty()) add("on the way, some recovery " + Either(steps));
+    if (style.lists_steps && !steps.empty())
+      add("on the way, as needed, it " + Listed({steps.begin(), steps.end()}, "and"));
   }
 
  private:
@@ -357,10 +358,11 @@ void AddRecovery(const std::vector<Stop>& stops, bool with_faults, RecoveryText:
   for (const Stop& stop : stops) (IsOfSchema(stop.recoveries) ? schema : migration).push_back(stop);
   const auto add = [&](bool apart, bool examples, WriteTable::Row& to) {
     if (apart) {
-      RecoveryText(schema, with_faults).AddTo(to, {"Schema: ", style.lists_steps, examples});
-      RecoveryText(migration, with_faults).AddTo(to, {"Migration: ", style.lists_steps, examples});
+      RecoveryText(schema, with_faults)
+          .AddTo(to, {style.label + "schema: ", style.lists_steps, examples});
+      RecoveryText(migration, with_faults).AddTo(to, {"migration: ", style.lists_steps, examples});
     } else {
-      RecoveryText(stops, with_faults).AddTo(to, {"", style.lists_steps, examples});
+      RecoveryText(stops, with_faults).AddTo(to, {style.label, style.lists_steps, examples});
     }
   };
   const auto length = [&](bool apart) {
@@ -431,15 +433,11 @@ std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& 
     const std::vector<Stop> stops = StopsOf(spec, scope, brief ? simplest : occurrences, after);
     row.set_stops(row.stops() + static_cast<uint32_t>(stops.size()));
     const std::string stored = brief ? "" : StoredText(spec.stored, stops);
-    const std::string side = !spec.before ? "" : after ? "after this write" : "before this write";
-    if (!stored.empty()) {
-      row.add_if_stopped()->set_text(
-          AsSentence(absl::StrCat(side, side.empty() ? "" : ", ", stored)));
-    } else if (!side.empty()) {
-      row.add_if_stopped()->set_text(after ? "After this write:" : "Before this write:");
-    }
+    std::string side = !spec.before ? "" : after ? "after this write, " : "before this write, ";
+    if (!stored.empty())
+      row.add_if_stopped()->set_text(AsSentence(std::exchange(side, "") + stored));
     AddRecovery(stops, /*with_faults=*/!scope.simplest && !brief,
-                {.lists_steps = spec.lists_steps, .examples = scope.examples}, row);
+                {.label = side, .lists_steps = spec.lists_steps, .examples = scope.examples}, row);
     for (const Recoveries* recoveries : scope.graphs)
       acts.merge(recoveries->NeededUserActions(NodesIn(recoveries, stops)));
   }

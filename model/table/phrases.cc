@@ -1,11 +1,14 @@
 #include "model/table/phrases.h"
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
+#include "lifecycle/rules/admission_snapshot.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
+#include "model/properties/checks.h"
 
 namespace model::table {
 namespace {
@@ -51,6 +54,8 @@ FactPhrases PhrasesOf(Fact fact) {
       return {"the claim names the Lease's epoch", "the claim lacks the Lease's epoch"};
     case Fact::kDeadlinePassed:
       return {"the dispatch deadline has passed", "the dispatch deadline has not passed"};
+    case Fact::kLeftToExpire:
+      return {"the Lease is left to expire", "the Lease is not left to expire"};
     case Fact::kReleasePending:
       return {"`pendingLockRelease` is set", "no release is pending"};
     case Fact::kProofPending:
@@ -74,7 +79,7 @@ FactPhrases PhrasesOf(Fact fact) {
     case Fact::kSnapshot:
       return {"the snapshot is stored", "no snapshot is stored"};
     case Fact::kProjected:
-      return {"a projection exists", "no projection exists"};
+      return {"the plan owns a projection", "the plan owns no projection"};
     case Fact::kApprovalSpent:
       return {"the approval is spent", "the approval is unspent"};
     case Fact::kClaim:
@@ -170,6 +175,12 @@ bool IsSpentApproval(sim::Handle object) {
          spent(object->As<api::PtahMigrationApproval>());
 }
 
+bool IsProjection(sim::Handle object) {
+  return object != nullptr && object->key.kind == api::Kind::kConfigMap &&
+         absl::c_any_of(api::MetaOf(*object->message).owner_references(),
+                        [](const auto& owner) { return owner.kind() == "PtahSchemaPlan"; });
+}
+
 void SetObjectFacts(const sim::World& world, const ResourceView& view, Facts& facts) {
   const sim::OperationTruth* operation =
       view.claim == nullptr ? nullptr : world.truth.operations.Get(view.claim->id());
@@ -182,11 +193,29 @@ void SetObjectFacts(const sim::World& world, const ResourceView& view, Facts& fa
         !entry.object->As<api::Lease>().spec().holder_identity().empty()) {
       facts.Set(Fact::kLeaseHeld, true);
     }
-    if (kind == api::Kind::kConfigMap && view.schema != nullptr && !meta.owner_references().empty())
-      facts.Set(Fact::kProjected, true);
+    if (view.schema != nullptr && IsProjection(entry.object)) facts.Set(Fact::kProjected, true);
     if (operation != nullptr && !meta.uid().empty() && meta.uid() == operation->approval_uid)
       facts.Set(Fact::kApprovalSpent, IsSpentApproval(entry.object));
   }
+}
+
+bool IsForReading(const SentWrite& sent) {
+  const ResourceView view = ViewIn(*sent.world_before, sent.trace.resource);
+  return view.claim != nullptr && !HasApplyClaim(view);
+}
+
+// Returns whether the claim of `view` rests on an approval that another claim has spent.
+bool ReusesApproval(const sim::World& world, const ResourceView& view) {
+  const sim::OperationTruth* operation = world.truth.operations.Get(view.claim->id());
+  if (operation == nullptr) return false;
+  const auto approval = world.truth.approvals.find(operation->approval_uid);
+  return approval != world.truth.approvals.end() && !approval->second.consumed_by.empty() &&
+         approval->second.consumed_by != view.claim->id();
+}
+
+bool MatchesSnapshot(const api::Job& job, const api::ActiveOperation& claim) {
+  return lifecycle::rules::TemplateDigest(job.spec().template_(), claim.started_at_ms()) ==
+         claim.admission_snapshot().template_digest();
 }
 
 Action ActionOfOutcome(const ResourceView& after) {
@@ -235,6 +264,8 @@ Facts FactsOf(const sim::World& world, const api::Key& resource) {
   }
   if (view.claim != nullptr) SetClaimFacts(world, view, facts);
   SetObjectFacts(world, view, facts);
+  facts.Set(Fact::kLeftToExpire, facts.Has({Fact::kLeaseHeld}) && view.claim == nullptr &&
+                                     view.proof == nullptr && view.release == nullptr);
   return facts;
 }
 
@@ -271,6 +302,7 @@ Action ActionOf(const SentWrite& sent) {
     return {kDecisive, "drops the claim and reports a failure"};
   if (writes == kFinalizerRemoved) return {kDecisive, "removes the finalizer"};
   if (writes == kSchemaClaimEndedByDeletion) return {kDecisive, "drops the claim"};
+  if (writes == kJobCreated && IsForReading(sent)) return {kDecisive, "creates the reading's Job"};
   if (writes == kJobAdopted) return {kDecisive, "adopts the Job"};
   if (writes == kDispatchMark) return {kRoutine, "marks the claim"};
   if (writes == kLeaseEpochRecorded) return {kNotable, "records the epoch"};
@@ -295,14 +327,22 @@ absl::string_view PhraseOf(Hazard hazard) {
       return "creates this claim's Job afterwards";
     case Hazard::kSecondApproval:
       return "spends another approval on this claim";
-    case Hazard::kApprovalRevived:
-      return "clears `Consumed`";
+    case Hazard::kApprovalReused:
+      return "uses this approval for another claim";
+    case Hazard::kOtherTemplate:
+      return "creates a Job whose template differs from the snapshot";
+    case Hazard::kOtherProjection:
+      return "creates the Job while a projection differs from the plan";
+    case Hazard::kProjectionRewritten:
+      return "rewrites a projection";
     case Hazard::kBothOrNeither:
       return "leaves both a marked claim and its outcome, or neither";
     case Hazard::kReleaseDuringProof:
       return "releases the Lease while a proof is pending";
-    case Hazard::kSecondRotation:
-      return "rotates again before the record is cleared";
+    case Hazard::kApplyWhileUnresolved:
+      return "claims an Apply while `unresolvedRun` is set";
+    case Hazard::kRetirementOvertaken:
+      return "rotates again or makes a claim before the record is cleared";
     case Hazard::kRelease:
       return "releases the Lease afterwards";
   }
@@ -316,18 +356,25 @@ uint32_t HazardsOf(const SentWrite& sent) {
   const auto add = [&](Hazard hazard, bool present) {
     hazards |= uint32_t{present} << static_cast<int>(hazard);
   };
-  const bool reading = before.claim != nullptr && !IsApply(*before.claim);
-  add(Hazard::kCreate, sent.writes.Has(Write::kJobCreated) && !reading);
+  const bool creates = sent.writes.Has(Write::kJobCreated) && !IsForReading(sent);
+  const bool claims = sent.writes.Has(Write::kClaimWritten);
+  add(Hazard::kCreate, creates);
   add(Hazard::kSecondApproval, sent.writes.Has(Write::kApprovalSpent));
-  add(Hazard::kApprovalRevived,
-      IsSpentApproval(sent.before) && sent.after != nullptr && !IsSpentApproval(sent.after));
+  add(Hazard::kApprovalReused, HasApplyClaim(after) && ReusesApproval(*sent.world_after, after));
+  add(Hazard::kOtherTemplate,
+      creates && HasApplyClaim(before) &&
+          !MatchesSnapshot(static_cast<const api::Job&>(*sent.request.body), *before.claim));
+  add(Hazard::kOtherProjection, creates && !CanBeProjected(*sent.world_before, before));
+  add(Hazard::kProjectionRewritten, IsProjection(sent.before));
+  add(Hazard::kApplyWhileUnresolved,
+      claims && HasApplyClaim(after) && before.unresolved != nullptr);
   add(Hazard::kBothOrNeither, HasApplyClaim(before) && MayHaveDispatched(*before.claim) &&
                                   HasApplyClaim(after) == HasOutcome(after));
   add(Hazard::kRelease, sent.writes.Has(Write::kLeaseReleased));
   add(Hazard::kReleaseDuringProof,
       sent.writes.Has(Write::kLeaseReleased) && before.proof != nullptr);
-  add(Hazard::kSecondRotation,
-      sent.writes.Has(Write::kSchemaBindingRotated) && HasRetirement(before));
+  add(Hazard::kRetirementOvertaken,
+      (claims || sent.writes.Has(Write::kSchemaBindingRotated)) && HasRetirement(before));
   return hazards;
 }
 

@@ -38,6 +38,7 @@ enum class Fact : uint8_t {
   kLeaseLost,
   kEpochRecorded,
   kDeadlinePassed,
+  kLeftToExpire,
   kReleasePending,
   kProofPending,
   kUnresolved,
@@ -112,10 +113,14 @@ Action ActionOf(const SentWrite& sent);
 enum class Hazard : uint8_t {
   kCreate,
   kSecondApproval,
-  kApprovalRevived,
+  kApprovalReused,
+  kOtherTemplate,
+  kOtherProjection,
+  kProjectionRewritten,
   kBothOrNeither,
   kReleaseDuringProof,
-  kSecondRotation,
+  kApplyWhileUnresolved,
+  kRetirementOvertaken,
   kRelease,
 };
 

@@ -128,7 +128,10 @@ std::vector<Restart> Recoveries::RestartsAfter(uint32_t stop, bool with_faults) 
       restarts.push_back({edge.to, With(restarts[at].downtime, edge.Whole())});
     }
   }
-  std::erase_if(restarts, [&](const Restart& one) { return graph_.nodes[one.node].ended; });
+  std::erase_if(restarts, [&](const Restart& one) {
+    const Node& node = graph_.nodes[one.node];
+    return node.ended || (with_faults && node.facts.Has({Fact::kDeleting}));
+  });
   return restarts;
 }
 

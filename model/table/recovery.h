@@ -57,7 +57,8 @@ class Recoveries {
   const Graph& graph() const { return graph_; }
 
   // Returns the states that users and the environment can reach from `stop` before any pass runs,
-  // nearest first, except those in which the scenario has ended.
+  // nearest first, except those in which the scenario has ended. `with_faults` adds every fault
+  // but the deletion of the resource, which changes every recovery and has its own rows in --all.
   std::vector<Restart> RestartsAfter(uint32_t stop, bool with_faults) const;
 
   // Returns every course of the unprompted steps that begin with a pass in `restart`. A recovery

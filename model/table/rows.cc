@@ -17,7 +17,7 @@ std::vector<std::string> BothFamilies(absl::string_view name) {
 
 }  // namespace
 
-std::vector<RowSpec> ApplyRows() {
+std::vector<RowSpec> ApplyRows(const Contract& contract) {
   using enum Fact;
   return {
       {.id = "finalizer",
@@ -39,16 +39,19 @@ std::vector<RowSpec> ApplyRows() {
        .title = "`admissionSnapshot`",
        .matches = OfApply(Write::kSnapshotStored),
        .stored = {kJobExists},
+       .afterwards = {Hazard::kOtherTemplate},
        .scenarios = BothFamilies("rebuilt")},
       {.id = "projection",
        .title = "A schema plan's projection ConfigMaps",
        .matches = OfApply(Write::kPlanProjected),
-       .stored = {kProjected, kJobExists}},
+       .stored = {kProjected, kJobExists},
+       .anywhere = {Hazard::kProjectionRewritten, Hazard::kOtherProjection},
+       .hazard_scenarios = {"schema-projection-occupied"}},
       {.id = "approval",
        .title = "The approval's `Consumed` condition",
        .matches = OfApply(Write::kApprovalSpent),
        .stored = {kApprovalSpent, kMarked},
-       .afterwards = {Hazard::kSecondApproval, Hazard::kApprovalRevived},
+       .afterwards = {Hazard::kSecondApproval, Hazard::kApprovalReused},
        .scenarios = BothFamilies("edited")},
       {.id = "mark",
        .title = "`dispatchStarted`",
@@ -71,24 +74,28 @@ std::vector<RowSpec> ApplyRows() {
        .matches =
            OfApply(WriteSet(Write::kApplySucceeded) | Write::kApplyUnknown | Write::kRunAccounted),
        .stored = {kOutcomeRecorded, kClaim},
-       .anywhere = {Hazard::kBothOrNeither, Hazard::kReleaseDuringProof},
+       .anywhere = {Hazard::kBothOrNeither, Hazard::kReleaseDuringProof,
+                    Hazard::kApplyWhileUnresolved},
        .scenarios = {"schema-pod-killed"}},
       {.id = "release",
        .title = "`pendingLockRelease`",
        .matches = [](const StoredWrite& write) { return write.stages_release; },
        .until = Write::kReleaseCleared,
-       .stored = {kReleasePending}},
+       .stored = {kReleasePending},
+       .scenarios = {"schema-upgraded"}},
       {.id = "retirement",
-       .title = "A schema's `pendingBindingRetirement`",
+       .title = contract.has_retirement_record
+                    ? "A schema's `pendingBindingRetirement`, for a marked Apply"
+                    : "A schema's retirement record, a condition's reason, for a marked Apply",
+       // The patch that retires an unmarked Apply stages a release, so it is in the previous row.
        .matches =
            [](const StoredWrite& write) {
-             return write.claim == ClaimKind::kChange &&
+             return write.claim == ClaimKind::kChange && !write.stages_release &&
                     write.writes.Has(Write::kSchemaBindingRotated);
            },
-       .until = WriteSet(Write::kLeaseReleased) | Write::kReleaseCleared,
        .lists_steps = true,
        .stored = {kRetirement, kClaim},
-       .afterwards = {Hazard::kSecondRotation},
+       .afterwards = {Hazard::kRetirementOvertaken},
        .scenarios = {"schema-upgraded"},
        .hazard_scenarios = {"schema-rolled-back"}},
   };

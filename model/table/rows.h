@@ -32,8 +32,8 @@ struct RowSpec {
   std::vector<std::string> hazard_scenarios = {};  // Needed only for its hazards.
 };
 
-// Returns the rows of the page "Mutation lifecycle", in its order.
-std::vector<RowSpec> ApplyRows();
+// Returns the rows of the page "Mutation lifecycle", in its order, for a design with `contract`.
+std::vector<RowSpec> ApplyRows(const Contract& contract);
 
 // Returns the row of a window that a design admits.
 RowSpec RowOf(AdmittedWindow window);

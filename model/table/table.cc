@@ -193,10 +193,7 @@ class TableBuilder {
       opened.emplace(row == nullptr ? &rows_.back() : row, window);
     }
     for (const RowSpec& row : rows_) {
-      WriteTable::Row& added =
-          AddRow(row, {.graphs = *explored_.Of(ScenariosOf(row)), .boundaries = &rows_}, section);
-      if (row.id == "retirement" && !ContractOf(table_.design()).has_retirement_record)
-        added.set_write("A schema's retirement record, which is a condition's reason");
+      AddRow(row, {.graphs = *explored_.Of(ScenariosOf(row)), .boundaries = &rows_}, section);
       for (auto [at, end] = opened.equal_range(&row); at != end; ++at) {
         const RowSpec spec = RowOf(at->second);
         AddRow(spec, {.graphs = *explored_.Of(ScenariosOf(spec))}, section).set_admitted(true);
@@ -233,7 +230,7 @@ class TableBuilder {
   }
 
   const TableRequest& request_;
-  const std::vector<RowSpec> rows_ = ApplyRows();
+  const std::vector<RowSpec> rows_ = ApplyRows(ContractOf(request_.options.design.name));
   Explored explored_;
   WriteTable table_;
 };
