@@ -391,7 +391,7 @@ std::string TimelineText(const Timeline& timeline) {
   if (left_out > 0) {
     absl::StrAppend(&text, "       (", left_out,
                     left_out == 1 ? " step that changes" : " steps that change",
-                    " nothing: see replay --all)\n");
+                    " nothing: not shown)\n");
   }
   AddEnd(timeline, text);
   if (timeline.cycle().property().empty()) return text;
