@@ -106,10 +106,10 @@ Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of,
     const protocol::Facts& facts = object->facts;
     titles_[facts.uid()] = Renamed(Title(facts.kind(), facts.namespace_(), facts.name()), renames_);
   }
-  // A name may contain a UID, as a provisioned volume's does.
+  // A name may contain a UID, as a provisioned volume's does, or any other UUID.
   for (auto& [uid, title] : titles_) {
     title = WithUids(title, [&](const std::string& other) {
-      return titles_.contains(other) ? absl::StrCat("<", titles_.at(other), ">") : "<gone>";
+      return titles_.contains(other) ? absl::StrCat("<", titles_.at(other), ">") : "<UUID>";
     });
   }
   for (const StoredObject* object : objects) {
