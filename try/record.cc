@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <map>
 
+#include "absl/strings/match.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
@@ -53,7 +54,8 @@ struct RecordedWorkload {
 };
 
 // Consecutive creations form one step, unless the client has looked at the cluster between them.
-// The first such step becomes the initial objects.
+// The first such step becomes the initial objects, unless it has an expression, which only steps
+// may.
 RecordedWorkload WorkloadFrom(const Changes& changes, const std::string& directory) {
   RecordedWorkload recording;
   std::string file;
@@ -65,7 +67,7 @@ RecordedWorkload WorkloadFrom(const Changes& changes, const std::string& directo
     }
     if (file.empty()) {
       file = absl::StrCat(directory, "/", recording.files.size() + 1, ".yaml");
-      if (&change == &changes[0]) {
+      if (&change == &changes[0] && !absl::StrContains(change.created(), "${cel:")) {
         recording.workload.add_apply(file);
       } else {
         recording.workload.add_steps()->set_apply(file);

@@ -198,6 +198,16 @@ class RecordTest(ReferenceTestCase):
         self.write("stopgap.yaml", self.read() + "expect: ['Secret: true', 'Task: true']\n")
         self.assertNotIn("unchecked", self.stopgap(0, "check", "--seed=2"))
 
+    def test_a_value_that_looks_like_an_expression_is_kept(self):
+        self.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
+            kubectl create configmap text --from-literal='a=${cel: "<}'
+            kubectl patch configmap text -p '{"data": {"b": "${cel: 1}"}}'
+            kubectl create -f task.yaml""")
+        data = '{"a": "${cel: \\"<}", "b": "${cel: 1}"}'
+        expected = f"'objects.exists(o, has(o.data) && o.data == {data})'"
+        self.write("stopgap.yaml", self.read() + f"expect: [{expected}]\n")
+        self.stopgap(0, "check")
+
     def test_a_failure_changes_no_file(self):
         self.configure("true", workloads={"b": {"sample": "task.yaml"}})
         self.assertIn("already a workload", self.stopgap(2, "record", "b-create", "--", "true"))

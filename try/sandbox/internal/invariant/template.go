@@ -36,6 +36,14 @@ func NewTemplate(document []byte) (*Template, error) {
 	return t, nil
 }
 
+// Quote returns a document whose template expands to the given one, even if that has placeholders.
+func Quote(document []byte) []byte {
+	return placeholder.ReplaceAllFunc(document, func(match []byte) []byte {
+		text, _ := json.Marshal("${cel: " + string(match[1:]) + "}") // a JSON string is also one in CEL
+		return append([]byte{match[0]}, text...)
+	})
+}
+
 // Expand returns the document for a state. It fails if an expression does not yield a string.
 func (t *Template) Expand(s State) (document []byte, failure error) {
 	variables := s.variables()

@@ -27,6 +27,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/proxy"
 	"stopgap.dev/sandbox/internal/upstream"
@@ -205,7 +206,7 @@ func changesOf(q *clientRequest, kind schema.GroupKind, before, after map[string
 		merge := `{"metadata":{"finalizers":null}}` // the only way for an update to remove an object
 		if now != nil {
 			patch, _ := jsonpatch.CreateMergePatch(patchable(old), patchable(now))
-			merge = uids.Replace(string(patch))
+			merge = uids.Replace(string(invariant.Quote(patch)))
 		}
 		switch isGone := now == nil || now.GetDeletionTimestamp() != nil; {
 		case old.GetDeletionTimestamp() == nil && isGone:
@@ -250,6 +251,6 @@ func manifestOf(body []byte, stored *unstructured.Unstructured, uids *strings.Re
 	o.SetName(stored.GetName())
 	o.SetNamespace(stored.GetNamespace())
 	delete(o.Object, "status")
-	text, _ := yaml.JSONToYAML([]byte(uids.Replace(string(patchable(o)))))
+	text, _ := yaml.JSONToYAML([]byte(uids.Replace(string(invariant.Quote(patchable(o))))))
 	return string(text)
 }
