@@ -44,6 +44,8 @@ std::string ProcessesText(const Survey& survey) {
   if (!build.empty()) absl::StrAppend(&text, "build: ", YamlScalar(build), "\n");
   absl::StrAppend(&text, "processes:\n  - command: ",
                   process.command().empty() ? "[bin/manager]" : FlowList(process.command()), "\n");
+  if (process.has_args())
+    absl::StrAppend(&text, "    args: ", FlowList(process.args().words()), "\n");
   if (!process.env().empty()) absl::StrAppend(&text, "    env: ", FlowList(process.env()), "\n");
   if (process.has_working_dir())
     absl::StrAppend(&text, "    working-dir: ", YamlScalar(process.working_dir()), "\n");

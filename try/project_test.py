@@ -398,6 +398,12 @@ class InitTest(ProjectTestCase):
             "env": ["A=b c", "B=d e"], "files": ["src/handlers.py:/app/handlers.py"]}])
         self.assertIn("# Uncertain: docker/Dockerfile also copies dist to /app/dist", output)
 
+    def test_the_program_may_be_the_first_of_the_containers_args(self):
+        bundle = re.sub("command: .*ARGS", "args: [shell, --run]", OPERATOR)
+        config, output = self.init({"all.yaml": CRD + "---\n" + bundle, "Dockerfile": "FROM a"})
+        self.assertEqual(config["processes"], [{"command": ["shell"], "args": ["--run"]}])
+        self.assertIn("# Uncertain: Dockerfile has no ENTRYPOINT", output)
+
     def test_the_controller_precedes_a_webhook_server_and_a_dashboard(self):
         deployment = OPERATOR[OPERATOR.index("apiVersion: apps"):]
         config, _ = self.init({"deploy/all.yaml": "\n---\n".join([

@@ -213,8 +213,18 @@ std::string FindGoPackage(const Repository& files, const Image& image, const std
 Program FindProgram(const Repository& files, const Yaml& container) {
   Image image = FindImage(files, container);
   Words command = StartOf(image, container);
-  const std::string name = ProgramName(command);
   Program program;
+  // Without an entry point, the first argument is the program.
+  const Words arguments = TextsAt(container, {"args"});
+  if (command.empty() && !image.dockerfile.empty() && !arguments.empty() &&
+      !arguments[0].starts_with('-')) {
+    command = {arguments[0]};
+    program.process.mutable_args()->mutable_words()->Assign(arguments.begin() + 1, arguments.end());
+    program.doubts.push_back(absl::StrCat(
+        image.dockerfile, " has no ENTRYPOINT, but its base image may have one that takes `",
+        arguments[0], "`"));
+  }
+  const std::string name = ProgramName(command);
   const std::string package =
       Exists("go.mod") ? FindGoPackage(files, image, name, program.doubts) : "";
   std::string binary;
