@@ -115,10 +115,11 @@ def bazel(copy, *arguments):
     return done.returncode, done.stdout
 
 
-def run_gate(copy, scenarios, directory, design="current"):
+def run_gate(copy, scenarios, directory, design="current", enough=None):
     """Returns the set of violated properties, or None if the gate wrote no report.
 
-    A scenario that cannot run adds "error", and one that reaches a limit adds "undecided".
+    A scenario that cannot run adds "error", and one that reaches a limit adds "undecided". Skips
+    the remaining globs once all properties in `enough` are violated.
     """
     violated = set()
     for number, glob in enumerate(scenarios):
@@ -136,6 +137,8 @@ def run_gate(copy, scenarios, directory, design="current"):
                 violated.add("error")
             if scenario["verdict"] == "undecided":
                 violated.add("undecided")
+        if enough and violated.issuperset(enough):
+            break
     return violated
 
 
@@ -168,7 +171,8 @@ def try_mutant(copy, entry):
             sys.stderr.write(output)
             return None, "does not build"
         with tempfile.TemporaryDirectory() as directory:
-            violated = run_gate(copy, entry["scenarios"], directory, entry.get("design", "current"))
+            violated = run_gate(copy, entry["scenarios"], directory, entry.get("design", "current"),
+                                enough=entry["fails"])
     finally:
         undo_edits(before)
     if violated is None:
