@@ -109,10 +109,16 @@ func TestApplicationStub(t *testing.T) {
 		}
 	})
 	t.Run("the clock does not jump during a call", func(t *testing.T) {
-		s := script(t, c.start, nil, `api pods -d '{"metadata":{"name":"late"},"spec":{"containers":[{"name":"only","image":"any"}]}}'; curl -s web/slow; post slow`)
+		s := script(t, c.start, nil, "curl -s web/slow; post slow")
 		expect(t, s.ended.GetOutput(), []string{service, "200"})
-		if w := s.writes[1]; w.Verb != "POST" || w.Ms < 200 {
-			t.Errorf("the system was idle during the calls: %v", s.writes)
+		if ms := s.writes[0].Ms; ms < 200 || ms > 300 {
+			t.Errorf("two calls of 100 ms took %d ms", ms)
+		}
+	})
+	t.Run("the built-in controllers wait for a mutating call", func(t *testing.T) {
+		s := script(t, c.start, nil, `api pods -d '{"metadata":{"name":"late"},"spec":{"containers":[{"name":"only","image":"any"}]}}'; post slow`)
+		if w := s.writes[1]; w.Verb != "POST" || w.Ms < 100 {
+			t.Errorf("%v", s.writes)
 		}
 	})
 	t.Run("each change through another protocol is recorded at once", func(t *testing.T) {
