@@ -63,6 +63,14 @@ class ClientsTest(unittest.TestCase):
         code, titles, output = self.campaign(command, expect)
         self.assertEqual((code, titles), (0, []), output)
 
+    def test_controller_runtime(self):
+        built = build("controller-runtime", TREE / "tools/go", "-C", EXAMPLES, "build",
+                      f"-modfile={TREE}/examples/clients/controller-runtime/go.mod",
+                      "-o", STATE / "clients/controller-runtime/controllers")
+        self.check(["sh", "-c", 'exec "$0" random-name ${WITH_BUG:+--with-bug}',
+                    built / "controllers"],
+                   "Job default/backup-* was run more than once", "Task: has(object.status.job)")
+
     def test_kopf(self):
         self.check(["env", f"PYTHONPATH={STATE}/kopf", "/usr/bin/python3", "-m", "kopf", "run",
                     "--standalone", "--all-namespaces",
@@ -92,5 +100,6 @@ class ClientsTest(unittest.TestCase):
 
 if __name__ == "__main__":
     subprocess.run([TREE / "tools/install", "clients"], check=True)
+    subprocess.run([TREE / "tools/install", "go"], check=True)
     try_setup.prepare(CLOCK)
     cases.main()
