@@ -66,7 +66,7 @@ class TableTest(unittest.TestCase):
         rows = self.rows()
         self.assertEqual(list(rows), ROWS)
         for name, row in rows.items():
-            self.assertIn(cell(row), PAGE)
+            self.assertIn(cell(row), PAGE.replace("<br>", " "))
             examples = [one for sentence in row["if_stopped"] for one in sentence["examples"]]
             self.assertTrue(examples, name)
             for example in examples:

@@ -292,7 +292,7 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
      .migration = false},
     {.name = "retired-plan-cleared",
      .title = "retired plan cleared",
-     .does = "clears the retired plan",
+     .does = "removes the plan from the record",
      .fields = "pendingBindingRetirement",
      .definition =
          "Removes a plan from the retirement record after all its approvals are marked stale.",

@@ -169,9 +169,13 @@ std::string StoredText(const std::vector<Fact>& asked, const std::vector<Stop>& 
     for (const bool value : {true, false}) {
       if (absl::c_all_of(stops, at(value))) {
         clauses.emplace_back(PhraseOf({fact, value}));
-      } else if (fact == Fact::kApprovalSpent && absl::c_any_of(stops, at(value)) &&
-                 absl::c_none_of(stops, at(!value))) {
-        clauses.push_back(absl::StrCat(PhraseOf({fact, value}), " (if required)"));
+      } else if (absl::c_any_of(stops, at(value)) && absl::c_none_of(stops, at(!value))) {
+        const bool of_schemas = absl::c_all_of(stops, [&](const Stop& stop) {
+          return at(value)(stop) == IsOfSchema(stop.recoveries);
+        });
+        if (of_schemas || fact == Fact::kApprovalSpent)
+          clauses.push_back(
+              absl::StrCat(PhraseOf({fact, value}), of_schemas ? " (schema)" : " (if required)"));
       }
     }
   }
@@ -194,7 +198,7 @@ std::string TextOf(const Course& course, const Common& common, bool job_may_run)
     parts.push_back(absl::StrCat(
         "waits ", SecondsText(common.wait_min_ms),
         common.wait_min_ms == common.wait_max_ms ? "" : " to " + SecondsText(common.wait_max_ms),
-        " s"));
+        " s", common.until.empty() ? "" : " for `" + common.until + "`"));
   }
   parts.push_back(absl::StrCat(
       common.first_write && common.in_first_pass ? "first " : "", course.actions.back().phrase,
@@ -247,6 +251,7 @@ class RecoveryText {
   void AddTo(WriteTable::Row& row, Style style) const {
     const auto add = [&](std::string text) {
       WriteTable::Sentence* sentence = row.add_if_stopped();
+      sentence->set_starts_line(!style.label.empty());
       sentence->set_text(AsSentence(std::exchange(style.label, "") + text));
       return sentence;
     };
@@ -255,7 +260,7 @@ class RecoveryText {
       return;
     }
     const std::vector<Case> cases = Separate(samples_);
-    std::set<std::string> steps;
+    std::vector<std::string> steps;
     for (const Case& one : cases) {
       std::vector<std::string> alternatives;
       std::vector<const Source*> examples;
@@ -270,7 +275,7 @@ class RecoveryText {
         in_first_pass &= summary.common.in_first_pass;
         if (courses_[outcome].actions.back().records_unknown) row.set_may_be_unknown(true);
         if (style.examples) examples.push_back(summary.example);
-        for (const Action& step : summary.common.some_steps) steps.insert(step.phrase);
+        MergeSteps(summary.common.some_steps, steps);
       }
       WriteTable::Sentence& sentence = *add(
           absl::StrCat(ConditionText(cases, one), in_first_pass ? "the next pass " : "recovery ",
@@ -279,7 +284,7 @@ class RecoveryText {
         sentence.add_examples()->set_schedule(ScheduleOf(*source));
     }
     if (style.lists_steps && !steps.empty())
-      add("on the way, as needed, it " + Listed({steps.begin(), steps.end()}, "and"));
+      add("on the way, as needed, it " + Listed(std::move(steps), "and"));
   }
 
  private:
@@ -412,7 +417,9 @@ void AddHazards(const RowSpec& spec, const RowScope& scope, WriteTable::Row& row
   for (const Hazard hazard : spec.afterwards) look_for(hazard, /*anywhere=*/false);
   for (const Hazard hazard : spec.anywhere) look_for(hazard, /*anywhere=*/true);
   if (absent.empty()) return;
-  row.add_if_stopped()->set_text(absl::StrCat("No run ", absl::StrJoin(absent, "; none "), "."));
+  WriteTable::Sentence& sentence = *row.add_if_stopped();
+  sentence.set_text(absl::StrCat("No run ", absl::StrJoin(absent, "; none "), "."));
+  sentence.set_starts_line(true);
 }
 
 }  // namespace

@@ -65,6 +65,27 @@ TEST_F(CellsTest, AWaitCoversEveryInterleaving) {
   EXPECT_EQ(Cell(), "Recovery waits 10 to 25 s and gives up.");
 }
 
+TEST_F(CellsTest, AWaitNamesAStoredDeadlineOnlyIfItEndsThere) {
+  Step(1, 2);
+  Wait(2, 3, 10'000);
+  Pass(3, 7, "proves");
+  graph_.nodes[2].deadline = "observeAfter";
+  EXPECT_EQ(Cell(), "Recovery waits 10 s for `observeAfter` and proves.");
+  graph_.nodes[3].deadline = "observeAfter";
+  EXPECT_EQ(Cell(), "Recovery waits 10 s and proves.");
+}
+
+TEST_F(CellsTest, StepsAreListedInTheirOrder) {
+  spec_.lists_steps = true;
+  Step(1, 2);
+  Pass(2, 3, "sweeps", Action::Role::kRoutine);
+  Pass(3, 4, "records", Action::Role::kRoutine);
+  Pass(3, 5, "ends", Action::Role::kRoutine);
+  Pass(4, 5, "ends", Action::Role::kRoutine);
+  Pass(5, 7, "clears");
+  EXPECT_THAT(Cell(), testing::EndsWith("On the way, as needed, it sweeps, records and ends."));
+}
+
 TEST_F(CellsTest, AnActionAfterAWaitDoesNotAppearBeforeIt) {
   Step(1, 2);
   Wait(2, 3, 10'000);

@@ -143,6 +143,7 @@ class RecordingSystem {
     Node& node = graph_.nodes[visit.node()];
     node.facts = FactsOf(state, resource_);
     node.job_template = TemplateOf(state);
+    node.deadline = DeadlineOf(state, resource_);
     node.faults = visit.faults();
     CheckResults results(graph_.violated);
     engine::Visit checked(results, visit.node(), visit.faults());

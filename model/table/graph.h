@@ -67,6 +67,7 @@ struct Edge {
 struct Node {
   Facts facts;
   int64_t job_template = 0;  // See TemplateOf().
+  std::string deadline;      // See DeadlineOf().
   uint32_t faults = 0;       // The fewest that reach it.
   bool ended = false;        // The scenario ends here, so it has no edges.
   std::vector<Edge> edges;

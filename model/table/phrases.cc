@@ -46,8 +46,8 @@ FactPhrases PhrasesOf(Fact fact) {
     case Fact::kLeaseHeld:
       return {"the Lease is held", "the Lease is free"};
     case Fact::kReleaseMatches:
-      return {"a pending release names the held Lease's epoch",
-              "the pending release names no held Lease"};
+      return {"the Lease is still held under the recorded epoch",
+              "the Lease is no longer held under the recorded epoch"};
     case Fact::kLeaseLost:
       return {"the claim records a lost Lease", "the claim records no lost Lease"};
     case Fact::kEpochRecorded:
@@ -267,6 +267,17 @@ Facts FactsOf(const sim::World& world, const api::Key& resource) {
   facts.Set(Fact::kLeftToExpire, facts.Has({Fact::kLeaseHeld}) && view.claim == nullptr &&
                                      view.proof == nullptr && view.release == nullptr);
   return facts;
+}
+
+std::string DeadlineOf(const sim::World& world, const api::Key& resource) {
+  const ResourceView view = ViewIn(world, resource);
+  if (view.key == nullptr || view.claim != nullptr) return "";
+  if (view.proof != nullptr)
+    return view.proof->observe_after_ms() > world.now_ms ? "observeAfter" : "";
+  const int64_t next_ms = view.schema != nullptr
+                              ? view.schema->status().next_reconciliation_time_ms()
+                              : view.migration->status().next_reconciliation_time_ms();
+  return next_ms > world.now_ms ? "nextReconciliationTime" : "";
 }
 
 int64_t TemplateOf(const sim::World& world) { return RunningConfiguration(world).builder_revision; }

@@ -89,6 +89,10 @@ class Facts {
 // Returns the facts about `resource`, except kTemplateChanged, which compares two states.
 Facts FactsOf(const sim::World& world, const lifecycle::api::Key& resource);
 
+// Returns the status field that schedules the next claim of `resource`, or "" if it has none or its
+// time has come.
+std::string DeadlineOf(const sim::World& world, const lifecycle::api::Key& resource);
+
 // Returns a number that identifies the Job template of the running manager.
 int64_t TemplateOf(const sim::World& world);
 

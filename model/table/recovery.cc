@@ -68,17 +68,18 @@ std::vector<Hop> With(std::vector<Hop> hops, Hop hop) {
 struct Progress {
   uint32_t node = 0;
   int64_t elapsed_ms = 0;
-  bool passed = false;  // A pass has run.
+  std::string until = {};  // The stored deadline that the last wait reached.
+  bool passed = false;     // A pass has run.
   bool wrote = false;
   std::optional<Action> begins = {};
   std::vector<Action> actions = {};
-  std::set<Action> steps = {};
+  std::vector<std::string> steps = {};
   std::string user_action = {};  // The first.
   friend auto operator<=>(const Progress&, const Progress&) = default;
 };
 
 // Applies the writes of `edge` up to the first decisive one, and returns whether there is one.
-bool Advance(const Edge& edge, Progress& progress) {
+bool Advance(const Graph& graph, const Edge& edge, Progress& progress) {
   for (const StoredWrite& write : edge.writes) {
     const Action& action = write.action;
     if (action.role != Action::Role::kRenewal && !progress.begins) progress.begins = action;
@@ -89,12 +90,16 @@ bool Advance(const Edge& edge, Progress& progress) {
     // A repeated action is named once, which also keeps the search finite.
     if (action.role == Action::Role::kNotable && !absl::c_linear_search(progress.actions, action))
       progress.actions.push_back(action);
-    if (action.role == Action::Role::kRoutine) progress.steps.insert(action);
+    if (action.role == Action::Role::kRoutine &&
+        !absl::c_linear_search(progress.steps, action.phrase))
+      progress.steps.push_back(action.phrase);
     progress.wrote = true;
   }
   if (progress.user_action.empty()) progress.user_action = edge.act;
   progress.node = edge.to;
   progress.elapsed_ms += edge.elapsed_ms;
+  if (edge.elapsed_ms > 0)
+    progress.until = graph.nodes[edge.to].deadline.empty() ? graph.nodes[edge.from].deadline : "";
   progress.passed = true;
   return false;
 }
@@ -104,12 +109,21 @@ bool Advance(const Edge& edge, Progress& progress) {
 void Common::Merge(const Common& other) {
   wait_min_ms = std::min(wait_min_ms, other.wait_min_ms);
   wait_max_ms = std::max(wait_max_ms, other.wait_max_ms);
+  if (until != other.until) until.clear();
   in_first_pass &= other.in_first_pass;
   first_write &= other.first_write;
   after_the_job &= other.after_the_job;
   if (begins != other.begins) begins.reset();
   if (after_user != other.after_user) after_user.clear();
-  some_steps.insert(other.some_steps.begin(), other.some_steps.end());
+  MergeSteps(other.some_steps, some_steps);
+}
+
+void MergeSteps(const std::vector<std::string>& more, std::vector<std::string>& steps) {
+  auto next = steps.begin();
+  for (const std::string& step : more) {
+    const auto found = absl::c_find(steps, step);
+    next = std::next(found == steps.end() ? steps.insert(next, step) : found);
+  }
 }
 
 Recoveries::Recoveries(const Graph& graph)
@@ -144,6 +158,7 @@ const std::map<Course, Recovery>& Recoveries::From(uint32_t restart) {
     const Common common = {
         .wait_min_ms = wait_ms,
         .wait_max_ms = wait_ms,
+        .until = done.until,
         .in_first_pass = decided && !done.passed,
         .first_write = decided && !done.wrote,
         .after_the_job = decided && graph_.nodes[done.node].facts.Has({Fact::kJobFinished}),
@@ -160,8 +175,7 @@ const std::map<Course, Recovery>& Recoveries::From(uint32_t restart) {
     if (here.passed && (!can_decide_if_helped_[here.node] || here.elapsed_ms > kWaitMaxMs)) {
       const char* phrase = here.elapsed_ms > kWaitMaxMs ? "decides nothing for two days"
                            : can_end_[here.node]        ? "leaves nothing pending"
-
-                                                 : "makes no further decision";
+                                                        : "makes no further decision";
       here.actions.push_back({Action::Role::kDecisive, phrase});
       add(here, hops, /*decided=*/false);
       continue;
@@ -170,7 +184,7 @@ const std::map<Course, Recovery>& Recoveries::From(uint32_t restart) {
       if (!edge.unprompted && !(Helps(edge) && !can_decide_[here.node])) continue;
       if (!here.passed && edge.kind != Edge::Kind::kPass) continue;
       Progress next = here;
-      if (Advance(edge, next)) {
+      if (Advance(graph_, edge, next)) {
         add(next, With(hops, edge.Whole()), /*decided=*/true);
       } else if (seen.insert(next).second) {
         open.emplace_back(std::move(next), With(hops, edge.Whole()));

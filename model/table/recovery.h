@@ -28,16 +28,20 @@ struct Course {
 struct Common {
   int64_t wait_min_ms = 0;
   int64_t wait_max_ms = 0;
-  bool in_first_pass = false;    // The first pass takes the decisive action.
-  bool first_write = false;      // No write precedes it, not even a renewal.
-  bool after_the_job = false;    // The Job has finished by then.
-  std::optional<Action> begins;  // The first action other than a renewal.
-  std::string after_user;        // A user action that precedes the decision, or empty.
-  std::set<Action> some_steps;   // The exception: the routine actions of any of them.
+  std::string until;                    // The stored deadline at which the wait ends, or empty.
+  bool in_first_pass = false;           // The first pass takes the decisive action.
+  bool first_write = false;             // No write precedes it, not even a renewal.
+  bool after_the_job = false;           // The Job has finished by then.
+  std::optional<Action> begins;         // The first action other than a renewal.
+  std::string after_user;               // A user action that precedes the decision, or empty.
+  std::vector<std::string> some_steps;  // The exception: the routine actions of any of them.
 
   // Keeps the statements that also hold for `other`.
   void Merge(const Common& other);
 };
+
+// Inserts each of `more` that `steps` lacks, after its predecessor in `more`.
+void MergeSteps(const std::vector<std::string>& more, std::vector<std::string>& steps);
 
 struct Recovery {
   Common common;

@@ -73,7 +73,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .title = "The outcome patch",
        .matches =
            OfApply(WriteSet(Write::kApplySucceeded) | Write::kApplyUnknown | Write::kRunAccounted),
-       .stored = {kOutcomeRecorded, kClaim},
+       .stored = {kClaim, kOutcomeRecorded, kProofPending},
        .anywhere = {Hazard::kBothOrNeither, Hazard::kReleaseDuringProof,
                     Hazard::kApplyWhileUnresolved},
        .scenarios = {"schema-pod-killed"}},
@@ -94,7 +94,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
                     write.writes.Has(Write::kSchemaBindingRotated);
            },
        .lists_steps = true,
-       .stored = {kRetirement, kClaim},
+       .stored = {kRetirement, kClaim, kOutcomeUnknown, kProofPending},
        .afterwards = {Hazard::kRetirementOvertaken},
        .scenarios = {"schema-upgraded"},
        .hazard_scenarios = {"schema-rolled-back"}},

@@ -185,8 +185,8 @@ class TableBuilder {
         "An Apply",
         absl::StrCat(
             "\"No run\" covers ", BoundText(explored_.all()),
-            ". Other sentences assume that nothing else fails or changes "
-            "unless they name it. Times assume the scenarios' settings and an immediate restart."));
+            ". Other sentences assume an immediate restart, and that nothing else fails or changes "
+            "unless they name it. Times assume the scenarios' settings."));
     std::multimap<const RowSpec*, AdmittedWindow> opened;
     for (const AdmittedWindow window : windows) {
       const RowSpec* row = OpeningRow(window, rows_, explored_.all());

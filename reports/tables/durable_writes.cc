@@ -29,10 +29,14 @@ std::string ExampleCommand(const WriteTable& table, absl::string_view row) {
                       table.design() == kCurrentDesign ? "" : table.design(), " --example ", row);
 }
 
-std::string StopText(const WriteTable::Row& row) {
-  return absl::StrJoin(row.if_stopped(), " ", [](std::string* out, const auto& sentence) {
-    out->append(sentence.text());
-  });
+// Returns the third column, with `format` applied to each sentence.
+std::string StopText(const WriteTable::Row& row, std::string format(absl::string_view)) {
+  std::string text;
+  for (const WriteTable::Sentence& sentence : row.if_stopped()) {
+    if (!text.empty()) text += sentence.starts_line() ? "<br>" : " ";
+    text += format(sentence.text());
+  }
+  return text;
 }
 
 std::string UserActionsText(const WriteTable::Row& row) {
@@ -62,7 +66,8 @@ std::string MarkdownRows(const WriteTable& table, const WriteTable::Section& sec
   std::string text = MarkdownLine(cells) + MarkdownLine(std::vector<std::string>(columns, "---"));
   for (const WriteTable::Row& row : section.rows()) {
     cells = {absl::StrCat(row.write(), "<br><sub>`", ExampleCommand(table, row.id()), "`</sub>"),
-             row.next(), StopText(row), UserActionsText(row), absl::StrCat(row.stops())};
+             row.next(), StopText(row, [](absl::string_view text) { return std::string(text); }),
+             UserActionsText(row), absl::StrCat(row.stops())};
     cells.resize(columns);
     text += MarkdownLine(cells);
   }
@@ -117,7 +122,7 @@ std::string HtmlRow(const WriteTable& table, const WriteTable::Row& row, bool fu
   std::string html = absl::StrCat("<details id=\"", Escaped(row.id()), "\"",
                                   row.admitted() ? " class=\"admitted\"" : "", "><summary><span>",
                                   HtmlText(row.write()), "</span><span>", HtmlText(row.next()),
-                                  "</span><span>", HtmlText(StopText(row)));
+                                  "</span><span>", StopText(row, HtmlText));
   if (further) {
     absl::StrAppend(&html, "<small>",
                     row.user_actions().empty() ? "" : absl::StrCat(kUserColumn, ": "),
