@@ -204,15 +204,6 @@ bool IsForReading(const SentWrite& sent) {
   return view.claim != nullptr && !HasApplyClaim(view);
 }
 
-// Returns whether the claim of `view` rests on an approval that another claim has spent.
-bool ReusesApproval(const sim::World& world, const ResourceView& view) {
-  const sim::OperationTruth* operation = world.truth.operations.Get(view.claim->id());
-  if (operation == nullptr) return false;
-  const auto approval = world.truth.approvals.find(operation->approval_uid);
-  return approval != world.truth.approvals.end() && !approval->second.consumed_by.empty() &&
-         approval->second.consumed_by != view.claim->id();
-}
-
 bool MatchesSnapshot(const api::Job& job, const api::ActiveOperation& claim) {
   return lifecycle::rules::TemplateDigest(job.spec().template_(), claim.started_at_ms()) ==
          claim.admission_snapshot().template_digest();
@@ -338,8 +329,8 @@ absl::string_view PhraseOf(Hazard hazard) {
       return "creates this claim's Job afterwards";
     case Hazard::kSecondApproval:
       return "spends another approval on this claim";
-    case Hazard::kApprovalReused:
-      return "uses this approval for another claim";
+    case Hazard::kApprovalRestored:
+      return "removes the condition";
     case Hazard::kOtherTemplate:
       return "creates a Job whose template differs from the snapshot";
     case Hazard::kOtherProjection:
@@ -352,8 +343,10 @@ absl::string_view PhraseOf(Hazard hazard) {
       return "releases the Lease while a proof is pending";
     case Hazard::kApplyWhileUnresolved:
       return "claims an Apply while `unresolvedRun` is set";
-    case Hazard::kRetirementOvertaken:
-      return "rotates again or makes a claim before the record is cleared";
+    case Hazard::kClaimDuringRetirement:
+      return "makes a claim before this record is cleared";
+    case Hazard::kSecondRotation:
+      return "rotates while a record is stored";
     case Hazard::kRelease:
       return "releases the Lease afterwards";
   }
@@ -371,7 +364,8 @@ uint32_t HazardsOf(const SentWrite& sent) {
   const bool claims = sent.writes.Has(Write::kClaimWritten);
   add(Hazard::kCreate, creates);
   add(Hazard::kSecondApproval, sent.writes.Has(Write::kApprovalSpent));
-  add(Hazard::kApprovalReused, HasApplyClaim(after) && ReusesApproval(*sent.world_after, after));
+  add(Hazard::kApprovalRestored,
+      IsSpentApproval(sent.before) && sent.after != nullptr && !IsSpentApproval(sent.after));
   add(Hazard::kOtherTemplate,
       creates && HasApplyClaim(before) &&
           !MatchesSnapshot(static_cast<const api::Job&>(*sent.request.body), *before.claim));
@@ -384,8 +378,9 @@ uint32_t HazardsOf(const SentWrite& sent) {
   add(Hazard::kRelease, sent.writes.Has(Write::kLeaseReleased));
   add(Hazard::kReleaseDuringProof,
       sent.writes.Has(Write::kLeaseReleased) && before.proof != nullptr);
-  add(Hazard::kRetirementOvertaken,
-      (claims || sent.writes.Has(Write::kSchemaBindingRotated)) && HasRetirement(before));
+  add(Hazard::kClaimDuringRetirement, claims && HasRetirement(before));
+  add(Hazard::kSecondRotation,
+      sent.writes.Has(Write::kSchemaBindingRotated) && HasRetirement(before));
   return hazards;
 }
 

@@ -117,14 +117,15 @@ Action ActionOf(const SentWrite& sent);
 enum class Hazard : uint8_t {
   kCreate,
   kSecondApproval,
-  kApprovalReused,
+  kApprovalRestored,
   kOtherTemplate,
   kOtherProjection,
   kProjectionRewritten,
   kBothOrNeither,
   kReleaseDuringProof,
   kApplyWhileUnresolved,
-  kRetirementOvertaken,
+  kClaimDuringRetirement,
+  kSecondRotation,
   kRelease,
 };
 

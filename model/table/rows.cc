@@ -51,7 +51,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .title = "The approval's `Consumed` condition",
        .matches = OfApply(Write::kApprovalSpent),
        .stored = {kApprovalSpent, kMarked},
-       .afterwards = {Hazard::kSecondApproval, Hazard::kApprovalReused},
+       .afterwards = {Hazard::kSecondApproval, Hazard::kApprovalRestored},
        .scenarios = BothFamilies("edited")},
       {.id = "mark",
        .title = "`dispatchStarted`",
@@ -95,7 +95,8 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
            },
        .lists_steps = true,
        .stored = {kRetirement, kClaim, kOutcomeUnknown, kProofPending},
-       .afterwards = {Hazard::kRetirementOvertaken},
+       .afterwards = {Hazard::kClaimDuringRetirement},
+       .anywhere = {Hazard::kSecondRotation},
        .scenarios = {"schema-upgraded"},
        .hazard_scenarios = {"schema-rolled-back"}},
   };
