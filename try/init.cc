@@ -15,6 +15,7 @@
 #include "base/status_macros.h"
 #include "reports/result.h"
 #include "try/config/survey.h"
+#include "try/results/evidence.h"
 #include "try/search/targets.h"
 #include "try/tester.h"
 
@@ -126,12 +127,14 @@ std::string WorkloadsText(const Survey& survey, const Attempt& best) {
 Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOptions& init) {
   base::Warn("trying " + sample.file);
   Attempt attempt = {&sample};
-  const auto probe = [&](Search& search, const Environment&) -> absl::StatusOr<reports::Result> {
+  const auto probe = [&](Search& search,
+                         const Environment& environment) -> absl::StatusOr<reports::Result> {
     const absl::Status status = search.Probe();
     ClearProgress();
     attempt.problem = std::string(status.message());
     if (status.ok() && search.is_inconclusive())
       attempt.problem = search.health().problems(0).text();
+    WarnOfUnreachable(search, environment);
     attempt.states_readiness = search.health().unstated().empty();
     if (const RunRecord* run = search.attempt()) {
       attempt.changes = absl::c_count_if(run->writes, [](const WriteRecord& write) {

@@ -131,6 +131,19 @@ class CheckTest(ReferenceTestCase):
                        env=["POD={containers: [{name: a, image: b}]}"])
         self.assertRegex(self.stopgap(0, "check"), 'unchecked: Task/default/backup .*"Broken"')
 
+    def test_names_what_the_controller_could_not_reach(self):
+        calls = """
+            getent hosts kubernetes.default.svc
+            curl -s example.org
+            kubectl create service clusterip web --tcp=80
+            curl -s "$(kubectl get service web -o 'jsonpath={.spec.clusterIP}')"
+            """
+        self.configure("sh", "-c", calls + WAITING, apply=["task.yaml"],
+                       env=["POD={containers: [{name: a, image: b}]}"])
+        for command in ["check"], ["try", "--sample=1"]:
+            self.assertIn("could not reach example.org, port 80 of Service default/web; ",
+                          self.stopgap(3, *command))
+
     def test_try_saves_the_whole_log_of_a_controller_that_exits(self):
         self.configure("sh", "-c",
                        "seq 100; echo skipTLSVerify must be set; seq -f '  at %g' 30; exit 1")

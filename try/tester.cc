@@ -193,6 +193,7 @@ Result Tester::Collect(Search& search, const Environment& environment,
 }
 
 void Tester::Save(Search& search, const Environment& environment, const std::string& title) const {
+  WarnOfUnreachable(search, environment);
   if (options_.schedule_dir.empty()) return;
   const std::string paths =
       SaveReference(options_.schedule_dir, search, WithSecretsOf(search, environment), title);

@@ -289,6 +289,21 @@ std::string SaveReference(const std::string& schedule_dir, Search& search,
   return std::filesystem::path(path).replace_extension("{html,log,objects.json,events.json}");
 }
 
+void WarnOfUnreachable(Search& search, const Environment& environment) {
+  constexpr int kListedMax = 3;
+  const auto& all = search.health().unreachable();
+  if (all.empty()) return;
+  const int listed = std::min(all.size(), kListedMax);
+  base::Warn(
+      WithSecretsOf(search, environment)
+          .Redact(absl::StrCat(
+              "the controller could not reach ",
+              absl::StrJoin(all.begin(), all.begin() + listed, ", "),
+              listed == all.size() ? "" : absl::StrCat(" and ", all.size() - listed, " more"),
+              "; the sandbox has no outside network, and only `app-stub` serves Pods and "
+              "Services")));
+}
+
 void SaveFindings(const std::string& schedule_dir, reports::Result& result) {
   reports::ScheduleDirectory directory(schedule_dir);
   for (const auto& [prefix, findings] :

@@ -27,6 +27,9 @@ void AddEvidence(Search& search, const Cause& cause, const Environment& redactor
 std::string SaveReference(const std::string& schedule_dir, Search& search,
                           const Environment& redactor, const std::string& title);
 
+// Prints the hosts and ports that the controller could not reach in the reference run, if any.
+void WarnOfUnreachable(Search& search, const Environment& environment);
+
 // Saves each finding's `schedule` and `files` in a new directory under `schedule_dir`, and sets
 // their paths and the replay command. Prints a warning for a file that cannot be written. Only a
 // shard's result keeps the contents.

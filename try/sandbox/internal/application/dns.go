@@ -55,6 +55,9 @@ func (r *Router) respond(network *isolate.Network, query []byte) []byte {
 			add(dnsmessage.TypePTR, &dnsmessage.PTRResource{PTR: pointer})
 		}
 	}
+	if wanted.Type == dnsmessage.TypeA {
+		r.resolved[name] = r.resolved[name] || len(*records) > 0
+	}
 	response, _ := m.Pack()
 	return response
 }

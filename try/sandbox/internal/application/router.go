@@ -21,9 +21,11 @@ type Router struct {
 	API      func(*lockstep.Conn) // serves the Service default/kubernetes
 	Hostname string               // resolves to loopback
 
-	world  *lockstep.World
-	api    map[*isolate.Network]*lockstep.Listener
-	isHTTP map[uint16]bool // the stub's ports that have received an HTTP request in this run
+	world    *lockstep.World
+	api      map[*isolate.Network]*lockstep.Listener
+	isHTTP   map[uint16]bool // the stub's ports that have received an HTTP request in this run
+	resolved map[string]bool // the names that were looked up in this run, and whether one has had an address
+	watchers []int           // of refusals, for each network
 
 	networks  []*isolate.Network
 	objects   []*unstructured.Unstructured // the source of table
@@ -40,13 +42,19 @@ type listenerKey struct {
 
 // NewRouter returns a router without networks.
 func NewRouter(world *lockstep.World) *Router {
-	return &Router{world: world, api: map[*isolate.Network]*lockstep.Listener{}, isHTTP: map[uint16]bool{}, listeners: map[listenerKey]*lockstep.Listener{}}
+	return &Router{world: world, api: map[*isolate.Network]*lockstep.Listener{}, isHTTP: map[uint16]bool{}, resolved: map[string]bool{}, listeners: map[listenerKey]*lockstep.Listener{}}
 }
 
 // AddNetwork serves DNS and the routes in a network namespace. The stub must be in that of this
 // process. It needs CAP_NET_ADMIN.
 func (r *Router) AddNetwork(network *isolate.Network) error {
-	if err := network.Do(func() error { return isolate.AddLocalRoute(Addresses) }); err != nil {
+	err := network.Do(func() error {
+		if socket, err := watchRefusals(); err == nil { // only messages depend on it
+			r.watchers = append(r.watchers, socket)
+		}
+		return isolate.AddLocalRoute(Addresses)
+	})
+	if err != nil {
 		return err
 	}
 	if err := r.serveDNS(network); err != nil {
@@ -56,13 +64,15 @@ func (r *Router) AddNetwork(network *isolate.Network) error {
 	return r.listen()
 }
 
-// Reset removes all names and routes, and forgets the protocols.
+// Reset removes all names and routes, and forgets the protocols and failures.
 func (r *Router) Reset() {
 	for _, l := range r.api {
 		l.Close()
 	}
 	clear(r.api)
 	clear(r.isHTTP)
+	clear(r.resolved)
+	r.refused()
 	r.Update(nil, nil)
 }
 

@@ -1949,7 +1949,10 @@ type Health struct {
 	Conditions []string               `protobuf:"bytes,1,rep,name=conditions,proto3" json:"conditions,omitempty"` // A line for each last condition of a custom resource.
 	Problems   []*Problem             `protobuf:"bytes,2,rep,name=problems,proto3" json:"problems,omitempty"`
 	// A line with the status of each custom resource that has no condition for its readiness.
-	Unstated      []string `protobuf:"bytes,3,rep,name=unstated,proto3" json:"unstated,omitempty"`
+	Unstated []string `protobuf:"bytes,3,rep,name=unstated,proto3" json:"unstated,omitempty"`
+	// The host names that did not resolve, and the ports of Pods and Services that refused a
+	// connection, such as "port 6379 of Pod default/cache-0". Sorted.
+	Unreachable   []string `protobuf:"bytes,4,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2001,6 +2004,13 @@ func (x *Health) GetProblems() []*Problem {
 func (x *Health) GetUnstated() []string {
 	if x != nil {
 		return x.Unstated
+	}
+	return nil
+}
+
+func (x *Health) GetUnreachable() []string {
+	if x != nil {
+		return x.Unreachable
 	}
 	return nil
 }
@@ -3464,13 +3474,14 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
-	"\x05paths\x18\x04 \x03(\tR\x05paths\"x\n" +
+	"\x05paths\x18\x04 \x03(\tR\x05paths\"\x9a\x01\n" +
 	"\x06Health\x12\x1e\n" +
 	"\n" +
 	"conditions\x18\x01 \x03(\tR\n" +
 	"conditions\x122\n" +
 	"\bproblems\x18\x02 \x03(\v2\x16.try_.protocol.ProblemR\bproblems\x12\x1a\n" +
-	"\bunstated\x18\x03 \x03(\tR\bunstated\"\xc3\x01\n" +
+	"\bunstated\x18\x03 \x03(\tR\bunstated\x12 \n" +
+	"\vunreachable\x18\x04 \x03(\tR\vunreachable\"\xc3\x01\n" +
 	"\aProblem\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.try_.protocol.Problem.KindR\x04kind\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +

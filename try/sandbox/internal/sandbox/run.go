@@ -58,7 +58,8 @@ type run struct {
 	recorder     *recorder    // nil unless a client replaces the workload
 	interference *userRequest // is due at the next convergence point
 
-	hasAppFiles bool // at any time in the run
+	hasAppFiles bool     // at any time in the run
+	unreachable []string // see Health
 }
 
 // ending is the cause of a run that ends without a failure of the sandbox.
@@ -238,6 +239,9 @@ func (r *run) end() {
 	}
 	r.watchdog.Stop()
 	r.stop(nil)
+	if r.sandbox.router != nil {
+		r.unreachable = r.sandbox.router.Unreachable(r.sandbox.snapshots.Objects())
+	}
 	r.sandbox.endWorld()
 }
 
