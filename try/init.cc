@@ -171,8 +171,8 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
   return attempt;
 }
 
-// Tries kinds until one has children, and its samples until one works. Returns the best attempt, or
-// the first of equal ones.
+// Tries samples until one works and has children. Returns the best attempt, or the first of equal
+// ones.
 Attempt BestAttempt(const std::string& head, const Survey& survey, const InitOptions& options) {
   const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
   Attempt best = {&survey.samples[0][0]};
@@ -184,7 +184,6 @@ Attempt BestAttempt(const std::string& head, const Survey& survey, const InitOpt
       if (attempt.Rank() > best.Rank()) best = attempt;
       if (attempt.is_final || (attempt.children > 0 && attempt.problem.empty())) return best;
     }
-    if (best.children > 0) break;
   }
   return best;
 }

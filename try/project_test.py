@@ -575,6 +575,24 @@ class VerifiedInitTest(RealTestCase):
         self.assertEqual(self.stopgap(3, "init", "--force").count("trying"), 1)
         self.assertIn("# Uncertain: no reference run has worked", self.read())
 
+    def test_passes_over_a_kind_that_has_children_but_stays_unready(self):
+        self.write({
+            "deploy/all.yaml": OPERATOR.replace("/manager", "sh").replace("ARGS", "[start]"),
+            "deploy/crds/all.yaml": CRD + "---\n" + CRD.replace("Task", "Ax").replace("task", "ax"),
+            "examples/ax.yaml": TASK.replace("Task", "Ax"), "examples/task.yaml": TASK,
+            "start": f"""
+                uid=$(kubectl get -n default axs backup -o 'jsonpath={{.metadata.uid}}') &&
+                  owner="{{apiVersion: example.dev/v1, kind: Ax, name: backup, uid: $uid}}" &&
+                  printf '%s\\n' "apiVersion: v1" "kind: ConfigMap" \\
+                    "metadata: {{name: a, ownerReferences: [$owner]}}" |
+                  kubectl create -n default --validate=false -f - &&
+                  kubectl patch -n default axs backup --subresource=status --type=merge \\
+                    -p '{{"status": {{"phase": "Pending"}}}}'
+                exec {CONTROLLERS} random-name
+                """})
+        self.assertIn("Ax/default/backup did not become ready", self.stopgap(0, "init"))
+        self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["task"])
+
     def test_a_cluster_scoped_sample_may_name_a_namespace(self):
         self.write({"crd.yaml": CRD.replace("Namespaced", "Cluster"), "stopgap.yaml": """
             processes: [{command: [sh, -c, 'exec "$0" random-name', CONTROLLERS]}]
