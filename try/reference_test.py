@@ -144,6 +144,16 @@ class CheckTest(ReferenceTestCase):
             self.assertIn("could not reach example.org, port 80 of Service default/web; ",
                           self.stopgap(3, *command))
 
+    def test_a_field_without_a_value_is_omitted(self):
+        crd = yaml.safe_load((EXAMPLES / "crds.yaml").read_text())
+        fields = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]
+        fields["spec"]["properties"]["tls"] = {
+            "type": "object", "properties": {"issuer": {"type": "string"}}}
+        self.write("crd.yaml", crd)
+        self.write("task.yaml", {**TASK, "spec": {"command": "save", "tls": None}})
+        self.configure(CONTROLLERS, "random-name", apply=["task.yaml"], crds=["crd.yaml"])
+        self.stopgap(0, "check")
+
     def test_try_saves_the_whole_log_of_a_controller_that_exits(self):
         self.configure("sh", "-c",
                        "seq 100; echo skipTLSVerify must be set; seq -f '  at %g' 30; exit 1")

@@ -140,6 +140,8 @@ func (s *sandbox) planObject(m *manifest.Manifest) ([]*userRequest, error) {
 	}
 	if a.name == "" {
 		a.verb = "create"
+	} else {
+		dropNulls(m.Object.Object)
 	}
 	unstructured.RemoveNestedField(m.Object.Object, "metadata", "managedFields")
 	unstructured.RemoveNestedField(m.Object.Object, "metadata", "resourceVersion")
@@ -154,6 +156,22 @@ func (s *sandbox) planObject(m *manifest.Manifest) ([]*userRequest, error) {
 		requests = append(requests, &second)
 	}
 	return requests, err
+}
+
+// dropNulls removes the fields without a value, as `kubectl apply` does. Server-side apply rejects some.
+func dropNulls(value any) {
+	switch value := value.(type) {
+	case []any:
+		for _, item := range value {
+			dropNulls(item)
+		}
+	case map[string]any:
+		for key, member := range value {
+			if dropNulls(member); member == nil {
+				delete(value, key)
+			}
+		}
+	}
 }
 
 // define creates the CRDs and waits until they are served.
