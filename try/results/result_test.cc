@@ -171,6 +171,7 @@ TEST_F(SearchResultTest, BugOutranksAnInconclusiveReferenceRun) {
   Run("random-name");
   EXPECT_EQ(result_.verdict(), "failed");
   EXPECT_THAT(text_, HasSubstr("INCONCLUSIVE  it panicked"));
+  EXPECT_THAT(result_.headline(), HasSubstr("; the reference run is inconclusive"));
 }
 
 TEST_F(SearchResultTest, WarningDoesNotFail) {
