@@ -329,8 +329,8 @@ absl::string_view PhraseOf(Hazard hazard) {
       return "creates this claim's Job afterwards";
     case Hazard::kSecondApproval:
       return "spends another approval on this claim";
-    case Hazard::kApprovalRestored:
-      return "removes the condition";
+    case Hazard::kApprovalRevived:
+      return "clears `Consumed`";
     case Hazard::kOtherTemplate:
       return "creates a Job whose template differs from the snapshot";
     case Hazard::kOtherProjection:
@@ -364,7 +364,7 @@ uint32_t HazardsOf(const SentWrite& sent) {
   const bool claims = sent.writes.Has(Write::kClaimWritten);
   add(Hazard::kCreate, creates);
   add(Hazard::kSecondApproval, sent.writes.Has(Write::kApprovalSpent));
-  add(Hazard::kApprovalRestored,
+  add(Hazard::kApprovalRevived,
       IsSpentApproval(sent.before) && sent.after != nullptr && !IsSpentApproval(sent.after));
   add(Hazard::kOtherTemplate,
       creates && HasApplyClaim(before) &&

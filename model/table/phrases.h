@@ -117,7 +117,7 @@ Action ActionOf(const SentWrite& sent);
 enum class Hazard : uint8_t {
   kCreate,
   kSecondApproval,
-  kApprovalRestored,
+  kApprovalRevived,
   kOtherTemplate,
   kOtherProjection,
   kProjectionRewritten,

@@ -51,7 +51,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .title = "The approval's `Consumed` condition",
        .matches = OfApply(Write::kApprovalSpent),
        .stored = {kApprovalSpent, kMarked},
-       .afterwards = {Hazard::kSecondApproval, Hazard::kApprovalRestored},
+       .afterwards = {Hazard::kSecondApproval, Hazard::kApprovalRevived},
        .scenarios = BothFamilies("edited")},
       {.id = "mark",
        .title = "`dispatchStarted`",
