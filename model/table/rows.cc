@@ -84,9 +84,10 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .stored = {kReleasePending},
        .scenarios = {"schema-upgraded"}},
       {.id = "retirement",
-       .title = contract.has_retirement_record
-                    ? "A schema's `pendingBindingRetirement`, for a marked Apply"
-                    : "A schema's retirement record, a condition's reason, for a marked Apply",
+       .title = absl::StrCat(contract.has_retirement_record
+                                 ? "A schema's `pendingBindingRetirement`"
+                                 : "A schema's retirement record, a condition's reason",
+                             ", for a marked Apply (`--all` has the other rotations)"),
        // The patch that retires an unmarked Apply stages a release, so it is in the previous row.
        .matches =
            [](const StoredWrite& write) {
