@@ -581,6 +581,7 @@ class VerifiedInitTest(RealTestCase):
             "deploy/crds/all.yaml": CRD + "---\n" + CRD.replace("Task", "Ax").replace("task", "ax"),
             "examples/ax.yaml": TASK.replace("Task", "Ax"), "examples/task.yaml": TASK,
             "start": f"""
+                PATH={TREE}/.stopgap/kubectl/bin:$PATH
                 uid=$(kubectl get -n default axs backup -o 'jsonpath={{.metadata.uid}}') &&
                   owner="{{apiVersion: example.dev/v1, kind: Ax, name: backup, uid: $uid}}" &&
                   printf '%s\\n' "apiVersion: v1" "kind: ConfigMap" \\
