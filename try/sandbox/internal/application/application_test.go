@@ -66,7 +66,7 @@ func TestNamesResolveAsInACluster(t *testing.T) {
 		// The terms of RFC 1035. NOLINT(retired-term)
 		m := dnsmessage.Message{Questions: []dnsmessage.Question{{Name: dnsmessage.MustNewName(test.name), Type: test.kind, Class: dnsmessage.ClassINET}}}
 		query, _ := m.Pack()
-		if err := m.Unpack((&Router{table: network}).respond(nil, query)); err != nil {
+		if err := m.Unpack((&Router{resolved: map[string]bool{}, table: network}).respond(nil, query)); err != nil {
 			t.Fatal(err)
 		}
 		var got []string
@@ -85,7 +85,7 @@ func TestNamesResolveAsInACluster(t *testing.T) {
 			t.Errorf("%v %s: got %q, want %q", test.kind, test.name, got, test.want)
 		}
 	}
-	if response := (&Router{table: network}).respond(nil, []byte("garbage")); response != nil {
+	if response := (&Router{resolved: map[string]bool{}, table: network}).respond(nil, []byte("garbage")); response != nil {
 		t.Errorf("a malformed query got %q", response)
 	}
 }
