@@ -132,8 +132,6 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
     const absl::Status status = search.Probe();
     ClearProgress();
     attempt.problem = std::string(status.message());
-    if (status.ok() && search.is_inconclusive())
-      attempt.problem = search.health().problems(0).text();
     WarnOfUnreachable(search, environment);
     attempt.states_readiness = search.health().unstated().empty();
     if (const RunRecord* run = search.attempt()) {

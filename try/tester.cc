@@ -170,11 +170,6 @@ absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
       base::Warn("horizon has no effect in real time; real-horizon is " +
                  workload.campaign.real_horizon());
     }
-    if (search.is_inconclusive()) {
-      const std::string& problem = search.health().problems(0).text();
-      search.options().announce("in the reference run, " + problem);
-      Save(search, environment, problem);
-    }
   }
   absl::StatusOr<Result> result = body(search, environment);
   sample_left_ -= std::min(sample_left_, search.planned().size());

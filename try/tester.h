@@ -19,7 +19,7 @@ namespace try_ {
 
 class Tester {
  public:
-  // Executes a search that has begun, or only its reference run if that is inconclusive.
+  // Executes a search that has begun, or reports its reference run if that is inconclusive.
   using Body = absl::FunctionRef<absl::StatusOr<reports::Result>(Search&, const Environment&)>;
   // Receives an opened search. If it returns a result, there are no reference runs.
   using Shortcut =

@@ -31,15 +31,17 @@ class SearchResultTest : public testing::Test {
     SearchOptions options = WithFake({controller, error_}, directory.name(), options_);
     options.pool.interrupted = &interrupted;
     Search search(options);
-    ASSERT_TRUE(Begin(search).ok());
+    ASSERT_EQ(Begin(search).ok(), error_.empty());
     interrupted = interrupt;
-    search.Explore();
+    if (search.has_begun()) {
+      search.Explore();
+      table_ = WriteTable(search);
+    }
     const Environment redactor = WithSecretsOf(search, Environment({}));
     result_ = ResultOf(search, {}, "", redactor);
     redactor.RedactFields(result_);
     Conclude(result_);
     text_ = reports::RenderTerminal(result_);
-    table_ = WriteTable(search);
   }
 
   std::string Outcome(const std::string& write, const std::string& fault) const {
@@ -166,12 +168,11 @@ TEST_F(SearchResultTest, EveryFormatExplainsAnInconclusiveResult) {
   }
 }
 
-TEST_F(SearchResultTest, BugOutranksAnInconclusiveReferenceRun) {
+TEST_F(SearchResultTest, NothingIsComparedWithAnInconclusiveReferenceRun) {
   error_ = "it panicked";
   Run("random-name");
-  EXPECT_EQ(result_.verdict(), "failed");
-  EXPECT_THAT(text_, HasSubstr("INCONCLUSIVE  it panicked"));
-  EXPECT_THAT(result_.headline(), HasSubstr("; the reference run is inconclusive"));
+  EXPECT_EQ(result_.verdict(), "inconclusive");
+  EXPECT_TRUE(result_.causes().empty());
 }
 
 TEST_F(SearchResultTest, WarningDoesNotFail) {

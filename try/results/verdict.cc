@@ -193,8 +193,6 @@ void Conclude(Result& result) {
   const auto qualify = [&](const std::string& text) {
     absl::StrAppend(result.mutable_headline(), "; ", text);
   };
-  if (!result.causes().empty() && !result.inconclusive().empty())
-    qualify("the reference run is inconclusive, so a difference from it may be no bug");
   if (campaign.planned_runs() > 0) qualify(SampleText(campaign));
   for (const std::string& limit : campaign.limits()) qualify(limit);
   if (!result.warnings().empty()) qualify(Plural(result.warnings_size(), "warning"));

@@ -178,11 +178,7 @@ class FakeRun {
     trace.close();
     Health& health = *ended.mutable_health();
     health.add_conditions("Task/default/a Known=True");
-    if (!error_.empty()) {
-      Problem& problem = *health.add_problems();
-      problem.set_text(error_);
-      if (error_.starts_with("panic")) problem.set_kind(Problem::PANIC);
-    }
+    if (!error_.empty()) health.add_problems()->set_text(error_);
     ended.set_fault_fired(fired_ || fault_.write().occurrence() == 0);
     ended.add_watched("/Job");
     if (variant_ == "cached") {

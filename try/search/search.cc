@@ -96,15 +96,16 @@ absl::Status CheckNoInvalidWrites(const RunRecord& record, SnapshotStore& snapsh
   return absl::OkStatus();
 }
 
-// Returns an error after a panic, even a recovered one. The state then depends on where the work
-// was cut short, so it cannot serve as the expected state.
-absl::Status CheckNoPanic(const protocol::Health& health) {
-  for (const protocol::Problem& problem : health.problems()) {
-    if (problem.kind() != protocol::Problem::PANIC) continue;
-    return absl::InvalidArgumentError(
-        problem.text() + "\n  No fault was injected. A rule for the check `error` accepts this.");
-  }
-  return absl::OkStatus();
+// Returns an error if the controller did not do its work. The end state then cannot serve as the
+// expected one: an equal state would prove nothing, and a faulty run may differ by getting further.
+absl::Status CheckHealth(const protocol::Health& health) {
+  if (health.problems().empty()) return absl::OkStatus();
+  const protocol::Problem& first = health.problems(0);
+  return absl::InvalidArgumentError(absl::StrCat(
+      "in the reference run, ", first.text(), "\n  No fault was injected.",
+      first.kind() == protocol::Problem::ERROR ? " If the error is harmless, add a rule that "
+                                                 "matches {check: [error], value: ['*TEXT*']}."
+                                               : ""));
 }
 
 // Adds a problem for each binary file of a stub that differs between the reference runs. Its digest
@@ -122,7 +123,9 @@ void AddOpaqueFiles(const RunRecord& reference, const Rules& rules, SnapshotStor
   for (const std::string& path : paths) {
     Difference difference = {.object = kExternalState, .field = path};
     if (!rules.Apply(difference, {}, used) || difference.severity == Severity::kWarning) continue;
-    health.add_problems()->set_text(absl::StrCat(
+    protocol::Problem& problem = *health.add_problems();
+    problem.set_kind(protocol::Problem::UNMET);
+    problem.set_text(absl::StrCat(
         "the stub's binary file ", path,
         " differs in every run; keep its state as JSON or text, or ignore it with a rule that "
         "matches {object: [external], field: [",
@@ -190,12 +193,12 @@ absl::Status Search::CheckReference(const RunRecord* reference) {
     health_.Clear();  // Invalid input takes precedence.
     return status;
   }
-  RETURN_IF_ERROR(CheckNoInvalidWrites(*reference, snapshots_));
-  return CheckNoPanic(health_);
+  return CheckNoInvalidWrites(*reference, snapshots_);
 }
 
 absl::Status Search::Probe() {
-  return CheckReference(pool_.Run(RunWithoutShortcuts(opened_.snapshot())));
+  RETURN_IF_ERROR(CheckReference(pool_.Run(RunWithoutShortcuts(opened_.snapshot()))));
+  return CheckHealth(health_);
 }
 
 absl::Status Search::Begin() {
@@ -212,6 +215,7 @@ absl::Status Search::Begin() {
     reference = pool_.Run({.snapshot = opened_.snapshot()});
   }
   RETURN_IF_ERROR(CheckReference(reference));
+  if (!has_cluster_faults) RETURN_IF_ERROR(CheckHealth(health_));
   oracle_ = std::make_unique<Oracle>(
       *reference, pool_, snapshots_,
       OracleOptions{opened_.snapshot(),
@@ -236,6 +240,7 @@ absl::Status Search::Begin() {
     SetHealth(health);
   }
   AddOpaqueFiles(*reference, Rules(RulesOf(campaign())), snapshots_, reference_rules_, health_);
+  RETURN_IF_ERROR(CheckHealth(health_));
   if (campaign().has_upgrade_from()) RETURN_IF_ERROR(CheckOldVersion());
   reference_ = reference;
   labels_ = LabelsOf(*reference, snapshots_);
@@ -469,7 +474,15 @@ absl::StatusOr<uint32_t> Search::Replay(const engine::Path& path) {
 }
 
 std::string Search::Progress() const {
-  if (plan_size_ == 0) return "executing the reference runs";
+  if (plan_size_ == 0) {
+    const RunRecord* run = pool_.current();
+    if (opened_.snapshot().empty()) return "starting the API server and installing the objects";
+    std::string text = absl::StrCat("executing reference run ", pool_.runs_done() + 1);
+    if (run == nullptr || run->writes.empty()) return text;
+    const WriteRecord& last = run->writes.back();
+    return absl::StrCat(text, "; write ", run->writes.size(), " is \"", last.verb(), " ",
+                        last.kind(), "\"");
+  }
   if (pending_.empty()) return "checking the findings";
   return absl::StrCat(done_, " of ", done_ + pending_.size(), " runs, about ",
                       Approximately(pool_.EstimateMs(pending_.size())), " left");

@@ -64,9 +64,9 @@ class Search {
   // Executes only the first reference run. Errors: as Begin.
   absl::Status Probe();
 
-  // Executes the reference runs. Errors: InvalidArgument if the input is invalid or the controller
-  // fails without faults; Unavailable if the sandbox cannot execute a run; Cancelled if
-  // interrupted.
+  // Executes the reference runs. Errors: InvalidArgument if the input is invalid, or the
+  // controller fails or is inconclusive without faults; Unavailable if the sandbox cannot execute a
+  // run; Cancelled if interrupted.
   absl::Status Begin();
 
   // Returns the plan of Explore in one line, without executing it.

@@ -91,14 +91,22 @@ TEST_F(SearchTest, FindsNothingInAGoodController) {
   EXPECT_EQ(search.nondeterminism(), "");
 }
 
-TEST_F(SearchTest, SearchesAfterAnErrorButNotAfterAPanic) {
-  for (const bool panics : {false, true}) {
-    SearchOptions options = Options("random-name");
-    CampaignIn(options).mutable_processes(0)->add_command(panics ? "panic: nil map" : "an error");
-    Search search(options);
-    EXPECT_EQ(Begin(search).ok(), !panics);
-    EXPECT_TRUE(search.is_inconclusive());
-  }
+TEST_F(SearchTest, StopsAfterAnErrorInTheReferenceRunAndSuggestsARule) {
+  SearchOptions options = Options("random-name");
+  CampaignIn(options).mutable_processes(0)->add_command("an error");
+  Search search(options);
+  EXPECT_THAT(Begin(search).message(), HasSubstr("a rule that matches {check: [error]"));
+  EXPECT_TRUE(search.is_inconclusive());
+}
+
+TEST_F(SearchTest, ProgressCountsTheReferenceRuns) {
+  SearchOptions options = Options("good");
+  std::optional<Search> search;
+  std::string lines;
+  options.pool.on_progress = [&] { lines += search->Progress() + "\n"; };
+  ASSERT_TRUE(Begin(search.emplace(options)).ok());
+  EXPECT_THAT(lines, HasSubstr("starting the API server"));
+  EXPECT_THAT(lines, HasSubstr("executing reference run 2"));
 }
 
 TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {

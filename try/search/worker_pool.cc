@@ -203,6 +203,10 @@ absl::StatusOr<protocol::Paused> WorkerPool::AwaitPaused(SandboxClient& sandbox)
   return absl::UnavailableError("the sandbox did not respond");
 }
 
+const RunRecord* WorkerPool::current() const {
+  return workers_.empty() || workers_[0].job == nullptr ? nullptr : &workers_[0].job->record;
+}
+
 int64_t WorkerPool::EstimateMs(size_t runs) const {
   // The first runs are slow, because they take no shortcuts and the sandbox's caches are empty.
   constexpr uint64_t kSettledRuns = 20;

@@ -73,6 +73,10 @@ class WorkerPool final : public Runner {
   void set_longest_wait_ms(int64_t longest_wait_ms) { longest_wait_ms_ = longest_wait_ms; }
   int64_t longest_wait_ms() const { return longest_wait_ms_; }
 
+  // The record so far of the first sandbox's run; null if it has none.
+  const RunRecord* current() const;
+  uint64_t runs_done() const { return runs_done_; }
+
   // Estimates the real time that further runs take. At least one must have ended.
   int64_t EstimateMs(size_t runs) const;
 

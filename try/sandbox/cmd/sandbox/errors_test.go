@@ -126,7 +126,7 @@ func TestHealthShowsWorkThatCannotBeDone(t *testing.T) {
 		{get("?resourceVersion=0"), "things of absent.dev/v1"},
 		{[]string{"bash", "-c", "echo 'panic: early'; seq 9000; " + hello + "sleep infinity"}, "panic: early"},
 	} {
-		got := strings.Join(problems(c.run(t, c.start, nil, test.command...).ended, protocol.Problem_ERROR, protocol.Problem_PANIC), "\n")
+		got := strings.Join(problems(c.run(t, c.start, nil, test.command...).ended, protocol.Problem_ERROR), "\n")
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%q: got %q, want %q", test.command, got, test.want)
 		}

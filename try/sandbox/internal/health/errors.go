@@ -8,6 +8,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -27,7 +28,6 @@ const (
 	// back-off, ordinaryRepeats of them fall within this time.
 	retryWindow    = 3 * time.Second
 	lastingRefusal = 59 * time.Second // just below a common retry period
-	panicKey       = "panic "
 	lineBytesMax   = 600
 )
 
@@ -39,6 +39,7 @@ var (
 	conflictLine = regexp.MustCompile(`(?i)has been modified|conflict`)
 	unservedLine = regexp.MustCompile(`no matches for kind|could not find the requested resource`)
 	deniedByRBAC = regexp.MustCompile(`cannot \w+ resource`)
+	errorField   = regexp.MustCompile(`\b(?:err|error)"?[=:] ?("(?:[^"\\]|\\.)*")`) // as logr, klog, zap and slog write it
 	colour       = regexp.MustCompile("\x1b\\[[0-9;]*m")
 	varying      = regexp.MustCompile(`[\w-]*\d[\w-]*`) // times and IDs
 )
@@ -123,7 +124,7 @@ func (e *Errors) Logged(line string) bool {
 	defer e.mu.Unlock()
 	switch {
 	case panicLine.MatchString(line):
-		e.keep(panicKey+varying.ReplaceAllString(line, ""), "the controller panicked: "+line)
+		e.keep("panic "+varying.ReplaceAllString(line, ""), "the controller panicked: "+line)
 	case strings.Contains(line, "if kind is a CRD, it should be installed"): // a watch of controller-runtime
 		e.keep("watch", unservedReason(line))
 	case isError(line):
@@ -131,7 +132,7 @@ func (e *Errors) Logged(line string) bool {
 			e.unserved = line
 		}
 		e.count(varying.ReplaceAllString(line, ""), recurrence{
-			reason: "the controller keeps logging an error: " + line, ordinary: e.unserved != "" || ordinaryLine.MatchString(line), probe: e.unserved != "",
+			reason: "the controller keeps logging an error: " + causeFirst(line), ordinary: e.unserved != "" || ordinaryLine.MatchString(line), probe: e.unserved != "",
 		})
 	default:
 		return false
@@ -143,6 +144,16 @@ func (e *Errors) Logged(line string) bool {
 func isError(line string) bool {
 	at := errorLine.FindStringIndex(line)
 	return at != nil && !lowerLevel.MatchString(line[:at[1]])
+}
+
+// causeFirst puts the error of a structured log line before the line, where it usually comes last.
+func causeFirst(line string) string {
+	if field := errorField.FindStringSubmatch(line); field != nil {
+		if cause, err := strconv.Unquote(field[1]); err == nil && cause != "" {
+			return cause + "; the line is: " + line
+		}
+	}
+	return line
 }
 
 func unservedReason(what string) string {
@@ -257,11 +268,8 @@ func (e *Errors) Repeated() {
 func (e *Errors) Problems() (all []*protocol.Problem) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for key, reason := range e.lasting {
+	for _, reason := range e.lasting {
 		all = append(all, &protocol.Problem{Text: oneLine(reason)})
-		if strings.HasPrefix(key, panicKey) {
-			all[len(all)-1].Kind = protocol.Problem_PANIC
-		}
 	}
 	for _, r := range e.passing {
 		if e.isStuck(r) {
@@ -283,7 +291,7 @@ func sorted(all []*protocol.Problem) []*protocol.Problem {
 }
 
 func oneLine(text string) string {
-	if text = strings.ReplaceAll(text, "\n", " "); len(text) > lineBytesMax {
+	if text = strings.NewReplacer("\n", " ", "\t", " ").Replace(text); len(text) > lineBytesMax {
 		return strings.ToValidUTF8(text[:lineBytesMax], "") + "..."
 	}
 	return strings.ToValidUTF8(text, "")

@@ -69,6 +69,23 @@ func TestOnlyUnresolvedErrorsAreReported(t *testing.T) {
 	}
 }
 
+func TestTheCauseOfALongLineIsQuoted(t *testing.T) {
+	context := strings.Repeat("x", lineBytesMax)
+	for _, line := range []string{
+		`{"level":"error","object":"%s","error":"no \"db\"","stacktrace":"main"}`,
+		"ERROR\tReconciler error\t" + `{"object": "%s", "error": "no \"db\""}`,
+		`E0101 "Reconciler error" object="%s" err="no \"db\""`,
+	} {
+		e := NewErrors()
+		for range repeats {
+			e.Logged(fmt.Sprintf(line, context))
+		}
+		if text := e.Problems()[0].Text; !strings.Contains(text, `an error: no "db"; `) || strings.Contains(text, "\t") {
+			t.Errorf("%s: got %q", line, text)
+		}
+	}
+}
+
 // A script lists the conditions at each idle point. "-" marks a point that follows a deletion.
 func TestReadinessAcrossTheWorkload(t *testing.T) {
 	for script, isUnready := range map[string]bool{

@@ -225,29 +225,26 @@ func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
 type Problem_Kind int32
 
 const (
-	Problem_ERROR Problem_Kind = 0 // A lasting error, an unserved API or a rejected Pod.
-	Problem_PANIC Problem_Kind = 1
+	Problem_ERROR Problem_Kind = 0 // A panic, a lasting error, an unserved API or a rejected Pod.
 	// A request that RBAC or validation has rejected for a minute, and that never succeeded.
-	Problem_REJECTION Problem_Kind = 2
-	Problem_UNREADY   Problem_Kind = 3 // A custom resource that is not ready, or still terminating.
-	Problem_UNMET     Problem_Kind = 4 // An expectation that does not hold, or a step that cannot be applied.
+	Problem_REJECTION Problem_Kind = 1
+	Problem_UNREADY   Problem_Kind = 2 // A custom resource that is not ready, or still terminating.
+	Problem_UNMET     Problem_Kind = 3 // An expectation, a step or a comparison that the user asks for is impossible.
 )
 
 // Enum value maps for Problem_Kind.
 var (
 	Problem_Kind_name = map[int32]string{
 		0: "ERROR",
-		1: "PANIC",
-		2: "REJECTION",
-		3: "UNREADY",
-		4: "UNMET",
+		1: "REJECTION",
+		2: "UNREADY",
+		3: "UNMET",
 	}
 	Problem_Kind_value = map[string]int32{
 		"ERROR":     0,
-		"PANIC":     1,
-		"REJECTION": 2,
-		"UNREADY":   3,
-		"UNMET":     4,
+		"REJECTION": 1,
+		"UNREADY":   2,
+		"UNMET":     3,
 	}
 )
 
@@ -3481,18 +3478,17 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"conditions\x122\n" +
 	"\bproblems\x18\x02 \x03(\v2\x16.try_.protocol.ProblemR\bproblems\x12\x1a\n" +
 	"\bunstated\x18\x03 \x03(\tR\bunstated\x12 \n" +
-	"\vunreachable\x18\x04 \x03(\tR\vunreachable\"\xc3\x01\n" +
+	"\vunreachable\x18\x04 \x03(\tR\vunreachable\"\xb8\x01\n" +
 	"\aProblem\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.try_.protocol.Problem.KindR\x04kind\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"C\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"8\n" +
 	"\x04Kind\x12\t\n" +
-	"\x05ERROR\x10\x00\x12\t\n" +
-	"\x05PANIC\x10\x01\x12\r\n" +
-	"\tREJECTION\x10\x02\x12\v\n" +
-	"\aUNREADY\x10\x03\x12\t\n" +
-	"\x05UNMET\x10\x04\"\xf0\x04\n" +
+	"\x05ERROR\x10\x00\x12\r\n" +
+	"\tREJECTION\x10\x01\x12\v\n" +
+	"\aUNREADY\x10\x02\x12\t\n" +
+	"\x05UNMET\x10\x03\"\xf0\x04\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
