@@ -19,6 +19,8 @@ import go_test  # noqa: E402
 
 def main():
     os.environ["PTAH_MANAGER"] = os.path.abspath(sys.argv[1])
+    # Concurrent Go commands would each compile the packages that they share.
+    subprocess.run([TREE / "tools/build_go", "sandbox"], check=True)
     test = subprocess.run(
         [TREE / "tools/go", "test", "-json", "-count=1", "-vet=off", "-tags=manager",
          "./managertest", *sys.argv[2:]],
