@@ -4,7 +4,7 @@
     try_test.py STOPGAP STOPGAP_ANYWHERE CLOCK
 
 With the bug, the report must have the title below and list the expected fault among its triggers.
-Without the bug, the controller must pass.
+Without the bug, the controller must pass with all faults.
 """
 
 import json
@@ -59,12 +59,15 @@ OTHERS = (
 
 
 def try_controller(command, workload, **variables):
-    """Returns the exit code of `stopgap try`, its JSON result and its output."""
+    """Returns the exit code of `stopgap try`, its JSON result and its output.
+
+    Other tests use the remaining cores, so a second sandbox would only add its start.
+    """
     environment = dict(os.environ, PYTHONPATH=os.path.join(BUILT, "kopf"), **variables)
     with tempfile.TemporaryDirectory() as directory:
         report = os.path.join(directory, "report.json")
         run = subprocess.run(
-            [STOPGAP, "try", "--crds", "crds.yaml", "--apply", "scripts.yaml",
+            [STOPGAP, "try", "--parallel=1", "--crds", "crds.yaml", "--apply", "scripts.yaml",
              "--apply", "task.yaml", *[f"--env={name}" for name in variables],
              try_setup.write_config(directory, workload),
              "--schedule-dir", directory, "--json", report, "--", *command],
@@ -83,6 +86,8 @@ class ExamplesTest(unittest.TestCase):
         self.assertEqual(code, 0, output)
 
     def is_found(self, command, workload, title, trigger, **variables):
+        if trigger == CRASH:
+            workload = {**workload, "faults": ["crash"]}
         code, report, output = try_controller(command, workload, **variables)
         self.assertEqual(code, 1, output)
         traces = [trace for bug in report["causes"] if title in bug["title"]

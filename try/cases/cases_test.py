@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on the cases in table.py and checks each verdict and its cause.
 
-    cases_test.py STOPGAP [--keep DIRECTORY] [--rename SEED] [CASE...] [-- OPTIONS OF TRY]
+    cases_test.py STOPGAP [--keep DIRECTORY] [--rename SEED] [--nightly] [CASE...]
+                  [-- OPTIONS OF TRY]
 
 Without names, it runs all cases. With names, it also prints their reports.
+A bug that a crash exposes gets only crashes, unless --nightly is set. Correct controllers get all
+faults.
 --rename gives the custom kind and fields random names, and checks only the exit codes.
 Exit codes: 0 all results are as expected; 1 one is not; 2 bad input.
 """
@@ -65,6 +68,13 @@ def renamed(case, directory):
     return dataclasses.replace(case, settings=(*json.loads(settings), {"env": ["RENAME"]}))
 
 
+def narrowed(case):
+    """Returns a case with only crashes, if they suffice for its finding."""
+    if not case.trigger.startswith("crashes") or any("faults" in one for one in case.settings):
+        return case
+    return dataclasses.replace(case, settings=(*case.settings, {"faults": ["crash"]}))
+
+
 def run_case(case, command, directory):
     """Returns why the result is wrong (or None), the output and the seconds taken."""
     started = time.monotonic()
@@ -97,6 +107,7 @@ def parse_arguments():
     parser.add_argument("names", nargs="*")
     parser.add_argument("--keep", help="directory for reports and schedules")
     parser.add_argument("--rename", metavar="SEED", help="use random names")
+    parser.add_argument("--nightly", action="store_true", help="inject all faults in all cases")
     parser.add_argument("--clock", help="path of //try/clock, if STOPGAP is Bazel's binary")
     end = [*sys.argv, "--"].index("--")
     options = parser.parse_intermixed_args(sys.argv[1:end])
@@ -104,6 +115,8 @@ def parse_arguments():
         parser.error(f"unknown case {min(unknown)}; --help lists the cases")
     options.command = [options.stopgap.absolute(), "try", "--parallel=1", *sys.argv[end + 1:]]
     options.cases = [by_name[name] for name in options.names] or table.CASES
+    if not options.nightly:
+        options.cases = [narrowed(case) for case in options.cases]
     return options
 
 

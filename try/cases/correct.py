@@ -2,14 +2,13 @@
 
 import calendar
 import hashlib
-import json
 import sys
 import time
 
 import kube
 from common import PROCESS_ID, case, digest, memory, owned_by, timestamp, workload_spec
-from kube import (Retry, apply, call, create, delete, ensure, get, name_of, path, send, set_status,
-                  uid_of)
+from kube import (Retry, apply, call, create, delete, ensure, get, name_of, path, set_status,
+                  uid_of, watch)
 
 
 @case()
@@ -120,8 +119,7 @@ def fine_list_watch(app):
         delete(get("ConfigMap", "scratch"))
         version = call("GET", path("ConfigMap"))["metadata"]["resourceVersion"]
         made = create("ConfigMap", "scratch")
-        with send("GET", f"{path('ConfigMap')}?watch=true&resourceVersion={version}") as events:
-            assert uid_of(json.loads(events.readline())["object"]) == uid_of(made)
+        assert uid_of(next(watch("ConfigMap", version))["object"]) == uid_of(made)
     set_status(app, phase="Ready")
 
 

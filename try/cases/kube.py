@@ -1,9 +1,9 @@
 """A minimal controller library: requests, informer caches, and one worker with retries."""
 
-import http.client
 import json
 import os
 import re
+import socket
 import threading
 import time
 
@@ -29,7 +29,7 @@ class Retry(Exception):
         self.code = code
 
 
-TRANSIENT_ERRORS = (Retry, OSError, http.client.HTTPException)
+TRANSIENT_ERRORS = (Retry, OSError)
 
 
 def path(kind, name=""):
@@ -39,12 +39,25 @@ def path(kind, name=""):
 
 
 def send(method, url, body=None, server=SERVER):
+    """Returns the response's body as a binary file, with the HTTP status in `status`.
+
+    It speaks HTTP itself, because importing http.client would double the time of each start.
+    """
     form = "apply-patch+yaml" if "fieldManager" in url else "merge-patch+json"
     content_type = "application/" + (form if method == "PATCH" else "json")
     body = renaming.body(url, body)
-    connection = http.client.HTTPConnection(server)
-    connection.request(method, url, body and json.dumps(body), {"Content-Type": content_type})
-    return connection.getresponse()
+    content = json.dumps(body) if body else ""
+    host, _, port = server.partition(":")
+    with socket.create_connection((host.encode(), port or 80)) as connection:
+        connection.sendall(f"{method} {url} HTTP/1.1\r\nHost: {server}\r\nConnection: close\r\n"
+                           f"Content-Type: {content_type}\r\nContent-Length: {len(content)}\r\n"
+                           f"\r\n{content}".encode())
+        response = connection.makefile("rb")
+    head = list(iter(lambda: response.readline().strip(), b""))
+    if not head:
+        raise ConnectionError("the server closed the connection without a response")
+    response.status = int(head[0].split()[1])
+    return response
 
 
 def call(method, url, body=None, ignore=None, server=SERVER):
@@ -115,6 +128,12 @@ def delete(obj):
         call("DELETE", path(obj["kind"], name_of(obj)), options, ignore=404)
 
 
+def watch(kind, version):
+    """Yields the events after a resourceVersion. The other lines frame them as HTTP chunks."""
+    with send("GET", f"{path(kind)}?watch=true&resourceVersion={version}") as response:
+        yield from (json.loads(line) for line in response if line.startswith(b"{"))
+
+
 def inform(kind, listed):
     """Maintains cache[kind]. As in client-go, only the first list permits a stale response."""
     while True:
@@ -124,8 +143,7 @@ def inform(kind, listed):
             listed.set()
             wake.set()
             version = found["metadata"]["resourceVersion"]
-            for line in send("GET", f"{path(kind)}?watch=true&resourceVersion={version}"):
-                event = json.loads(line)
+            for event in watch(kind, version):
                 if event.get("type", "ERROR") == "ERROR":
                     break
                 obj = renaming.body(path(kind), event["object"])
