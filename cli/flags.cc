@@ -252,7 +252,7 @@ void AddInit(CLI::App& root, Invocation& parsed) {
        "and samples. It then builds the controller, and runs it in the sandbox to find a sample "
        "that works. Then run `stopgap try`.",
        "Exit codes: 0 the file was written; 2 it exists, or no operator was found; 3 it was "
-       "written, but no sample has worked."});
+       "written, but its sample has not worked."});
   auto& options = Bind<try_::InitOptions>(app, parsed);
   app.add_flag("--force", options.force, "Replace an existing file");
   app.add_flag("--no-check", options.no_check, "Do not build or run the controller");
@@ -291,7 +291,7 @@ void AddRecord(CLI::App& root, Invocation& parsed) {
        "its writes to stopgap.yaml. The command finds the cluster through KUBECONFIG:",
        "  stopgap record upgrade -- chainsaw test test/e2e/upgrade",
        "Exit codes: 0 the workload was added; 1 the command failed; 2 invalid input, or the "
-       "controller fails."});
+       "controller fails; 3 it was added, but `check` fails on it."});
   auto& options = Bind<try_::RecordOptions>(app, parsed);
   app.add_option("NAME", options.name, "Name of the new workload")->required();
   AddText(app, "--config", "FILE", options.test.config,

@@ -30,6 +30,7 @@ using config::YamlScalar;
 // An attempt takes about ten seconds.
 constexpr size_t kAttemptsMax = 10;
 constexpr size_t kAttemptsPerKindMax = 3;
+constexpr size_t kBundlesMax = 3;
 
 std::string FlowList(const auto& items) {
   const auto format = [](std::string* out, const std::string& one) { *out += YamlScalar(one); };
@@ -72,6 +73,12 @@ std::string InstallText(const Survey& survey) {
     absl::StrAppend(&text, "namespace: ", YamlScalar(survey.name_space), "\n");
   if (!survey.crds.empty()) absl::StrAppend(&text, "crds: [", YamlScalar(survey.crds), "]\n");
   return text;
+}
+
+// Returns the project file without workloads.
+std::string HeadText(const Survey& survey) {
+  return absl::StrCat("# Read by `stopgap try`. `stopgap init --reference` describes all keys.\n",
+                      ProcessesText(survey), InstallText(survey), "\n");
 }
 
 // The reference run of a sample's creation.
@@ -131,7 +138,7 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
                          const Environment& environment) -> absl::StatusOr<reports::Result> {
     const absl::Status status = search.Probe();
     ClearProgress();
-    attempt.problem = std::string(status.message());
+    attempt.problem = WithSecretsOf(search, environment).Redact(std::string(status.message()));
     WarnOfUnreachable(search, environment);
     attempt.states_readiness = search.health().unstated().empty();
     if (const RunRecord* run = search.attempt()) {
@@ -169,21 +176,49 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
   return attempt;
 }
 
-// Tries samples until one works and has children. Returns the best attempt, or the first of equal
-// ones.
-Attempt BestAttempt(const std::string& head, const Survey& survey, const InitOptions& options) {
+// Builds the program, and tries samples until one works and has children. Returns the best attempt,
+// or the first of equal ones.
+Attempt BestAttempt(const Survey& survey, const InitOptions& options) {
+  Attempt best = {survey.samples.empty() ? nullptr : &survey.samples[0][0]};
+  if (options.no_check || best.sample == nullptr || survey.program.process.command().empty())
+    return best;
+  if (const std::string& build = survey.program.build; !build.empty()) {
+    base::Warn("building: " + build);
+    if (!config::RunShell(build)) {
+      base::Warn("the build failed");
+      return best;
+    }
+  }
   const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
-  Attempt best = {&survey.samples[0][0]};
   size_t left = kAttemptsMax;
   for (const std::vector<Sample>& samples : survey.samples) {
     for (size_t i = 0; i < std::min(samples.size(), kAttemptsPerKindMax); ++i) {
-      if (left-- == 0 || *interrupted != 0) return best;
-      const Attempt attempt = RunAttempt(head, samples[i], options);
-      if (attempt.Rank() > best.Rank()) best = attempt;
+      if (left-- == 0) return best;
+      const Attempt attempt = RunAttempt(HeadText(survey), samples[i], options);
+      if (*interrupted != 0) return best;
+      if (left + 1 == kAttemptsMax || attempt.Rank() > best.Rank()) best = attempt;
       if (attempt.is_final || (attempt.children > 0 && attempt.problem.empty())) return best;
     }
   }
   return best;
+}
+
+// Returns the project file and whether it works. If the controller does not even start, the bundle
+// may be left over from scaffolding, so it tries others. The first is the default.
+std::pair<std::string, bool> BestFile(Survey survey, const std::string& scratch,
+                                      const InitOptions& options) {
+  std::string first;
+  for (size_t tried = 1;; ++tried) {
+    const Attempt best = BestAttempt(survey, options);
+    const std::string text = HeadText(survey) + WorkloadsText(survey, best);
+    if (first.empty()) first = text;
+    if (!best.is_final)
+      return {best.problem.empty() || best.changes > 0 ? text : first, best.problem.empty()};
+    if (tried == kBundlesMax) break;
+    if (survey = config::SurveyRepository(scratch, tried); survey.tool.empty()) break;
+    base::Warn("trying the bundle " + survey.source);
+  }
+  return {first, false};
 }
 
 }  // namespace
@@ -199,29 +234,15 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
   const base::TempDirectory scratch;
   if (scratch.name().empty())
     return base::UsageError("cannot create a directory in /dev/shm or /tmp");
-  const Survey survey = config::SurveyRepository(scratch.name());
+  const Survey survey = config::SurveyRepository(scratch.name(), /*skipped=*/0);
   for (const std::string& line : survey.rejected) base::Warn("skipped " + line);
   if (survey.tool.empty() && survey.crds.empty()) {
     return base::UsageError("found no install bundle and no CRDs; run this in the root of the ",
                             "operator's repository, after generating its manifests");
   }
-  const std::string head =
-      absl::StrCat("# Read by `stopgap try`. `stopgap init --reference` describes all keys.\n",
-                   ProcessesText(survey), InstallText(survey), "\n");
-  Attempt best = {survey.samples.empty() ? nullptr : &survey.samples[0][0]};
-  if (!options.no_check && best.sample != nullptr && !survey.program.process.command().empty()) {
-    const std::string& build = survey.program.build;
-    if (!build.empty()) base::Warn("building: " + build);
-    if (build.empty() || config::RunShell(build)) {
-      best = BestAttempt(head, survey, options);
-    } else {
-      base::Warn("the build failed");
-    }
-  }
-  const std::string text = head + WorkloadsText(survey, best);
+  const auto [text, works] = BestFile(survey, scratch.name(), options);
   RETURN_IF_ERROR(config::ParseFile(text, kDefaultFile).status());
   RETURN_IF_ERROR(base::WriteFile(kDefaultFile, text));
-  const bool works = best.problem.empty();
   std::printf("%s\nWrote %s. %s %s %s\n", text.c_str(), kDefaultFile,
               works ? "Next, run:" : "It is not verified. Review it, and run:",
               base::Program().c_str(), works ? "try" : "check");

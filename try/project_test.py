@@ -398,6 +398,13 @@ class InitTest(ProjectTestCase):
             "env": ["A=b c", "B=d e"], "files": ["src/handlers.py:/app/handlers.py"]}])
         self.assertIn("# Uncertain: docker/Dockerfile also copies dist to /app/dist", output)
 
+    def test_an_entry_point_in_shell_form_and_a_second_image(self):
+        config, output = self.init({
+            "all.yaml": CRD + "---\n" + re.sub(", command: .*ARGS", "", OPERATOR),
+            "a/Dockerfile": "ENTRYPOINT exec python3 main.py", "ui/Dockerfile": 'CMD ["serve"]'})
+        self.assertEqual(config["processes"], [{"command": ["python3", "main.py"]}])
+        self.assertIn("may be built from a/Dockerfile, or from ui/Dockerfile", output)
+
     def test_the_program_may_be_the_first_of_the_containers_args(self):
         bundle = re.sub("command: .*ARGS", "args: [shell, --run]", OPERATOR)
         config, output = self.init({"all.yaml": CRD + "---\n" + bundle, "Dockerfile": "FROM a"})
@@ -424,6 +431,7 @@ class InitTest(ProjectTestCase):
             "manifests/task.yaml": TASK.replace(
                 "save", "save, serviceAccountName: runner, secretKeyRef: {name: login}"),
             "manifests/login.yaml": file("Secret", "login"),
+            "manifests/l.yaml": file("Secret", "login, namespace: elsewhere"),
             "other/login.yaml": file("Secret", "login"),
             "manifests/wrong-kind.yaml": file("ConfigMap", "login"),
             "manifests/a.yaml": file("Service", "runner"),
@@ -574,6 +582,31 @@ class VerifiedInitTest(RealTestCase):
         self.write({"deploy/all.yaml": files["deploy/all.yaml"].replace("random-name", "--help")})
         self.assertEqual(self.stopgap(3, "init", "--force").count("trying"), 1)
         self.assertIn("# Uncertain: no reference run has worked", self.read())
+
+    def test_passes_over_a_bundle_that_does_not_start_and_redacts_its_output(self):
+        bundle = CRD + "---\n" + OPERATOR.replace("/manager", "sh")
+        self.write({
+            "a.yaml": bundle.replace("ARGS", "[-c, 'echo using correct-horse; exit 1']")
+            + "---\n{apiVersion: v1, kind: Secret, metadata: {name: a},"
+              " stringData: {key: correct-horse}}",
+            "all.yaml": bundle.replace("ARGS", f"[-c, 'exec {CONTROLLERS} random-name']"),
+            "examples/task.yaml": TASK})
+        self.assertIn("using <redacted>", self.stopgap(0, "init"))
+        self.assertEqual(yaml.safe_load(self.read())["install"], {"manifests": ["all.yaml"]})
+
+    def test_skips_a_webhook_that_another_deployment_serves(self):
+        self.write({"examples/task.yaml": TASK, "all.yaml": "\n---\n".join([
+            CRD, OPERATOR.replace("/manager", CONTROLLERS).replace("ARGS", "[random-name]"),
+            OPERATOR[OPERATOR.index("apiVersion: apps"):].replace("operator", "hook"),
+            "{apiVersion: v1, kind: Service, metadata: {name: s, namespace: system},"
+            " spec: {selector: {app: hook}, ports: [port: 443]}}",
+            "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration,"
+            " metadata: {name: v}, webhooks: [{name: a.b.c, sideEffects: None,"
+            " admissionReviewVersions: [v1], clientConfig: {service: {name: s, namespace: system}},"
+            " rules: [{apiGroups: [example.dev], apiVersions: [v1], resources: [tasks],"
+            " operations: [CREATE]}]}]}"])})
+        self.assertIn("skipped ValidatingWebhookConfiguration/v: no process",
+                      self.stopgap(0, "init"))
 
     def test_passes_over_a_kind_that_has_children_but_stays_unready(self):
         self.write({

@@ -8,12 +8,12 @@
 #include <filesystem>
 #include <map>
 
-#include "absl/strings/match.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "base/subprocess.h"
 #include "reports/result.h"
+#include "try/check.h"
 #include "try/config/edit.h"
 #include "try/config/yaml.h"
 #include "try/tester.h"
@@ -54,20 +54,19 @@ struct RecordedWorkload {
 };
 
 // Consecutive creations form one step, unless the client has looked at the cluster between them.
-// The first such step becomes the initial objects, unless it has an expression, which only steps
-// may.
+// The first such step becomes the initial objects, if it can.
 RecordedWorkload WorkloadFrom(const Changes& changes, const std::string& directory) {
   RecordedWorkload recording;
   std::string file;
   for (const protocol::Recorded& change : changes) {
-    if (change.has_step() || change.follows_read()) file.clear();
+    if (change.has_step() || change.follows_read() || change.needs_step()) file.clear();
     if (change.has_step()) {
       *recording.workload.add_steps() = change.step();
       continue;
     }
     if (file.empty()) {
       file = absl::StrCat(directory, "/", recording.files.size() + 1, ".yaml");
-      if (&change == &changes[0] && !absl::StrContains(change.created(), "${cel:")) {
+      if (&change == &changes[0] && !change.needs_step()) {
         recording.workload.add_apply(file);
       } else {
         recording.workload.add_steps()->set_apply(file);
@@ -126,11 +125,18 @@ absl::StatusOr<int> RecordWorkload(const RecordOptions& options) {
   if (was_workload)
     base::Warn(
         "the top level is no longer a workload; add `default: {}` to `workloads` to keep it");
-  std::printf("Added the workload %s to %s, with %s. Run: %s try --workload %s\n",
-              options.name.c_str(), name.c_str(),
-              reports::Plural(recording.workload.steps_size(), "step").c_str(),
-              base::Program().c_str(), options.name.c_str());
-  return base::kExitOk;
+  std::printf("Added the workload %s to %s, with %s.\n\n", options.name.c_str(), name.c_str(),
+              reports::Plural(recording.workload.steps_size(), "step").c_str());
+
+  // A step may depend on the recorded run, for example on a name that the controller generated.
+  CheckOptions check = {options.test};
+  check.test.workloads = {options.name};
+  ASSIGN_OR_RETURN(const int code, RunCheck(check));
+  std::printf("\n%s %s %s --workload %s\n",
+              code == base::kExitOk ? "Next, run:" : "The workload is saved. Correct it, and run:",
+              base::Program().c_str(), code == base::kExitOk ? "try" : "check",
+              options.name.c_str());
+  return code == base::kExitOk ? code : base::kExitIncomplete;
 }
 
 }  // namespace try_

@@ -9,9 +9,9 @@
 
 namespace try_ {
 
-// Returns the exit code, which is 1 if the client fails. Only a success changes any file. Errors:
-// InvalidArgument if the workload cannot be added, the controller fails or the client writes
-// nothing.
+// Returns the exit code, which is 1 if the client fails and 3 if the saved workload fails RunCheck.
+// Only a client that succeeds changes any file. Errors: InvalidArgument if the workload cannot be
+// added, the controller fails or the client writes nothing.
 absl::StatusOr<int> RecordWorkload(const RecordOptions& options);
 
 }  // namespace try_

@@ -32,6 +32,8 @@ CONTROLLERS = str(TREE / ".stopgap/example-controllers")
 TASK = {"apiVersion": "example.dev/v1", "kind": "Task", "metadata": {"name": "backup"},
         "spec": {"command": "save"}}
 PASSWORD = "correct-horse-battery"
+LOGIN = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"},
+         "stringData": {"key": PASSWORD}}
 
 # Creates a Deployment with the Pod in $POD, and reports that its Task waits for it.
 WAITING = """
@@ -163,10 +165,25 @@ class CheckTest(ReferenceTestCase):
         self.assertIn("1\n2\n3\n", self.read("schedules/1/reference.log"))
 
     def test_try_saves_the_log_of_a_webhook_that_does_not_start(self):
-        self.configure("sh", "-c", "seq 100; exit 1",
-                       apply=[str(EXAMPLES / "webhook.yaml"), "task.yaml"])
-        self.assertIn("serves no webhook at port 9443", self.stopgap(2, "try"))
-        self.assertIn("1\n2\n3\n", self.read("schedules/1/set-up.log"))
+        self.write("login.yaml", LOGIN)
+        self.configure("sh", "-c", f"seq 100; echo using {PASSWORD}; exit 1",
+                       apply=[str(EXAMPLES / "webhook.yaml"), "login.yaml", "task.yaml"])
+        self.assertRegex(self.stopgap(2, "try"), "(?s)no webhook at port 9443.*using <redacted>")
+        self.assertRegex(self.read("schedules/1/set-up.log"), "(?s)1\n2\n3\n.*using <redacted>")
+
+    def test_try_names_a_resource_without_a_status(self):
+        self.configure("sh", "-c", "kubectl create configmap a; exec sleep infinity",
+                       apply=["task.yaml"])
+        self.assertIn("Task/default/backup never gets a status",
+                      self.stopgap(0, "try", "--sample=1", "--faults=crash"))
+
+    def test_the_files_of_the_image_are_read_only(self):
+        self.write("source/kept", "")
+        self.write("stopgap.yaml", {"processes": [{
+            "command": ["sh", "-c", "ls /image; touch /image/marker"],
+            "files": ["source:/image"]}]})
+        self.assertRegex(self.stopgap(2, "check"), "(?s)kept.*Read-only file system")
+        self.assertFalse((self.root / "source/marker").exists())
 
 
 class RecordTest(ReferenceTestCase):
@@ -217,6 +234,8 @@ class RecordTest(ReferenceTestCase):
             echo '{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a", '$owners'}}' |
                 kubectl create -f -
             kubectl patch task backup --type=merge -p '{"metadata": {'"$owners"'}}'
+            echo '{"orphanDependents": true}' |
+                kubectl delete --raw /api/v1/namespaces/default/configmaps/owner -f - && exit 1
             ! kubectl delete configmap owner --cascade=orphan""")
         self.write("stopgap.yaml", self.read() + "expect: ['Secret: true', 'Task: true']\n")
         self.assertNotIn("unchecked", self.stopgap(0, "check", "--seed=2"))
@@ -230,6 +249,30 @@ class RecordTest(ReferenceTestCase):
         expected = f"'objects.exists(o, has(o.data) && o.data == {data})'"
         self.write("stopgap.yaml", self.read() + f"expect: [{expected}]\n")
         self.stopgap(0, "check")
+
+    def test_keeps_secrets_out_of_the_file_and_can_remove_a_finalizer(self):
+        self.write("login.yaml", {**LOGIN, "metadata": {"name": "login", "finalizers": ["a.b/c"]}})
+        self.write("job.yaml", {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "a"},
+                                "spec": {"activeDeadlineSeconds": 2**53 + 1, "suspend": True,
+                                         "template": {"spec": {
+                                             "restartPolicy": "Never",
+                                             "containers": [{"name": "a", "image": "b"}]}}}})
+        self.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
+            kubectl create -f login.yaml -f task.yaml -f job.yaml
+            kubectl patch secret login -p '{"data": {"key": "bmV3"}}'
+            kubectl delete secret login --wait=false
+            kubectl patch secret login --type=merge -p '{"metadata": {"finalizers": null}}'""")
+        self.assertNotIn("bmV3", self.read())
+        self.assertIn("bmV3", self.read("stopgap-workloads/e2e/2.yaml"))
+        self.assertIn(str(2**53 + 1), self.read("stopgap-workloads/e2e/1.yaml"))
+
+    def test_a_workload_that_cannot_run_again_is_reported(self):
+        self.configure(CONTROLLERS, "random-name", "--with-bug")
+        output = self.stopgap(3, "record", "e2e", "--", "sh", "-ec", """
+            kubectl create -f task.yaml
+            until kubectl get jobs | grep backup; do :; done
+            kubectl delete jobs --all""")
+        self.assertRegex(output, "(?s)there is no Job default/backup-.*The workload is saved")
 
     def test_a_failure_changes_no_file(self):
         self.configure("true", workloads={"b": {"sample": "task.yaml"}})

@@ -122,9 +122,10 @@ Image ImageOf(const std::string& dockerfile, const std::string& text) {
     if (words.empty()) continue;
     if (instruction == "FROM") stages.insert(std::exchange(image, {dockerfile}).working_dir);
     if (instruction == "WORKDIR") image.working_dir = Cleaned(Path(image.working_dir) / words[0]);
-    if (instruction == "ENTRYPOINT") image.entrypoint = words;
+    const Words command(words.begin() + (words[0] == "exec" ? 1 : 0), words.end());  // Of a shell.
+    if (instruction == "ENTRYPOINT") image.entrypoint = command;
     if (instruction == "ENV") AddVariables(words, image);
-    if (instruction == "CMD") image.arguments = words;
+    if (instruction == "CMD") image.arguments = command;
     if (instruction == "COPY" || instruction == "ADD") AddCopies(words, stages, image);
   }
   return image;
@@ -144,7 +145,7 @@ std::string ProgramName(const Words& command) {
 }
 
 // Prefers an image whose program the container's command or image names, then one near the root.
-Image FindImage(const Repository& files, const Yaml& container) {
+Image FindImage(const Repository& files, const Yaml& container, Words& doubts) {
   const std::string name = ProgramName(TextsAt(container, {"command"}));
   std::set<std::tuple<bool, bool, size_t, std::string>> candidates;
   for (const auto& [path, text] : files) {
@@ -155,7 +156,11 @@ Image FindImage(const Repository& files, const Yaml& container) {
     candidates.emplace(own.empty(), !is_named, path.size(), path);
   }
   if (candidates.empty()) return {};
-  const std::string& path = std::get<3>(*candidates.begin());
+  const auto& [is_unknown, is_other, size, path] = *candidates.begin();
+  if (candidates.size() > 1 && (is_unknown || is_other)) {
+    doubts.push_back(absl::StrCat("the container may be built from ", path, ", or from ",
+                                  std::get<3>(*std::next(candidates.begin()))));
+  }
   return ImageOf(path, files.at(path));
 }
 
@@ -211,9 +216,9 @@ std::string FindGoPackage(const Repository& files, const Image& image, const std
 }  // namespace
 
 Program FindProgram(const Repository& files, const Yaml& container) {
-  Image image = FindImage(files, container);
-  Words command = StartOf(image, container);
   Program program;
+  Image image = FindImage(files, container, program.doubts);
+  Words command = StartOf(image, container);
   // Without an entry point, the first argument is the program.
   const Words arguments = TextsAt(container, {"args"});
   if (command.empty() && !image.dockerfile.empty() && !arguments.empty() &&

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "absl/types/span.h"
 #include "try/config/generate.h"
 
 namespace try_::config {
@@ -88,6 +89,7 @@ struct Reference {
   std::string kind;  // A text that ends with the kind in lowercase, such as "imagepullsecrets".
   std::string name;
   bool is_certain;  // Whether it must exist; a field such as secretName may name an output.
+  std::string name_space = "";
 };
 
 // Follows the API conventions: fooRef.name, or fooName or foo with a name as its value.
@@ -101,7 +103,8 @@ void AddReferences(const std::string& key, const Yaml& value, std::vector<Refere
     for (const char* suffix : {"ref", "key", "name"}) absl::ConsumeSuffix(&kind, suffix);
     const std::string given = absl::AsciiStrToLower(TextAt(value, {"kind"}));
     all.push_back({given.empty() ? std::string(kind) : given, name,
-                   key.ends_with("Ref") || key == "serviceAccountName"});
+                   key.ends_with("Ref") || key == "serviceAccountName",
+                   TextAt(value, {"namespace"})});
   }
   if (!value.is_structured()) return;
   for (const auto& [inner, member] : value.items()) {
@@ -119,25 +122,34 @@ bool Satisfies(const Yaml& object, const Reference& reference) {
          (reference.kind.ends_with(kind) || reference.kind.ends_with(kind + "s"));
 }
 
-// Returns the file nearest to `from` that has the object, or "". A sample's own files come first.
+// Returns the file nearest to `from` that has the object, or "". The right namespace comes first,
+// and then a sample's own files.
 std::string FileWith(const Reference& reference, const Sample& from, const ObjectsByFile& usable) {
-  std::set<std::tuple<bool, int64_t, size_t, std::string>> candidates;
+  std::set<std::tuple<bool, bool, int64_t, size_t, std::string>> candidates;
   for (const auto& [path, objects] : usable) {
-    if (absl::c_none_of(objects, [&](const Yaml& one) { return Satisfies(one, reference); }))
-      continue;
+    const auto found =
+        absl::c_find_if(objects, [&](const Yaml& one) { return Satisfies(one, reference); });
+    if (found == objects.end()) continue;
+    const std::string name_space = TextAt(*found, {"metadata", "namespace"});
     const std::string directory = DirectoryOf(path), own = DirectoryOf(from.file);
-    candidates.emplace(path != from.file && !absl::c_linear_search(from.needs, path),
+    candidates.emplace(!name_space.empty() && name_space != reference.name_space,
+                       path != from.file && !absl::c_linear_search(from.needs, path),
                        directory.begin() - absl::c_mismatch(directory, own).first, objects.size(),
                        path);
   }
-  return candidates.empty() ? "" : std::get<3>(*candidates.begin());
+  return candidates.empty() ? "" : std::get<4>(*candidates.begin());
 }
 
 // Fills `needs` and `missing`.
 void FollowReferences(const std::string& file, const ObjectsByFile& usable, Sample& sample) {
   std::vector<Reference> references;
   for (const Yaml& object : usable.at(file)) {
+    const size_t first = references.size();
     AddReferences("", object, references);
+    for (Reference& one : absl::MakeSpan(references).subspan(first)) {
+      if (one.name_space.empty()) one.name_space = TextAt(object, {"metadata", "namespace"});
+      if (one.name_space.empty()) one.name_space = "default";
+    }
     if (At(object, {"kind"}) == "ServiceAccount")
       references.push_back({"binding", TextAt(object, {"metadata", "name"}), false});
   }

@@ -161,7 +161,8 @@ Yaml ContainerOf(const Yaml& deployment) {
 }
 
 // Returns the CRDs of the bundle that it finds.
-std::vector<Yaml> FindBundle(const Repository& files, const std::string& scratch, Survey& survey) {
+std::vector<Yaml> FindBundle(const Repository& files, const std::string& scratch, size_t skipped,
+                             Survey& survey) {
   for (const auto& [rank, length, tool, source] : BundleCandidates(files)) {
     const absl::StatusOr<std::vector<Yaml>> objects = RenderCandidate(tool, source, files, scratch);
     if (!objects.ok()) {
@@ -173,6 +174,7 @@ std::vector<Yaml> FindBundle(const Repository& files, const std::string& scratch
     if (deployments.empty() ||
         (OfKind(*objects, "ClusterRoleBinding").empty() && OfKind(*objects, "RoleBinding").empty()))
       continue;
+    if (skipped-- > 0) continue;
     absl::c_stable_sort(deployments, [&](const Yaml& a, const Yaml& b) {
       return RankOfDeployment(a, *objects) < RankOfDeployment(b, *objects);
     });
@@ -209,10 +211,10 @@ std::vector<Yaml> FindCrds(const Repository& files, Survey& survey) {
 
 }  // namespace
 
-Survey SurveyRepository(const std::string& scratch) {
+Survey SurveyRepository(const std::string& scratch, size_t skipped) {
   const Repository files = ReadRepository();
   Survey survey;
-  std::vector<Yaml> crds = FindBundle(files, scratch, survey);
+  std::vector<Yaml> crds = FindBundle(files, scratch, skipped, survey);
   if (crds.empty()) crds = FindCrds(files, survey);
   survey.program =
       FindProgram(files, survey.deployments.empty() ? Yaml() : ContainerOf(survey.deployments[0]));

@@ -23,7 +23,8 @@ struct Survey {
 };
 
 // Renders candidate bundles into the directory `scratch` until one has a Deployment and RBAC rules.
-Survey SurveyRepository(const std::string& scratch);
+// It passes over the first `skipped` of those.
+Survey SurveyRepository(const std::string& scratch, size_t skipped);
 
 }  // namespace try_::config
 

@@ -204,14 +204,16 @@ std::string ObjectsFile(const std::vector<std::string>& texts, const Environment
 }  // namespace
 
 Environment WithSecretsOf(Search& search, Environment environment) {
-  if (search.opened().snapshot().empty()) return environment;
+  std::string start = search.opened().snapshot();
+  if (start.empty()) start = search.pool().failure().snapshot();
+  if (start.empty()) return environment;
   std::vector<const RunRecord*> runs;
   if (search.attempt() != nullptr) runs.push_back(search.attempt());
   for (const RunResult& run : search.results()) {
     if (run.differences.empty() && &run != &search.results().back()) continue;
     for (const Segment& segment : run.history) runs.push_back(segment.record);
   }
-  std::set<std::string> ids = {search.opened().snapshot()}, values;
+  std::set<std::string> ids = {start}, values;
   for (const RunRecord* run : runs) {
     for (const WriteRecord& write : run->writes) {
       if (write.kind() == "Secret" && !write.snapshot().empty()) ids.insert(write.snapshot());
@@ -261,7 +263,7 @@ std::string SaveReference(const std::string& schedule_dir, Search& search,
   SnapshotStore& snapshots = search.snapshots();
   reports::ScheduleDirectory directory(schedule_dir);
   if (search.attempt() == nullptr) {
-    const std::vector<std::string> log = snapshots.LogOf({.log = search.pool().failed_log()});
+    const std::vector<std::string> log = snapshots.LogOf({.log = search.pool().failure().log()});
     if (log.empty()) return "";
     return directory.Save("set-up.log", redactor.Redact(absl::StrJoin(log, "\n") + "\n"));
   }

@@ -144,6 +144,10 @@ void AddNotes(Search& search, reports::Result& result) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",
                                   write->code(), " ", write->message(), ")"));
   }
+  if (search.campaign().expect().empty()) {
+    for (const std::string& name : search.health().untouched())
+      result.add_notes(name + " never gets a status; add `expect` to show that the work is done");
+  }
   for (const Difference& difference : search.cluster_fault_effects()) {
     result.add_notes("cluster-fault changes the end state: " + LineOf(difference));
   }

@@ -70,8 +70,7 @@ absl::Status RunError(const RunRecord& record) {
       return absl::InvalidArgumentError(
           absl::StrCat("the controller did not converge", detail, output));
     default:
-      return absl::UnavailableError(
-          absl::StrCat("the controller could not be run", detail, output));
+      return absl::UnavailableError(absl::StrCat("the run could not be executed", detail, output));
   }
 }
 

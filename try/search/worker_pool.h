@@ -65,8 +65,8 @@ class WorkerPool final : public Runner {
 
   // Why the sandbox could not execute runs that Run has returned.
   const std::set<std::string>& errors() const { return errors_; }
-  // The log of the controller if that has made Open fail; see RunRecord::log.
-  std::string failed_log() const { return failed_ ? failed_->log() : ""; }
+  // Why Open has failed; empty if it has not.
+  protocol::Failure failure() const { return failed_.value_or(protocol::Failure()); }
 
   // Sets protocol::RunRequest::longest_wait_ms for the runs that start later and are not marked
   // `avoids_shortcuts`.

@@ -178,6 +178,17 @@ func (r *Readiness) Unstated() (lines []string) {
 	return lines
 }
 
+// Untouched returns the value of protocol.Health.Untouched.
+func (r *Readiness) Untouched() (names []string) {
+	for _, one := range r.resources {
+		if string(one.status) == "null" {
+			names = append(names, one.name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // Report returns a sorted line for each last known condition, and a problem for each unready resource.
 func (r *Readiness) Report() (conditions []string, unready []*protocol.Problem) {
 	for _, one := range r.resources {

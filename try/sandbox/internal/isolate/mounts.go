@@ -45,6 +45,19 @@ func Link(path, target, private string) error {
 	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.Symlink(target, path))
 }
 
+// ReadOnly forbids writes to a file or directory in this mount namespace. It does nothing before
+// Linux 5.12, which added mount_setattr(2).
+func ReadOnly(path string) error {
+	err := unix.Mount(path, path, "", unix.MS_BIND|unix.MS_REC, "")
+	if err == nil {
+		err = unix.MountSetattr(unix.AT_FDCWD, path, 0, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
+	}
+	if err == unix.ENOSYS {
+		return nil
+	}
+	return err
+}
+
 // cover mounts a new directory under private over dir. It shows all entries of dir but one.
 func cover(dir, omitted, private string) error {
 	entries, err := os.ReadDir(dir)

@@ -50,6 +50,11 @@ func (m *Manifest) Title() string { return m.Object.GetKind() + "/" + m.Object.G
 // SkipNotRun records that no process stands for the containers of an object in the bundle.
 func (in *Input) SkipNotRun(m *Manifest) { in.skip(m.Title(), "no process runs in its place") }
 
+// SkipWebhook records that no process stands for the server of a webhook configuration in the bundle.
+func (in *Input) SkipWebhook(m *Manifest) {
+	in.skip(m.Title(), "no process runs in place of the Deployment that serves it")
+}
+
 // SkipRejected records that the API server has rejected a Deployment for which a process runs.
 func (in *Input) SkipRejected(m *Manifest, message string) {
 	in.skip(m.Title(), "its process runs without a Pod: "+message)

@@ -209,7 +209,7 @@ func (c *Container) field(path string) string {
 	return map[string]string{
 		"metadata.name": c.Pod.Name, "metadata.namespace": c.Pod.Namespace, "metadata.uid": string(c.Pod.UID),
 		"metadata.labels": c.Pod.Labels[key], "metadata.annotations": c.Pod.Annotations[key],
-		"spec.serviceAccountName": c.Pod.Spec.ServiceAccountName, "spec.nodeName": "sandbox",
+		"spec.serviceAccountName": c.Pod.Spec.ServiceAccountName, "spec.nodeName": "node",
 		"status.podIP": loopback, "status.podIPs": loopback, "status.hostIP": loopback, "status.hostIPs": loopback,
 	}[path]
 }

@@ -934,6 +934,7 @@ type Recorded struct {
 	//	*Recorded_Step
 	Change        isRecorded_Change `protobuf_oneof:"change"`
 	FollowsRead   bool              `protobuf:"varint,3,opt,name=follows_read,json=followsRead,proto3" json:"follows_read,omitempty"` // Whether it may depend on something that the client has observed.
+	NeedsStep     bool              `protobuf:"varint,4,opt,name=needs_step,json=needsStep,proto3" json:"needs_step,omitempty"`       // Whether `created` replaces an object, or has an expression.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -996,6 +997,13 @@ func (x *Recorded) GetStep() *Step {
 func (x *Recorded) GetFollowsRead() bool {
 	if x != nil {
 		return x.FollowsRead
+	}
+	return false
+}
+
+func (x *Recorded) GetNeedsStep() bool {
+	if x != nil {
+		return x.NeedsStep
 	}
 	return false
 }
@@ -1950,6 +1958,7 @@ type Health struct {
 	// The host names that did not resolve, and the ports of Pods and Services that refused a
 	// connection, such as "port 6379 of Pod default/cache-0". Sorted.
 	Unreachable   []string `protobuf:"bytes,4,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	Untouched     []string `protobuf:"bytes,5,rep,name=untouched,proto3" json:"untouched,omitempty"` // The sorted names of the custom resources without any status.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2008,6 +2017,13 @@ func (x *Health) GetUnstated() []string {
 func (x *Health) GetUnreachable() []string {
 	if x != nil {
 		return x.Unreachable
+	}
+	return nil
+}
+
+func (x *Health) GetUntouched() []string {
+	if x != nil {
+		return x.Untouched
 	}
 	return nil
 }
@@ -2687,7 +2703,8 @@ type Failure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Source        Failure_Source         `protobuf:"varint,1,opt,name=source,proto3,enum=try_.protocol.Failure_Source" json:"source,omitempty"`
 	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	Log           string                 `protobuf:"bytes,3,opt,name=log,proto3" json:"log,omitempty"` // As in Ended, if the controller was running.
+	Log           string                 `protobuf:"bytes,3,opt,name=log,proto3" json:"log,omitempty"`           // As in Ended, if the controller was running.
+	Snapshot      string                 `protobuf:"bytes,4,opt,name=snapshot,proto3" json:"snapshot,omitempty"` // The last one of that run.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2739,6 +2756,13 @@ func (x *Failure) GetMessage() string {
 func (x *Failure) GetLog() string {
 	if x != nil {
 		return x.Log
+	}
+	return ""
+}
+
+func (x *Failure) GetSnapshot() string {
+	if x != nil {
+		return x.Snapshot
 	}
 	return ""
 }
@@ -3340,11 +3364,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\trecord_at\x18\b \x01(\tR\brecordAt\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"|\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
 	"\bRecorded\x12\x1a\n" +
 	"\acreated\x18\x01 \x01(\tH\x00R\acreated\x12'\n" +
 	"\x04step\x18\x02 \x01(\v2\x11.try_.config.StepH\x00R\x04step\x12!\n" +
-	"\ffollows_read\x18\x03 \x01(\bR\vfollowsReadB\b\n" +
+	"\ffollows_read\x18\x03 \x01(\bR\vfollowsRead\x12\x1d\n" +
+	"\n" +
+	"needs_step\x18\x04 \x01(\bR\tneedsStepB\b\n" +
 	"\x06change\"D\n" +
 	"\fPauseRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -3471,14 +3497,15 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
-	"\x05paths\x18\x04 \x03(\tR\x05paths\"\x9a\x01\n" +
+	"\x05paths\x18\x04 \x03(\tR\x05paths\"\xb8\x01\n" +
 	"\x06Health\x12\x1e\n" +
 	"\n" +
 	"conditions\x18\x01 \x03(\tR\n" +
 	"conditions\x122\n" +
 	"\bproblems\x18\x02 \x03(\v2\x16.try_.protocol.ProblemR\bproblems\x12\x1a\n" +
 	"\bunstated\x18\x03 \x03(\tR\bunstated\x12 \n" +
-	"\vunreachable\x18\x04 \x03(\tR\vunreachable\"\xb8\x01\n" +
+	"\vunreachable\x18\x04 \x03(\tR\vunreachable\x12\x1c\n" +
+	"\tuntouched\x18\x05 \x03(\tR\tuntouched\"\xb8\x01\n" +
 	"\aProblem\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.try_.protocol.Problem.KindR\x04kind\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +
@@ -3560,11 +3587,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a:\n" +
 	"\fPodLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x9d\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xb9\x01\n" +
 	"\aFailure\x125\n" +
 	"\x06source\x18\x01 \x01(\x0e2\x1d.try_.protocol.Failure.SourceR\x06source\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x10\n" +
-	"\x03log\x18\x03 \x01(\tR\x03log\"/\n" +
+	"\x03log\x18\x03 \x01(\tR\x03log\x12\x1a\n" +
+	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\"/\n" +
 	"\x06Source\x12\n" +
 	"\n" +
 	"\x06SERVER\x10\x00\x12\t\n" +

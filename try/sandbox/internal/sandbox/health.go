@@ -69,7 +69,7 @@ func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (
 
 func (r *run) healthAt(reason protocol.Ended_Reason) *protocol.Health {
 	conditions, unready := r.readiness.Report()
-	h := &protocol.Health{Conditions: append(conditions, r.statelessNote()...), Unstated: r.readiness.Unstated(), Unreachable: r.unreachable}
+	h := &protocol.Health{Conditions: append(conditions, r.statelessNote()...), Unstated: r.readiness.Unstated(), Untouched: r.readiness.Untouched(), Unreachable: r.unreachable}
 	if reason != protocol.Ended_FINISHED {
 		r.errors.Failed()
 		h.Problems = r.errors.Problems()

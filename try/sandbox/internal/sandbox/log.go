@@ -70,7 +70,7 @@ func (r *run) events() (lines []byte) {
 // withLog adds the log of a run that has ended to an error about the user's input.
 func (r *run) withLog(err error) error {
 	if failure, ok := err.(*protocol.Failure); ok {
-		return &protocol.Failure{Source: failure.Source, Message: failure.Message, Log: r.saveLog()}
+		return &protocol.Failure{Source: failure.Source, Message: failure.Message, Log: r.saveLog(), Snapshot: r.name}
 	}
 	return err
 }

@@ -74,6 +74,7 @@ func (s *sandbox) choosePods(processes []*protocol.Process) (err error) {
 	for _, m := range idle {
 		s.input.SkipNotRun(m)
 	}
+	s.skipWebhooksOf(idle)
 	return nil
 }
 

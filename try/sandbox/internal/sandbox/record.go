@@ -13,15 +13,17 @@ import (
 	"net/url"
 	"path"
 	"path/filepath"
+	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/yaml"
@@ -145,7 +147,8 @@ func (r *run) perform(q *clientRequest) bool {
 	before := s.listAsSteps(kind, info)
 	if response = s.upstream.Do(q.Request); response.Code < http.StatusBadRequest {
 		for _, change := range changesOf(q, kind, before, s.listAsSteps(kind, info), uids) {
-			change.FollowsRead = r.recorder.hasRead.Swap(false) || strings.Contains(change.GetCreated(), "${cel:")
+			change.FollowsRead = r.recorder.hasRead.Swap(false)
+			change.NeedsStep = change.NeedsStep || strings.Contains(change.GetCreated(), "${cel:")
 			s.out.Send(change)
 		}
 	}
@@ -155,8 +158,11 @@ func (r *run) perform(q *clientRequest) bool {
 	return true
 }
 
+// orphans matches both options of a deletion that orphan its dependents.
+var orphans = regexp.MustCompile(`Orphan|orphanDependents\W+[tT]rue`)
+
 func isOrphaning(q *clientRequest) bool {
-	return q.Method == http.MethodDelete && strings.Contains(q.URI+string(q.Body), string(metav1.DeletePropagationOrphan))
+	return q.Method == http.MethodDelete && orphans.MatchString(q.URI+string(q.Body))
 }
 
 // uidExpressions replaces each JSON string that is an object's UID, which differs in other runs, with
@@ -211,10 +217,17 @@ func changesOf(q *clientRequest, kind schema.GroupKind, before, after map[string
 		switch isGone := now == nil || now.GetDeletionTimestamp() != nil; {
 		case old.GetDeletionTimestamp() == nil && isGone:
 			step.Action = &protocol.Step_Delete{Delete: object}
-		case merge != "{}" && q.Method != http.MethodDelete:
-			step.Action = &protocol.Step_Patch{Patch: &protocol.Patch{Object: &object, Merge: &merge}}
-		default:
+		case merge == "{}" || q.Method == http.MethodDelete:
 			continue
+		case kind == schema.GroupKind{Kind: "Secret"} && !isGone && !reflect.DeepEqual(old.Object["data"], now.Object["data"]):
+			// Schedules and shards contain a patch, but only the name of a file.
+			whole := now.DeepCopy()
+			whole.SetUID("")
+			unstructured.RemoveNestedField(whole.Object, "metadata", "creationTimestamp")
+			changes = append(changes, &protocol.Recorded{Change: &protocol.Recorded_Created{Created: manifestOf(patchable(whole), now, uids)}, NeedsStep: true})
+			continue
+		default:
+			step.Action = &protocol.Step_Patch{Patch: &protocol.Patch{Object: &object, Merge: &merge}}
 		}
 		changes = append(changes, &protocol.Recorded{Change: &protocol.Recorded_Step{Step: step}})
 	}
@@ -240,10 +253,10 @@ func patchable(o *unstructured.Unstructured) []byte {
 // defaults and allocations, which a workload must leave to the server and the webhooks.
 func manifestOf(body []byte, stored *unstructured.Unstructured, uids *strings.Replacer) string {
 	o := &unstructured.Unstructured{}
-	if yaml.Unmarshal(body, &o.Object) != nil {
+	if utilyaml.Unmarshal(body, &o.Object) != nil {
 		typed, _, _ := scheme.Codecs.UniversalDeserializer().Decode(body, nil, nil) // protobuf
 		text, _ := json.Marshal(typed)
-		yaml.Unmarshal(text, &o.Object)
+		utilyaml.Unmarshal(text, &o.Object)
 	}
 	if o.GetKind() == "" {
 		o.SetGroupVersionKind(stored.GroupVersionKind())

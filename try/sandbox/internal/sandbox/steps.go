@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"time"
@@ -98,7 +99,7 @@ func (r *run) completeStep() {
 }
 
 // unfinishedDeletion describes a terminating object that the requests would write to, or returns
-// "". The user waits for it, as kubectl delete does.
+// "". The user waits for it, as kubectl delete does, unless the request takes part in the deletion.
 func (r *run) unfinishedDeletion(requests []*userRequest) string {
 	for _, o := range r.sandbox.snapshots.Objects() {
 		if o.GetDeletionTimestamp() == nil {
@@ -106,7 +107,8 @@ func (r *run) unfinishedDeletion(requests []*userRequest) string {
 		}
 		for _, a := range requests {
 			isTarget := o.GroupVersionKind().GroupKind() == a.kind.GroupKind() && o.GetNamespace() == a.namespace && o.GetName() == a.name
-			if a.verb != "delete" && (isTarget || o.GetKind() == "Namespace" && o.GetName() == a.namespace) {
+			deletes := a.verb == "delete" || a.verb == "patch" && bytes.Contains(a.body, []byte(`"finalizers"`))
+			if !deletes && (isTarget || o.GetKind() == "Namespace" && o.GetName() == a.namespace) {
 				return fmt.Sprintf("%s is still terminating, with finalizers %v", invariant.NameOf(o), o.GetFinalizers())
 			}
 		}

@@ -52,6 +52,12 @@ func (s *sandbox) mountVolumes() error {
 	if !s.isolated {
 		return nil
 	}
+	// A write to the image would outlast the container, and reach other runs.
+	for _, source := range slices.Sorted(maps.Values(s.pods.files)) {
+		if err := isolate.ReadOnly(source); err != nil {
+			return fmt.Errorf("protecting %s: %w", source, err)
+		}
+	}
 	links := s.volumeLinks()
 	maps.Copy(links, s.pods.files)
 	for _, path := range slices.Sorted(maps.Keys(links)) {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/manifest"
@@ -50,6 +51,33 @@ func (s *sandbox) trustWebhooks(input *manifest.Input) error {
 	s.pods.certificate = map[string][]byte{"tls.crt": certificate, "tls.key": key, "ca.crt": s.authority.Certificate}
 	s.temporary, err = isolate.NewTempDir(filepath.Join(s.private, "tmp"), s.isolated, certificate, key)
 	return err
+}
+
+// skipWebhooksOf removes the bundle's admission webhooks that only idle Deployments would serve.
+func (s *sandbox) skipWebhooksOf(idle []*manifest.Manifest) {
+	all := slices.Clone(s.input.Objects)
+	isUnserved := func(config map[string]any) bool {
+		at := slices.IndexFunc(all, func(m *manifest.Manifest) bool {
+			return m.Title() == fmt.Sprint("Service/", fieldOf(config, "service", "name"))
+		})
+		if at < 0 {
+			return false
+		}
+		selector, _, _ := unstructured.NestedStringMap(all[at].Object.Object, "spec", "selector")
+		servers := slices.DeleteFunc(slices.Clone(s.input.Deployments), func(d *manifest.Manifest) bool {
+			own, _, _ := unstructured.NestedStringMap(d.Object.Object, "spec", "template", "metadata", "labels")
+			return !labels.SelectorFromSet(selector).Matches(labels.Set(own))
+		})
+		return len(servers) > 0 && !slices.ContainsFunc(servers, func(d *manifest.Manifest) bool { return !slices.Contains(idle, d) })
+	}
+	s.input.Objects = slices.DeleteFunc(s.input.Objects, func(m *manifest.Manifest) bool {
+		configs := serviceConfigs(m.Object)
+		if m.Source != manifest.InBundle || len(configs) == 0 || slices.ContainsFunc(configs, func(c map[string]any) bool { return !isUnserved(c) }) {
+			return false
+		}
+		s.input.SkipWebhook(m)
+		return true
+	})
 }
 
 // serviceConfigs returns an object's webhook client configurations that refer to a Service.
