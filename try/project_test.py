@@ -401,9 +401,11 @@ class InitTest(ProjectTestCase):
     def test_an_entry_point_in_shell_form_and_a_second_image(self):
         config, output = self.init({
             "all.yaml": CRD + "---\n" + re.sub(", command: .*ARGS", "", OPERATOR),
-            "a/Dockerfile": "ENTRYPOINT exec python3 main.py", "ui/Dockerfile": 'CMD ["serve"]'})
+            "MyDockerfile.c": "CMD wrong",
+            "images/a/Dockerfile": "ENTRYPOINT exec python3 main.py",
+            "images/ui/Dockerfile": 'CMD ["serve"]'})
         self.assertEqual(config["processes"], [{"command": ["python3", "main.py"]}])
-        self.assertIn("may be built from a/Dockerfile, or from ui/Dockerfile", output)
+        self.assertIn("may be built from images/a/Dockerfile, or from images/ui/Dockerfile", output)
 
     def test_the_program_may_be_the_first_of_the_containers_args(self):
         bundle = re.sub("command: .*ARGS", "args: [shell, --run]", OPERATOR)

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "base/files.h"
 
@@ -33,8 +34,9 @@ bool IsTestPath(const std::string& path) {
 }
 
 bool IsDockerfile(const std::string& path) {
-  return Mentions(std::filesystem::path(path).filename(), {"Dockerfile", "Containerfile"}) &&
-         !path.ends_with("ignore");
+  const std::string name = absl::AsciiStrToLower(std::filesystem::path(path).filename().string());
+  const auto has = [&](const char* word) { return name.starts_with(word) || name.ends_with(word); };
+  return (has("dockerfile") || has("containerfile")) && !name.ends_with("ignore");
 }
 
 bool IsYamlFile(const std::string& path) {
