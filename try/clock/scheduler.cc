@@ -218,7 +218,8 @@ int Scheduler::AwaitEvent(Thread& thread) {
     thread.wait = BlockedWrite(thread.id, processes_[thread.process].handle);
     if (!thread.wait && CpuTimeOf(thread.process) - *began > kLongestSlice) {
       flags_.was_preempted = true;
-      thread.wait.emplace().deadline = page_.Advance(kLongestSlice);
+      // It may spin for an input, which arrives only after the turn.
+      thread.wait.emplace().deadline = page_.Advance(kLongestSlice) + kSpinnerSleep;
     }
     if (!thread.wait) continue;
     thread.state = State::kWaiting;

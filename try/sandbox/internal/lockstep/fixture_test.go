@@ -6,9 +6,11 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,6 +33,12 @@ func TestMain(m *testing.M) {
 	case "open":
 		_, err := Open(os.Getenv("STOPGAP_CLOCK"), false)
 		fmt.Println(err)
+	case "spin":
+		runtime.GOMAXPROCS(2)
+		var isDone atomic.Bool
+		go func() { http.Get(os.Getenv("URL")); isDone.Store(true) }()
+		for !isDone.Load() {
+		}
 	case "noise":
 		fmt.Println(rand.Text(), time.Now().UnixNano())
 		for key := range map[int]bool{1: true, 2: true, 3: true, 4: true, 5: true} {

@@ -74,6 +74,14 @@ func TestDataLargerThanAnyBufferGetsThrough(t *testing.T) {
 	}
 }
 
+func TestAThreadMaySpinForAResponse(t *testing.T) {
+	f, paths := newFixture(t), ""
+	environment := append(f.serve(&paths), "GODEBUG=asyncpreemptoff=1", "GOGC=off")
+	if f.finish(f.startAs(Program{Command: []string{os.Args[0], "spin"}, Environment: environment})); !f.WasPreempted {
+		t.Error("the preemption is not reported")
+	}
+}
+
 func TestNaglesAlgorithmDoesNotHoldARequest(t *testing.T) {
 	f, paths := newFixture(t), ""
 	f.finish(f.startAs(Program{Environment: f.serve(&paths), Command: []string{python, "-c", `

@@ -278,6 +278,8 @@ func (r *run) detailAt(reason protocol.Ended_Reason) string {
 		return strings.TrimPrefix(r.sandbox.pods.initNote(), "; ")
 	case reason != protocol.Ended_TIMEOUT:
 		return ""
+	case r.sandbox.world.WasPreempted:
+		return "a thread computed for ten seconds without a system call"
 	case r.startup.phase == beforeFirstRequest:
 		return "it requested no resource from the API server"
 	case len(r.journal.own) == 0:
