@@ -607,8 +607,9 @@ class VerifiedInitTest(RealTestCase):
             " admissionReviewVersions: [v1], clientConfig: {service: {name: s, namespace: system}},"
             " rules: [{apiGroups: [example.dev], apiVersions: [v1], resources: [tasks],"
             " operations: [CREATE]}]}]}"])})
+        self.stopgap(0, "init")
         self.assertIn("skipped ValidatingWebhookConfiguration/v: no process",
-                      self.stopgap(0, "init"))
+                      self.stopgap(0, "check", "--workload=task-create"))
 
     def test_passes_over_a_kind_that_has_children_but_stays_unready(self):
         self.write({

@@ -100,12 +100,14 @@ absl::Status CheckNoInvalidWrites(const RunRecord& record, SnapshotStore& snapsh
 // expected one: an equal state would prove nothing, and a faulty run may differ by getting further.
 absl::Status CheckHealth(const protocol::Health& health) {
   if (health.problems().empty()) return absl::OkStatus();
-  const protocol::Problem& first = health.problems(0);
-  return absl::InvalidArgumentError(absl::StrCat(
-      "in the reference run, ", first.text(), "\n  No fault was injected.",
-      first.kind() == protocol::Problem::ERROR ? " If the error is harmless, add a rule that "
-                                                 "matches {check: [error], value: ['*TEXT*']}."
-                                               : ""));
+  const bool are_errors = absl::c_all_of(health.problems(), [](const protocol::Problem& one) {
+    return one.kind() == protocol::Problem::ERROR;
+  });
+  const char* remedy =
+      " If the error is harmless, add a rule that matches {check: [error], value: ['*TEXT*']}.";
+  return absl::InvalidArgumentError(
+      absl::StrCat("in the reference run, ", health.problems(0).text(),
+                   "\n  No fault was injected.", are_errors ? remedy : ""));
 }
 
 // Adds a problem for each binary file of a stub that differs between the reference runs. Its digest
