@@ -69,10 +69,11 @@ def renamed(case, directory):
 
 
 def narrowed(case):
-    """Returns a case with only crashes, if they suffice for its finding."""
+    """Returns a case with only crashes and delayed restarts, if they suffice for its finding."""
     if not case.trigger.startswith("crashes") or any("faults" in one for one in case.settings):
         return case
-    return dataclasses.replace(case, settings=(*case.settings, {"faults": ["crash"]}))
+    crashes = {"faults": ["crash", "downtime"]}
+    return dataclasses.replace(case, settings=(*case.settings, crashes))
 
 
 def run_case(case, command, directory):
