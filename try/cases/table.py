@@ -61,6 +61,13 @@ def fine(name, *options):
 
 
 CASES = (
+    # It takes ten times as long as most others, so it starts first.
+    Case("cronjob", ({
+        "apply": ["objects/cronjob.yaml"],
+        "expect": ["CronJob: has(object.status.lastSuccessfulTime)"],
+        "processes": [{"command": [
+            "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager --secure-port=0"
+            ' --kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false']}]},)),
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
     *bug("cloud-leak", "(?i)external", "crashes", cloud("sequential")),
@@ -162,10 +169,4 @@ CASES = (
     fine("fine-heartbeat"),
     fine("fine-retries", rule(field=["status.totalFailures", "status.lastFailure"])),
     fine("fine-choice"),
-    Case("cronjob", ({
-        "apply": ["objects/cronjob.yaml"],
-        "expect": ["CronJob: has(object.status.lastSuccessfulTime)"],
-        "processes": [{"command": [
-            "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager --secure-port=0"
-            ' --kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false']}]},)),
 )
