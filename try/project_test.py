@@ -549,7 +549,7 @@ class RealTestCase(ProjectTestCase):
     def init(self, files):
         super().init(files)
         self.write({"stopgap.yaml": re.sub("build: .*\n", "", self.read())})
-        self.edit("bin/manager", CONTROLLERS)
+        self.edit(yaml.safe_load(self.read())["processes"][0]["command"][0], CONTROLLERS)
 
 
 class KustomizeTest(RealTestCase):
