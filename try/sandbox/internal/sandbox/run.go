@@ -273,17 +273,24 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 
 // detailAt returns the value of Ended.detail.
 func (r *run) detailAt(reason protocol.Ended_Reason) string {
-	switch {
-	case reason == protocol.Ended_EXITED:
+	switch reason {
+	case protocol.Ended_EXITED:
 		return strings.TrimPrefix(r.sandbox.pods.initNote(), "; ")
-	case reason != protocol.Ended_TIMEOUT:
-		return ""
-	case r.sandbox.world.WasPreempted:
-		return "a thread computed for ten seconds without a system call"
-	case r.startup.phase == beforeFirstRequest:
-		return "it requested no resource from the API server"
-	case len(r.journal.own) == 0:
-		return "it made no writes"
+	case protocol.Ended_TIMEOUT:
+		return r.describeTimeout()
 	}
-	return fmt.Sprintf("it made %d writes, most recently %s", len(r.journal.own), strings.Join(r.latest(), ", "))
+	return ""
+}
+
+func (r *run) describeTimeout() string {
+	done := fmt.Sprintf("made %d writes, most recently %s", len(r.journal.own), strings.Join(r.latest(), ", "))
+	if r.startup.phase == beforeFirstRequest {
+		done = "requested no resource from the API server"
+	} else if len(r.journal.own) == 0 {
+		done = "made no writes"
+	}
+	if r.sandbox.world.WasPreempted {
+		done += "; a thread computed for ten seconds without a system call"
+	}
+	return fmt.Sprintf("after %v of real time (see `timeout`), it had %s", r.timeout(), done)
 }
