@@ -137,13 +137,14 @@ class CheckTest(ReferenceTestCase):
         calls = """
             getent hosts kubernetes.default.svc
             curl -s example.org
+            curl -s absolute.example.
             kubectl create service clusterip web --tcp=80
             curl -s "$(kubectl get service web -o 'jsonpath={.spec.clusterIP}')"
             """
         self.configure("sh", "-c", calls + WAITING, apply=["task.yaml"],
                        env=["POD={containers: [{name: a, image: b}]}"])
         for command in ["check"], ["try", "--sample=1"]:
-            self.assertIn("could not reach example.org, port 80 of Service default/web; ",
+            self.assertIn("reach absolute.example, example.org, port 80 of Service default/web; ",
                           self.stopgap(3, *command))
 
     def test_a_field_without_a_value_is_omitted(self):

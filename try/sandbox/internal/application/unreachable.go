@@ -60,8 +60,10 @@ func (r *Router) refused() (addresses []netip.AddrPort) {
 func (r *Router) Unreachable(objects []*unstructured.Unstructured) (all []string) {
 	names := slices.Collect(maps.Keys(r.resolved))
 	for _, name := range names {
-		// A resolver tries a name with each domain of its search list, and without any.
+		// A resolver tries a name with each domain of its search list, and without any. It tries an
+		// absolute name only as it is.
 		_, isWhole := r.resolved[name+domain]
+		isWhole = isWhole || !strings.HasSuffix(name, domain)
 		if isWhole && !slices.ContainsFunc(names, func(other string) bool { return r.resolved[other] && strings.HasPrefix(other, name) }) {
 			all = append(all, strings.TrimSuffix(name, "."))
 		}
