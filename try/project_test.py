@@ -649,7 +649,8 @@ class NightlyTest(RealTestCase):
         self.edit("helm: chart", "helm: chart\n  set: ['args={early-release,--with-bug}']")
         output = self.stopgap(1, "try", "--accept=later")
         self.assertRegex(output, "task-create +no bugs.*\ntask-delete +1 bug")
-        self.assertIn("Extra ConfigMap", self.stopgap(1, "replay", "schedules/1/1.schedule"))
+        schedule = re.search(r"replay (\S+\.schedule)", output)[1]
+        self.assertIn("Extra ConfigMap", self.stopgap(1, "replay", schedule))
         for _ in range(5):
             self.stopgap(0, "try", "--workload=task-delete")
 
