@@ -112,7 +112,8 @@ Scheduler::Threads::iterator Scheduler::Choose() {
 // Wakes the threads whose wait is over, and returns whether there were any. Signals come first,
 // because polling another process's signalfd discards its event.
 bool Scheduler::Wake() {
-  const bool checks_signals = timers_.Fire(page_.Now()) | std::exchange(may_have_signals_, false);
+  if (timers_.Fire(page_.Now())) may_have_signals_ = true;
+  const bool checks_signals = std::exchange(may_have_signals_, false);
   for (Thread& thread : threads_) {
     if (thread.state != State::kWaiting) continue;
     const bool may_await_child = thread.wait->needs_kernel;
