@@ -25,6 +25,6 @@ func TestReadOfExistingObjectFailsOncePerStep(t *testing.T) {
 		if first, second := get(), get(); !errors.IsTimeout(first) || second != nil {
 			t.Fatalf("the reads in step %d returned %v and %v", step, first, second)
 		}
-		f.session.NextStep()
+		inTurn(func() any { f.session.NextStep(); return nil })
 	}
 }
