@@ -44,6 +44,15 @@ rules:
           o.status.conditions.exists(c, c.type == "Consumed" && c.status == "True"))
     action: ignore
     reason: A marked claim without its Job has an unknown outcome.
+  - match:
+      check: [extra]
+      object: [Job]
+      fault: &ttl-rejected ['"patch Job *" is temporarily rejected with HTTP 403*']
+    action: warn
+    reason: A rejected TTL does not delay the outcome, so the Job remains.
+  - match: {field: [status.lastRun.jobName, status.lastRun.jobUID], fault: *ttl-rejected}
+    action: warn
+    reason: The record refers to a Job that still exists.
   - match: {object: [Lease], field: [spec.leaseDurationSeconds]}
     action: ignore
     reason: The two resources share a realm, and either may hold its Lease last.
