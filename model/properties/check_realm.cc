@@ -36,14 +36,8 @@ const char* ReasonOf(Census census) {
 // A reference without a name counts as none (docs/lifecycle/overview.md#naming-a-realm).
 bool NamesARealm(const ResourceView& view) { return !TargetOf(view).realm_ref().name().empty(); }
 
-// Returns a key for the resource's realm, normalizing engine aliases.
 std::string RealmOf(const ResourceView& view) {
-  const api::TargetSpec& target = TargetOf(view);
-  const std::string dialect = api::DialectOfEngine(target.engine());
-  if (NamesARealm(view)) {
-    return absl::StrCat(dialect, " realm ", target.realm_ref().name());
-  }
-  return absl::StrCat(dialect, " key ", view.key->namespace_, " ", target.coordination_key());
+  return sim::RealmOf(view.key->namespace_, TargetOf(view));
 }
 
 const api::PtahRealm* NamedRealm(const sim::World& world, const ResourceView& view) {
@@ -258,18 +252,12 @@ bool IsRefusedByRealm(const sim::World& world, const ResourceView& view) {
 void CheckRealmState(const sim::World& world, Findings& findings) {
   std::map<std::string, std::string> realm_of_digest;
   for (const auto& [id, operation] : world.truth.operations) {
-    if (operation.coordination_digest.empty()) continue;
-    const sim::Entry* entry = world.Find(operation.resource);
-    const ResourceView view = ViewOf(entry == nullptr ? nullptr : entry->object);
-    if (view.key == nullptr || view.meta->uid() != operation.resource_uid) continue;
-    // The engine was since changed to an unsupported one, so the spec no longer identifies the
-    // realm.
-    if (api::DialectOfEngine(TargetOf(view).engine()).empty()) continue;
+    if (operation.coordination_digest.empty() || operation.realm.empty()) continue;
     const auto [known, fresh] =
-        realm_of_digest.emplace(operation.coordination_digest, RealmOf(view));
-    if (fresh || known->second == RealmOf(view)) continue;
-    findings.Violate(Property::kUnadmittedCausesNoConflict, [&, &known = known] {
-      return absl::StrCat("two realms have one digest: ", known->second, " and ", RealmOf(view));
+        realm_of_digest.emplace(operation.coordination_digest, operation.realm);
+    if (fresh || known->second == operation.realm) continue;
+    findings.Violate(Property::kUnadmittedCausesNoConflict, [&, &known = known, &one = operation] {
+      return absl::StrCat("two realms have one digest: ", known->second, " and ", one.realm);
     });
   }
 }

@@ -16,6 +16,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/patch.h"
+#include "lifecycle/api/plan_content.h"
 #include "lifecycle/api/schema.pb.h"
 #include "sim/apiserver/message_walk.h"
 #include "sim/state/lease_watch.h"
@@ -97,8 +98,17 @@ OperationTruth NewOperation(const StoredObject& object, const std::string& id) {
   return operation;
 }
 
+// A manager's write of a claim fails if the spec has changed since it was read.
+std::string ClaimedRealm(const StoredObject& object) {
+  if (!AccountsOf(&object).record.empty()) return "";
+  return RealmOf(object.key.namespace_, object.key.kind == api::Kind::kPtahSchema
+                                            ? object.As<api::PtahSchema>().spec().target()
+                                            : object.As<api::PtahMigration>().spec().target());
+}
+
 void LearnClaim(World& world, const StoredObject& object, const api::ActiveOperation& claim) {
   OperationTruth operation = NewOperation(object, claim.id());
+  operation.realm = ClaimedRealm(object);
   operation.type = claim.type();
   operation.mutating = claim.type() == kApply;
   operation.nonce = NonceOf(world, operation.resource_uid, claim);
@@ -416,6 +426,13 @@ base::Hash128 OrderOf(const api::Job& job) {
   meta->clear_deletion_grace_period_seconds();
   meta->clear_finalizers();
   return HashOfPart(order);
+}
+
+std::string RealmOf(absl::string_view namespace_, const api::TargetSpec& target) {
+  const std::string dialect = api::DialectOfEngine(target.engine());
+  if (!target.realm_ref().name().empty())
+    return absl::StrCat(dialect, " realm ", target.realm_ref().name());
+  return absl::StrCat(dialect, " key ", namespace_, " ", target.coordination_key());
 }
 
 void ForgetRefusals(World& world, const std::string& process) {

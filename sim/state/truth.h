@@ -79,6 +79,9 @@ struct OperationTruth {
   uint32_t nonce = 0;  // The MakeToken index behind `id`, unique within the resource.
   std::string holder;
   std::string coordination_digest;
+  // RealmOf the spec under which the claim was made. Empty for a claim that follows up an earlier
+  // run, whose realm the spec may no longer name.
+  std::string realm;
   std::string plan_uid;
   std::string approval_uid;  // Empty when none was required.
   int64_t dispatch_not_after_ms = 0;
@@ -242,6 +245,10 @@ std::vector<std::string> AuthorsOf(const World& world, const std::string& resour
 // policy and Pod settings are excluded.
 base::Hash128 DesiredSpecOf(const lifecycle::api::PtahSchemaSpec& spec);
 base::Hash128 DesiredSpecOf(const lifecycle::api::PtahMigrationSpec& spec);
+
+// Returns a text that is equal for two targets if and only if they name the same realm. A reference
+// without a name counts as none (docs/lifecycle/overview.md#naming-a-realm).
+std::string RealmOf(absl::string_view namespace_, const lifecycle::api::TargetSpec& target);
 
 // Returns a hash of the client-controlled fields of a Job, except its TTL. Used to detect external
 // edits.

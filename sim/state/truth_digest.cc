@@ -41,7 +41,7 @@ void AbsorbReading(const std::optional<Reading>& reading, base::Hasher& hasher) 
 // Omits times and Job names, which AbsorbOperations hashes because they cannot be cached.
 base::Hash128 OperationDigest(const std::string&, const OperationTruth& operation) {
   const auto& [id, family, resource, resource_uid, type, mutating, nonce, holder,
-               coordination_digest, plan_uid, approval_uid, dispatch_not_after_ms,
+               coordination_digest, realm, plan_uid, approval_uid, dispatch_not_after_ms,
                execution_not_after_ms, grace_ms, created, creates_in_flight, job_names, repeated,
                job_uids, job_orders, read_back, executions, marked, marked_at_ms, refused_to,
                realm_moved, database, effect, finished_ok, disturbed, reading, open, lost,
@@ -50,7 +50,8 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
   hasher.Text(id).Int(static_cast<uint64_t>(family));
   hasher.Int(static_cast<uint64_t>(resource.kind)).Text(resource.namespace_).Text(resource.name);
   hasher.Text(resource_uid).Text(type).Bool(mutating).Int(nonce).Text(holder);
-  hasher.Text(coordination_digest).Text(plan_uid).Text(approval_uid).Int(base::Bits(grace_ms));
+  hasher.Text(coordination_digest).Text(realm);
+  hasher.Text(plan_uid).Text(approval_uid).Int(base::Bits(grace_ms));
   hasher.Bool(dispatch_not_after_ms != 0).Bool(execution_not_after_ms != 0);
   hasher.Int(static_cast<uint64_t>(created)).Int(static_cast<uint64_t>(creates_in_flight));
   static_cast<void>(job_names);
