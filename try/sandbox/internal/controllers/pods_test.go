@@ -1,8 +1,10 @@
 package controllers
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
@@ -38,6 +40,18 @@ func TestAPodEndsAsItsPolicyAndCommandSay(t *testing.T) {
 			s.expect("Pod/", "status: "+test.status)
 		})
 	}
+}
+
+func TestInitContainersKeepTheirTimes(t *testing.T) {
+	s := newStore(t, podWith("restartPolicy: Never, initContainers: [{name: before, image: b}, {name: sidecar, image: b, restartPolicy: Always}]"))
+	for at(s.one("Pod/"), "status", "phase") != "Running" {
+		act, _ := Next(s.all(), s.options)
+		s.do(act)
+	}
+	s.options.Now = begin.Add(time.Hour)
+	s.settle()
+	s.expect("Pod/", fmt.Sprintf(`status: {phase: Succeeded, initContainerStatuses: [{state: {terminated: {startedAt: %[1]q, finishedAt: %[1]q}}}, {state: {terminated: {startedAt: %[1]q, finishedAt: %[2]q}}}]}`,
+		begin.Format(time.RFC3339), s.options.Now.Format(time.RFC3339)))
 }
 
 func TestAPodMayFailOnRequest(t *testing.T) {

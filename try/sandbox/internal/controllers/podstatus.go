@@ -1,6 +1,9 @@
 package controllers
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // startedStatus returns the status of a Pod whose containers are running, or crashing if it is
 // configured to fail.
@@ -128,15 +131,22 @@ func containerStatus(pod *object, container any, state, last fields, ready bool,
 	return status
 }
 
-// initContainers returns init container statuses: succeeded, or running for a live Pod's sidecars.
+// initContainers returns init container statuses: succeeded, or running for a live Pod's sidecars. A
+// container keeps its times.
 func initContainers(w *state, pod *object, over bool) []any {
 	result := []any{}
-	for _, container := range list(pod.spec, "initContainers") {
-		state, ready := fields{"terminated": terminated(w, pod, 0, "")}, true
-		if text(container, "restartPolicy") == "Always" && !over {
-			state = fields{"running": fields{"startedAt": w.now()}}
+	for i, container := range list(pod.spec, "initContainers") {
+		var state fields
+		if earlier := list(pod.status, "initContainerStatuses"); i < len(earlier) {
+			state = part(earlier[i], "state")
 		}
-		result = append(result, containerStatus(pod, container, state, nil, ready, 0))
+		started := cmp.Or(text(state, "running", "startedAt"), w.now())
+		if text(container, "restartPolicy") == "Always" && !over {
+			state = fields{"running": fields{"startedAt": started}}
+		} else if part(state, "terminated") == nil {
+			state = fields{"terminated": with(terminated(w, pod, 0, ""), "startedAt", started)}
+		}
+		result = append(result, containerStatus(pod, container, state, nil, true, 0))
 	}
 	return result
 }
