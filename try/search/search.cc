@@ -419,7 +419,9 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
 RunResult Search::ResultOf(const History& history) {
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
   const std::vector<std::string> faults = FaultTexts(history, reference, labels_, snapshots_);
-  Verdict verdict = oracle_->Check(history, faults);
+  std::vector<std::string> spellings = FaultsIn(history);  // As reports print them.
+  spellings.insert(spellings.end(), faults.begin(), faults.end());
+  Verdict verdict = oracle_->Check(history, spellings);
   return {history, verdict.differences, verdict.rules,
           RootsOf(history, verdict.differences, {reference}, snapshots_),
           faults.empty() ? "" : faults.back()};

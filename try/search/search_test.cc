@@ -178,6 +178,18 @@ TEST_F(SearchTest, ARuleForAKnownBugHidesNoOtherOne) {
   EXPECT_EQ(Explore(options).causes().size(), 1u);
 }
 
+TEST_F(SearchTest, ARuleMatchesAFaultAsTheReportPrintsIt) {
+  SearchOptions options = Options("phases");
+  CampaignIn(options).add_faults("crash");
+  const Search& search = Explore(options);
+  config::Rule& rule = *CampaignIn(options).add_rules();
+  rule.set_action("ignore");
+  rule.mutable_match()->add_check("missing");
+  for (const size_t result : search.causes().at(0).results)
+    rule.mutable_match()->add_fault(FaultsIn(search.results()[result].history).at(0));
+  EXPECT_THAT(Explore(options).causes(), IsEmpty());
+}
+
 TEST_F(SearchTest, RulesAcceptProblemsOfTheReferenceRun) {
   SearchOptions options = Options("good");
   CampaignIn(options).mutable_processes(0)->add_command("panic: harmless");

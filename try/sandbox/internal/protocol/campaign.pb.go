@@ -1230,7 +1230,7 @@ type Match struct {
 	Field []string `protobuf:"bytes,4,rep,name=field" json:"field,omitempty"`
 	// Patterns for the value that was found, or for the text of an error.
 	Value []string `protobuf:"bytes,5,rep,name=value" json:"value,omitempty"`
-	// Names as in `faults`, `upgrade`, or patterns for a fault and its write as `to accept` has them.
+	// Names as in `faults`, `upgrade`, or patterns for a fault and its write as a finding has them.
 	Fault []string `protobuf:"bytes,6,rep,name=fault" json:"fault,omitempty"`
 	// Circumstances that the oracles have established.
 	When []string `protobuf:"bytes,7,rep,name=when" json:"when,omitempty"`
