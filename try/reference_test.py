@@ -14,6 +14,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 import yaml
@@ -164,6 +165,22 @@ class CheckTest(ReferenceTestCase):
         self.assertIn("the controller exited with code 1\n", output)
         self.assertIn("skipTLSVerify must be set\n", output)
         self.assertIn("1\n2\n3\n", self.read("schedules/1/reference.log"))
+
+    def test_try_saves_an_interrupted_reference_run(self):
+        marker = "touch started; while :; do kubectl get tasks; done"
+        self.configure("sh", "-c", WAITING.replace("exec sleep infinity", marker),
+                       apply=["task.yaml"], env=["POD={containers: [{name: a, image: b}]}"])
+        with subprocess.Popen([STOPGAP, "try"], cwd=self.root, text=True, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT) as run:
+            while run.poll() is None and not (self.root / "started").exists():
+                time.sleep(0.05)
+            run.send_signal(signal.SIGINT)
+            output = run.stdout.read()
+        self.assertEqual(run.returncode, 3, output)
+        self.assertIn("saved schedules/1/reference.", output)
+        self.assertIn("using <redacted>", self.read("schedules/1/reference.log"))
+        self.assertIn('"Pending"', self.read("schedules/1/reference.objects.json"))
+        self.assertRegex(output, r"when it was interrupted, it had made \d+ writes")
 
     def test_try_saves_the_log_of_a_webhook_that_does_not_start(self):
         self.write("login.yaml", LOGIN)

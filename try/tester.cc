@@ -146,6 +146,9 @@ absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
     untested.set_headline("interrupted; nothing was checked");
     untested.mutable_campaign()->set_interrupted(true);
     base::Warn(untested.headline());
+    if (const RunRecord* run = search.attempt(); run != nullptr && !run->detail.empty())
+      base::Warn(WithSecretsOf(search, environment).Redact("the controller: " + run->detail));
+    Save(search, environment, untested.headline());
     return untested;
   }
   for (const auto& skipped : search.opened().skipped()) {

@@ -186,7 +186,10 @@ void Search::SetHealth(protocol::Health health) {
 }
 
 absl::Status Search::CheckReference(const RunRecord* reference) {
-  if (reference == nullptr) return absl::CancelledError("interrupted");
+  if (reference == nullptr) {
+    attempt_ = pool_.Interrupt();
+    return absl::CancelledError("interrupted");
+  }
   attempt_ = reference;
   SetHealth(reference->health);
   if (reference->end != RunRecord::End::kConverged) return RunError(*reference);

@@ -18,6 +18,8 @@ constexpr int64_t kGraceMs = 20000;
 constexpr int64_t kOpenMs = 120000;
 // Interval between checks for an interruption.
 constexpr int kPollMs = 100;
+// The time that an interrupted run has to report its log.
+constexpr int64_t kInterruptMs = 5000;
 // A run whose sandbox failed is retried twice.
 constexpr uint32_t kFailuresMax = 3;
 // The pool gives up after losing this many sandboxes in a row.
@@ -128,6 +130,18 @@ const RunRecord* WorkerPool::Run(const RunRequest& request) {
   if (!job.done) job.record.detail = failed_->message();
   if (job.record.end == RunRecord::End::kError) errors_.insert(job.record.detail);
   return &job.record;
+}
+
+const RunRecord* WorkerPool::Interrupt() {
+  DropQueued();
+  const Job* job = workers_[0].job;
+  if (job == nullptr) return nullptr;
+  protocol::Request request;
+  request.mutable_interrupt();
+  workers_[0].sandbox->Send(request);
+  for (const int64_t end_ms = NowMs() + kInterruptMs; workers_[0].job == job && NowMs() < end_ms;)
+    Poll();
+  return job->done ? &job->record : nullptr;
 }
 
 void WorkerPool::DropQueued() {

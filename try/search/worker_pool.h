@@ -49,6 +49,9 @@ class WorkerPool final : public Runner {
 
   void Prefetch(const RunRequest& request, uint32_t priority) override;
   const RunRecord* Run(const RunRequest& request) override;
+  // Ends the first sandbox's run early and returns its record; null if there is none, or if the
+  // sandbox does not respond within seconds. No run may follow.
+  const RunRecord* Interrupt();
   // Discards the prefetched runs that have not started.
   void DropQueued();
 

@@ -7,6 +7,7 @@
 //   run  -> any number of write and converged, then ended; or with `record_at`, paused and recorded
 //   control -> controlled
 //   pause -> paused; must be the last request
+//   interrupt -> nothing; the current run and all later ones end at once, as by their timeout
 //
 // Times are virtual unless a field is described as real.
 //
@@ -167,7 +168,7 @@ func (x Fault_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fault_Kind.Descriptor instead.
 func (Fault_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{8, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{9, 0}
 }
 
 type WriteRecord_Writer int32
@@ -219,7 +220,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12, 0}
 }
 
 type Problem_Kind int32
@@ -272,7 +273,7 @@ func (x Problem_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Problem_Kind.Descriptor instead.
 func (Problem_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type Ended_Reason int32
@@ -327,7 +328,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17, 0}
 }
 
 type Failure_Source int32
@@ -376,7 +377,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22, 0}
 }
 
 type Facts_Field_Type int32
@@ -425,7 +426,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0, 0}
 }
 
 type Request struct {
@@ -436,6 +437,7 @@ type Request struct {
 	//	*Request_Run
 	//	*Request_Control
 	//	*Request_Pause
+	//	*Request_Interrupt
 	Request       isRequest_Request `protobuf_oneof:"request"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -514,6 +516,15 @@ func (x *Request) GetPause() *PauseRequest {
 	return nil
 }
 
+func (x *Request) GetInterrupt() *InterruptRequest {
+	if x != nil {
+		if x, ok := x.Request.(*Request_Interrupt); ok {
+			return x.Interrupt
+		}
+	}
+	return nil
+}
+
 type isRequest_Request interface {
 	isRequest_Request()
 }
@@ -534,6 +545,10 @@ type Request_Pause struct {
 	Pause *PauseRequest `protobuf:"bytes,120,opt,name=pause,proto3,oneof"`
 }
 
+type Request_Interrupt struct {
+	Interrupt *InterruptRequest `protobuf:"bytes,3,opt,name=interrupt,proto3,oneof"`
+}
+
 func (*Request_Open) isRequest_Request() {}
 
 func (*Request_Run) isRequest_Request() {}
@@ -541,6 +556,44 @@ func (*Request_Run) isRequest_Request() {}
 func (*Request_Control) isRequest_Request() {}
 
 func (*Request_Pause) isRequest_Request() {}
+
+func (*Request_Interrupt) isRequest_Request() {}
+
+type InterruptRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InterruptRequest) Reset() {
+	*x = InterruptRequest{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InterruptRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InterruptRequest) ProtoMessage() {}
+
+func (x *InterruptRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InterruptRequest.ProtoReflect.Descriptor instead.
+func (*InterruptRequest) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{1}
+}
 
 type Response struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -561,7 +614,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[1]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -573,7 +626,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[1]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -586,7 +639,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Response) GetResponse() isResponse_Response {
@@ -740,7 +793,7 @@ type OpenRequest struct {
 
 func (x *OpenRequest) Reset() {
 	*x = OpenRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[2]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -752,7 +805,7 @@ func (x *OpenRequest) String() string {
 func (*OpenRequest) ProtoMessage() {}
 
 func (x *OpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[2]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -765,7 +818,7 @@ func (x *OpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRequest.ProtoReflect.Descriptor instead.
 func (*OpenRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{2}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *OpenRequest) GetCampaign() *Campaign {
@@ -841,7 +894,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[3]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -853,7 +906,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[3]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -866,7 +919,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{3}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RunRequest) GetSnapshot() string {
@@ -941,7 +994,7 @@ type Recorded struct {
 
 func (x *Recorded) Reset() {
 	*x = Recorded{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +1006,7 @@ func (x *Recorded) String() string {
 func (*Recorded) ProtoMessage() {}
 
 func (x *Recorded) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +1019,7 @@ func (x *Recorded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recorded.ProtoReflect.Descriptor instead.
 func (*Recorded) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{4}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Recorded) GetChange() isRecorded_Change {
@@ -1036,7 +1089,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1048,7 +1101,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1061,7 +1114,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{5}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PauseRequest) GetSnapshot() string {
@@ -1088,7 +1141,7 @@ type Paused struct {
 
 func (x *Paused) Reset() {
 	*x = Paused{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1100,7 +1153,7 @@ func (x *Paused) String() string {
 func (*Paused) ProtoMessage() {}
 
 func (x *Paused) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1113,7 +1166,7 @@ func (x *Paused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Paused.ProtoReflect.Descriptor instead.
 func (*Paused) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{6}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Paused) GetAddress() string {
@@ -1148,7 +1201,7 @@ type WriteTarget struct {
 
 func (x *WriteTarget) Reset() {
 	*x = WriteTarget{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1213,7 @@ func (x *WriteTarget) String() string {
 func (*WriteTarget) ProtoMessage() {}
 
 func (x *WriteTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1226,7 @@ func (x *WriteTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteTarget.ProtoReflect.Descriptor instead.
 func (*WriteTarget) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{7}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *WriteTarget) GetVerb() string {
@@ -1257,7 +1310,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1269,7 +1322,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1282,7 +1335,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{8}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Fault) GetKind() Fault_Kind {
@@ -1384,7 +1437,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1449,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1462,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{9}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -1473,7 +1526,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1485,7 +1538,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1498,7 +1551,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{10}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -1564,7 +1617,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1576,7 +1629,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1589,7 +1642,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -1793,7 +1846,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1858,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1871,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -1892,7 +1945,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1904,7 +1957,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1917,7 +1970,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -1965,7 +2018,7 @@ type Health struct {
 
 func (x *Health) Reset() {
 	*x = Health{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2030,7 @@ func (x *Health) String() string {
 func (*Health) ProtoMessage() {}
 
 func (x *Health) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2043,7 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Health.ProtoReflect.Descriptor instead.
 func (*Health) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Health) GetConditions() []string {
@@ -2041,7 +2094,7 @@ type Problem struct {
 
 func (x *Problem) Reset() {
 	*x = Problem{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2053,7 +2106,7 @@ func (x *Problem) String() string {
 func (*Problem) ProtoMessage() {}
 
 func (x *Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2066,7 +2119,7 @@ func (x *Problem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Problem.ProtoReflect.Descriptor instead.
 func (*Problem) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Problem) GetKind() Problem_Kind {
@@ -2131,7 +2184,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2143,7 +2196,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2156,7 +2209,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -2290,7 +2343,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2302,7 +2355,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2315,7 +2368,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -2367,7 +2420,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2379,7 +2432,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2392,7 +2445,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -2529,7 +2582,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2594,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2607,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -2628,7 +2681,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2640,7 +2693,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2653,7 +2706,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -2711,7 +2764,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2723,7 +2776,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2736,7 +2789,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -2796,7 +2849,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2808,7 +2861,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2821,7 +2874,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2935,7 +2988,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2947,7 +3000,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2960,7 +3013,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -3022,7 +3075,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3087,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3100,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -3153,7 +3206,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3165,7 +3218,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3178,7 +3231,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -3207,7 +3260,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3219,7 +3272,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3232,7 +3285,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -3267,7 +3320,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3279,7 +3332,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3292,7 +3345,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -3320,13 +3373,15 @@ var File_try_sandbox_sandbox_proto protoreflect.FileDescriptor
 
 const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
-	"\x19try/sandbox/sandbox.proto\x12\rtry_.protocol\x1a\x19try/config/campaign.proto\"\xe6\x01\n" +
+	"\x19try/sandbox/sandbox.proto\x12\rtry_.protocol\x1a\x19try/config/campaign.proto\"\xa7\x02\n" +
 	"\aRequest\x120\n" +
 	"\x04open\x18\x01 \x01(\v2\x1a.try_.protocol.OpenRequestH\x00R\x04open\x12-\n" +
 	"\x03run\x18\x02 \x01(\v2\x19.try_.protocol.RunRequestH\x00R\x03run\x12:\n" +
 	"\acontrol\x18\x8c\x01 \x01(\v2\x1d.try_.protocol.ControlRequestH\x00R\acontrol\x123\n" +
-	"\x05pause\x18x \x01(\v2\x1b.try_.protocol.PauseRequestH\x00R\x05pauseB\t\n" +
-	"\arequest\"\xbb\x03\n" +
+	"\x05pause\x18x \x01(\v2\x1b.try_.protocol.PauseRequestH\x00R\x05pause\x12?\n" +
+	"\tinterrupt\x18\x03 \x01(\v2\x1f.try_.protocol.InterruptRequestH\x00R\tinterruptB\t\n" +
+	"\arequest\"\x12\n" +
+	"\x10InterruptRequest\"\xbb\x03\n" +
 	"\bResponse\x12/\n" +
 	"\x06opened\x18\x01 \x01(\v2\x15.try_.protocol.OpenedH\x00R\x06opened\x122\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteRecordH\x00R\x05write\x128\n" +
@@ -3674,7 +3729,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -3683,92 +3738,94 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Failure_Source)(0),            // 4: try_.protocol.Failure.Source
 	(Facts_Field_Type)(0),          // 5: try_.protocol.Facts.Field.Type
 	(*Request)(nil),                // 6: try_.protocol.Request
-	(*Response)(nil),               // 7: try_.protocol.Response
-	(*OpenRequest)(nil),            // 8: try_.protocol.OpenRequest
-	(*RunRequest)(nil),             // 9: try_.protocol.RunRequest
-	(*Recorded)(nil),               // 10: try_.protocol.Recorded
-	(*PauseRequest)(nil),           // 11: try_.protocol.PauseRequest
-	(*Paused)(nil),                 // 12: try_.protocol.Paused
-	(*WriteTarget)(nil),            // 13: try_.protocol.WriteTarget
-	(*Fault)(nil),                  // 14: try_.protocol.Fault
-	(*Opened)(nil),                 // 15: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 16: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 17: try_.protocol.WriteRecord
-	(*Converged)(nil),              // 18: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 19: try_.protocol.PeriodicChange
-	(*Health)(nil),                 // 20: try_.protocol.Health
-	(*Problem)(nil),                // 21: try_.protocol.Problem
-	(*Ended)(nil),                  // 22: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 23: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 24: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 25: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 26: try_.protocol.Controlled
-	(*Failure)(nil),                // 27: try_.protocol.Failure
-	(*Snapshot)(nil),               // 28: try_.protocol.Snapshot
-	(*ExecRecord)(nil),             // 29: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 30: try_.protocol.Facts
-	nil,                            // 31: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 32: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 33: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 34: try_.protocol.ControlRequest.Cluster
-	nil,                            // 35: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 36: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 37: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 38: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 39: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 40: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 41: try_.config.Campaign
-	(*Step)(nil),                   // 42: try_.config.Step
+	(*InterruptRequest)(nil),       // 7: try_.protocol.InterruptRequest
+	(*Response)(nil),               // 8: try_.protocol.Response
+	(*OpenRequest)(nil),            // 9: try_.protocol.OpenRequest
+	(*RunRequest)(nil),             // 10: try_.protocol.RunRequest
+	(*Recorded)(nil),               // 11: try_.protocol.Recorded
+	(*PauseRequest)(nil),           // 12: try_.protocol.PauseRequest
+	(*Paused)(nil),                 // 13: try_.protocol.Paused
+	(*WriteTarget)(nil),            // 14: try_.protocol.WriteTarget
+	(*Fault)(nil),                  // 15: try_.protocol.Fault
+	(*Opened)(nil),                 // 16: try_.protocol.Opened
+	(*SkippedInput)(nil),           // 17: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 18: try_.protocol.WriteRecord
+	(*Converged)(nil),              // 19: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 20: try_.protocol.PeriodicChange
+	(*Health)(nil),                 // 21: try_.protocol.Health
+	(*Problem)(nil),                // 22: try_.protocol.Problem
+	(*Ended)(nil),                  // 23: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 24: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 25: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 26: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 27: try_.protocol.Controlled
+	(*Failure)(nil),                // 28: try_.protocol.Failure
+	(*Snapshot)(nil),               // 29: try_.protocol.Snapshot
+	(*ExecRecord)(nil),             // 30: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 31: try_.protocol.Facts
+	nil,                            // 32: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 33: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 34: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 35: try_.protocol.ControlRequest.Cluster
+	nil,                            // 36: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 37: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 38: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 39: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 40: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 41: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 42: try_.config.Campaign
+	(*Step)(nil),                   // 43: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
-	8,  // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
-	9,  // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	24, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
-	11, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
-	15, // 4: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	17, // 5: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	18, // 6: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	22, // 7: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	27, // 8: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	26, // 9: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
-	12, // 10: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
-	10, // 11: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
-	41, // 12: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	31, // 13: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	32, // 14: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
-	14, // 15: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	42, // 16: try_.protocol.Recorded.step:type_name -> try_.config.Step
-	0,  // 17: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
-	13, // 18: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
-	16, // 19: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	1,  // 20: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	23, // 21: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	23, // 22: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	19, // 23: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	21, // 24: try_.protocol.Health.problems:type_name -> try_.protocol.Problem
-	2,  // 25: try_.protocol.Problem.kind:type_name -> try_.protocol.Problem.Kind
-	3,  // 26: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	20, // 27: try_.protocol.Ended.health:type_name -> try_.protocol.Health
-	33, // 28: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	25, // 29: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	25, // 30: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	34, // 31: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	25, // 32: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	25, // 33: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	35, // 34: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	36, // 35: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	4,  // 36: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	37, // 37: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	38, // 38: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	29, // 39: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	39, // 40: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	40, // 41: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	5,  // 42: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	43, // [43:43] is the sub-list for method output_type
-	43, // [43:43] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	9,  // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
+	10, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
+	25, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	12, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
+	7,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
+	16, // 5: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	18, // 6: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	19, // 7: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	23, // 8: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	28, // 9: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	27, // 10: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	13, // 11: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
+	11, // 12: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
+	42, // 13: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	32, // 14: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	33, // 15: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	15, // 16: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
+	43, // 17: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	0,  // 18: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
+	14, // 19: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
+	17, // 20: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	1,  // 21: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	24, // 22: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	24, // 23: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	20, // 24: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	22, // 25: try_.protocol.Health.problems:type_name -> try_.protocol.Problem
+	2,  // 26: try_.protocol.Problem.kind:type_name -> try_.protocol.Problem.Kind
+	3,  // 27: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	21, // 28: try_.protocol.Ended.health:type_name -> try_.protocol.Health
+	34, // 29: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	26, // 30: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	26, // 31: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	35, // 32: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	26, // 33: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	26, // 34: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	36, // 35: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	37, // 36: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	4,  // 37: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	38, // 38: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	39, // 39: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	30, // 40: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	40, // 41: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	41, // 42: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	5,  // 43: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	44, // [44:44] is the sub-list for method output_type
+	44, // [44:44] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -3782,8 +3839,9 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Request_Run)(nil),
 		(*Request_Control)(nil),
 		(*Request_Pause)(nil),
+		(*Request_Interrupt)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[1].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[2].OneofWrappers = []any{
 		(*Response_Opened)(nil),
 		(*Response_Write)(nil),
 		(*Response_Converged)(nil),
@@ -3793,11 +3851,11 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Response_Paused)(nil),
 		(*Response_Recorded)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[4].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[5].OneofWrappers = []any{
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[18].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[19].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -3812,7 +3870,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   35,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

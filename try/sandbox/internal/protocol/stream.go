@@ -90,9 +90,9 @@ func (w *Writer) Fail(err error) {
 	w.Send(f)
 }
 
-// ReadRequests parses requests in a goroutine and reports malformed lines to out. At the end of the
-// input it calls atEOF and then closes the channel.
-func ReadRequests(from io.Reader, out *Writer, atEOF func()) <-chan *Request {
+// ReadRequests parses requests in a goroutine and reports malformed lines to out. That goroutine
+// calls interrupt for an InterruptRequest. At the end of the input it calls atEOF and then closes the channel.
+func ReadRequests(from io.Reader, out *Writer, interrupt, atEOF func()) <-chan *Request {
 	requests := make(chan *Request)
 	go func() {
 		defer close(requests)
@@ -106,9 +106,11 @@ func ReadRequests(from io.Reader, out *Writer, atEOF func()) <-chan *Request {
 			r := &Request{}
 			if err := protojson.Unmarshal(line, r); err != nil {
 				out.Fail(InputErrorf("malformed request: %v", err))
-				continue
+			} else if r.GetInterrupt() != nil {
+				interrupt()
+			} else {
+				requests <- r
 			}
-			requests <- r
 		}
 	}()
 	return requests

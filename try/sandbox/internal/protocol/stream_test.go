@@ -28,7 +28,7 @@ func TestReadRequestsContinuesAfterAMalformedLine(t *testing.T) {
 	var out bytes.Buffer
 	ended := false
 	input := strings.NewReader("nonsense\n" + `{"run": {"timeoutMs": 5}}` + "\n")
-	requests := ReadRequests(input, NewWriter(&out), func() { ended = true })
+	requests := ReadRequests(input, NewWriter(&out), nil, func() { ended = true })
 	if got := <-requests; got.GetRun().GetTimeoutMs() != 5 {
 		t.Errorf("got %v", got)
 	}

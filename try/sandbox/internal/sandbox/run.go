@@ -125,10 +125,13 @@ func (s *sandbox) begin(q *protocol.RunRequest, isCautious bool) (*run, error) {
 		r.paused = &pausedLeader{run: r, takeover: r.session.Takeover}
 		r.session.Takeover.IsSecond = r.paused.isSecond
 	}
-	r.watchdog = newWatchdog(r.timeout(), func() {
+	expire := func() {
 		r.stop(ending(protocol.Ended_TIMEOUT))
 		s.world.Abort()
-	})
+	}
+	r.watchdog = newWatchdog(r.timeout(), expire)
+	unregister := context.AfterFunc(s.interrupted, expire)
+	context.AfterFunc(r.ctx, func() { unregister() })
 	s.proxy.Session = r.session
 	r.injectBeforeStart()
 	r.beginStage()
@@ -291,6 +294,9 @@ func (r *run) describeTimeout() string {
 	}
 	if r.sandbox.world.WasPreempted {
 		done += "; a thread computed for ten seconds without a system call"
+	}
+	if r.sandbox.interrupted.Err() != nil {
+		return "when it was interrupted, it had " + done
 	}
 	return fmt.Sprintf("after %v of real time (see `timeout`), it had %s", r.timeout(), done)
 }

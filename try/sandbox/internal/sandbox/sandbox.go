@@ -37,6 +37,8 @@ type sandbox struct {
 	private string // this sandbox's own directory
 	out     *protocol.Writer
 
+	interrupted context.Context // is done after an InterruptRequest
+
 	isolated   bool
 	hasAccount bool           // whether the service account files are mounted
 	address    netip.AddrPort // of the proxy
@@ -88,7 +90,9 @@ type sandbox struct {
 // child of isolate.Reexec. It returns an error if the control plane cannot start, and reports all
 // other errors to out.
 func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) error {
-	s := &sandbox{dir: dir, private: isolate.PrivateDir(), out: out}
+	interrupted, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	s := &sandbox{dir: dir, private: isolate.PrivateDir(), out: out, interrupted: interrupted}
 	if s.isolated = isolate.SetUp(); s.isolated {
 		if err := isolate.HideCredentials(); err != nil {
 			return err
@@ -101,7 +105,7 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 		return err
 	}
 	// Read only after SetUp. If it fails, another child starts and needs the same input.
-	for q := range protocol.ReadRequests(in, out, isolate.Exit) {
+	for q := range protocol.ReadRequests(in, out, interrupt, isolate.Exit) {
 		var err error
 		switch {
 		case q.GetOpen().GetCampaign().GetAppStub() != "" && !s.isolated:
