@@ -419,7 +419,11 @@ void RebuiltJobIsReadAgain(const CheckContext& context, Findings& findings) {
 }  // namespace
 
 void CheckLifecycleSent(const CheckContext& context, Findings& findings) {
-  if (StartsNewer(context.trace)) {
+  // A resumed pass read the older state. Only the resource's version can stop its writes.
+  const bool is_avoidable =
+      !context.trace.resumed ||
+      (context.write.stored && context.write.request.key == context.trace.resource);
+  if (StartsNewer(context.trace) && is_avoidable) {
     findings.Violate(Property::kNewerStateIsUntouched, [&] {
       return absl::StrCat(context.Name(), ": a write to ",
                           api::ShortName(context.write.request.key),

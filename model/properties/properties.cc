@@ -307,7 +307,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .risk = kForgotten,
      .definition =
          "A manager that finds state from a newer version writes nothing, not even a Lease.",
-     .check = "For every pass that starts with such a resource."},
+     .check = "For every pass that starts with such a resource. A pass that was paused before the "
+              "state appeared must store nothing in the resource."},
     {.name = "unknown-types-are-inert",
      .kind = kWrite,
      .promise = "claims of unknown types are ignored",
