@@ -410,7 +410,8 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {.name = "schema-claim-ended-by-deletion",
      .title = "claim dropped by a deletion",
      .does = "ends the claim, since the schema is deleted",
-     .fields = "activeOperation plan pendingLockRelease conditions",
+     .fields = "activeOperation plan pendingObservation.planRequired pendingLockRelease phase "
+               "conditions",
      .definition = "Drops a reading or an undispatched Apply of a schema that is being deleted.",
      .migration = false},
     {.name = "migration-claim-ended-by-deletion",
@@ -499,8 +500,7 @@ WriteSet OfRetirement(const PtahSchemaStatus& before, const PtahSchemaStatus& af
 
 // Classifies an epoch change. The first binding is not a rotation, since it retires nothing.
 WriteSet OfSchemaBinding(const PtahSchemaStatus& before, const PtahSchemaStatus& after) {
-  if (!before.has_execution_binding() || before.phase().empty())
-    return Write::kFirstBindingRecorded;
+  if (before.phase().empty() && !before.has_active_operation()) return Write::kFirstBindingRecorded;
   WriteSet writes = Write::kSchemaBindingRotated;
   if (!before.has_pending_observation() && after.has_pending_observation())
     writes |= Write::kApplyUnknown;
