@@ -261,10 +261,12 @@ void ManagerUpgradePreservesWork(const CheckContext& context, Findings& findings
       return absl::StrCat(context.Name(),
                           ": changed the epoch although only the manager image changed");
     });
-    // The plan and its approval remain valid.
+    // The plan and its approval remain valid, unless they were made without knowledge of a run
+    // (restore-the-record).
     const bool goes_with_approval = !context.trace.contract->keeps_plan_of_invalid_approval &&
                                     HoldsInvalidApproval(context.world, context.before);
     if (context.before.claim == nullptr && !goes_with_approval &&
+        !context.write.writes.Has(Write::kRecordRestored) &&
         PlanMoved(context.world, context.before).empty()) {
       findings.Expect(Property::kManagerUpgradePreservesWork,
                       PlanUidOf(context.before) == PlanUidOf(context.after), [&] {
