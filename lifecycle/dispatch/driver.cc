@@ -160,12 +160,20 @@ class DispatchPass {
       case rules::DispatchDisposition::kWithdrawMark:
         return WithdrawMark(why);
       case rules::DispatchDisposition::kRetry:
-        return family_.RetryReadOnly(nullptr, why.message());
+        return RetryOverUnrecordedJob(why);
       case rules::DispatchDisposition::kUnaccounted:
       case rules::DispatchDisposition::kRequeue:
         break;
     }
     return PassResult::Error(why);
+  }
+
+  // reading-keeps-its-realm: a retry would release the Lease while the Job under the claim's name
+  // runs, which another manager may have created. Supervision examines that Job first.
+  PassResult RetryOverUnrecordedJob(const absl::Status& why) {
+    if (family_.HoldsRealm() && !family_.ServesProof())
+      return PassResult::After(context_.timing.supervision_poll_ms);
+    return family_.RetryReadOnly(nullptr, why.message());
   }
 
   bool GivesUpAfter(rules::CreateClass failed) const {
@@ -227,11 +235,7 @@ class DispatchPass {
       case rules::DispatchDisposition::kUnaccounted:
         return family_.Unaccounted(&read, held.message());
       case rules::DispatchDisposition::kRetry:
-        // reading-keeps-its-realm: a retry would release the Lease while this Job runs. Supervision
-        // finds the same mismatch, and waits for the Job first.
-        if (family_.HoldsRealm() && !family_.ServesProof())
-          return PassResult::After(context_.timing.supervision_poll_ms);
-        return family_.RetryReadOnly(nullptr, held.message());
+        return RetryOverUnrecordedJob(held);
       case rules::DispatchDisposition::kWithdrawMark:
       case rules::DispatchDisposition::kRequeue:
         break;

@@ -619,7 +619,9 @@ constexpr Named kOutcomesRules[] = {
               "event nor a restart shortens it."},
     {.name = "retry-over-a-taken-name",
      .part_of = "retry-the-reading",
-     .definition = "Retry the reading because creating its Job returned `AlreadyExists`."},
+     .definition = "Retry the reading because creating its Job returned `AlreadyExists`. A Plan "
+                   "that would release its Lease first looks at that Job in a later pass, since "
+                   "another manager may have created it."},
     {.name = "retry-over-a-mismatched-job",
      .part_of = "retry-the-reading",
      .definition = "Retry the reading because the Job read back after the create differs from the "
