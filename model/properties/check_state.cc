@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/json.h"
@@ -87,15 +88,16 @@ void OneExecutorPerRealm(const sim::World& world, Findings& findings) {
   }
 }
 
-// All operations together must not commit more statements than a file contains.
+// All operations together must not commit more statements to a database than a file contains.
 void MigrationFilesRunOnce(const sim::World& world, Findings& findings) {
-  std::map<std::string, int32_t> committed;
+  std::map<std::pair<int32_t, std::string>, int32_t> committed;  // By database and version.
   for (const auto& [id, operation] : world.truth.operations) {
-    for (const sim::FileEffect& file : operation.effect) committed[file.version] += file.committed;
+    for (const sim::FileEffect& file : operation.effect)
+      committed[{std::max(operation.database, 0), file.version}] += file.committed;
   }
-  for (const auto& database : world.truth.databases) {
-    for (const sim::Database::File& file : database->files) {
-      const auto found = committed.find(file.version);
+  for (int32_t database = 0; database < std::ssize(world.truth.databases); ++database) {
+    for (const sim::Database::File& file : world.truth.databases[database]->files) {
+      const auto found = committed.find({database, file.version});
       if (found == committed.end() || found->second == 0) continue;
       findings.Expect(Property::kMigrationFilesRunOnce, found->second <= file.statements, [&] {
         return absl::StrCat("file ", file.version, " was run again: ", found->second,
