@@ -174,12 +174,15 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckConditionsChanged(context, findings);
 }
 
-// Whether the claim's Job exists but differs from the one created, for example in its owner.
+// Whether the claim's Job exists but differs from the one created, for example in its owner, or
+// from the one that this manager would build.
 bool ClaimedJobDrifted(const PassContext& context) {
   const api::ActiveOperation& claim = *context.start.claim;
   const auto* job = context.begin().Get<api::Job>(context.start.key->namespace_, claim.job_name());
   const sim::OperationTruth* operation = context.begin().truth.operations.Get(claim.id());
-  return job != nullptr && operation != nullptr && !WhyNotAsMade(*operation, *job).empty();
+  return job != nullptr && operation != nullptr &&
+         (!WhyNotAsMade(*operation, *job).empty() ||
+          BuildsDifferentJob(*context.process().configuration, *job));
 }
 
 void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findings) {
