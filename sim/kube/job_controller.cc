@@ -316,10 +316,17 @@ class JobOffers {
            });
   }
 
-  // Offers to finish a Job that has an interim condition.
+  // Offers to finish a Job that has an interim condition. Until then, the Job controller deletes
+  // any further Pod that it finds (syncJob in Kubernetes' job_controller.go).
   void OfferEnd(const api::Key& key, const std::vector<const api::Pod*>& pods) {
     if (std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) { return HasEnded(*pod); })) {
       Add(FinishJobStep{FinishJobStep::kNormal}, key, absl::StrCat("finish ", Short(key)));
+    } else if (std::any_of(pods.begin(), pods.end(), [this](const api::Pod* pod) {
+                 return !HasEnded(*pod) && RunOf(world_, pod->metadata().uid()) == nullptr &&
+                        pod->metadata().deletion_timestamp_ms() == 0;
+               })) {
+      Add(FinishJobStep{FinishJobStep::kWithdraw}, key,
+          absl::StrCat("delete the Pods of ", Short(key)));
     }
   }
 
