@@ -608,8 +608,9 @@ WriteSet OfSchemaStatus(const PtahSchemaStatus& before, const PtahSchemaStatus& 
 WriteSet OfMigrationStatus(const PtahMigrationStatus& before, const PtahMigrationStatus& after,
                            bool deleting, const WriteContext& context) {
   if (!SameEpoch(before.execution_binding(), after.execution_binding())) {
-    return before.has_execution_binding() ? Write::kMigrationBindingRotated
-                                          : Write::kFirstBindingRecorded;
+    const bool retires =
+        before.has_execution_binding() || before.has_active_operation() || before.has_plan();
+    return retires ? Write::kMigrationBindingRotated : Write::kFirstBindingRecorded;
   }
   if (!before.has_active_operation() && after.has_active_operation()) return Write::kClaimWritten;
   if (before.has_active_operation() && !after.has_active_operation()) {
