@@ -1,5 +1,6 @@
 #include "lifecycle/schema/continuity.h"
 
+#include <string>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -18,15 +19,18 @@ namespace {
 
 using StoredJob = api::Stored<api::Job>;
 
-bool OwnedByClaim(const ClaimWork& work, const api::Job& job) {
-  return job.metadata().uid() == work.claim().job_uid() &&
+// Returns true if this resource owns `job` and it has the recorded UID, if any.
+bool MayBelongToClaim(const ClaimWork& work, const api::Job& job) {
+  const std::string& recorded = work.claim().job_uid();
+  return (recorded.empty() || recorded == job.metadata().uid()) &&
          rules::OwnedExactly(rules::Family::kSchema, work.metadata(), job);
 }
 
 // Only a Job that matches the claim's envelope gets a TTL. Otherwise the webhook would refuse the
 // patch and every pass would fail.
 bool MayGetTtl(const Pass& pass, const ClaimWork& work, const api::Job& job) {
-  return OwnedByClaim(work, job) && pass.metadata().deletion_timestamp_ms() == 0 &&
+  return !work.claim().job_uid().empty() && MayBelongToClaim(work, job) &&
+         pass.metadata().deletion_timestamp_ms() == 0 &&
          dispatch::MatchJobEnvelope(rules::JobMatchCaller::kInputsMoved,
                                     {.family = rules::Family::kSchema,
                                      .owner = work.metadata(),
@@ -38,10 +42,11 @@ bool MayGetTtl(const Pass& pass, const ClaimWork& work, const api::Job& job) {
 }
 
 PassResult DiscardLostReading(Pass& pass, ClaimWork& work, StoredJob* job) {
+  const api::Job* own = job != nullptr && MayBelongToClaim(work, **job) ? &**job : nullptr;
   // Pods can outlive a deleted or failed Job.
-  ASSIGN_OR_RETURN(const bool reads, work.MayStillRead());
+  ASSIGN_OR_RETURN(const bool reads, work.MayStillRead(own));
   if (reads) return PassResult::After(pass.timing().supervision_poll_ms);
-  if (job != nullptr && OwnedByClaim(work, **job)) {
+  if (own != nullptr) {
     if (!dispatch::EndOf(**job).terminal) {
       ASSIGN_OR_RETURN(const bool over,
                        dispatch::ReadingIsOver(pass.client(), **job, pass.timing(), pass.NowMs()));
