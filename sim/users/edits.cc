@@ -250,8 +250,14 @@ void Permit(const ApiServer& server, World& world, const Entry& entry) {
 // Returns the first database with an applied schema statement, or -1.
 int32_t DatabaseThatMayDrift(const World& world, const Entry& entry) {
   if (entry.object->key.kind != api::Kind::kPtahSchema) return -1;
-  // The controller cannot detect drift between a Plan's read and the handling of its result.
-  if (ClaimOf(entry).type() == api::operation::kPlan) return -1;
+  // The controller cannot detect drift between a Plan's read and the handling of its result. The
+  // Plan may be that of another schema.
+  bool planning = false;
+  ForEachOfKind(world, api::Kind::kPtahSchema, [&planning](const Entry& schema) {
+    planning = planning || ClaimOf(schema).type() == api::operation::kPlan;
+    return true;
+  });
+  if (planning) return -1;
   for (size_t at = 0; at < world.truth.databases.size(); ++at) {
     const Database& database = *world.truth.databases[at];
     if (database.in_force > 0) return static_cast<int32_t>(at);
