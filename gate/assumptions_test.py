@@ -21,6 +21,7 @@ VIOLATES = {
     "status-is-not-lost": {"deletion-waits-for-executors"},
     "lease-is-not-removed": {"one-executor-per-realm"},
     "job-runs-once": {"plan-runs-once"},
+    "misrouting-ends": {"plan-runs-once"},
     "clocks-agree": {"proof-waits-for-the-executor"},
 }
 

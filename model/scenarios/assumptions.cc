@@ -109,6 +109,17 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "files that are already applied.",
      .without = "The schema's statements run twice.",
      .why = "A kubelet can start a container again without involving a manager."},
+    {.assumption = sim::Assumption::kMisroutingEnds,
+     .name = "misrouting-ends",
+     .statement = "A schema's Apply does not connect to the same wrong database twice.",
+     .faults = "operations: 2",
+     .scenarios = "schema-other-database",
+     .checked = "An Apply connects to another database once, while the readings reach the right "
+                "one. Its outcome is recorded as unknown (schema-other-database).",
+     .without = "The schema's statements run twice in the wrong database.",
+     .why = "The proof reads the right database and finds the work undone, so the plan is applied "
+            "again. Only the executor could refuse a database that the plan does not name.",
+     .mitigation = "Give each database its own credentials."},
     {.assumption = sim::Assumption::kClocksAgree,
      .name = "clocks-agree",
      .statement = "A manager's clock is at most 10 seconds ahead of an executor's.",

@@ -275,7 +275,7 @@ class JobOffers {
     if (IsSuspendedOrScaledDown(job) && OfferWithdrawal(key, job, pods)) return;
     if (pods.empty() && WantsPod(job) && IsTriedNow(job)) {
       Add(StartPodStep{StartPodStep::kNormal}, key, absl::StrCat("start ", Short(key)));
-      if (rules_.wrong_database && IsMutating(key)) {
+      if (IsMutating(key) && MayBeMisrouted()) {
         Add(StartPodStep{StartPodStep::kWrongDatabase}, key,
             absl::StrCat("start ", Short(key), " against another database"), 1);
       }
@@ -357,6 +357,12 @@ class JobOffers {
     if (!IsMutating(key)) return;
     Add(StartPodStep{StartPodStep::kDuplicate}, key,
         absl::StrCat("start a second Pod of ", api::ShortName(key)), 1);
+  }
+
+  bool MayBeMisrouted() const {
+    if (!rules_.wrong_database) return false;
+    return !world_.truth.assumptions.Has(Assumption::kMisroutingEnds) ||
+           world_.truth.databases[kOtherDatabase]->plan.empty();
   }
 
   bool IsMutating(const api::Key& job) const {

@@ -19,6 +19,7 @@ enum class Assumption : uint8_t {
   kStatusIsNotLost,
   kLeaseIsNotRemoved,
   kJobRunsOnce,
+  kMisroutingEnds,
   kClocksAgree,
 };
 
