@@ -230,14 +230,15 @@ Differences Oracle::Constants(const Stage& expected, const Stage& stage, const S
         request.skipped_versions = kSkippedVersions;
         History again;
         if (!alternatives_.Extend(request, again)) continue;
-        const bool is_constant = absl::c_any_of(again[0].record->converged, [&](const auto& point) {
-          return snapshots_.Get(point.snapshot()).SymbolsAt(object->family, path).contains(value);
-        });
-        if (is_constant)
+        for (const auto& point : again[0].record->converged) {
+          if (!snapshots_.Get(point.snapshot()).SymbolsAt(object->family, path).contains(value))
+            continue;
           differences.push_back({.object = title,
                                  .field = path,
                                  .expected = PrintJson(kRandom),
                                  .found = PrintJson(value)});
+          break;
+        }
       }
     }
   }
