@@ -57,15 +57,23 @@ struct RecordedWorkload {
 // The first such step becomes the initial objects, if it can.
 RecordedWorkload WorkloadFrom(const Changes& changes, const std::string& directory) {
   RecordedWorkload recording;
+  const auto next_file = [&] {
+    return absl::StrCat(directory, "/", recording.files.size() + 1, ".yaml");
+  };
   std::string file;
   for (const protocol::Recorded& change : changes) {
     if (change.has_step() || change.follows_read() || change.needs_step()) file.clear();
     if (change.has_step()) {
-      *recording.workload.add_steps() = change.step();
+      config::Step& step = *recording.workload.add_steps() = change.step();
+      if (step.patch().object().starts_with("Secret/")) {  // Keeps its values out of schedules.
+        const std::string patch_file = next_file();
+        recording.files[patch_file] = step.patch().merge() + "\n";
+        step.mutable_patch()->set_file(patch_file);
+      }
       continue;
     }
     if (file.empty()) {
-      file = absl::StrCat(directory, "/", recording.files.size() + 1, ".yaml");
+      file = next_file();
       if (&change == &changes[0] && !change.needs_step()) {
         recording.workload.add_apply(file);
       } else {

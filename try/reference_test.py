@@ -284,6 +284,18 @@ class RecordTest(ReferenceTestCase):
         self.assertIn("bmV3", self.read("stopgap-workloads/e2e/2.yaml"))
         self.assertIn(str(2**53 + 1), self.read("stopgap-workloads/e2e/1.yaml"))
 
+    def test_saves_only_the_clients_changes_to_the_controllers_secret(self):
+        self.configure("sh", "-c", """kubectl create secret generic made --from-literal=user=a \\
+            --from-literal=removed=b --from-literal=generated=c; exec sleep infinity""")
+        merge = {"data": {"removed": None, "user": "bmV3"}}
+        self.stopgap(0, "record", "e2e", "--", "kubectl", "patch", "secret", "made", "-p",
+                     json.dumps(merge))
+        self.write("stopgap.yaml", self.read() + "expect: ['Secret: !has(object.data.removed)']\n")
+        self.stopgap(0, "check")
+        self.assertEqual(yaml.safe_load(self.read("stopgap-workloads/e2e/1.yaml")), merge)
+        self.write("stopgap-workloads/e2e/1.yaml", "")
+        self.assertIn("1.yaml: expected a mapping", self.stopgap(2, "check"))
+
     def test_a_workload_that_cannot_run_again_is_reported(self):
         self.configure(CONTROLLERS, "random-name", "--with-bug")
         output = self.stopgap(3, "record", "e2e", "--", "sh", "-ec", """

@@ -39,8 +39,10 @@ constexpr char kCannotAdd[] = "cannot add entries; start each key and entry on i
 std::string StepText(const Step& step) {
   if (step.has_apply()) return "apply: " + YamlScalar(step.apply());
   if (step.has_delete_()) return "delete: " + YamlScalar(step.delete_());
-  return absl::StrCat("patch: {object: ", YamlScalar(step.patch().object()),
-                      ", merge: ", step.patch().merge(), "}");
+  const Patch& patch = step.patch();
+  return absl::StrCat(
+      "patch: {object: ", YamlScalar(patch.object()),
+      patch.has_file() ? ", file: " + YamlScalar(patch.file()) : ", merge: " + patch.merge(), "}");
 }
 
 }  // namespace

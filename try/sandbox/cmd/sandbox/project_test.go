@@ -146,7 +146,7 @@ func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 		},
 		Steps: []*protocol.Step{
 			expectStep("!" + isPatched), {Action: &protocol.Step_Advance{Advance: "3h"}}, expectStep(isPatched),
-			{Action: &protocol.Step_Patch{Patch: &protocol.Patch{Object: new("ConfigMap/task"), Merge: new(`{"data":{"a":"b"}}`)}}},
+			{Action: &protocol.Step_Patch{Patch: &protocol.Patch{Object: new("ConfigMap/task"), Source: &protocol.Patch_Merge{Merge: `{"data":{"a":"b"}}`}}}},
 			expectStep("true && " + isPatched),
 		},
 	}})

@@ -58,6 +58,7 @@ type Input struct {
 type Step struct {
 	*protocol.Step
 	Apply   []*Manifest // the objects that it applies
+	Merge   []byte      // its merge patch, in JSON
 	Advance time.Duration
 }
 
@@ -103,6 +104,8 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 			continue
 		case *protocol.Step_Advance:
 			step.Advance, err = time.ParseDuration(action.Advance)
+		case *protocol.Step_Patch:
+			step.Merge, err = readPatch(action.Patch)
 		case *protocol.Step_Apply:
 			if step.Apply, err = in.read(action.Apply); err == nil && len(step.Apply) == 0 {
 				err = protocol.InputErrorf("%s contains no objects", action.Apply)
@@ -114,6 +117,21 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 		in.Workload = append(in.Workload, step)
 	}
 	return in, nil
+}
+
+// readPatch returns a merge patch in JSON. Its errors do not quote the file, which may hold secrets.
+func readPatch(patch *protocol.Patch) ([]byte, error) {
+	if patch.GetFile() == "" {
+		return []byte(patch.GetMerge()), nil
+	}
+	text, err := os.ReadFile(patch.GetFile())
+	if err != nil {
+		return nil, protocol.InputErrorf("%v", err)
+	}
+	if text, err = yaml.YAMLToJSON(text); err != nil || text[0] != '{' {
+		return nil, protocol.InputErrorf("%s: expected a mapping in YAML or JSON", patch.GetFile())
+	}
+	return text, nil
 }
 
 // addObject adds an initial object, replacing an earlier one with the same identity.

@@ -1102,8 +1102,11 @@ type Patch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// KIND/NAME or KIND/NAMESPACE/NAME.
 	Object *string `protobuf:"bytes,1,opt,name=object" json:"object,omitempty"`
-	// A JSON merge patch. Its `status` goes to the status subresource, if there is one.
-	Merge         *string `protobuf:"bytes,2,opt,name=merge" json:"merge,omitempty"`
+	// Types that are valid to be assigned to Source:
+	//
+	//	*Patch_Merge
+	//	*Patch_File
+	Source        isPatch_Source `protobuf_oneof:"source"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1145,12 +1148,48 @@ func (x *Patch) GetObject() string {
 	return ""
 }
 
+func (x *Patch) GetSource() isPatch_Source {
+	if x != nil {
+		return x.Source
+	}
+	return nil
+}
+
 func (x *Patch) GetMerge() string {
-	if x != nil && x.Merge != nil {
-		return *x.Merge
+	if x != nil {
+		if x, ok := x.Source.(*Patch_Merge); ok {
+			return x.Merge
+		}
 	}
 	return ""
 }
+
+func (x *Patch) GetFile() string {
+	if x != nil {
+		if x, ok := x.Source.(*Patch_File); ok {
+			return x.File
+		}
+	}
+	return ""
+}
+
+type isPatch_Source interface {
+	isPatch_Source()
+}
+
+type Patch_Merge struct {
+	// A JSON merge patch. Its `status` goes to the status subresource, if there is one.
+	Merge string `protobuf:"bytes,2,opt,name=merge,oneof"`
+}
+
+type Patch_File struct {
+	// A YAML or JSON file with such a patch. Schedules and shards do not contain its values.
+	File string `protobuf:"bytes,3,opt,name=file,oneof"`
+}
+
+func (*Patch_Merge) isPatch_Source() {}
+
+func (*Patch_File) isPatch_Source() {}
 
 // A rule for differences, such as `{match: {field: [status.starts]}, action: ignore, reason: R}`.
 type Rule struct {
@@ -1457,10 +1496,12 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x06delete\x18\x03 \x01(\tB\x1c\x82\xb5\x18\x18B\x16^[^/]+/[^/]+(/[^/]+)?$H\x00R\x06delete\x12+\n" +
 	"\aadvance\x18\x04 \x01(\tB\x0f\x82\xb5\x18\vZ\x021sb\x058784hH\x00R\aadvance\x12\x18\n" +
 	"\x06expect\x18\x05 \x01(\tH\x00R\x06expectB\b\n" +
-	"\x06action\"_\n" +
+	"\x06action\"\x87\x01\n" +
 	"\x05Patch\x126\n" +
 	"\x06object\x18\x01 \x01(\tB\x1e\x82\xb5\x18\x1a\x18\x01B\x16^[^/]+/[^/]+(/[^/]+)?$R\x06object\x12\x1e\n" +
-	"\x05merge\x18\x02 \x01(\tB\b\x82\xb5\x18\x04\x18\x010\x01R\x05merge\"\x8c\x01\n" +
+	"\x05merge\x18\x02 \x01(\tB\x06\x82\xb5\x18\x020\x01H\x00R\x05merge\x12\x1c\n" +
+	"\x04file\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02(\x01H\x00R\x04fileB\b\n" +
+	"\x06source\"\x8c\x01\n" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x122\n" +
 	"\x06action\x18\x02 \x01(\tB\x1a\x82\xb5\x18\x16\x18\x01R\x06ignoreR\x04warnR\x04failR\x06action\x12\x1e\n" +
@@ -1541,6 +1582,10 @@ func file_try_config_campaign_proto_init() {
 		(*Step_Delete)(nil),
 		(*Step_Advance)(nil),
 		(*Step_Expect)(nil),
+	}
+	file_try_config_campaign_proto_msgTypes[7].OneofWrappers = []any{
+		(*Patch_Merge)(nil),
+		(*Patch_File)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -987,7 +987,7 @@ type Recorded struct {
 	//	*Recorded_Step
 	Change        isRecorded_Change `protobuf_oneof:"change"`
 	FollowsRead   bool              `protobuf:"varint,3,opt,name=follows_read,json=followsRead,proto3" json:"follows_read,omitempty"` // Whether it may depend on something that the client has observed.
-	NeedsStep     bool              `protobuf:"varint,4,opt,name=needs_step,json=needsStep,proto3" json:"needs_step,omitempty"`       // Whether `created` replaces an object, or has an expression.
+	NeedsStep     bool              `protobuf:"varint,4,opt,name=needs_step,json=needsStep,proto3" json:"needs_step,omitempty"`       // Whether `created` has an expression.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -13,7 +13,6 @@ import (
 	"net/url"
 	"path"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -148,7 +147,7 @@ func (r *run) perform(q *clientRequest) bool {
 	if response = s.upstream.Do(q.Request); response.Code < http.StatusBadRequest {
 		for _, change := range changesOf(q, kind, before, s.listAsSteps(kind, info), uids) {
 			change.FollowsRead = r.recorder.hasRead.Swap(false)
-			change.NeedsStep = change.NeedsStep || strings.Contains(change.GetCreated(), "${cel:")
+			change.NeedsStep = strings.Contains(change.GetCreated(), "${cel:")
 			s.out.Send(change)
 		}
 	}
@@ -219,15 +218,8 @@ func changesOf(q *clientRequest, kind schema.GroupKind, before, after map[string
 			step.Action = &protocol.Step_Delete{Delete: object}
 		case merge == "{}" || q.Method == http.MethodDelete:
 			continue
-		case kind == schema.GroupKind{Kind: "Secret"} && !isGone && !reflect.DeepEqual(old.Object["data"], now.Object["data"]):
-			// Schedules and shards contain a patch, but only the name of a file.
-			whole := now.DeepCopy()
-			whole.SetUID("")
-			unstructured.RemoveNestedField(whole.Object, "metadata", "creationTimestamp")
-			changes = append(changes, &protocol.Recorded{Change: &protocol.Recorded_Created{Created: manifestOf(patchable(whole), now, uids)}, NeedsStep: true})
-			continue
 		default:
-			step.Action = &protocol.Step_Patch{Patch: &protocol.Patch{Object: &object, Merge: &merge}}
+			step.Action = &protocol.Step_Patch{Patch: &protocol.Patch{Object: &object, Source: &protocol.Patch_Merge{Merge: merge}}}
 		}
 		changes = append(changes, &protocol.Recorded{Change: &protocol.Recorded_Step{Step: step}})
 	}

@@ -69,7 +69,7 @@ func (s *sandbox) plan(workload []manifest.Step) ([][]*userRequest, error) {
 		case w.GetDelete() != "":
 			requests, err = s.planNamed("delete", w.GetDelete(), nil)
 		case w.GetPatch() != nil:
-			requests, err = s.planNamed("patch", w.GetPatch().GetObject(), []byte(w.GetPatch().GetMerge()))
+			requests, err = s.planNamed("patch", w.GetPatch().GetObject(), w.Merge)
 		default:
 			requests, err = s.planApply(w.Apply)
 		}
