@@ -125,6 +125,27 @@ for owner in (one["metadata"]["ownerReferences"] for _ in range(2)):
 	}
 }
 
+func TestVolumesAndFilesCoverADirectoryOfTheImage(t *testing.T) {
+	c, source := launchAlone(t), t.TempDir()
+	files := []string{source + "/base:/stopgap-app", source + "/more:/stopgap-app", source + "/base/same:/stopgap-app/same"}
+	for i := range 30 { // a mount over the root for each would exceed the kernel's limit
+		files = append(files, fmt.Sprint(source, "/base/same:/stopgap-", i))
+	}
+	for _, name := range []string{"base/conf/mode", "base/conf/hidden", "base/same", "base/lib/kept", "base/lib/replaced", "more/lib/replaced"} {
+		os.MkdirAll(filepath.Dir(filepath.Join(source, name)), 0o755)
+		os.WriteFile(filepath.Join(source, name), []byte(name+"\n"), 0o644)
+	}
+	bundle := permissions + "\n---\n" + strings.Replace(operatorDeployment, "/stopgap-settings", "/stopgap-app/conf", 1)
+	c.open(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", bundle)}, Campaign: &protocol.Campaign{
+		Processes: []*protocol.Process{{Command: []string{"sh"}, Files: files}},
+	}})
+	s := c.run(t, c.start, nil, "sh", "-c", "cd /stopgap-app; touch new 2>&-; echo *; cat same lib/* /stopgap-29 conf/*; echo")
+	expect(t, s.ended.GetOutput(), []string{"conf lib same", "base/same", "base/lib/kept", "more/lib/replaced", "base/same", "mounted"})
+	if text, _ := os.ReadFile(source + "/base/conf/mode"); string(text) != "base/conf/mode\n" {
+		t.Error("the host has changed")
+	}
+}
+
 func expectStep(expression string) *protocol.Step {
 	return &protocol.Step{Action: &protocol.Step_Expect{Expect: expression}}
 }

@@ -2,6 +2,7 @@ package isolate
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -30,19 +31,63 @@ func MountPrivate(private, account string) (string, error) {
 }
 
 // Link makes the clean, absolute path a symbolic link to target in this mount namespace, and leaves
-// the host unchanged. It does nothing if the host has that path outside /tmp.
+// the host unchanged. It hides whatever is at that path. A read-only directory stays read-only.
 func Link(path, target, private string) error {
-	if _, err := os.Lstat(path); err == nil && !strings.HasPrefix(path, "/tmp/") {
+	entry := path
+	for _, err := os.Stat(filepath.Dir(entry)); err != nil; _, err = os.Stat(filepath.Dir(entry)) {
+		entry = filepath.Dir(entry)
+	}
+	dir := filepath.Dir(entry)
+	// A cover is reused if possible, because each one over the root doubles the number of mounts.
+	if _, err := os.Lstat(entry); err == nil || coverOf(dir, private) == "" {
+		isReadOnly := unix.Access(dir, unix.W_OK) == unix.EROFS
+		if err = cover(dir, filepath.Base(entry), private); err == nil && isReadOnly {
+			err = ReadOnly(dir)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	writable := coverOf(dir, private)
+	if writable == "" {
+		return fmt.Errorf("the mount over %s is not visible", dir)
+	}
+	link := filepath.Join(writable, strings.TrimPrefix(path, dir))
+	return errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink(target, link))
+}
+
+// Merge is like Link, but adds a directory's entries to an existing one, as a Dockerfile's COPY does.
+func Merge(path, target, private string) error {
+	if isSameFile(path, target) {
 		return nil
 	}
-	missing := path
-	for _, err := os.Stat(filepath.Dir(missing)); err != nil; _, err = os.Stat(filepath.Dir(missing)) {
-		missing = filepath.Dir(missing)
+	entries, notDirectory := os.ReadDir(target)
+	if about, err := os.Stat(path); err != nil || !about.IsDir() || notDirectory != nil {
+		return Link(path, target, private)
 	}
-	if err := cover(filepath.Dir(missing), filepath.Base(missing), private); err != nil {
-		return err
+	for _, entry := range entries {
+		if err := Merge(filepath.Join(path, entry.Name()), filepath.Join(target, entry.Name()), private); err != nil {
+			return err
+		}
 	}
-	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.Symlink(target, path))
+	return nil
+}
+
+// coverOf returns the directory that cover has mounted over dir, or "".
+func coverOf(dir, private string) string {
+	entries, _ := os.ReadDir(private)
+	for _, entry := range entries {
+		if path := filepath.Join(private, entry.Name()); isSameFile(path, dir) {
+			return path
+		}
+	}
+	return ""
+}
+
+func isSameFile(a, b string) bool {
+	first, _ := os.Stat(a)
+	second, _ := os.Stat(b)
+	return os.SameFile(first, second)
 }
 
 // ReadOnly forbids writes to a file or directory in this mount namespace. It does nothing before

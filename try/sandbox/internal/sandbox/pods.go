@@ -27,14 +27,14 @@ type pods struct {
 	account     string               // in the syntax of Campaign.service_account
 	warning     string               // why the bundle's RBAC is not applied
 	notRun      []string             // the names of init containers
-	files       map[string]string    // see imageLinks
+	files       []imageFile          // of all processes
 	certificate map[string][]byte    // of the webhooks, by file name
 }
 
 // choosePods finds each process's container in the bundle.
 func (s *sandbox) choosePods(processes []*protocol.Process) (err error) {
 	s.pods = pods{processes: processes, containers: make([]podfiles.Container, len(processes)), deployments: make([]*ownDeployment, len(processes))}
-	if s.pods.files, err = imageLinks(processes); err != nil {
+	if s.pods.files, err = imageFiles(processes); err != nil {
 		return err
 	}
 	idle, accounts := slices.Clone(s.input.Deployments), map[string]bool{}

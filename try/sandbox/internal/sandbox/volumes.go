@@ -52,22 +52,29 @@ func (s *sandbox) mountVolumes() error {
 	if !s.isolated {
 		return nil
 	}
+	// The host's paths are found first, because a link may lead into an earlier one.
+	files := slices.DeleteFunc(slices.Clone(s.pods.files), func(f imageFile) bool { return isHostPath(f.path) })
+	volumes := s.volumeLinks()
+	mountPaths := slices.DeleteFunc(slices.Sorted(maps.Keys(volumes)), isHostPath)
 	// A write to the image would outlast the container, and reach other runs.
-	for _, source := range slices.Sorted(maps.Values(s.pods.files)) {
-		if err := isolate.ReadOnly(source); err != nil {
-			return fmt.Errorf("protecting %s: %w", source, err)
+	for _, f := range s.pods.files {
+		if err := isolate.ReadOnly(f.source); err != nil {
+			return fmt.Errorf("protecting %s: %w", f.source, err)
 		}
 	}
-	links := s.volumeLinks()
-	maps.Copy(links, s.pods.files)
-	for _, path := range slices.Sorted(maps.Keys(links)) {
-		if err := isolate.Link(path, links[path], s.private); err != nil {
+	for _, f := range files {
+		if err := isolate.Merge(f.path, f.source, s.private); err != nil {
+			return fmt.Errorf("providing %s: %w", f.path, err)
+		}
+	}
+	for _, path := range mountPaths {
+		if err := isolate.Link(path, volumes[path], s.private); err != nil {
 			return fmt.Errorf("providing %s: %w", path, err)
 		}
 	}
 	current, _ := os.Getwd()
 	for i := range s.pods.processes {
-		if _, err := os.Stat(cmp.Or(s.pods.workingDir(i), current)); err != nil {
+		if _, err := os.Lstat(filepath.Clean(cmp.Or(s.pods.workingDir(i), current))); err != nil {
 			if err := isolate.Link(filepath.Clean(s.pods.workingDir(i)), current, s.private); err != nil {
 				return fmt.Errorf("providing the working directory: %w", err)
 			}
@@ -76,19 +83,29 @@ func (s *sandbox) mountVolumes() error {
 	return nil
 }
 
-// imageLinks maps the absolute path of each of the processes' files to its source.
-func imageLinks(processes []*protocol.Process) (map[string]string, error) {
-	links := map[string]string{}
+// isHostPath reports whether a path exists outside /tmp. The sandbox does not replace it.
+func isHostPath(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil && !strings.HasPrefix(path, "/tmp/")
+}
+
+// imageFile is a file or directory of the controller's image. Both paths are clean and absolute.
+type imageFile struct{ source, path string }
+
+// imageFiles returns the processes' files. A directory precedes the files inside it.
+func imageFiles(processes []*protocol.Process) (files []imageFile, err error) {
 	for _, p := range processes {
 		for _, pair := range p.Files {
 			source, path, _ := strings.Cut(pair, ":")
 			if _, err := os.Stat(source); err != nil {
 				return nil, protocol.InputErrorf("files: %s: %v", pair, errors.Unwrap(err))
 			}
-			links[filepath.Clean(path)], _ = filepath.Abs(source)
+			source, _ = filepath.Abs(source)
+			files = append(files, imageFile{source, filepath.Clean(path)})
 		}
 	}
-	return links, nil
+	slices.SortStableFunc(files, func(a, b imageFile) int { return strings.Compare(a.path, b.path) })
+	return files, nil
 }
 
 // linkTemporaryVolumes makes the volumes below /tmp appear in the controller's TMPDIR as well. An
