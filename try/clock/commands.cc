@@ -65,7 +65,9 @@ absl::StatusOr<pid_t> ForkTraced(long options, const std::function<absl::Status(
 // `files` and `text` are as in Request::Type::kStart.
 absl::Status Execute(const std::vector<int>& files, std::string& text) {
   for (int i = 0; i <= STDERR_FILENO; ++i) dup2(files[i], i);
-  if (files.size() > 3 && setns(files[3], CLONE_NEWNET) != 0) return SystemError("setns");
+  for (size_t i = STDERR_FILENO + 1; i < files.size(); ++i) {
+    if (setns(files[i], 0) != 0) return SystemError("setns");
+  }
   std::vector<char*> words;
   for (size_t at = text.find('\0') + 1; at < text.size(); at = text.find('\0', at) + 1)
     words.push_back(&text[at]);
@@ -83,7 +85,7 @@ absl::Status Execute(const std::vector<int>& files, std::string& text) {
 
 // Returns false at the end of the input.
 bool Receive(Request& request, std::vector<int>& files, std::string& text) {
-  alignas(cmsghdr) char control[CMSG_SPACE(4 * sizeof(int))];
+  alignas(cmsghdr) char control[CMSG_SPACE(5 * sizeof(int))];
   iovec part = {&request, sizeof request};
   msghdr message = {};
   message.msg_iov = &part;

@@ -42,6 +42,18 @@ func leading(ctx context.Context, _ *rest.Config, client clients.Interface) erro
 	return nil
 }
 
+func TestEachReplicaHasItsOwnHostName(t *testing.T) {
+	c := launchAlone(t)
+	c.open(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", permissions+"\n---\n"+operatorDeployment)}, Campaign: &protocol.Campaign{
+		Processes:      []*protocol.Process{{Command: []string{"sh"}, Env: []string{controllerVariable + "=leading"}}},
+		ServiceAccount: new("none"),
+	}})
+	const script = `[ "$(uname -n)" = "$HOSTNAME" ] && getent hosts "$HOSTNAME" && exec "$0" stops`
+	if s := finished(t, c.run(t, c.start, parseFault(t, "kind: PAUSED_LEADER"), "sh", "-c", script, os.Args[0])); !s.ended.FaultFired {
+		t.Error("the second replica did not take over:", s.ended)
+	}
+}
+
 func TestOnlyALeaderThatIgnoresItsLossIsDeposed(t *testing.T) {
 	c, fault := given(t), parseFault(t, "kind: PAUSED_LEADER")
 	for _, reaction := range []string{"exits", "stops", "continues"} {

@@ -65,10 +65,10 @@ func (r *Router) respond(network *isolate.Network, query []byte) []byte {
 // resolve opens the API's port only for a client that asks for its name, because a controller cannot
 // listen at that port of all addresses afterwards.
 func (r *Router) resolve(network *isolate.Network, name string) []netip.Addr {
-	switch name {
-	case r.Hostname + ".":
+	switch {
+	case slices.Contains(r.Hostnames, strings.TrimSuffix(name, ".")):
 		return []netip.Addr{lockstep.Loopback(0).Addr()}
-	case apiName:
+	case name == apiName:
 		r.world.Go(nil, func() {
 			if l, err := r.world.Listen(network, apiAddress, r.API); err == nil {
 				r.api[network] = l

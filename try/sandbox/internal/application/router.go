@@ -17,9 +17,9 @@ var Addresses = netip.MustParsePrefix("10.0.0.0/8")
 
 // Router accepts connections at the addresses that have a route.
 type Router struct {
-	Handler  Handler              // is needed only if there are ports
-	API      func(*lockstep.Conn) // serves the Service default/kubernetes
-	Hostname string               // resolves to loopback
+	Handler   Handler              // is needed only if there are ports
+	API       func(*lockstep.Conn) // serves the Service default/kubernetes
+	Hostnames []string             // resolve to loopback
 
 	world    *lockstep.World
 	api      map[*isolate.Network]*lockstep.Listener

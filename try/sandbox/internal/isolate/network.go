@@ -2,7 +2,6 @@ package isolate
 
 import (
 	"encoding/binary"
-	"errors"
 	"net/netip"
 	"os"
 	"runtime"
@@ -10,11 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Network is an additional network namespace with only a loopback interface. A nil *Network is the
-// namespace of this process.
+// Network is an additional network namespace with only a loopback interface, and its own host name.
+// A nil *Network is the namespace of this process.
 type Network struct {
-	Namespace *os.File // for setns(2)
-	thread    chan func()
+	Namespaces [2]*os.File // network and UTS, for setns(2)
+	thread     chan func()
 }
 
 // NewNetwork creates a namespace that lasts until this process exits. It needs CAP_SYS_ADMIN.
@@ -27,12 +26,30 @@ func NewNetwork() (*Network, error) {
 		}
 	}()
 	return n, n.Do(func() (err error) {
-		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+		if err := unix.Unshare(unix.CLONE_NEWNET | unix.CLONE_NEWUTS); err != nil {
 			return err
 		}
-		n.Namespace, err = os.Open("/proc/thread-self/ns/net")
-		return errors.Join(err, setUpLoopback())
+		for i, kind := range []string{"net", "uts"} {
+			if n.Namespaces[i], err = os.Open("/proc/thread-self/ns/" + kind); err != nil {
+				return err
+			}
+		}
+		return setUpLoopback()
 	})
+}
+
+// Hostname returns the host name of the programs in the namespace, or "" if it is unknown.
+func (n *Network) Hostname() (name string) {
+	n.Do(func() (err error) {
+		name, err = os.Hostname()
+		return err
+	})
+	return name
+}
+
+// SetHostname changes that name. It fails for one of more than 64 bytes.
+func (n *Network) SetHostname(name string) error {
+	return n.Do(func() error { return unix.Sethostname([]byte(name)) })
 }
 
 // Do calls f on a thread inside the namespace.

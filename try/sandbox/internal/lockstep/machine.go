@@ -87,7 +87,9 @@ func (t *tracer) start(p *Process, files []*os.File) error {
 		descriptors = append(descriptors, int(f.Fd()))
 	}
 	if p.Network != nil {
-		descriptors = append(descriptors, int(p.Network.Namespace.Fd()))
+		for _, namespace := range p.Network.Namespaces {
+			descriptors = append(descriptors, int(namespace.Fd()))
+		}
 	}
 	words := slices.Concat([]string{strconv.Itoa(len(p.Command))}, p.Command, p.environment())
 	text := strings.Join(words, "\x00") + "\x00"

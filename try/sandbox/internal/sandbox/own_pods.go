@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 
-	"golang.org/x/sys/unix"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -52,7 +51,7 @@ func (s *sandbox) createOwnDeployments() error {
 	return nil
 }
 
-// hideOwnPods hides the Deployments and all that they own, and gives the machine the first Pod's name.
+// hideOwnPods hides the Deployments and all that they own.
 func (s *sandbox) hideOwnPods(state *protocol.Snapshot) error {
 	var own []*unstructured.Unstructured
 	for _, d := range s.pods.deployments {
@@ -68,10 +67,26 @@ func (s *sandbox) hideOwnPods(state *protocol.Snapshot) error {
 	if err := s.snapshots.Hide(func(o *unstructured.Unstructured) bool { return slices.Contains(own, o) }); err != nil {
 		return err
 	}
-	if name, _ := s.pods.deployments[0].pod(0); s.router != nil && unix.Sethostname([]byte(name)) == nil {
-		s.router.Hostname = name
+	if err := s.nameHosts(); err != nil {
+		return err
 	}
 	return s.converge(state) // for the Endpoints
+}
+
+// nameHosts gives each replica its Pod's name as the host name, which may be its identity as a leader.
+func (s *sandbox) nameHosts() error {
+	if s.router == nil {
+		return nil
+	}
+	if err := s.openNetwork(); err != nil {
+		return err
+	}
+	for replica := range ownReplicas {
+		if name, _ := s.pods.deployments[0].pod(replica); s.networkOf(replica).SetHostname(name) == nil {
+			s.router.Hostnames = append(s.router.Hostnames, name)
+		}
+	}
+	return nil
 }
 
 // pod returns the identity of a replica's Pod, or a stand-in if that could not be created.

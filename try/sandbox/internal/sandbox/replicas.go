@@ -44,11 +44,18 @@ type replica struct {
 	isLooping bool
 }
 
+// networkOf returns the network namespace of a replica, counted from 0.
+func (s *sandbox) networkOf(replica int) *isolate.Network {
+	if (replica == 0) == s.interceptDependency {
+		return s.network
+	}
+	return nil
+}
+
 // addReplica starts the first or the second process.
 func (r *run) addReplica() error {
 	s, one := r.sandbox, &replica{}
-	if isFirst := len(r.replicas) == 0; isFirst == s.interceptDependency && s.network != nil {
-		one.network = s.network
+	if one.network = s.networkOf(len(r.replicas)); one.network != nil {
 		if err := s.startRelays(); err != nil {
 			return err
 		}

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -214,8 +213,7 @@ func (r *run) restore() (staleVersion int64, err error) {
 	for _, key := range r.state.Locks {
 		locks = append(locks, r.journal.objects[key])
 	}
-	hostname, _ := os.Hostname()
-	r.locks = election.NewLocks(hostname, locks)
+	r.locks = election.NewLocks(s.networkOf(0).Hostname(), locks)
 	return staleVersion, nil
 }
 
