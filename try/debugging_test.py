@@ -69,12 +69,12 @@ class DebuggingTest(unittest.TestCase):
                 self.assertIn(part, pane)
 
     def test_a_step_shows_the_log_that_follows_it(self):
-        steps = self.bug["comparison"]["failing"]
-        at = max(i for i, step in enumerate(steps) if step.get("log"))
-        rows = [row.get("failing", 0) for row in self.bug["comparison"]["rows"]]
-        self.browser.find_element("id", f"step-{rows.index(at - 1)}").click()
-        self.assertIn(steps[at]["log"][-1].expandtabs(1),
-                      self.texts(".panes .pane")[0].split("until the next step")[1])
+        last = self.browser.execute_script("""
+            const cause = structuredClone(findings[0]), steps = cause.comparison.failing;
+            for (const step of steps) step.log = step === steps.at(-1) ? ["an error"] : [];
+            showComparison(cause);
+            return steps.length - 1;""")
+        self.assertIn(f"until step {last}\nan error", self.texts(".panes .pane")[0])
 
     def test_the_failing_runs_value_has_the_colour_of_an_error(self):
         colours = self.browser.execute_script("""
