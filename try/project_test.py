@@ -378,6 +378,8 @@ class InitTest(ProjectTestCase):
         for files, package in (
                 ({"Dockerfile": "", "main.go": "package main\nfunc main() {}"}, "./cmd"),
                 ({"Dockerfile": "RUN go build \\\n -o out/x ./cmd/plugin"}, "./cmd/plugin"),
+                ({"Dockerfile": "WORKDIR /w\nCOPY cmd/plugin/*.go ./\nRUN go build -o x .\nFROM a"},
+                 "./cmd/plugin"),
                 ({"Makefile": "\tgo build -o bin/manager tools/a.go", "tools/a.go": "",
                   "Dockerfile": ""}, "./tools")):
             with self.subTest(package):
@@ -391,12 +393,24 @@ class InitTest(ProjectTestCase):
             "deploy/all.yaml": CRD + "---\n" + re.sub(", command: .*ARGS", "", OPERATOR),
             "src/handlers.py": "", "ui/Dockerfile": 'CMD ["serve"]',
             "docker/Dockerfile": "FROM a\nCOPY ui /ui\nFROM b\nWORKDIR /app\n"
-                                 "COPY src/*.py dist .\nENV A b c\nENV PATH=/a B=\"d e\" C=$A\n"
+                                 "COPY src/*.py dist .\nENV A b c\nENV PATH=/a B=\"d e\" C=$Z\n"
                                  'ENTRYPOINT ["/absent/operator", "run"]\nCMD handlers.py'})
         self.assertEqual(config["processes"], [{
             "command": ["operator", "run", "handlers.py"], "working-dir": "/app",
             "env": ["A=b c", "B=d e"], "files": ["src/handlers.py:/app/handlers.py"]}])
         self.assertIn("# Uncertain: docker/Dockerfile also copies dist to /app/dist", output)
+
+    def test_copies_follow_dockers_rules(self):
+        for dockerfile, files in (
+                ("WORKDIR /app\nCOPY lib/b.py /app\nCOPY src /app", "lib/b.py:/app/b.py src:/app"),
+                ("COPY src /app\nCOPY lib /app", "src:/app lib:/app"),
+                ("ARG A=/app\nENV AB=${A}/b\nWORKDIR $AB\nCOPY src .", "src:/app/b"),
+                ("COPY src /", "src/a.py:/a.py")):
+            with self.subTest(dockerfile):
+                (self.root / "stopgap.yaml").unlink(missing_ok=True)
+                config, _ = self.init({"all.yaml": CRD + "---\n" + OPERATOR, "src/a.py": "",
+                                       "lib/b.py": "", "Dockerfile": dockerfile})
+                self.assertEqual(config["processes"][0]["files"], files.split())
 
     def test_an_entry_point_in_shell_form_and_a_second_image(self):
         config, output = self.init({

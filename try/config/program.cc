@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <map>
+#include <regex>
 #include <set>
 #include <tuple>
 
@@ -58,14 +59,74 @@ Words WordsOf(const std::string& text) {
                         absl::SkipEmpty());
 }
 
+// A file or directory of the repository, and its absolute path in an image.
+struct Copy {
+  std::string source, target;
+};
+
+// The names of the programs that `go build` makes, by the directory of their package.
+using GoBuilds = std::multimap<std::string, std::string>;
+using Variables = std::map<std::string, std::string>;
+
 // The last stage of a Dockerfile.
 struct Image {
   std::string dockerfile, working_dir = "/";
   Words entrypoint = {}, arguments = {};
-  std::map<std::string, std::string> copies = {};  // Paths in the repository, by absolute path.
-  std::map<std::string, std::string> variables = {};
-  Words absent = {};  // The sources of other copies from the repository.
+  std::vector<Copy> copies = {};  // In the Dockerfile's order.
+  Variables variables = {};
+  Words absent = {};     // The sources of other copies from the repository.
+  GoBuilds builds = {};  // Of all stages.
 };
+
+// Returns the path in the repository from which `path` of the image was last copied, or "".
+std::string SourceOf(const Image& image, const std::string& path) {
+  const std::string absolute = Cleaned(Path(image.working_dir) / path) + "/";
+  std::string found;
+  for (const auto& [source, target] : image.copies) {
+    if (!absolute.starts_with(target + "/")) continue;
+    if (const std::string inside = Cleaned(source + absolute.substr(target.size())); Exists(inside))
+      found = inside;
+  }
+  return found;
+}
+
+// Returns whether the instructions so far have created a directory at a clean, absolute path.
+bool HasDirectory(const Image& image, const std::string& path) {
+  const auto is_inside = [&](const Copy& copy) { return copy.target.starts_with(path + "/"); };
+  return (image.working_dir + "/").starts_with(path + "/") ||
+         absl::c_any_of(image.copies, is_inside) || IsDirectory(SourceOf(image, path));
+}
+
+// Returns the builds in a text. A path that `image` lacks is taken to be one of the repository.
+GoBuilds GoBuildsIn(const std::string& text, const Image& image) {
+  GoBuilds builds;
+  for (const std::string& line : LinesOf(text)) {
+    const Words words = WordsOf(line);
+    std::string output;
+    for (auto at = absl::c_find(words, "build"); at != words.end() && ++at != words.end();) {
+      if (at[-1] == "-o") {
+        output = Path(*at).filename();
+      } else if (!output.empty() && (at->ends_with(".go") || at->starts_with("."))) {
+        std::string path = SourceOf(image, at->ends_with(".go") ? *at : *at + "/main.go");
+        if (path.empty()) path = *at;
+        if (Exists(path))
+          builds.emplace(Cleaned(path.ends_with(".go") ? DirectoryOf(path) : path), output);
+      }
+    }
+  }
+  return builds;
+}
+
+// Replaces `$NAME` and `${NAME}`. Unknown names stay, because the base image may define them.
+std::string Expanded(std::string text, const Variables& variables) {
+  static const std::regex kReference(R"(\$(\w+)|\$\{(\w+)\})");
+  std::string start;
+  for (std::smatch match; std::regex_search(text, match, kReference); text = match.suffix()) {
+    const auto found = variables.find(match.str(1) + match.str(2));
+    start += match.prefix().str() + (found == variables.end() ? match.str() : found->second);
+  }
+  return start + text;
+}
 
 // `stages` has the working directories of earlier stages, which usually hold the repository.
 void AddCopies(Words words, const std::set<std::string>& stages, Image& image) {
@@ -84,11 +145,17 @@ void AddCopies(Words words, const std::set<std::string>& stages, Image& image) {
     if (sources.empty()) sources = Matches(Cleaned(Path(DirectoryOf(image.dockerfile)) / pattern));
     const auto target_of = [&](const std::string& source) {
       const Path target = (Path(image.working_dir) / words.back()).lexically_normal();
-      const bool is_inside = !IsDirectory(source) && !target.has_filename();
+      const bool is_inside =
+          !IsDirectory(source) && (!target.has_filename() || HasDirectory(image, target));
       return Cleaned(is_inside ? target / Path(source).filename() : target);
     };
     for (const std::string& source : sources) {
-      if (target_of(source) != "/") image.copies.emplace(target_of(source), source);
+      if (const std::string target = target_of(source); target != "/") {
+        image.copies.push_back({source, target});
+        continue;
+      }
+      for (const Path entry : Matches(source + "/*"))
+        image.copies.push_back({Cleaned(entry), "/" / entry.filename()});
     }
     if (sources.empty() && !is_from_stage)
       image.absent.push_back(absl::StrCat(pattern, " to ", target_of(pattern)));
@@ -96,15 +163,15 @@ void AddCopies(Words words, const std::set<std::string>& stages, Image& image) {
 }
 
 // Accepts both `ENV A=b C=d` and `ENV A b`.
-void AddVariables(const Words& words, Image& image) {
+void AddVariables(const Words& words, Variables& variables) {
   if (!absl::StrContains(words[0], '=')) {
-    image.variables[words[0]] = absl::StrJoin(words.begin() + 1, words.end(), " ");
+    variables[words[0]] = absl::StrJoin(words.begin() + 1, words.end(), " ");
     return;
   }
   std::string* value = nullptr;
   for (const std::string& word : words) {
     if (const size_t at = word.find('='); at != word.npos && at > 0 && word[0] != '-') {
-      *(value = &image.variables[word.substr(0, at)]) = word.substr(at + 1);
+      *(value = &variables[word.substr(0, at)]) = word.substr(at + 1);
     } else if (value != nullptr) {
       absl::StrAppend(value, " ", word);
     }
@@ -114,20 +181,29 @@ void AddVariables(const Words& words, Image& image) {
 Image ImageOf(const std::string& dockerfile, const std::string& text) {
   Image image = {dockerfile};
   std::set<std::string> stages;
+  Variables known;  // Of ARG and ENV.
+  GoBuilds builds;
   for (const std::string& line : LinesOf(text)) {
     const std::pair<std::string, std::string> parts =
         absl::StrSplit(absl::StripAsciiWhitespace(line), absl::MaxSplits(' ', 1));
     const std::string instruction = absl::AsciiStrToUpper(parts.first);
-    const Words words = WordsOf(parts.second);
+    // The container may override the variables in its command.
+    const bool is_command = instruction == "ENTRYPOINT" || instruction == "CMD";
+    const std::string arguments = is_command ? parts.second : Expanded(parts.second, known);
+    const Words words = WordsOf(arguments);
     if (words.empty()) continue;
     if (instruction == "FROM") stages.insert(std::exchange(image, {dockerfile}).working_dir);
     if (instruction == "WORKDIR") image.working_dir = Cleaned(Path(image.working_dir) / words[0]);
     const Words command(words.begin() + (words[0] == "exec" ? 1 : 0), words.end());  // Of a shell.
     if (instruction == "ENTRYPOINT") image.entrypoint = command;
-    if (instruction == "ENV") AddVariables(words, image);
+    if (instruction == "ENV") AddVariables(words, image.variables);
+    if (instruction == "ENV" || (instruction == "ARG" && absl::StrContains(words[0], '=')))
+      AddVariables(words, known);
     if (instruction == "CMD") image.arguments = command;
     if (instruction == "COPY" || instruction == "ADD") AddCopies(words, stages, image);
+    builds.merge(GoBuildsIn(instruction + " " + arguments, image));
   }
+  image.builds = std::move(builds);
   return image;
 }
 
@@ -164,24 +240,6 @@ Image FindImage(const Repository& files, const Yaml& container, Words& doubts) {
   return ImageOf(path, files.at(path));
 }
 
-// Returns the directory of each package that a `go build` in the text names, with its output's
-// name.
-std::multimap<std::string, std::string> GoBuildsIn(const std::string& text) {
-  std::multimap<std::string, std::string> builds;
-  for (const std::string& line : LinesOf(text)) {
-    const Words words = WordsOf(line);
-    std::string output;
-    for (auto at = absl::c_find(words, "build"); at != words.end() && ++at != words.end();) {
-      if (at[-1] == "-o") {
-        output = Path(*at).filename();
-      } else if (!output.empty() && (at->ends_with(".go") || at->starts_with(".")) && Exists(*at)) {
-        builds.emplace(Cleaned(at->ends_with(".go") ? DirectoryOf(*at) : *at), output);
-      }
-    }
-  }
-  return builds;
-}
-
 // Returns the directory of the main package, or "".
 std::string FindGoPackage(const Repository& files, const Image& image, const std::string& name,
                           Words& doubts) {
@@ -190,7 +248,9 @@ std::string FindGoPackage(const Repository& files, const Image& image, const std
   for (const auto& [path, text] : files) {
     if (IsTestPath(path) || IsSamplePath(path) || IsYamlFile(path)) continue;
     if (!path.ends_with("main.go")) {
-      for (const auto& [directory, output] : GoBuildsIn(text)) {
+      const GoBuilds builds =
+          IsDockerfile(path) ? ImageOf(path, text).builds : GoBuildsIn(text, {});
+      for (const auto& [directory, output] : builds) {
         if (output == name || path == image.dockerfile)
           candidates.emplace(output == name ? kBuiltWithName : kBuiltInImage,
                              path == image.dockerfile ? 0 : directory.size(), directory);
@@ -242,7 +302,7 @@ Program FindProgram(const Repository& files, const Yaml& container) {
   } else if (!command.empty()) {
     program.doubts.push_back(
         "this is the image's command; its program and libraries must be installed here");
-    const auto provides = [&](const auto& copy) { return command[0].starts_with(copy.first); };
+    const auto provides = [&](const Copy& copy) { return command[0].starts_with(copy.target); };
     if (command[0].starts_with('/') && !Exists(command[0]) &&
         absl::c_none_of(image.copies, provides))
       command[0] = name;  // It may be on PATH.
@@ -252,7 +312,7 @@ Program FindProgram(const Repository& files, const Yaml& container) {
     if (command.empty() || !At(container, {"command"}).empty()) command.resize(1);
     command[0] = binary;
     std::erase_if(image.copies, [&](const auto& copy) {
-      return Path(copy.first).filename() == name && !IsDirectory(copy.second);
+      return Path(copy.target).filename() == name && !IsDirectory(copy.source);
     });
     std::erase_if(image.absent,
                   [&](const std::string& copy) { return copy.ends_with("/" + name); });
@@ -265,7 +325,7 @@ Program FindProgram(const Repository& files, const Yaml& container) {
     if (key != "PATH" && key != "HOME" && key != "KUBECONFIG" && !absl::StrContains(value, '$'))
       program.process.add_env(absl::StrCat(key, "=", value));
   }
-  for (const auto& [target, source] : image.copies)
+  for (const auto& [source, target] : image.copies)
     program.process.add_files(absl::StrCat(source, ":", target));
   if (!image.copies.empty() && At(container, {"workingDir"}).is_null())
     program.process.set_working_dir(image.working_dir);
