@@ -195,6 +195,12 @@ class CheckTest(ReferenceTestCase):
         self.assertIn("Task/default/backup never gets a status",
                       self.stopgap(0, "try", "--sample=1", "--faults=crash"))
 
+    def test_a_write_to_a_namespace_gets_a_conflict(self):
+        self.configure("sh", "-c", """kubectl get namespace default -o yaml |
+            sed 's/^  labels:/&\\n    a: b/' | kubectl replace --validate=false -f -
+            exec sleep infinity""")
+        self.assertIn('"update Namespace default"', self.stopgap(1, "try", "--faults=conflict"))
+
     def test_the_files_of_the_image_are_read_only(self):
         self.write("source/kept", "")
         self.write("stopgap.yaml", {"processes": [{

@@ -39,8 +39,17 @@ type request struct {
 	user string
 }
 
-// Resolver parses the path of a request.
-var Resolver = &apirequest.RequestInfoFactory{APIPrefixes: sets.NewString("api", "apis"), GrouplessAPIPrefixes: sets.NewString("api")}
+var resolver = &apirequest.RequestInfoFactory{APIPrefixes: sets.NewString("api", "apis"), GrouplessAPIPrefixes: sets.NewString("api")}
+
+// Parse returns what a request refers to, or an error if its path is malformed. A Namespace has no
+// namespace in the result, although the API server's parser puts it into itself for authorization.
+func Parse(q *http.Request) (*apirequest.RequestInfo, error) {
+	info, err := resolver.NewRequestInfo(q)
+	if err == nil && info.APIGroup == "" && info.Resource == "namespaces" {
+		info.Namespace = ""
+	}
+	return info, err
+}
 
 // Handle serves one request; see lockstep.ServeHTTP. Those of stubs have an administrator's permissions.
 func (p *Proxy) Handle(x *lockstep.Exchange) *response {
@@ -48,7 +57,7 @@ func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 	if p.Token != "" && subtle.ConstantTimeCompare([]byte(token), []byte(p.Token)) != 1 {
 		return textResponse(http.StatusUnauthorized, "the token in KUBECONFIG is required")
 	}
-	info, err := Resolver.NewRequestInfo(x.Request)
+	info, err := Parse(x.Request)
 	if err != nil {
 		return textResponse(http.StatusBadRequest, err.Error())
 	}
@@ -142,9 +151,7 @@ func (q *request) upstream() *upstream.Request {
 			return out
 		}
 	}
-	if out.Subject = q.kind; info.Resource == "namespaces" && info.Verb != "list" { // RequestInfo puts a Namespace into itself
-		out.Name = "/" + name
-	} else if info.Verb != "list" {
+	if out.Subject = q.kind; info.Verb != "list" {
 		out.Name = info.Namespace + "/" + name
 	}
 	return out
@@ -166,7 +173,8 @@ func (q *request) operation() string {
 
 // authorize returns nil if RBAC permits a request that the proxy serves itself.
 func (p *Proxy) authorize(q *request) *response {
-	err := p.Upstream.Authorize(q.user, q.info)
+	info, _ := resolver.NewRequestInfo(q.Request) // see Parse
+	err := p.Upstream.Authorize(q.user, info)
 	if err == nil {
 		return nil
 	}

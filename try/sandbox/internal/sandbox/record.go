@@ -103,7 +103,7 @@ func (c *recorder) handler(server *apiserver.Server) http.HandlerFunc {
 			http.Error(w, "the token in KUBECONFIG is required", http.StatusUnauthorized)
 			return
 		}
-		info, err := proxy.Resolver.NewRequestInfo(in)
+		info, err := proxy.Parse(in)
 		body, readErr := io.ReadAll(in.Body)
 		if err = cmp.Or(err, readErr); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
@@ -183,12 +183,8 @@ func (s *sandbox) listAsSteps(kind schema.GroupKind, info *request.RequestInfo) 
 	if err != nil {
 		return nil
 	}
-	namespace := info.Namespace
-	if info.Resource == "namespaces" { // RequestInfo puts a Namespace into itself
-		namespace = ""
-	}
 	var list unstructured.UnstructuredList
-	_, body, _ := s.upstream.Admin(http.MethodGet, apiserver.PathOf(mapping.Resource, namespace, "", ""), "", nil)
+	_, body, _ := s.upstream.Admin(http.MethodGet, apiserver.PathOf(mapping.Resource, info.Namespace, "", ""), "", nil)
 	list.UnmarshalJSON(body)
 	all := map[string]*unstructured.Unstructured{}
 	for _, o := range list.Items {
