@@ -126,6 +126,7 @@ absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
     base::Warn(WithSecretsOf(*running, environment).Redact(line));
   };
   if (options_.sample) {  // An equal part of what the earlier workloads have left.
+    settings.sample_offset = tested_;
     const size_t left = project_.workloads().size() - tested_++;
     settings.sample = (sample_left_ + left - 1) / left;
   }

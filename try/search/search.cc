@@ -292,8 +292,9 @@ void Search::CheckDeterminism() {
 // Queues this shard's part of the plan or of its sample, and describes it unless it is empty.
 std::string Search::Select(const Plan& plan) {
   plan_size_ = plan.first().size();
+  const uint32_t seed = campaign().seed() + options_.sample_offset;
   std::vector<PlannedRun> runs =
-      Interleave(plan.first(), options_.sample ? std::optional(campaign().seed()) : std::nullopt);
+      Interleave(plan.first(), options_.sample ? std::optional(seed) : std::nullopt);
   runs.resize(std::min(runs.size(), options_.sample.value_or(runs.size())));
   // Dealing the runs out by kind gives each shard its part of the slow and the fast ones.
   std::vector<uint32_t> by_kind(runs.size()), shards(runs.size());

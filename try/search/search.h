@@ -34,6 +34,7 @@ struct SearchOptions {
   WorkerPoolOptions pool;  // Its OpenRequest has the campaign.
   ShardOptions shard = {};
   std::optional<size_t> sample = {};  // The number of planned runs to execute, at most.
+  uint32_t sample_offset = 0;  // Added to its seed, so that similar workloads draw different runs.
   // Receives a line with the plan, and one for each new bug.
   std::function<void(const std::string&)> announce = [](const std::string&) {};
   // Called before each run of the search. Once it returns true, the remaining runs are untested.

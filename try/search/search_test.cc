@@ -282,15 +282,17 @@ TEST_F(SearchTest, RestartsAfterAShutdownEvenIfNoCrashIsSelected) {
 }
 
 TEST_F(SearchTest, ASampleDependsOnlyOnItsSeed) {
-  const auto sample = [&](uint32_t seed) {
+  const auto sample = [&](uint32_t seed, uint32_t offset = 0) {
     SearchOptions options = Options("many", 1);
     options.sample = 4;
+    options.sample_offset = offset;
     CampaignIn(options).set_seed(seed);
     EXPECT_EQ(Explore(options).results().size(), 1u + 4u);
     return search_->planned();
   };
   EXPECT_EQ(sample(1), sample(1));
   EXPECT_NE(sample(1), sample(2));
+  EXPECT_NE(sample(1), sample(1, /*offset=*/1));
 }
 
 TEST_F(SearchTest, FindsARaceWithoutAnotherFault) {
