@@ -114,7 +114,7 @@ std::string WorkloadsText(const Survey& survey, const Attempt& best) {
     return text +
            "  # Uncertain: no sample was found; write one.\n  basic:\n    sample: sample.yaml\n";
   if (!best.problem.empty()) {
-    text += "  # Uncertain: no reference run has worked with this sample.\n";
+    text += "  # Uncertain: this sample is not verified.\n";
   } else if (best.children == 0) {
     absl::StrAppend(&text, "  # Uncertain: the sample owns no object, and the controller makes ",
                     reports::Plural(best.changes, "change"), ".\n");

@@ -597,7 +597,7 @@ class VerifiedInitTest(RealTestCase):
         self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["task"])
         self.write({"deploy/all.yaml": files["deploy/all.yaml"].replace("random-name", "--help")})
         self.assertEqual(self.stopgap(3, "init", "--force").count("trying"), 1)
-        self.assertIn("# Uncertain: no reference run has worked", self.read())
+        self.assertIn("# Uncertain: this sample is not verified", self.read())
 
     def test_passes_over_a_bundle_that_does_not_start_and_redacts_its_output(self):
         bundle = CRD + "---\n" + OPERATOR.replace("/manager", "sh")

@@ -196,7 +196,7 @@ void AddRestrictions(const Search& search, reports::Result& result) {
     campaign.set_planned_runs(search.plan_size());
   }
   if (const auto& kinds = search.campaign().faults(); !kinds.empty())
-    campaign.add_limits("only the faults " + absl::StrJoin(kinds, ", "));
+    campaign.add_limits("faults limited to " + absl::StrJoin(kinds, ", "));
   if (!search.opened().isolated() && WorksAsLeader(search.reference()))
     campaign.add_limits("a paused leader cannot be tested on the host's network");
   if (search.opened().virtual_clock() && !search.nondeterminism().empty()) {
