@@ -173,8 +173,11 @@ func (q *request) operation() string {
 
 // authorize returns nil if RBAC permits a request that the proxy serves itself.
 func (p *Proxy) authorize(q *request) *response {
-	info, _ := resolver.NewRequestInfo(q.Request) // see Parse
-	err := p.Upstream.Authorize(q.user, info)
+	info := *q.info
+	if info.APIGroup == "" && info.Resource == "namespaces" && info.Verb == "get" { // see Parse
+		info.Namespace = info.Name
+	}
+	err := p.Upstream.Authorize(q.user, &info)
 	if err == nil {
 		return nil
 	}
