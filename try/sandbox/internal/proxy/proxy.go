@@ -173,11 +173,7 @@ func (q *request) operation() string {
 
 // authorize returns nil if RBAC permits a request that the proxy serves itself.
 func (p *Proxy) authorize(q *request) *response {
-	info := *q.info
-	if info.APIGroup == "" && info.Resource == "namespaces" && info.Verb == "get" { // see Parse
-		info.Namespace = info.Name
-	}
-	err := p.Upstream.Authorize(q.user, &info)
+	err := p.Upstream.Authorize(q.user, q.info)
 	if err == nil {
 		return nil
 	}
