@@ -330,6 +330,26 @@ class InstallTest(ScriptTestCase):
         self.assertTrue(install.endswith(" g++ libssl-dev"), install)
         self.assertNotIn("chatter", run.out)
 
+    def test_waits_for_each_lock_of_apt(self):
+        self.add_fake("sleep", "")
+        self.add_fake("apt-get", 'mkdir "$LOG/$1-was-locked" 2>/dev/null &&\n'
+                                 '  echo "E: Could not get lock /$1." >&2 && exit 100\n' + APT_GET)
+        self.write("missing", "g++\n")
+        run = self.run_script("tools/install", "build")
+        self.assertEqual((run.returncode, self.calls("missing")), (0, []), run.err)
+        self.assertRegex(run.err, r"waiting .* lock /update.\n.*waiting .* lock /install.\n$")
+
+    def test_shows_an_error_of_apt_and_repeats_only_for_a_lock(self):
+        self.add_fake("sleep", "")
+        self.write("missing", "g++\n")
+        for error, tries in (("E: Could not get lock /lock.", 300), ("E: Failed to fetch", 1)):
+            with self.subTest(error):
+                self.write("apt-get", "")
+                self.add_fake("apt-get", f'echo "$1" >>"$LOG/apt-get"\necho "{error}"\nexit 100\n')
+                run = self.run_script("tools/install", "build")
+                self.assertEqual((run.returncode, self.calls("apt-get")), (2, ["update"] * tries))
+                self.assertIn(error, run.err)
+
     def test_build_needs_no_test_packages(self):
         self.write("missing", "libgtest-dev\n")
         self.run_script("stopgap")
@@ -337,7 +357,7 @@ class InstallTest(ScriptTestCase):
 
     def test_uses_sudo_only_for_apt(self):
         self.add_fake("id", "echo 1000\n")
-        self.add_fake("sudo", '[[ $1 == --* ]] && exit\necho "$3 $4" >>"$LOG/sudo"\nexec "$@"\n')
+        self.add_fake("sudo", '[[ $1 == --* ]] && exit\necho "$4 $5" >>"$LOG/sudo"\nexec "$@"\n')
         self.write("missing", "g++\n")
         self.assertEqual(self.run_script("stopgap").returncode, 7)
         self.assertEqual(self.calls("sudo"), ["apt-get update", "apt-get install"])
