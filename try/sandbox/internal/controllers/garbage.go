@@ -103,10 +103,7 @@ func findOwner(w *state, o *object, reference any) (owner *object, known bool) {
 	} else if namespace == "" {
 		return nil, false
 	}
-	owner = w.find(kind, namespace, text(reference, "name"))
-	if owner == nil {
-		owner = w.findHidden(namespace, text(reference, "uid"))
-	}
+	owner = w.findStored(kind, namespace, text(reference, "name"))
 	if owner != nil && owner.uid != text(reference, "uid") {
 		owner = nil
 	}

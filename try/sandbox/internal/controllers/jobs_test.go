@@ -69,6 +69,19 @@ func TestAFinishedJobGoesWhenItsTimeIsOver(t *testing.T) {
 	}
 }
 
+func TestAJobDoesNotReuseTheNameOfAHiddenPod(t *testing.T) {
+	s := newStore(t, jobWith("completions: 1", "Never"))
+	s.settle()
+	taken := s.keys("Pod/")[0]
+	pod := &unstructured.Unstructured{Object: s.objects[taken]}
+	s = newStore(t, jobWith("completions: 1", "Never"))
+	s.options.Hidden = func() []*unstructured.Unstructured { return []*unstructured.Unstructured{pod} }
+	s.settle()
+	if pods := s.keys("Pod/"); len(pods) != 1 || pods[0] == taken {
+		t.Error(pods)
+	}
+}
+
 func TestAJobIsLostOnRequest(t *testing.T) {
 	s := newStore(t, jobWith("completions: 1", "Never"))
 	s.options.JobLost = func(job *unstructured.Unstructured) bool { return strings.HasPrefix(job.GetName(), "once") }

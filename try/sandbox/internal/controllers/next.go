@@ -74,7 +74,8 @@ type Options struct {
 	// Disabled holds the names of the controllers that do nothing; see Select.
 	Disabled map[string]bool
 
-	// Hidden, if not nil, returns further stored objects. They only count as owners.
+	// Hidden, if not nil, returns further stored objects. They count as owners and occupy their
+	// names, but no controller acts on them.
 	Hidden func() []*unstructured.Unstructured
 
 	// Kinds lists the served custom kinds; see KindsOf. Without it, the garbage collector assumes

@@ -110,10 +110,14 @@ func (w *state) find(kind schema.GroupKind, namespace, name string) *object {
 	return w.places[place{kind, namespace, name}]
 }
 
-func (w *state) findHidden(namespace, uid string) *object {
+// findStored is like find, but also searches the hidden objects.
+func (w *state) findStored(kind schema.GroupKind, namespace, name string) *object {
+	if o := w.find(kind, namespace, name); o != nil {
+		return o
+	}
 	if w.options.Hidden != nil {
 		for _, o := range w.options.Hidden() {
-			if string(o.GetUID()) == uid && o.GetNamespace() == namespace {
+			if o.GetName() == name && o.GetNamespace() == namespace && o.GroupVersionKind().GroupKind() == kind {
 				return newObject(o)
 			}
 		}

@@ -50,7 +50,7 @@ func (w *state) freeName(kind schema.GroupKind, namespace, prefix string) string
 	prefix = prefix[:min(len(prefix), 58)] // like the API server: 63 characters including the suffix
 	for n := 0; ; n++ {
 		digits := hash(fmt.Sprint(prefix, n)) + "bcdfg"
-		if name := prefix + digits[:5]; w.find(kind, namespace, name) == nil {
+		if name := prefix + digits[:5]; w.findStored(kind, namespace, name) == nil {
 			return name
 		}
 	}

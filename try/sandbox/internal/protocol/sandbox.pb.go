@@ -3252,7 +3252,7 @@ func (x *ControlRequest_Start) GetHoldRequests() bool {
 type ControlRequest_Cluster struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Controllers   []string               `protobuf:"bytes,1,rep,name=controllers,proto3" json:"controllers,omitempty"`        // Names as in Campaign.disable_controller.
-	Frozen        []string               `protobuf:"bytes,2,rep,name=frozen,proto3" json:"frozen,omitempty"`                  // UIDs of objects that count only as owners.
+	Frozen        []string               `protobuf:"bytes,2,rep,name=frozen,proto3" json:"frozen,omitempty"`                  // UIDs of objects on which no controller acts.
 	PodStub       string                 `protobuf:"bytes,3,opt,name=pod_stub,json=podStub,proto3" json:"pod_stub,omitempty"` // Ends each running Pod. If empty, Pods keep running.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
