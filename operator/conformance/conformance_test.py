@@ -124,6 +124,12 @@ class ConformanceTest(unittest.TestCase):
                       "--schedule-dir", saved)
         self.assert_ends(self.live.replay(next(saved.glob("*.schedule"))), 0, AGREES)
 
+    def test_a_resource_with_every_optional_field_agrees(self):
+        saved = self.live.directory / "full"
+        self.live.run("witness", "migration-full-spec-from-start", "phase Verifying",
+                      "--schedule-dir", saved)
+        self.assert_ends(self.live.replay(next(saved.glob("*.schedule"))), 0, AGREES)
+
     def test_a_manager_that_may_not_read_logs_diverges(self):
         source = self.live.directory / "source"
         shutil.copytree(TREE / "operator/config", source / "operator/config")

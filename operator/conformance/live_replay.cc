@@ -1,5 +1,6 @@
 #include "operator/conformance/live_replay.h"
 
+#include <map>
 #include <memory>
 #include <set>
 #include <variant>
@@ -90,8 +91,11 @@ class Replayer {
 
   // The simulator has no Secrets. These are the ones that model/scenarios/setup.cc refers to.
   absl::Status AddSecrets(const std::string& namespace_, const sim::Database& database) {
-    const Json data = {{"dsn", "postgresql://postgres@/postgres"}, {"scratch", "unused"}};
-    for (const std::string& name : {database.secret, std::string("scratch-database")}) {
+    const std::map<std::string, Json> secrets = {
+        {database.secret, {{"dsn", "postgresql://postgres@/postgres"}}},
+        {"scratch-database", {{"scratch", "unused"}}},
+        {"registry-account", {{".dockerconfigjson", "{}"}}}};
+    for (const auto& [name, data] : secrets) {
       RETURN_IF_ERROR(
           mirror_.AddFixture(absl::StrCat("/api/v1/namespaces/", namespace_, "/secrets"),
                              {{"kind", "Secret"},
