@@ -28,7 +28,7 @@ absl::StatusOr<protocol::Response> Cluster::Exchange(const protocol::Request& re
       return *std::move(response);
     }
     if (!client_.IsAlive()) {
-      return absl::UnavailableError("the sandbox has exited: " + client_.LastLogLine());
+      return absl::UnavailableError("the sandbox has exited: " + client_.ExitReason());
     }
     pollfd readable = {.fd = client_.fd(), .events = POLLIN, .revents = 0};
     if (poll(&readable, 1, -1) < 0) return absl::UnavailableError("interrupted");

@@ -35,6 +35,7 @@ Pipe NewPipe() {
 
 SandboxClient::SandboxClient(const std::vector<std::string>& command, const std::string& log)
     : log_(log) {
+  if (std::ifstream earlier(log, std::ios::ate); earlier) log_start_ = earlier.tellg();
   // Writing to a dead sandbox must not terminate this process.
   signal(SIGPIPE, SIG_IGN);
   const Pipe in = NewPipe();
@@ -115,10 +116,12 @@ std::optional<protocol::Response> SandboxClient::Next() {
   }
 }
 
-std::string SandboxClient::LastLogLine() const {
+std::string SandboxClient::ExitReason() const {
   std::ifstream stream(log_);
+  stream.seekg(log_start_);
   std::string last = not_started_;
   for (std::string line; std::getline(stream, line);) {
+    if (line.starts_with("panic: ") || line.starts_with("fatal error: ")) return line;
     if (!line.empty()) last = std::move(line);
   }
   return last;

@@ -8,6 +8,7 @@
 
 #include <sys/types.h>
 
+#include <ios>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,7 +20,7 @@ namespace try_ {
 class SandboxClient {
  public:
   // Starts `command` and appends its standard error to the file `log`. On failure, IsAlive returns
-  // false and LastLogLine returns the reason.
+  // false and ExitReason returns the reason.
   SandboxClient(const std::vector<std::string>& command, const std::string& log);
   // Closes the sandbox's input, and kills it after five seconds without output if it has not
   // exited. Its child processes end with it.
@@ -42,8 +43,9 @@ class SandboxClient {
   // Returns the descriptor to poll before Receive, or -1 if the sandbox has exited.
   int fd() const { return out_; }
 
-  // Returns the last nonempty line of the log, for use in error messages.
-  std::string LastLogLine() const;
+  // Returns one line for an error message: the first line of Go's crash report, if this sandbox
+  // wrote one, and otherwise its last nonempty line.
+  std::string ExitReason() const;
 
  private:
   void CloseInput();
@@ -54,6 +56,7 @@ class SandboxClient {
   int out_ = -1;  // Its standard output.
   std::string received_;
   std::string log_;
+  std::streamoff log_start_ = 0;  // In bytes. Earlier sandboxes may have written to the same file.
   std::string not_started_;
 };
 

@@ -205,7 +205,7 @@ absl::StatusOr<std::vector<protocol::Response>> WorkerPool::Receive(SandboxClien
     responses.push_back(*response);
   }
   if (sandbox.IsAlive()) return responses;
-  return absl::UnavailableError("the sandbox exited: " + sandbox.LastLogLine());
+  return absl::UnavailableError("the sandbox exited: " + sandbox.ExitReason());
 }
 
 absl::StatusOr<protocol::Paused> WorkerPool::AwaitPaused(SandboxClient& sandbox) const {
@@ -310,7 +310,7 @@ void WorkerPool::Poll() {
     while (const auto response = worker.sandbox->Next()) Handle(worker, *response);
     const bool busy = worker.job != nullptr || !worker.is_open;
     if (!worker.sandbox->IsAlive()) {
-      Replace(worker, absl::StrCat("the sandbox exited: ", worker.sandbox->LastLogLine()));
+      Replace(worker, absl::StrCat("the sandbox exited: ", worker.sandbox->ExitReason()));
     } else if (busy && NowMs() > worker.deadline_ms) {
       Replace(worker, "the sandbox did not respond");
     }
