@@ -153,13 +153,7 @@ class PageTest(unittest.TestCase):
         urls = {one["params"]["request"]["url"].partition("#")[0] for one in asked
                 if one["method"] == "Network.requestWillBeSent"}
         self.assertEqual({url for url in urls if not url.startswith("file://")}, set())
-        # Other tests compete for the CPU, so the fastest of three loads counts.
-        times = []
-        for _ in range(3):
-            self.browser.refresh()
-            times.append(self.browser.execute_script(
-                "return performance.timing.domComplete - performance.timing.navigationStart"))
-        self.assertLess(min(times), 1000)
+        self.assertLess(browser.load_cpu_seconds(self.browser), 1)
 
     def test_keys_choose_a_step_and_the_address_names_it(self):
         self.browser.execute_script("location.hash = '#cause-1/step-0'")

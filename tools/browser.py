@@ -26,6 +26,18 @@ def page_width(browser, width):
     return browser.execute_script("return document.documentElement.scrollWidth")
 
 
+def load_cpu_seconds(browser):
+    """Reloads the page, and returns the CPU time of its main thread: parsing, scripts and layout.
+
+    Unlike the elapsed time, this does not depend on what else the machine runs.
+    """
+    browser.execute_cdp_cmd("Performance.enable", {"timeDomain": "threadTicks"})
+    browser.refresh()
+    metrics = browser.execute_cdp_cmd("Performance.getMetrics", {})["metrics"]
+    browser.execute_cdp_cmd("Performance.disable", {})
+    return next(one["value"] for one in metrics if one["name"] == "TaskDuration")
+
+
 def matrix_cell(browser, write, fault):
     """Returns the button in a cell of the matrix."""
     return browser.find_element("css selector", f'#matrix [aria-label^="{write}, {fault}:"]')
