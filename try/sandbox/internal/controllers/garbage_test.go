@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
@@ -79,5 +80,18 @@ metadata: {name: grandchild, namespace: a, ownerReferences: [{apiVersion: v1, ki
 				t.Errorf("the last act is %q", last)
 			}
 		})
+	}
+}
+
+// An owner that the store does not list still keeps its dependents, if its UID matches.
+func TestKeepsObjectsWithHiddenOwners(t *testing.T) {
+	owner := &unstructured.Unstructured{Object: fields{"apiVersion": "v1", "kind": "Secret", "metadata": fields{"name": "root", "namespace": "a", "uid": "hidden"}}}
+	for uid, want := range map[string]int{"hidden": 1, "other": 0} {
+		s := newStore(t, owned("child", "a", "{apiVersion: v1, kind: Secret, name: root, uid: "+uid+"}"))
+		s.options.Hidden = func() []*unstructured.Unstructured { return []*unstructured.Unstructured{owner} }
+		s.settle()
+		if got := len(s.keys("ConfigMap/")); got != want {
+			t.Errorf("owner UID %q: %d dependents remain, want %d", uid, got, want)
+		}
 	}
 }
