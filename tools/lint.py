@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks forbidden APIs, include direction, terminology, documentation links and formatting, and
-runs ShellCheck and Ruff.
+"""Checks forbidden APIs, include direction, documentation links and formatting, and runs
+ShellCheck and Ruff.
 
     tools/lint.py           prints each finding as `file:line: message`; exits with 1 if any
 
@@ -15,7 +15,6 @@ import os
 import re
 import subprocess
 import sys
-import tomllib
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
@@ -45,9 +44,6 @@ SIMULATION = ("engine", "examples", "lifecycle", "model", "sim", "reports/gate",
 DIRECTORIES = tuple(dict.fromkeys(directory.split("/")[0] for directory in ALLOWED_INCLUDES))
 # Bazel runs a symlink to this file; resolve it to find the source tree.
 TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
-RETIRED_TERMS = os.path.join(TREE, "tools/retired_terms.toml")
-# These files have to quote retired terms.
-QUOTES_RETIRED_TERMS = ("CHANGELOG.md", "tools/retired_terms.toml")
 COLUMNS = 100
 # File types without a column limit.
 UNWRAPPED = (".go", ".html", ".js", ".schedule", ".yaml", ".yml")
@@ -258,24 +254,6 @@ def include_direction(files):
                               f"{match[1]}: {directory}/ may include only {', '.join(allowed)}")
 
 
-def retired_terms(files):
-    """No path or line uses a term from retired_terms.toml, even as part of an identifier."""
-    with open(RETIRED_TERMS, "rb") as toml:
-        replacements = tomllib.load(toml)
-    retired = re.compile(rf" ({'|'.join(replacements)})(?= )")
-    word = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+")
-    for file in files:
-        if file.path in QUOTES_RETIRED_TERMS:
-            continue
-        for index, text in ((0, file.path), *enumerate(file.lines)):
-            words = " ".join(word.findall(text.replace("\\n", " "))).lower()
-            for match in retired.finditer(f" {words} "):
-                if not file.suppresses(index, "retired-term"):
-                    instead = next(new for old, new in replacements.items()
-                                   if re.fullmatch(old, match[1]))
-                    yield Finding(file.path, index + 1, f'"{match[1]}" is retired; use {instead}')
-
-
 def api_server_is_generic(files):
     """The simulated API server contains no Ptah-specific code."""
     for file in files:
@@ -454,8 +432,7 @@ def ruff(files, root):
 
 PROGRAMS = (formatting, shellcheck, ruff)
 LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string_pointer_members,
-          include_direction, api_server_is_generic, checks_are_independent,
-          retired_terms, tests_are_built,
+          include_direction, api_server_is_generic, checks_are_independent, tests_are_built,
           unique_test_names, enumerators_are_names, names_exist,
           links_resolve, properties_are_checked_in_one_file)
 

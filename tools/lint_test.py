@@ -199,20 +199,5 @@ class ProgramsTest(unittest.TestCase):
                 self.assertEqual(self.findings(program, path, good), [])
 
 
-class RetiredTermsTest(unittest.TestCase):
-    TERM = "harm"  # NOLINT(retired-term)
-
-    def test_a_term_is_found_in_prose_identifiers_and_paths(self):
-        term = self.TERM
-        for file in (("README.md", f"Two {term}s."), ("sim/a.cc", f"int k{term.title()}Max;"),
-                     ("try/a.go", f"MAX_{term.upper()} := 1"), (f"sim/{term}.cc", ""),
-                     ("cli/a.cc", f'"one\\n{term}"')):
-            self.assertEqual(broken_rules(file), ["retired_terms"], file)
-
-    def test_longer_words_and_the_changelog_are_accepted(self):
-        self.assertEqual(broken_rules(("README.md", "A harmless charm.")), [])
-        self.assertEqual(broken_rules(("CHANGELOG.md", self.TERM)), [])
-
-
 if __name__ == "__main__":
     cases.main()

@@ -26,7 +26,7 @@ constexpr char kMigrationGates[] = "lifecycle/migration/gates_test.cc";
 constexpr char kCensus[] = "lifecycle/dispatch/census_test.cc";
 constexpr char kFence[] = "lifecycle/dispatch/fence_test.cc";
 
-// The name of an upstream test. NOLINT(retired-term)
+// The name of an upstream test.
 constexpr char kUnlistedNamespaceTest[] = "TestAnUnlistedNamespaceIsRefusedAndBlocksNobody";
 
 constexpr char kCensusPlace[] =

@@ -287,7 +287,6 @@ TEST(GuaranteesTest, EveryProofThatThePageNamesHasItsCounterpart) {
                        "TestMigrationBlocksOnAContestedRealmWithoutDispatchingAJob",
                        "TestSchemaRefusesARealmThatDoesNotAdmitItsNamespace",
                        "TestMigrationRefusesARealmThatDoesNotAdmitItsNamespace",
-                       // The name of an upstream test. NOLINT(retired-term)
                        "TestAnUnlistedNamespaceIsRefusedAndBlocksNobody",
                        "TestAKeyWrittenInAnotherNamespaceContestsNothing",
                        "TestAGrantLiftsARefusalAtItsDeadline",

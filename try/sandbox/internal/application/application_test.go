@@ -63,7 +63,6 @@ func TestNamesResolveAsInACluster(t *testing.T) {
 		{dnsmessage.TypePTR, "2.0.128.10.in-addr.arpa.", "db-1.shop.pod.cluster.local."},
 		{dnsmessage.TypePTR, "3.0.128.10.in-addr.arpa.", missing},
 	} {
-		// The terms of RFC 1035. NOLINT(retired-term)
 		m := dnsmessage.Message{Questions: []dnsmessage.Question{{Name: dnsmessage.MustNewName(test.name), Type: test.kind, Class: dnsmessage.ClassINET}}}
 		query, _ := m.Pack()
 		if err := m.Unpack((&Router{resolved: map[string]bool{}, table: network}).respond(nil, query)); err != nil {
@@ -73,7 +72,7 @@ func TestNamesResolveAsInACluster(t *testing.T) {
 		if m.RCode == dnsmessage.RCodeNameError {
 			got = append(got, missing)
 		}
-		for _, record := range m.Answers { // NOLINT(retired-term)
+		for _, record := range m.Answers {
 			switch body := record.Body.(type) {
 			case *dnsmessage.AResource:
 				got = append(got, netip.AddrFrom4(body.A).String())

@@ -29,20 +29,19 @@ func ResolvConf(namespace string) string {
 // respond returns the response to a DNS query, or nothing if it is malformed. It forwards no query.
 func (r *Router) respond(network *isolate.Network, query []byte) []byte {
 	var m dnsmessage.Message
-	asked, records := &m.Questions, &m.Answers // the terms of RFC 1035. NOLINT(retired-term)
-	if m.Unpack(query) != nil || len(*asked) != 1 {
+	if m.Unpack(query) != nil || len(m.Questions) != 1 {
 		return nil
 	}
-	wanted := (*asked)[0]
+	wanted := m.Questions[0]
 	name := strings.ToLower(wanted.Name.String())
-	*records, m.Authorities, m.Additionals = nil, nil, nil
+	m.Answers, m.Authorities, m.Additionals = nil, nil, nil
 	m.Header = dnsmessage.Header{
 		ID: m.ID, Response: true, Authoritative: true, RecursionDesired: m.RecursionDesired, RecursionAvailable: true,
 		RCode: dnsmessage.RCodeNameError,
 	}
 	add := func(kind dnsmessage.Type, body dnsmessage.ResourceBody) {
 		if m.RCode = dnsmessage.RCodeSuccess; wanted.Type == kind {
-			*records = append(*records, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: wanted.Name, Class: dnsmessage.ClassINET}, Body: body})
+			m.Answers = append(m.Answers, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: wanted.Name, Class: dnsmessage.ClassINET}, Body: body})
 		}
 	}
 	for _, address := range r.resolve(network, name) {
@@ -56,7 +55,7 @@ func (r *Router) respond(network *isolate.Network, query []byte) []byte {
 		}
 	}
 	if wanted.Type == dnsmessage.TypeA {
-		r.resolved[name] = r.resolved[name] || len(*records) > 0
+		r.resolved[name] = r.resolved[name] || len(m.Answers) > 0
 	}
 	response, _ := m.Pack()
 	return response
