@@ -1,9 +1,19 @@
 #!/usr/bin/env python3
 """Measures the share of mechanically generated lifecycle bugs that violate a property.
 
-Draws a random sample of mutants, builds them all into one copy of the tree, and runs each in the
-scenarios that it affects. Prints the score and the survivors as Markdown. See
-docs/gate/mutation-score.md.
+Draws a random sample of the mutants of tools/mutation_sites.py, and builds them all into one copy
+of the tree, each behind a run-time switch. Each scenario runs once without a mutant, to find the
+mutants that would affect it. Each mutant then runs in those scenarios, up to its first violation.
+Only `--effort 0` adds the gate's extra crash to their fault bounds.
+
+Prints the score with and without the what-if scripts, and the mutants that violate no property:
+
+  crash, set-up failure, missed goal   the gate fails, but names no property
+  effort limit     affected scenarios remained, so the score is a lower bound
+  undetected       every affected scenario passes
+  no effect seen   a value changes, but no call of a rerun pass does
+  not reached      no value changes in any scenario
+  equivalent       listed in tools/equivalent_mutants.toml, and left out of the score
 
 Exit codes: 0 the score is at least --score-min; 1 it is lower; 2 bad input, or the build or an
 unmutated run failed.

@@ -2,7 +2,15 @@
 
 The scanner works on clang-formatted text rather than a syntax tree, so that it also sees the
 arguments of macros. It knows no types; the compiler rejects the few mutants that are ill-formed.
-docs/gate/mutation-score.md describes the operators.
+
+A mutant makes one of these changes to a function's body:
+
+  negate            negates one operand of a condition
+  drop a condition  removes one operand of && or ||, or makes a lone condition false
+  drop a call       removes a call or an assignment
+  ignore an error   turns an error into success
+  swap a constant   uses the next enumerator or named string, the other boolean, or the next number
+  swap a field      reads the next field of the same message and type
 """
 
 import collections

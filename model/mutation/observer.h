@@ -2,7 +2,7 @@
 //
 // The state is global, because instrumented code reaches it through mutation::Infects.
 //
-// See: docs/gate/mutation-score.md; Just, Ernst and Fraser, "Efficient mutation analysis by
+// See: tools/mutation_score.py; Just, Ernst and Fraser, "Efficient mutation analysis by
 // propagating and partitioning infected execution states" (2014).
 
 #ifndef MODEL_MUTATION_OBSERVER_H_
