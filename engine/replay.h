@@ -25,8 +25,8 @@ namespace engine {
 
 struct ReplayOptions {
   size_t entries_max = SIZE_MAX;  // Maximum number of entries to replay.
-  // Skip entries that do not match instead of stopping. Shrinking uses this to drop the steps that
-  // depended on a removed one.
+  // Skip entries that do not match instead of stopping. This finds out whether a violation
+  // remains after a change to the code has removed some of the steps.
   bool skip_misfits = false;
 };
 

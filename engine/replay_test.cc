@@ -1,4 +1,4 @@
-// Tests replaying, divergence messages and shrinking.
+// Tests replaying and divergence messages.
 #include "engine/replay.h"
 
 #include <optional>
@@ -8,10 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/drawn_graph.h"
 #include "engine/explorer.h"
-#include "engine/minimise.h"
 #include "gtest/gtest.h"
-#include "rapidcheck.h"
-#include "rapidcheck/gtest.h"
 
 namespace engine {
 namespace {
@@ -178,105 +175,6 @@ TEST(ReplayDeathTest, RefusesASystemWithTwoStepsOfOneName) {
   Path path;
   path.entries.push_back({"to b", {}, {}, {}});
   EXPECT_DEATH(Replay(graph, path), "two steps of one state are called \"to b\"");
-}
-
-// A counter that steps add to, in any order and number: bad from `limit` on.
-struct Adder {
-  using State = uint64_t;
-  struct Step {
-    StepTraits traits;
-    uint64_t add = 0;
-  };
-  uint64_t limit = 10;
-
-  std::vector<State> Initial() { return {0}; }
-  Key128 Key(const State& state) { return {1, state}; }
-  void Steps(const State&, std::vector<Step>& steps) {
-    for (uint64_t add : {0, 1, 3}) steps.push_back({{}, add});
-  }
-  std::string Label(const State&, const Step& step) { return absl::StrCat("add ", step.add); }
-  std::optional<State> Execute(const State& state, const Step& step, StepRun<State>& run) {
-    const uint64_t twice = run.Choose(2, 1, [](uint32_t) { return ChoiceText{"once", "twice"}; });
-    run.CrashPoint({}, [&] { return state; }, [] { return std::string("stop"); });
-    return state + step.add * (1 + twice);
-  }
-  StateStatus Check(const State& state, Visit& visit) {
-    if (state >= limit) visit.Violate(0, [] { return std::string("too much"); });
-    return StateStatus::kOpen;
-  }
-  size_t PropertyCount() { return 1; }
-  size_t GoalCount() { return 0; }
-};
-
-bool IsBad(const Replayed<uint64_t>& replayed) { return replayed.Breaks(0); }
-
-TEST(MinimiseTest, DropsUnnecessaryStepsAndFaults) {
-  Adder adder;
-  const Choice twice{0, "once", 1, 2, "twice"};
-  Path path;
-  for (int i = 0; i < 4; ++i) {
-    path.entries.push_back({"add 0", {twice}, {}, {}});
-    path.entries.push_back({"add 3", {twice}, {1, "stop"}, {}});
-    path.entries.push_back({"add 3", {}, {}, {}});
-  }
-  path.entries.push_back({"add 1", {}, {}, {}});
-  path.entries.push_back({"add 3", {}, {}, {}});
-  const Path minimal = Minimise<Adder>(adder, path, IsBad);
-  EXPECT_EQ(minimal.entries.size(), 4u);
-  for (const PathEntry& entry : minimal.entries) {
-    EXPECT_TRUE(entry.choices.empty());
-    EXPECT_EQ(entry.crash_point, CrashPoint{});
-  }
-  EXPECT_EQ(Replay(adder, minimal).path(), minimal);
-}
-
-TEST(MinimiseTest, DropsDependentEntries) {
-  DrawnGraph graph;
-  graph.Edge("start", "detour").Edge("detour", "start").Edge("start", "bad").Break("bad", 0);
-  Path path;
-  for (const char* step : {"to detour", "to start", "to bad"}) {
-    path.entries.push_back({step, {}, {}, {}});
-  }
-  const Path minimal = Minimise<DrawnGraph>(
-      graph, path, [](const Replayed<State>& replayed) { return replayed.Breaks(0); });
-  ASSERT_EQ(minimal.entries.size(), 1u);
-  EXPECT_EQ(minimal.entries[0].step, "to bad");
-}
-
-TEST(MinimiseTest, LeavesAPathWithoutTheProblemAsItIs) {
-  Adder adder;
-  Path path;
-  path.entries.push_back({"add 1", {}, {}, {}});
-  EXPECT_EQ(Minimise<Adder>(adder, path, IsBad), path);
-}
-
-TEST(MinimiseTest, ExplorerPathsAreAlreadyMinimal) {
-  Adder adder;
-  for (uint64_t limit : {1u, 4u, 11u}) {
-    adder.limit = limit;
-    Explorer explorer(adder, {.faults_max = 2, .stop_at_first = true});
-    const Exploration result = explorer.Explore();
-    const Path path = explorer.PathTo(*result.properties[0].first);
-    EXPECT_EQ(path.entries.size(), (limit + 2) / 3);
-    EXPECT_EQ(Minimise<Adder>(adder, path, IsBad), path);
-  }
-}
-
-RC_GTEST_PROP(MinimiseTest, PreservesTheProblemAndIsIdempotent,
-              (const std::vector<uint8_t>& bytes)) {
-  Adder adder;
-  Path path;
-  for (uint8_t byte : bytes) {
-    PathEntry entry{absl::StrCat("add ", byte % 2 == 0 ? 1 : 3), {}, {}, {}};
-    if (byte & 2) entry.choices = {{0, "once", 1, 2, "twice"}};
-    if (byte & 4) entry.crash_point = {1, "stop"};
-    path.entries.push_back(entry);
-  }
-  RC_PRE(IsBad(Replay(adder, path)));
-  const Path minimal = Minimise<Adder>(adder, path, IsBad);
-  RC_ASSERT(IsBad(Replay(adder, minimal)));
-  RC_ASSERT(minimal.entries.size() <= path.entries.size());
-  RC_ASSERT(Minimise<Adder>(adder, minimal, IsBad) == minimal);
 }
 
 }  // namespace
