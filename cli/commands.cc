@@ -27,7 +27,7 @@ namespace {
 absl::StatusOr<int> ReplayTrySchedule(const gate::ReplayOptions& replay,
                                       const engine::ScheduleFile& file) {
   if (replay.step || replay.all || replay.live || !replay.design.empty() ||
-      !replay.against.empty() || !replay.save_regression.empty()) {
+      !replay.save_regression.empty()) {
     return base::UsageError(
         "a schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
         "--allow-host-network");

@@ -152,11 +152,6 @@ CLI::Option* AddDesign(CLI::App& app, std::string& design) {
   return AddText(app, "--design", "NAME", design, help.c_str())->check(CLI::IsMember(names));
 }
 
-void AddAgainst(CLI::App& app, std::string& program) {
-  AddText(app, "--against", "PROGRAM", program,
-          "Also replay with this known-good stopgap binary and show where the two builds diverge");
-}
-
 // Returns a command's options. `app` owns them and copies them to `parsed` if the command is used.
 template <class Options>
 Options& Bind(CLI::App& app, Invocation& parsed) {
@@ -332,7 +327,6 @@ void AddGate(CLI::App& root, Invocation& parsed) {
   app.add_flag("--fail-fast", options.fail_fast, "Stop at the first violation")
       ->excludes("--shard");
   app.add_flag("--verbose", options.verbose, "List every scenario with its counts and verdict");
-  AddAgainst(app, options.against);
 
   StartGroup(app, "Search");
   CLI::Option* exhaustive = app.add_flag("--exhaustive", options.exhaustive,
@@ -404,7 +398,6 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
   AddNumber(app, "--pause-at", options.pause_at, 0, 1'000'000,
             "For a schedule of `try`: then serve the cluster as it was after step N, and print a "
             "kubeconfig for kubectl");
-  AddAgainst(app, options.against);
   AddText(app, "--save-regression", "NAME", options.save_regression,
           "Save a passing run in scenarios/regressions/, which the gate replays");
   app.add_flag("--bisect", options.bisect,
@@ -416,10 +409,9 @@ void AddReplay(CLI::App& root, Invocation& parsed) {
       "compare each write. Of the other flags, only --all and --design apply");
   AddAllowHostNetwork(app, options.allow_host_network);
   AddJsonAndHtml(app, options.outputs);
-  for (const char* flag : {"--json", "--html", "--save-regression", "--against"})
-    step->excludes(flag);
-  for (const char* flag : {"--step", "--json", "--html", "--save-regression", "--against",
-                           "--bisect", "--allow-host-network"}) {
+  for (const char* flag : {"--json", "--html", "--save-regression"}) step->excludes(flag);
+  for (const char* flag :
+       {"--step", "--json", "--html", "--save-regression", "--bisect", "--allow-host-network"}) {
     live->excludes(flag);
   }
 }

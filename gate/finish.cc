@@ -6,12 +6,14 @@
 #include "absl/strings/str_cat.h"
 #include "base/command.h"
 #include "base/status_macros.h"
-#include "gate/baseline.h"
+#include "engine/schedule.h"
 #include "gate/documents.h"
+#include "gate/explore.h"
 #include "gate/regressions.h"
 #include "gate/report_input.h"
 #include "gate/table.h"
 #include "gate/verdict.h"
+#include "model/check.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/result.h"
 #include "reports/gate/summarize.h"
@@ -64,6 +66,15 @@ void AddCoverage(reports::GateReport& report) {
   if (!report.whole()) report.mutable_coverage()->clear_problems();
 }
 
+// Replays the text of a schedule. Errors: the schedule or its scenario is invalid.
+absl::StatusOr<engine::Timeline> DetailedTimeline(const std::string& schedule) {
+  ASSIGN_OR_RETURN(const engine::ScheduleFile file, engine::ParseSchedule(schedule, "schedule"));
+  ASSIGN_OR_RETURN(const model::LoadedScenario scenario, ScenarioOf(file));
+  ASSIGN_OR_RETURN(model::ReplayResult result,
+                   model::ReplaySchedule(scenario, file, {.step = std::nullopt, .detailed = true}));
+  return std::move(result.timeline);
+}
+
 // Returns `result` with the detailed timelines and definitions that the HTML report displays.
 reports::Result WithHtmlDetails(reports::Result result) {
   for (reports::CauseReport& cause : *result.mutable_causes()) {
@@ -90,7 +101,6 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   std::optional<reports::GateReport> shard;
   if (options.shard) shard = report;
   reports::GatherCauses(report);
-  if (!options.against.empty()) CompareCauses(options.against, report);
   SaveSchedules(options.schedule_dir, report);
 
   reports::Result result = reports::ResultOf(report);

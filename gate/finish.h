@@ -14,7 +14,6 @@ namespace gate {
 
 struct FinishOptions {
   std::string schedule_dir;
-  std::string against = {};  // A baseline build to compare violations with; empty for none.
   reports::OutputFiles outputs;
   std::optional<reports::Shard> shard = {};
 };

@@ -10,7 +10,6 @@
 #include "base/files.h"
 #include "base/interruption.h"
 #include "base/status_macros.h"
-#include "gate/baseline.h"
 #include "gate/documents.h"
 #include "gate/explore.h"
 #include "gate/finish.h"
@@ -165,9 +164,6 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
 // Checks up front the files that are needed only after the search.
 absl::Status CheckGateFiles(const GateOptions& options) {
   RETURN_IF_ERROR(reports::CheckOutputs(options.outputs));
-  if (!options.against.empty() && !IsProgram(options.against)) {
-    return base::UsageError("--against: ", options.against, " is not an executable file");
-  }
   const absl::Status writable = base::CheckWritableDirectory(options.schedule_dir);
   if (writable.ok() || options.schedule_dir != reports::kDefaultScheduleDir) return writable;
   // The gate must still work in a read-only checkout.
@@ -228,11 +224,9 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   } else {
     *report.mutable_canary() = RunCanary();
   }
-  return FinishGate({.schedule_dir = options.schedule_dir,
-                     .against = options.against,
-                     .outputs = options.outputs,
-                     .shard = shard},
-                    std::move(report));
+  return FinishGate(
+      {.schedule_dir = options.schedule_dir, .outputs = options.outputs, .shard = shard},
+      std::move(report));
 }
 
 }  // namespace gate

@@ -34,7 +34,6 @@ struct GateOptions {
   std::optional<uint64_t> states_max;
   absl::Duration timeout = absl::InfiniteDuration();
   std::string exchange;  // Two dispatch steps: "mark,create".
-  std::string against;   // The path of a baseline build.
   std::string shard;     // "K/N".
   std::string drop_assumption;
   std::string schedule_dir = reports::kDefaultScheduleDir;
@@ -52,7 +51,6 @@ struct ReplayOptions {
   std::optional<uint32_t> step;  // From 0.
   bool objects = false;
   std::optional<uint32_t> pause_at;  // From 0.
-  std::string against;
   std::string save_regression;
   bool bisect = false;
   bool live = false;  // Also run it with the real manager, API server and database.

@@ -4,7 +4,6 @@
 
 #include "base/command.h"
 #include "base/status_macros.h"
-#include "gate/baseline.h"
 #include "gate/documents.h"
 #include "gate/explore.h"
 #include "gate/regressions.h"
@@ -12,7 +11,6 @@
 #include "model/check.h"
 #include "model/properties/properties.h"
 #include "reports/gate/causes.h"
-#include "reports/gate/difference.h"
 #include "reports/render/colour.h"
 #include "reports/render/outputs.h"
 #include "reports/render/timeline.h"
@@ -120,8 +118,7 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const engine::Schedu
       return base::UsageError("--step: expected 0 to ", steps - 1, ", got ", *options.step);
     request.step = *options.step + 1;
   }
-  request.detailed = options.step || !options.against.empty() || !options.outputs.json.empty() ||
-                     !options.outputs.html.empty();
+  request.detailed = options.step || !options.outputs.json.empty() || !options.outputs.html.empty();
   const absl::StatusOr<model::ReplayResult> result =
       model::ReplaySchedule(*scenario, file, request);
   if (!result.ok()) return UnusableSchedule(options, result.status());
@@ -133,12 +130,6 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const engine::Schedu
   std::printf("\n%s\n", Conclusion(file, *result).c_str());
   if (options.live && !result->divergence) return RunLiveReplay(*scenario, file, CodeOf(*result));
   if (options.live) return base::kExitDiverged;
-  if (!options.against.empty()) {
-    ASSIGN_OR_RETURN(const engine::Timeline baseline,
-                     BaselineTimeline(options.against, options.file));
-    const auto difference = reports::FirstDifference(baseline, result->timeline);
-    std::printf("baseline: %s\n", difference ? difference->text().c_str() : "no difference");
-  }
   const bool written = WriteReplayOutputs(options.outputs, file, *result);
   if (options.save_regression.empty()) return base::FinalExitCode(CodeOf(*result), written);
   RETURN_IF_ERROR(SaveRegression(options.save_regression, options.file, *result));

@@ -70,11 +70,6 @@ std::string Plural(uint64_t count, const std::string& noun) {
 }
 
 PlaceReport FirstPlaceOf(const CauseReport& cause) {
-  const PlaceReport& divergence = cause.baseline().both();
-  // If both are in one function, the violating write is the more precise location.
-  const bool same_function = !cause.where().empty() && !cause.where(0).source().empty() &&
-                             cause.where(0).function() == divergence.function();
-  if (!divergence.source().empty() && !same_function) return divergence;
   for (const PlaceReport& place : cause.where()) {
     if (!place.source().empty()) return place;
   }

@@ -13,7 +13,7 @@
 namespace reports {
 
 // The format version of Result. Increment it when a field is renamed, removed or changes meaning.
-inline constexpr uint32_t kResultVersion = 5;
+inline constexpr uint32_t kResultVersion = 6;
 
 // The gate's verdicts: all checks passed; a check failed; the search is incomplete.
 inline constexpr char kReadable[] = "readable";
@@ -50,8 +50,7 @@ void AddFigure(const std::string& name, uint64_t value, Result& result);
 // Returns a count with a regular English noun: "1 fault", "2 faults".
 std::string Plural(uint64_t count, const std::string& noun);
 
-// Returns the most relevant location of a cause: the divergence from the baseline build if known,
-// otherwise the violation. Its `source` is empty if neither is known.
+// Returns the first of a cause's places that has a `source`, or an empty one.
 PlaceReport FirstPlaceOf(const CauseReport& cause);
 
 // Returns a one-line summary such as "58 of 61 writes and 190 of 206 rules, ...".

@@ -19,9 +19,6 @@ namespace reports {
 // violations.
 void GatherCauses(GateReport& report);
 
-// Merges causes that diverge from the baseline build at the same point, and renumbers all causes.
-void JoinCauses(GateReport& report);
-
 // Returns the write, read or rule at which `property` was violated, followed by the writes that led
 // to it. Empty if no pass was involved.
 std::vector<PlaceReport> LocateViolation(const engine::Timeline& timeline,

@@ -1,4 +1,4 @@
-// Tests of scenario verdicts, cause grouping and build comparison.
+// Tests of scenario verdicts and cause grouping.
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "model/properties/properties.h"
 #include "reports/gate/causes.h"
-#include "reports/gate/difference.h"
 #include "reports/gate/summarize.h"
 #include "reports/gate/tests.h"
 #include "reports/test_util.h"
@@ -58,56 +57,6 @@ TEST(CausesTest, TheTitleStatesTheClauseThatFailed) {
       .set_text("migration/a: an approval was admitted; some advice");
   GatherCauses(report);
   EXPECT_EQ(report.causes(0).title(), "migration/a: an approval was admitted.");
-}
-
-TEST(CausesTest, CausesWithTheSameDivergenceAreMerged) {
-  GateReport report;
-  for (const char* name : {"one", "two"}) {
-    ScenarioReport* scenario = report.add_scenarios();
-    scenario->set_scenario(name);
-    AddViolation("unmarked-apply-has-no-job", absl::StrCat(name, ".cc:5"), 0, *scenario);
-  }
-  GatherCauses(report);
-  ASSERT_EQ(report.causes_size(), 2);
-  for (CauseReport& cause : *report.mutable_causes()) {
-    cause.mutable_baseline()->mutable_both()->set_what("evaluate-the-job");
-  }
-  JoinCauses(report);
-  ASSERT_EQ(report.causes_size(), 1);
-  EXPECT_EQ(report.causes(0).seen_in_size(), 2);
-  EXPECT_EQ(report.scenarios(1).violations(0).cause(), 1u);
-}
-
-engine::Timeline RunOf(const std::vector<std::string>& rules, const std::string& change) {
-  engine::Timeline timeline;
-  engine::TimelineStep* step = timeline.add_steps();
-  step->set_step("pass schema/a");
-  for (const std::string& rule : rules) {
-    engine::Event* event = step->add_events();
-    event->set_kind(engine::Event::RULE);
-    event->set_text(rule);
-    event->set_source(rule + ".cc:1");
-  }
-  engine::Event* write = step->add_events();
-  write->set_kind(engine::Event::REQUEST);
-  write->set_does("ends the claim");
-  write->add_changes(change);
-  return timeline;
-}
-
-TEST(DifferenceTest, NamesTheLastCommonAction) {
-  const auto difference = FirstDifference(RunOf({"a", "b", "c"}, "x"), RunOf({"a", "b", "d"}, "x"));
-  ASSERT_TRUE(difference.has_value());
-  EXPECT_EQ(DifferenceText(*difference),
-            "step 0: does the same up to b (b.cc:1), then follows c; this build follows d");
-  EXPECT_FALSE(FirstDifference(RunOf({"a"}, "x"), RunOf({"a"}, "x")).has_value());
-}
-
-TEST(DifferenceTest, NamesTheDifferingField) {
-  const auto difference = FirstDifference(RunOf({"a"}, "observeAfter 930"), RunOf({"a"}, "none"));
-  ASSERT_TRUE(difference.has_value());
-  EXPECT_EQ(difference->text(),
-            "step 0: ends the claim with observeAfter 930; this build with none");
 }
 
 std::string VerdictOf(engine::Ended ended, bool violated, bool unreached) {

@@ -68,7 +68,6 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
     add("actual", absl::StrCat("and ", cause.differences_size() - kDifferencesMax, " more"));
   }
   for (const PlaceReport& place : cause.where()) add("where", PlaceText(place));
-  add("baseline", cause.baseline().text());
   add("faults",
       cause.injected_faults().empty() ? "none" : absl::StrJoin(cause.injected_faults(), "; then "));
   for (const std::string& trigger : cause.other_triggers()) add("also when", trigger);

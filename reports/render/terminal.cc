@@ -50,10 +50,7 @@ std::string CauseIndex(const Result& result) {
   for (const CauseReport& cause : result.causes()) {
     absl::StrAppendFormat(&text, "%4d  %s\n", cause.number(), cause.title());
     absl::StrAppend(&text, "      violates ", cause.property(), "\n");
-    if (!cause.baseline().both().source().empty()) {
-      absl::StrAppend(&text, "      diverges from the baseline after ",
-                      PlaceText(cause.baseline().both()), "\n");
-    } else if (!cause.where().empty() && !cause.where(0).source().empty()) {
+    if (!cause.where().empty() && !cause.where(0).source().empty()) {
       absl::StrAppend(&text, "      ", PlaceText(cause.where(0)), "\n");
     }
     absl::StrAppend(&text, "      ", Plural(cause.faults(), "fault"), ", ",
