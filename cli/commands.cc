@@ -1,93 +1,189 @@
 #include "cli/commands.h"
 
+#include <csignal>
 #include <cstdio>
-#include <variant>
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
-#include "cli/flags.h"
-#include "gate/explain.h"
-#include "gate/finish.h"
-#include "gate/gate.h"
-#include "gate/replay.h"
-#include "gate/report.h"
-#include "gate/table.h"
-#include "gate/witness.h"
 #include "reports/merge.h"
-#include "reports/render/outputs.h"
-#include "try/check.h"
-#include "try/init.h"
-#include "try/record.h"
-#include "try/try.h"
 
 namespace cli {
 namespace {
 
-absl::StatusOr<int> ReplayTrySchedule(const gate::ReplayOptions& replay,
-                                      const engine::ScheduleFile& file) {
-  if (replay.step || replay.all || replay.live || !replay.design.empty() ||
-      !replay.save_regression.empty()) {
-    return base::UsageError(
-        "a schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
-        "--allow-host-network");
-  }
-  return try_::ReplayTry(
-      file, {.allow_host_network = replay.allow_host_network, .outputs = replay.outputs},
-      replay.pause_at);
+constexpr char kTryHeading[] = "Crash-test your own controller";
+constexpr char kGateHeading[] = "Model-check the built-in database operator";
+constexpr char kSharedHeading[] = "Use the saved results of either";
+
+constexpr CommandDefinition kCommands[] = {
+    {"init", Program::kTry, "Write stopgap.yaml for the operator in this directory"},
+    {"check", Program::kTry, "Run your controller without faults, and show what `try` would do"},
+    {"record", Program::kTry, "Turn an existing test into a workload"},
+    {"try", Program::kTry, "Crash-test your own controller, unmodified"},
+    {"gate", Program::kGate, "Model-check our implementation of the Ptah operator's lifecycle"},
+    {"table", Program::kGate, "Print how the lifecycle recovers from a crash at each write"},
+    {"witness", Program::kGate, "Show the shortest run of a scenario that reaches a goal"},
+    {"explain", Program::kGate, "Define a name that the gate's reports use"},
+    {"report", Program::kGate, "Print coverage and other reports from the gate's results",
+     /*is_for_maintainers=*/true},
+};
+
+const char* HeadingOf(const CommandDefinition& command) {
+  if (command.is_for_maintainers) return "";
+  return command.program == Program::kTry ? kTryHeading : kGateHeading;
 }
 
-struct Dispatcher {
-  using ExitCode = absl::StatusOr<int>;
-  ExitCode operator()(const HelpText& help) const {
-    std::fputs(help.text.c_str(), stdout);
-    return base::kExitOk;
-  }
-  ExitCode operator()(const try_::InitOptions& options) const { return try_::RunInit(options); }
-  ExitCode operator()(const try_::CheckOptions& options) const { return try_::RunCheck(options); }
-  ExitCode operator()(const try_::RecordOptions& options) const {
-    return try_::RecordWorkload(options);
-  }
-  ExitCode operator()(const try_::TryOptions& options) const { return try_::RunTry(options); }
-  ExitCode operator()(const gate::GateOptions& options) const { return gate::RunGate(options); }
-  ExitCode operator()(const reports::MergeOptions& options) const {
-    RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
-    RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
-    ASSIGN_OR_RETURN(reports::Result merged, reports::MergeFiles(options.files));
-    if (merged.has_gate()) return gate::FinishMerged(options, std::move(*merged.mutable_gate()));
-    return try_::FinishMerged(options, std::move(merged));
-  }
-  ExitCode operator()(const gate::WitnessOptions& options) const {
-    return gate::RunWitness(options);
-  }
-  ExitCode operator()(const gate::TableOptions& options) const { return gate::RunTable(options); }
-  ExitCode operator()(const gate::ReportOptions& options) const { return gate::RunReport(options); }
-  ExitCode operator()(const gate::ReferenceOptions& options) const {
-    return gate::RunReference(options);
-  }
-  ExitCode operator()(const gate::ExplainOptions& options) const {
-    return gate::RunExplain(options);
-  }
-  ExitCode operator()(const gate::ReplayOptions& options) const {
-    RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, {options.file}));
-    absl::StatusOr<engine::ScheduleFile> file = engine::LoadSchedule(options.file);
-    if (!file.ok()) return gate::UnusableSchedule(options, file.status());
-    if (try_::IsTrySchedule(file->schedule)) return ReplayTrySchedule(options, *file);
-    if (options.pause_at)
-      return base::UsageError("--pause-at needs a schedule of `try`; use --step");
-    if (!options.design.empty()) file->schedule.design = options.design;
-    return gate::RunReplay(options, *file);
-  }
-};
+void AddJsonAndHtml(const Command& command, reports::OutputFiles& files) {
+  command.StartGroup("Output");
+  command.AddText("--json", "FILE", files.json, "Write the full result as JSON");
+  command.AddText("--html", "FILE", files.html, "Write an HTML report with step-by-step traces");
+}
+
+// A release archive has the scenarios next to the executable. See base::Root.
+void FindArchive() {
+  std::error_code error;
+  const auto directory = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+  if (std::filesystem::exists(directory / "scenarios", error))
+    setenv("STOPGAP_ROOT", directory.c_str(), /*overwrite=*/0);
+}
 
 }  // namespace
 
-int RunCommand(const std::vector<std::string>& arguments) {
-  const absl::StatusOr<Invocation> invocation = ParseCommandLine(arguments);
-  const absl::StatusOr<int> code =
-      invocation.ok() ? std::visit(Dispatcher(), *invocation) : invocation.status();
+absl::Span<const CommandDefinition> CommandDefinitions() { return kCommands; }
+
+Command AddCommand(const Parser& parser, absl::string_view name,
+                   std::vector<std::string> paragraphs) {
+  const auto* command =
+      absl::c_find_if(kCommands, [&](const CommandDefinition& one) { return one.name == name; });
+  STOPGAP_CHECK(command != std::end(kCommands), name);
+  return parser.root().AddCommand({.name = command->name,
+                                   .summary = command->summary,
+                                   .heading = HeadingOf(*command),
+                                   .paragraphs = std::move(paragraphs)});
+}
+
+void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
+  const Command command = parser.root().AddCommand(
+      {.name = "replay",
+       .summary = "Replay a saved run against the current code",
+       .heading = kSharedHeading,
+       .paragraphs = {
+           "Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 125 the code "
+           "diverges from the schedule, so the result is inconclusive.",
+           "With --live, also: 125 the real system differs from the simulator; 3 a step cannot be "
+           "done live, or the replay was interrupted.",
+           "A schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
+           "--allow-host-network, and has the exit codes of `try`."}});
+  auto& flags = command.Bind<ReplayFlags>(parsed);
+  command.AddArgument("FILE", flags.file, "A schedule saved by gate, try or witness");
+  AddDesign(command, flags.design);
+  command.AddSwitch("--all", flags.all, "Show every step and every changed field");
+  const Flag step = command.AddNumber(
+      "--step", flags.step, 0, 1'000'000,
+      "Show only step N: its changes, the resulting state and the next reconcile after a restart");
+  command.AddSwitch("--objects", flags.objects, "With --step, also print the full objects")
+      .Needs("--step");
+  command.AddNumber("--pause-at", flags.pause_at, 0, 1'000'000,
+                    "For a schedule of `try`: then serve the cluster as it was after step N, and "
+                    "print a kubeconfig for kubectl");
+  command.AddText("--save-regression", "NAME", flags.save_regression,
+                  "Save a passing run in scenarios/regressions/, which the gate replays");
+  command.AddSwitch("--bisect", flags.bisect,
+                    "Exit with 125 if this revision cannot be built or cannot read the schedule, "
+                    "so that `git bisect run` skips it");
+  const Flag live = command.AddSwitch(
+      "--live", flags.live,
+      "Repeat a schedule of gate or witness with the real manager, API server and database, and "
+      "compare each write. Of the other flags, only --all and --design apply");
+  AddAllowHostNetwork(command, flags.allow_host_network);
+  AddJsonAndHtml(command, flags.outputs);
+  for (const char* flag : {"--json", "--html", "--save-regression"}) step.Excludes(flag);
+  for (const char* flag :
+       {"--step", "--json", "--html", "--save-regression", "--bisect", "--allow-host-network"}) {
+    live.Excludes(flag);
+  }
+}
+
+void AddMerge(const Parser& parser, std::optional<reports::MergeOptions>& parsed) {
+  const Command command = parser.root().AddCommand(
+      {.name = "merge",
+       .summary = "Combine the shards of gate or try into one report",
+       .heading = kSharedHeading,
+       .paragraphs = {"All shards are required, and must come from the same binary, flags and "
+                      "input files. Exit codes: 2 if they do not; otherwise as for `stopgap gate` "
+                      "or `stopgap try`."}});
+  auto& options = command.Bind<reports::MergeOptions>(parsed);
+  command.AddArguments("FILE", options.files,
+                       "Output of gate or try with `--shard K/N --json FILE`");
+  AddOutputs(command, options.outputs, options.schedule_dir);
+}
+
+absl::StatusOr<int> CannotReplay(const ReplayFlags& flags, const absl::Status& error) {
+  if (!flags.bisect) return error;
+  base::Warn(error.message());
+  return base::kExitDiverged;
+}
+
+absl::StatusOr<reports::Result> ReadShards(const reports::MergeOptions& options) {
+  RETURN_IF_ERROR(reports::CheckOutputs(options.outputs, options.files));
+  RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
+  return reports::MergeFiles(options.files);
+}
+
+void AddScheduleDir(const Command& command, std::string& directory) {
+  command.AddText("--schedule-dir", "DIR", directory,
+                  "Save schedules (recorded runs for `stopgap replay`) here");
+}
+
+void AddOutputs(const Command& command, reports::OutputFiles& files, std::string& schedule_dir) {
+  AddJsonAndHtml(command, files);
+  command.AddText("--junit", "FILE", files.junit, "Write JUnit XML for CI test reports");
+  command.AddText("--sarif", "FILE", files.sarif, "Write SARIF 2.1.0 for code scanning");
+  command.AddText("--summary", "FILE", files.summary, "Write a Markdown summary");
+  AddScheduleDir(command, schedule_dir);
+}
+
+void AddAllowHostNetwork(const Command& command, bool& value) {
+  command.AddSwitch("--allow-host-network", value,
+                    "Run the controller even if this machine cannot isolate it from the network");
+}
+
+Flag AddDesign(const Command& command, std::string& design) {
+  const std::vector<std::string> names = {"current", "newer", "guarantees", "older",
+                                          "older-patched"};
+  const std::string help =
+      absl::StrCat("Variant of the lifecycle: ", absl::StrJoin(names, ", "),
+                   "; see docs/gate/designs.md", design.empty() ? " (default: as recorded)" : "");
+  return command.AddText("--design", "NAME", design, help).OneOf(names);
+}
+
+int PrintHelp(const HelpText& help) {
+  std::fputs(help.text.c_str(), stdout);
+  return base::kExitOk;
+}
+
+int ExitCodeOf(const absl::StatusOr<int>& code) {
   if (!code.ok()) base::Warn(code.status().message());
   return code.value_or(base::kExitUsage);
+}
+
+int Main(int argc, char** argv, int (*run)(const std::vector<std::string>&)) {
+  // Write the report files even if standard output is a closed pipe. Unlike SIG_IGN, a handler is
+  // not inherited by the programs that we start.
+  std::signal(SIGPIPE, [](int) {});
+  setenv("STOPGAP_CALLED", argv[0], /*overwrite=*/0);  // See base::Program.
+  FindArchive();
+  const int code = run({argv + 1, argv + argc});
+  const bool written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
+  if (!written) base::Warn("standard output cannot be written");
+  return base::FinalExitCode(code, written);
 }
 
 }  // namespace cli

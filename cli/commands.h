@@ -1,16 +1,92 @@
-// The entry point of the `stopgap` command line.
+// The commands of `stopgap`, and the parts of the command line that its programs share.
+//
+// Users run one command, `stopgap` (main.cc). It starts the program that implements their command,
+// with the same arguments. The programs are separate so that nobody builds what they do not use.
 
 #ifndef CLI_COMMANDS_H_
 #define CLI_COMMANDS_H_
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "cli/parser.h"
+#include "reports/render/outputs.h"
+
 namespace cli {
 
-// Parses `arguments` (without the program name), runs the command and returns its exit code
-// (base/command.h). Results go to standard output; progress and errors to standard error.
-int RunCommand(const std::vector<std::string>& arguments);
+enum class Program : uint8_t {
+  kGate,  // gate/: the model checker, with the lifecycle and the simulator.
+  kTry,   // try/: the crash tester.
+  kLive,  // live/: the gate's `replay`, followed by operator/conformance.
+};
+
+// A command that one program implements. `replay` and `merge` depend on their file instead.
+struct CommandDefinition {
+  const char* name;
+  Program program;
+  const char* summary;
+  bool is_for_maintainers = false;  // If so, --help omits it.
+};
+
+// Returns them in the order of --help.
+absl::Span<const CommandDefinition> CommandDefinitions();
+
+// Declares the command `name` of CommandDefinitions. `paragraphs` end its --help.
+Command AddCommand(const Parser& parser, absl::string_view name,
+                   std::vector<std::string> paragraphs = {});
+
+// The flags of `stopgap replay`. An empty string or nullopt means that the flag was not given.
+struct ReplayFlags {
+  std::string file;
+  bool bisect = false;
+  reports::OutputFiles outputs;  // Only `json` and `html` are available.
+
+  // For a schedule of the gate.
+  std::string design;
+  bool all = false;
+  std::optional<uint32_t> step;  // From 0.
+  bool objects = false;
+  std::string save_regression;
+  bool live = false;
+
+  // For a schedule of `try`.
+  std::optional<uint32_t> pause_at;  // From 0.
+  bool allow_host_network = false;
+};
+
+// Declare the two commands that every program has, and store their flags if they are used.
+void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed);
+void AddMerge(const Parser& parser, std::optional<reports::MergeOptions>& parsed);
+
+// Returns `error`, unless --bisect is set: then prints it and returns kExitDiverged, so that
+// `git bisect run` skips a revision that cannot be built or cannot read the schedule.
+absl::StatusOr<int> CannotReplay(const ReplayFlags& flags, const absl::Status& error);
+
+// Checks the output paths of `merge`, and returns the sum of its shards. Errors: as
+// reports::CheckOutputs and reports::MergeFiles.
+absl::StatusOr<reports::Result> ReadShards(const reports::MergeOptions& options);
+
+// Flags that several commands have.
+void AddScheduleDir(const Command& command, std::string& directory);
+void AddOutputs(const Command& command, reports::OutputFiles& files, std::string& schedule_dir);
+void AddAllowHostNetwork(const Command& command, bool& value);
+// An empty `design` is described as the one that a schedule has recorded.
+Flag AddDesign(const Command& command, std::string& design);
+
+// Prints `help` and returns kExitOk.
+int PrintHelp(const HelpText& help);
+
+// Returns `code`. Prints an error to standard error, and returns kExitUsage for it.
+int ExitCodeOf(const absl::StatusOr<int>& code);
+
+// The body of each program's main(). `run` receives the arguments after the program name, and
+// returns an exit code of base/command.h.
+int Main(int argc, char** argv, int (*run)(const std::vector<std::string>&));
 
 }  // namespace cli
 

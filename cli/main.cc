@@ -1,26 +1,101 @@
-// The stopgap executable.
+// The `stopgap` command: chooses the program for a command line, and replaces itself with it.
 
-#include <csignal>
-#include <cstdio>
-#include <cstdlib>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
+#include <fstream>
 
+#include "base/check.h"
 #include "base/command.h"
+#include "base/component.h"
+#include "base/status_macros.h"
 #include "cli/commands.h"
 
-int main(int argc, char** argv) {
-  // Write the report files even if standard output is a closed pipe. Unlike SIG_IGN, a handler is
-  // not inherited by the programs that we start.
-  std::signal(SIGPIPE, [](int) {});
-  setenv("STOPGAP_CALLED", argv[0], /*overwrite=*/0);  // See base::Program.
-  // A release archive has the scenarios next to the executable. See base::Root.
-  std::error_code error;
-  const auto directory = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
-  if (std::filesystem::exists(directory / "scenarios", error)) {
-    setenv("STOPGAP_ROOT", directory.c_str(), /*overwrite=*/0);
+namespace cli {
+namespace {
+
+// Returns the program's name in tools/component.
+std::string NameOf(Program program) {
+  switch (program) {
+    case Program::kGate:
+      return "gate";
+    case Program::kTry:
+      return "try";
+    case Program::kLive:
+      return "live";
   }
-  const int code = cli::RunCommand({argv + 1, argv + argc});
-  const bool written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
-  if (!written) base::Warn("standard output cannot be written");
-  return base::FinalExitCode(code, written);
+  STOPGAP_UNREACHABLE("an unknown program");
 }
+
+// Builds the program if necessary, and executes it. Returns only if either fails.
+absl::Status Execute(Program program, std::vector<std::string> arguments) {
+  const std::string name = NameOf(program);
+  const bool is_in_archive = program != Program::kLive;
+  ASSIGN_OR_RETURN(std::string path,
+                   base::Component(name, is_in_archive ? "./stopgap-" + name : ""));
+  std::vector<char*> argv = {path.data()};
+  for (std::string& argument : arguments) argv.push_back(argument.data());
+  argv.push_back(nullptr);
+  execv(path.c_str(), argv.data());
+  return base::UsageError("cannot execute ", path, ": ", std::strerror(errno));
+}
+
+// The chosen program reads the file a second time, which a pipe does not allow.
+absl::Status CheckRegularFile(const std::string& file, const char* expected) {
+  std::error_code error;
+  const std::filesystem::file_status status = std::filesystem::status(file, error);
+  if (std::filesystem::is_regular_file(status)) return absl::OkStatus();
+  std::string found = "this is not a regular file";
+  if (std::filesystem::is_directory(status)) found = "this is a directory";
+  if (error) found = "it cannot be read: " + error.message();
+  if (status.type() == std::filesystem::file_type::not_found) found = "there is no such file";
+  return base::UsageError(file, ": expected ", expected, ", and ", found);
+}
+
+// A schedule's first line names its proto file, as is usual for the text format.
+bool IsScheduleOfTry(const std::string& file) {
+  constexpr absl::string_view kHeader = "# proto-file: try/";
+  std::string start(kHeader.size(), '\0');
+  std::ifstream(file).read(start.data(), static_cast<std::streamsize>(start.size()));
+  return start == kHeader;
+}
+
+absl::Status ExecuteReplay(const ReplayFlags& flags, const std::vector<std::string>& arguments) {
+  RETURN_IF_ERROR(CheckRegularFile(flags.file, "a schedule"));
+  if (IsScheduleOfTry(flags.file)) return Execute(Program::kTry, arguments);
+  return Execute(flags.live ? Program::kLive : Program::kGate, arguments);
+}
+
+absl::Status ExecuteMerge(const reports::MergeOptions& options,
+                          const std::vector<std::string>& arguments) {
+  for (const std::string& file : options.files) RETURN_IF_ERROR(CheckRegularFile(file, "a shard"));
+  ASSIGN_OR_RETURN(const reports::Result merged, ReadShards(options));
+  return Execute(merged.has_gate() ? Program::kGate : Program::kTry, arguments);
+}
+
+absl::StatusOr<int> Dispatch(const std::vector<std::string>& arguments) {
+  Parser parser;
+  for (const CommandDefinition& command : CommandDefinitions()) {
+    if (!arguments.empty() && arguments[0] == command.name)
+      return Execute(command.program, arguments);
+    AddCommand(parser, command.name);  // For --help, and for suggestions.
+  }
+  std::optional<ReplayFlags> replay;
+  std::optional<reports::MergeOptions> merge;
+  AddReplay(parser, replay);
+  AddMerge(parser, merge);
+  ASSIGN_OR_RETURN(const std::optional<HelpText> help, parser.Parse(arguments));
+  if (help) return PrintHelp(*help);
+  if (replay) return CannotReplay(*replay, ExecuteReplay(*replay, arguments));
+  if (merge) return ExecuteMerge(*merge, arguments);
+  return base::UsageError("expected a command as the first argument; see --help");
+}
+
+int Run(const std::vector<std::string>& arguments) { return ExitCodeOf(Dispatch(arguments)); }
+
+}  // namespace
+}  // namespace cli
+
+int main(int argc, char** argv) { return cli::Main(argc, argv, cli::Run); }

@@ -62,7 +62,6 @@ ScheduleProto ScheduleToProto(const Schedule& schedule) {
     *proto.add_step() = StepToProto(schedule.path.entries[i],
                                     i < schedule.parts.size() ? schedule.parts[i] : PartDigests());
   }
-  if (!schedule.recording.empty()) proto.set_recording(schedule.recording);
   proto.set_step_count(static_cast<uint32_t>(proto.step_size()));
   return proto;
 }
@@ -199,7 +198,6 @@ absl::StatusOr<ScheduleFile> ParseSchedule(absl::string_view text, absl::string_
   }
   RETURN_IF_ERROR(parsed);
   if (!proto.has_version()) return read.Expected(1, version);
-  read.schedule.recording = proto.recording();
   if (!proto.has_step_count()) return read.Expected(last_line, "step_count: the file is truncated");
   if (proto.step_count() != static_cast<uint32_t>(proto.step_size())) {
     return read.Expected(

@@ -28,7 +28,6 @@ struct Schedule {
   Path path;
   // Component hashes of the state after each entry. May be empty.
   std::vector<PartDigests> parts = {};
-  std::string recording = {};  // Opaque to the engine. May be empty.
   friend bool operator==(const Schedule&, const Schedule&) = default;
 };
 

@@ -1,5 +1,5 @@
-// The parsed flags of the gate's commands. cli/flags.cc declares the flags, with their help and
-// validation. An empty string or nullopt means that the flag was not given.
+// The parsed flags of the gate's commands. cli/ declares the flags, with their help and validation.
+// An empty string or nullopt means that the flag was not given.
 
 #ifndef GATE_OPTIONS_H_
 #define GATE_OPTIONS_H_
@@ -50,11 +50,7 @@ struct ReplayOptions {
   bool all = false;
   std::optional<uint32_t> step;  // From 0.
   bool objects = false;
-  std::optional<uint32_t> pause_at;  // From 0.
   std::string save_regression;
-  bool bisect = false;
-  bool live = false;  // Also run it with the real manager, API server and database.
-  bool allow_host_network = false;
   reports::OutputFiles outputs;  // Only `json` and `html` are available.
 };
 

@@ -7,7 +7,6 @@
 #include "gate/documents.h"
 #include "gate/explore.h"
 #include "gate/regressions.h"
-#include "gate/replay_live.h"
 #include "model/check.h"
 #include "model/properties/properties.h"
 #include "reports/gate/causes.h"
@@ -101,15 +100,10 @@ int PrintStep(const ReplayOptions& options, const engine::ScheduleFile& file,
 
 }  // namespace
 
-absl::StatusOr<int> UnusableSchedule(const ReplayOptions& options, const absl::Status& error) {
-  if (!options.bisect) return error;
-  base::Warn(error.message());
-  return base::kExitDiverged;
-}
-
-absl::StatusOr<int> RunReplay(const ReplayOptions& options, const engine::ScheduleFile& file) {
-  const absl::StatusOr<model::LoadedScenario> scenario = ScenarioOf(file);
-  if (!scenario.ok()) return UnusableSchedule(options, scenario.status());
+absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& then) {
+  ASSIGN_OR_RETURN(engine::ScheduleFile file, engine::LoadSchedule(options.file));
+  if (!options.design.empty()) file.schedule.design = options.design;
+  ASSIGN_OR_RETURN(const model::LoadedScenario scenario, ScenarioOf(file));
   model::ReplayRequest request;
   if (options.step) {
     const size_t steps = file.schedule.path.entries.size();
@@ -119,20 +113,19 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const engine::Schedu
     request.step = *options.step + 1;
   }
   request.detailed = options.step || !options.outputs.json.empty() || !options.outputs.html.empty();
-  const absl::StatusOr<model::ReplayResult> result =
-      model::ReplaySchedule(*scenario, file, request);
-  if (!result.ok()) return UnusableSchedule(options, result.status());
+  ASSIGN_OR_RETURN(const model::ReplayResult result,
+                   model::ReplaySchedule(scenario, file, request));
 
-  for (const std::string& warning : result->warnings) base::Warn(warning);
-  if (options.step) return PrintStep(options, file, *result);
-  reports::Print(options.all ? reports::WholeTimelineText(result->timeline)
-                             : reports::TimelineText(result->timeline));
-  std::printf("\n%s\n", Conclusion(file, *result).c_str());
-  if (options.live && !result->divergence) return RunLiveReplay(*scenario, file, CodeOf(*result));
-  if (options.live) return base::kExitDiverged;
-  const bool written = WriteReplayOutputs(options.outputs, file, *result);
-  if (options.save_regression.empty()) return base::FinalExitCode(CodeOf(*result), written);
-  RETURN_IF_ERROR(SaveRegression(options.save_regression, options.file, *result));
+  for (const std::string& warning : result.warnings) base::Warn(warning);
+  if (options.step) return PrintStep(options, file, result);
+  reports::Print(options.all ? reports::WholeTimelineText(result.timeline)
+                             : reports::TimelineText(result.timeline));
+  std::printf("\n%s\n", Conclusion(file, result).c_str());
+  if (then && result.divergence) return base::kExitDiverged;
+  if (then) return then(scenario, file, CodeOf(result));
+  const bool written = WriteReplayOutputs(options.outputs, file, result);
+  if (options.save_regression.empty()) return base::FinalExitCode(CodeOf(result), written);
+  RETURN_IF_ERROR(SaveRegression(options.save_regression, options.file, result));
   std::printf("saved as scenarios/regressions/%s.schedule\n", options.save_regression.c_str());
   return base::FinalExitCode(base::kExitOk, written);
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that the simulated API server and a real one store the same objects.
 
-    objects_test.py STORED_OBJECTS SCENARIOS CREATE_OBJECTS
+    objects_test.py STORED_OBJECTS CREATE_OBJECTS
 
 The two programs are built from stored_objects.cc and create_objects.cc.
 """
@@ -144,7 +144,7 @@ class ObjectsTest(unittest.TestCase):
         self.assertFalse(found, "\n".join(sorted(found)))
 
     def test_the_objects_of_the_scenarios_are_stored_unchanged(self):
-        stored = run(sys.argv[1:3])
+        stored = run([sys.argv[1], "scenarios"])
         self.assertEqual({one["kind"] for one in stored}, KINDS)
         for number, one in enumerate(stored):
             metadata = one["metadata"]
@@ -157,7 +157,7 @@ class ObjectsTest(unittest.TestCase):
 
     def test_defaults_and_pod_admission_agree(self):
         sent = [one for number in range(80) for one in random_namespace(number)]
-        simulated = run(sys.argv[3:4], (f"{one['kind']} {json.dumps(one)}" for one in sent))
+        simulated = run(sys.argv[2:3], (f"{one['kind']} {json.dumps(one)}" for one in sent))
         pairs = list(zip(simulated, store_in_real_server(sent), strict=True))
         for ours, real in pairs:
             self.assertEqual(ours.get("code"), real.get("code"), (ours, real))

@@ -4,6 +4,7 @@ Standalone checks call write_xml(). Files of unittest cases call main().
 """
 
 import os
+import pathlib
 import sys
 import unittest
 import xml.etree.ElementTree as ElementTree
@@ -25,6 +26,24 @@ def write_xml(suite, cases):
             text = "".join(c for c in failure if c.isprintable() or c in "\n\t")
             ElementTree.SubElement(case, "failure", message=text)
     ElementTree.ElementTree(root).write(path, encoding="utf-8", xml_declaration=True)
+
+
+def is_shard():
+    """Returns whether Bazel runs this test in several processes."""
+    return "TEST_TOTAL_SHARDS" in os.environ
+
+
+def shard_of(items):
+    """Returns the items that this shard of a Bazel test runs, or all if it has no shards."""
+    if not is_shard():
+        return list(items)
+    pathlib.Path(os.environ["TEST_SHARD_STATUS_FILE"]).touch()  # Tells Bazel that we divide them.
+    return list(items)[int(os.environ["TEST_SHARD_INDEX"])::int(os.environ["TEST_TOTAL_SHARDS"])]
+
+
+def _cases_in(suite):
+    for test in suite:
+        yield from _cases_in(test) if isinstance(test, unittest.TestSuite) else [test]
 
 
 class _Result(unittest.TextTestResult):
@@ -53,6 +72,7 @@ class _Result(unittest.TextTestResult):
 def main():
     """Runs the unittest cases of the program's main file, and exits with 1 if one failed."""
     suite = unittest.defaultTestLoader.loadTestsFromModule(sys.modules["__main__"])
+    suite = unittest.TestSuite(shard_of(_cases_in(suite)))
     result = unittest.TextTestRunner(resultclass=_Result, verbosity=2, stream=sys.stdout).run(suite)
     write_xml(os.path.basename(sys.argv[0]), list(result.cases.items()))
     sys.exit(0 if result.wasSuccessful() else 1)

@@ -62,7 +62,7 @@ def units_of(actions, outputs):
 
 def units():
     """Builds the generated files, and returns every Unit of the tree."""
-    subprocess.run([TREE / "tools/install", "test"], check=True)
+    subprocess.run([TREE / "tools/install", "full-test"], check=True)
     graph = json.loads(bazel("aquery", "--output=jsonproto", "--include_artifacts=false",
                              "mnemonic(CppCompile, //...)"))
     bazel("build", "--output_groups=compilation_prerequisites_INTERNAL_",

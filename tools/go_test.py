@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Runs `gofmt`, `go vet` and `go test` on a module, and checks that generated code is current.
+"""Runs `gofmt`, `go vet` and `go test` on the sandbox, and checks that generated code is current.
 
-    tools/go_test.py try/sandbox CLOCK
+    tools/go_test.py CLOCK
 
 CLOCK is the path of //try/clock.
 """
@@ -16,6 +16,7 @@ sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import cases  # noqa: E402
 
 TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
+MODULE = "try/sandbox"
 FORMATTER = os.path.join(TREE, ".stopgap/go/go/bin/gofmt")
 
 
@@ -36,10 +37,9 @@ def outcomes(events):
 
 
 def main():
-    module = sys.argv[1]
-    os.environ["STOPGAP_CLOCK"] = os.path.abspath(sys.argv[2])
+    os.environ["STOPGAP_CLOCK"] = os.path.abspath(sys.argv[1])
     go = [os.path.join(TREE, "tools/go")]
-    where = {"cwd": os.path.join(TREE, module), "text": True, "check": False}
+    where = {"cwd": os.path.join(TREE, MODULE), "text": True, "check": False}
     vet = subprocess.run(go + ["vet", "./..."], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                          **where)
     # `go test` would analyze every dependency again, for a subset of the same checks.
@@ -58,7 +58,7 @@ def main():
         print(f"{'passed' if failure is None else 'FAILED'} {name}")
         if failure is not None:
             print(failure)
-    cases.write_xml(module, results)
+    cases.write_xml(MODULE, results)
     return 0 if all(failure is None for _, failure in results) else 1
 
 

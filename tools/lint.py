@@ -35,9 +35,12 @@ ALLOWED_INCLUDES = {
     "reports": ("reports", "engine"),
     "reports/gate": ("reports", "engine", "model"),
     "reports/tables": ("reports", "engine", "model"),
-    "gate": ("gate", "operator/conformance", "reports", "engine", "model"),
+    "gate": ("gate", "reports", "engine", "model"),
     "try": ("try", "reports", "engine"),
-    "cli": ("cli", "gate", "try", "reports", "engine"),
+    "cli": ("cli", "reports", "engine"),
+    "cli/gate": ("cli", "gate", "reports", "engine"),
+    "cli/live": ("cli", "operator/conformance"),
+    "cli/try": ("cli", "try", "reports", "engine"),
 }
 # The code that the gate's results depend on, which must be deterministic and silent.
 SIMULATION = ("engine", "examples", "lifecycle", "model", "sim", "reports/gate", "reports/tables")

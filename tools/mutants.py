@@ -27,6 +27,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 ENTRIES = ROOT / "tools" / "mutants.toml"
 # Generated paths that are not copied. Keep in sync with .gitignore.
 GENERATED = (".git", ".stopgap", "schedules", "bazel-*", "__pycache__")
+GATE = "//cli/gate:stopgap-gate"
 # Time limit per scenario, because a mutant's state space may be unbounded.
 SECONDS_MAX = 60
 KEYS = {"name", "fails", "edit"}
@@ -125,7 +126,7 @@ def run_gate(copy, scenarios, directory, design="current", enough=None):
     for number, glob in enumerate(scenarios):
         report = pathlib.Path(directory) / f"{number}.json"
         subprocess.run(
-            [copy / "bazel-bin/cli/stopgap", "gate", "--quiet", glob, "--design", design,
+            [copy / "bazel-bin/cli/gate/stopgap-gate", "gate", "--quiet", glob, "--design", design,
              "--timeout", f"{SECONDS_MAX}s", "--json", report,
              "--schedule-dir", pathlib.Path(directory) / "schedules"],
             env={**os.environ, "STOPGAP_ROOT": str(copy)}, stdout=subprocess.DEVNULL)
@@ -166,7 +167,7 @@ def try_mutant(copy, entry):
             if code in (0, 3):
                 return code == 3, " ".join(entry["tests"])
         else:
-            code, output = bazel(copy, "build", "--config=mutants", "//cli:stopgap")
+            code, output = bazel(copy, "build", "--config=mutants", GATE)
         if code != 0:
             sys.stderr.write(output)
             return None, "does not build"
@@ -188,7 +189,7 @@ def try_all(copy, entries):
     copy_tree(copy)
     # A test that already fails would count every one of its mutants as caught.
     tests = sorted({test for entry in entries for test in entry.get("tests", [])})
-    code, output = bazel(copy, "test" if tests else "build", "--config=mutants", "//cli:stopgap",
+    code, output = bazel(copy, "test" if tests else "build", "--config=mutants", GATE,
                          *tests)
     if code != 0:
         sys.stderr.write(output)

@@ -59,5 +59,26 @@ class NightlyTest(unittest.TestCase):
         self.assertEqual(matrix, re.findall(r"stage_(\w+)", (TREE / "tools/nightly").read_text()))
 
 
+class PullRequestTest(unittest.TestCase):
+    def commands_of(self, *parts):
+        """Returns the commands that .ci/run executes, in a tree in which they only print."""
+        tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in (".ci/run", "stopgap", "tools/test"):
+            (tree / name).parent.mkdir(exist_ok=True)
+            (tree / name).write_text((TREE / name).read_text() if name == ".ci/run" else
+                                     f'#!/bin/sh\necho {name} "$@" >>commands\n')
+            (tree / name).chmod(0o755)
+        subprocess.run([tree / ".ci/run", *parts], check=True)
+        return (tree / "commands").read_text().splitlines()
+
+    def test_the_jobs_together_run_every_check(self):
+        job = load(WORKFLOWS / "pull-request.yml")["jobs"]["test"]
+        in_jobs = self.commands_of(*job["strategy"]["matrix"]["part"])
+        self.assertEqual(set(self.commands_of()) - set(in_jobs), {"tools/test --full"})
+        words = " ".join(in_jobs).split()
+        excluded = {word[1:] for word in words if word.startswith("-//")}
+        self.assertEqual({word for word in words if word.startswith("//")}, {"//...", *excluded})
+
+
 if __name__ == "__main__":
     cases.main()

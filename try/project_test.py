@@ -229,7 +229,10 @@ class FileTest(ProjectTestCase):
         self.assertEqual({**last, "name": "a"}, first)
         self.assertEqual((last["thorough"], last["processes"][0]["args"]), (False, {}))
         self.assertEqual(self.read("log"), "built\nbuilt\n")
-        self.write({"bad": self.read("schedules/1/1.schedule").replace('"99"', '"0"')})
+        schedule = self.read("schedules/1/1.schedule")
+        self.write({"edited": schedule.replace("max: 99", "max: 98"),
+                    "bad": schedule.replace("max: 99", "max: 0")})
+        self.assertRegex(self.stopgap(1, "replay", "edited"), r"(?s)has been edited.*BUG 1")
         self.assertRegex(self.stopgap(2, "replay", "bad"), r"bad:\d+: states-max: expected an int")
 
     def test_saved_settings_hide_inherited_values(self):

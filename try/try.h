@@ -4,10 +4,11 @@
 #ifndef TRY_TRY_H_
 #define TRY_TRY_H_
 
+#include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/status/statusor.h"
-#include "engine/schedule.h"
 #include "reports/result.pb.h"
 #include "try/options.h"
 
@@ -17,13 +18,11 @@ namespace try_ {
 // file, a failed build or unusable paths.
 absl::StatusOr<int> RunTry(const TryOptions& options);
 
-// Returns whether `try` saved the schedule.
-bool IsTrySchedule(const engine::Schedule& schedule);
-
-// Tests the campaign in `file` with only its faults, and prints the timeline. Known findings do not
-// apply. With `pause_at`, then serves the cluster as it was after that step. Of `options`, only
-// `allow_host_network` and `outputs` are used. Errors: as above, or if the controller diverges.
-absl::StatusOr<int> ReplayTry(const engine::ScheduleFile& file, const TryOptions& options,
+// Tests the campaign of the schedule in `file` with only its faults, and prints the timeline. Known
+// findings do not apply. With `pause_at`, then serves the cluster as it was after that step. Of
+// `options`, only `allow_host_network` and `outputs` are used. Errors: as above; InvalidArgument if
+// the file is unreadable or invalid; FailedPrecondition if the controller diverges.
+absl::StatusOr<int> ReplayTry(const std::string& file, const TryOptions& options,
                               std::optional<uint32_t> pause_at);
 
 // Concludes the result of reports::MergeShards, and saves its schedules.

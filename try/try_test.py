@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on the example controllers, with and without their bugs.
 
-    try_test.py STOPGAP STOPGAP_ANYWHERE CLOCK
+    try_test.py STOPGAP CLOCK
 
 With the bug, the report must have the title below and list the expected fault among its triggers.
 Without the bug, the controller must pass with all faults.
@@ -24,7 +24,7 @@ sys.path.insert(0, os.path.join(TREE, "tools"))
 import cases  # noqa: E402
 import try_setup  # noqa: E402
 
-STOPGAP, STOPGAP_ANYWHERE, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
+STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 
 CHANGED = {"steps": [{"apply": "task-changed.yaml"}]}
 DELETED = {"steps": [{"delete": "Task/default/backup"}]}
@@ -157,39 +157,6 @@ class EnvironmentTest(unittest.TestCase):
                 self.assertNotIn(secret, run.stdout + run.stderr)
             for name in ("1/1.schedule", "1.json", "1.md"):
                 self.assertNotIn(secret, pathlib.Path(directory, name).read_text("utf-8"))
-
-
-class PackageTest(unittest.TestCase):
-    def test_runs_in_an_empty_root(self):
-        with tempfile.TemporaryDirectory() as root:
-            archive = os.path.join(root, "package.tar.gz")
-            subprocess.run([os.path.join(TREE, "tools/package"), archive, STOPGAP_ANYWHERE, CLOCK],
-                           check=True)
-            subprocess.run(["tar", "-xzf", archive, "--strip-components=1", "-C", root], check=True)
-            os.remove(archive)
-            os.chmod(root, 0o755)
-            user = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}
-            gate = subprocess.run(
-                [os.path.join(root, "stopgap"), "gate", "migration-always", "--faults-max", "1"],
-                cwd="/tmp", env={}, text=True, check=False, capture_output=True, **user)
-            self.assertIn("verdict: readable", gate.stdout, gate.stderr)
-            with open(os.path.join(root, "THIRD_PARTY_NOTICES"), encoding="utf-8") as file:
-                headings = "".join(line for line in file if line.startswith("======== "))
-            for component in ("libcli11-dev", "k8s.io/client-go@v0.", "controller-runtime@"):
-                self.assertIn(component, headings)
-            for directory in ("dev", "proc", "tmp"):
-                os.mkdir(os.path.join(root, directory))
-            # A machine with a kernel, and no file but ours. The chroot prevents isolation.
-            run = subprocess.run(
-                ["unshare", "--user", "--map-root-user", "--mount", "--pid", "--fork",
-                 f"--mount-proc={root}/proc", "sh", "-c",
-                 'mount --rbind /dev "$0/dev" && '
-                 'exec /usr/sbin/chroot "$0" /stopgap try --example --allow-host-network', root],
-                env={"PATH": os.environ["PATH"]},
-                text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertEqual(run.returncode, 1, run.stdout)
-        self.assertIn("BUG 1  " + TWICE, run.stdout)
-        self.assertIn("  /stopgap replay ", run.stdout)
 
 
 def add_tests():

@@ -11,19 +11,23 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [gate, test, cases, try, other]  # See .ci/run.
     runs-on: ubuntu-latest
     container:
       image: debian:12
       options: --privileged --init  # The tests create namespaces, and trace and orphan processes.
-    timeout-minutes: 120
+    timeout-minutes: 60
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates
       - uses: actions/checkout@v4
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: schedules
+          name: schedules-${{ matrix.part }}
           path: schedules/
           if-no-files-found: ignore
   # Only what the pull request changes; the nightly workflow covers the whole tree.

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Tests `stopgap replay --live` with kube-apiserver and PostgreSQL.
 
-    conformance_test.py STOPGAP CLOCK SCHEDULES PROGRAM... [--table | --random SEED COUNT]
+    conformance_test.py GATE LIVE CLOCK SCHEDULES PROGRAM... [--table | --random SEED COUNT]
 
 SCHEDULES is built from schedules.cc, and the PROGRAMs are the two managers and the runner.
 
@@ -46,7 +46,8 @@ class Live:
     """The programs, and a directory for schedules."""
 
     def __init__(self, directory):
-        self.stopgap, clock, self.generator, *self.programs = map(os.path.abspath, sys.argv[1:7])
+        paths = map(os.path.abspath, sys.argv[1:8])
+        self.gate, self.live, clock, self.generator, *self.programs = paths
         self.directory = pathlib.Path(directory)
         try_setup.prepare(clock)
         example.install(self.directory, *self.programs)
@@ -66,7 +67,8 @@ class Live:
     def run(self, *arguments, ptah=None, source=TREE):
         """Returns the exit code and the output of a command."""
         env = {**os.environ, "STOPGAP_ROOT": source, "STOPGAP_PTAH": ptah or self.directory}
-        done = subprocess.run([self.stopgap, *arguments], env=env, text=True, check=False,
+        program = self.live if "--live" in arguments else self.gate
+        done = subprocess.run([program, *arguments], env=env, text=True, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         return done.returncode, done.stdout
 
@@ -170,7 +172,7 @@ def replay_all(live, schedules):
 
 
 def main():
-    mode = sys.argv[7:]
+    mode = sys.argv[8:]
     if not mode:
         cases.main()
     with tempfile.TemporaryDirectory(dir="/tmp") as directory:

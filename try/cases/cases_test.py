@@ -115,7 +115,7 @@ def parse_arguments():
     if unknown := set(options.names) - set(by_name):
         parser.error(f"unknown case {min(unknown)}; --help lists the cases")
     options.command = [options.stopgap.absolute(), "try", "--parallel=1", *sys.argv[end + 1:]]
-    options.cases = [by_name[name] for name in options.names] or table.CASES
+    options.cases = [by_name[name] for name in options.names] or cases.shard_of(table.CASES)
     if not options.nightly:
         options.cases = [narrowed(case) for case in options.cases]
     return options
@@ -136,7 +136,8 @@ def main():
             options.cases = [renamed(case, directory) for case in options.cases]
         run = functools.partial(run_case, command=options.command, directory=directory)
         # One sandbox for each case costs less than two, which would both start an API server.
-        pool = stack.enter_context(multiprocessing.Pool(min(4, len(os.sched_getaffinity(0)))))
+        cores = 1 if cases.is_shard() else min(4, len(os.sched_getaffinity(0)))
+        pool = stack.enter_context(multiprocessing.Pool(cores))
         for case, (problem, output, seconds) in zip(options.cases, pool.imap(run, options.cases)):
             if problem or options.names:
                 print(output)

@@ -20,6 +20,7 @@ namespace try_::config {
 namespace {
 
 using google::protobuf::Message;
+using Locations = google::protobuf::TextFormat::ParseInfoTree;
 
 constexpr char kString[] = "a string", kList[] = "a list", kMapping[] = "a mapping",
                kInteger[] = "an integer", kBoolean[] = "a boolean";
@@ -222,11 +223,38 @@ struct Writer {
 
   Yaml Text(const std::string& text, const Field& field) {
     if (SettingOf(field).path()) paths.push_back(text);
-    return SettingOf(field).json() ? Yaml::parse(text) : Yaml(text);
+    // Reader rejects malformed JSON, because it remains a string.
+    const bool is_json = SettingOf(field).json() && Yaml::accept(text);
+    return is_json ? Yaml::parse(text) : Yaml(text);
   }
 
   std::vector<std::string> paths;
 };
+
+// Adds the line of each value of `message`, which is at `path`. A value that the parser has not
+// located, or that is within a wrapper, has the line of its nearest ancestor.
+void AddLines(const Message& message, const Locations& locations, const std::string& path,
+              Lines& lines) {
+  const auto& access = *message.GetReflection();
+  for (const Field* field : FieldsOf(*message.GetDescriptor())) {
+    const std::string key = KeyPath(path, KeyOf(*field));
+    const bool is_list = field->is_repeated();
+    const int count = is_list ? access.FieldSize(message, field) : 1;
+    for (int at = 0; at < count; ++at) {
+      const int index = is_list ? at : -1;
+      const int line = locations.GetLocation(field, index).line;  // From 0; negative if unknown.
+      if (line < 0) continue;
+      const std::string place = is_list ? ItemPath(key, static_cast<size_t>(at)) : key;
+      lines.emplace(key, line + 1);
+      lines.emplace(place, line + 1);
+      const Locations* nested = locations.GetTreeForNested(field, index);
+      if (nested == nullptr || WrappedBy(*field) != nullptr) continue;
+      AddLines(is_list ? access.GetRepeatedMessage(message, field, at)
+                       : access.GetMessage(message, field),
+               *nested, place, lines);
+    }
+  }
+}
 
 // Returns "FILE:LINE: ", or "" if there is no file.
 std::string PlaceOf(const File& file, std::string path) {
@@ -304,18 +332,11 @@ Settings SettingsOf(const Campaign& campaign) {
   return settings;
 }
 
-absl::StatusOr<File> ParseSettings(const Settings& settings, const std::string& name,
-                                   const std::vector<size_t>& lines) {
+absl::StatusOr<File> FromTextFormat(const Campaign& campaign, const std::string& name,
+                                    const Locations& locations) {
   File file = {.name = name};
-  Yaml document = Yaml::object();
-  for (size_t at = 0; at < settings.size(); ++at) {
-    const auto& [key, json] = settings[at];
-    file.lines[key] = static_cast<int>(lines[at]);
-    if (document.contains(key)) return file.Error(key, "repeated key");
-    document[key] = Yaml::parse(json, nullptr, /*allow_exceptions=*/false);
-    if (document[key].is_discarded()) return file.Error(key, "expected a value in JSON");
-  }
-  return Read(document, std::move(file));
+  AddLines(campaign, locations, "", file.lines);
+  return Read(Writer().Write(campaign), std::move(file));
 }
 
 std::vector<std::string> PathsIn(const Campaign& campaign) {

@@ -1,4 +1,4 @@
-// Reads a Campaign from stopgap.yaml, from flags or from saved settings, and validates it by the
+// Reads a Campaign from stopgap.yaml, from flags or from a schedule, and validates it by the
 // options in campaign.proto. A general validator would not know the line of a value or suggest a
 // correction.
 // See: docs/try/project.md
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "google/protobuf/text_format.h"
 #include "try/config/keys.h"
 
 namespace try_::config {
@@ -54,16 +55,16 @@ absl::StatusOr<File> ParseFile(const std::string& text, const std::string& name)
 // is "true" for a boolean. Errors: InvalidArgument, with the problem but not the flag's name.
 absl::Status SetFromFlag(const Field& field, const std::string& text, Campaign& campaign);
 
-// Keys of stopgap.yaml with their values in JSON, which is how schedules and shards hold a
-// campaign.
+// Keys of stopgap.yaml with their values in JSON, which is how shards hold a campaign.
 using Settings = std::vector<std::pair<std::string, std::string>>;
 
 // Returns the fields of `campaign` that are set, other than its name.
 Settings SettingsOf(const Campaign& campaign);
 
-// The inverse. `lines` has the line of each setting in the file `name`. Errors: as ParseFile.
-absl::StatusOr<File> ParseSettings(const Settings& settings, const std::string& name,
-                                   const std::vector<size_t>& lines);
+// Validates the campaign of one workload, which the text format parser has read from the file
+// `name` at `locations`. Errors: as ParseFile.
+absl::StatusOr<File> FromTextFormat(const Campaign& campaign, const std::string& name,
+                                    const google::protobuf::TextFormat::ParseInfoTree& locations);
 
 // Returns the files and directories that the campaign names.
 std::vector<std::string> PathsIn(const Campaign& campaign);

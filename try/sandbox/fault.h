@@ -81,7 +81,7 @@ absl::Span<const FaultDefinition> FaultDefinitions();
 
 const FaultDefinition& DefinitionOf(Fault::Kind kind);
 
-// Returns a clause for reports and schedules, such as `the request "create Job default/a" is
+// Returns a clause for reports, such as `the request "create Job default/a" is
 // lost`. `writes` are the labels of the targeted writes. kNone is described as a crash.
 std::string Describe(const Fault& fault, const std::vector<std::string>& writes);
 

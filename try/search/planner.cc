@@ -94,10 +94,12 @@ bool IsReferencePrefix(const History& history) {
          !history[0].request.old_version;
 }
 
-std::string LabelOf(const RunRequest& request) {
-  if (request.old_version) return "start the old version";
-  const std::string fault = FaultTextOf(request.fault);
-  return fault.empty() ? "start" : "start, and " + fault;
+std::string DescribeSteps(const std::vector<std::string>& workload, size_t first, size_t count) {
+  std::vector<std::string> labels;
+  for (size_t i = first; i < first + count; ++i) {
+    labels.push_back(absl::StrCat("step ", i + 1, " (", workload[i], ")"));
+  }
+  return absl::StrJoin(labels, " and ");
 }
 
 std::vector<std::string> FaultsIn(const History& history) {
@@ -366,11 +368,7 @@ void Planner::AddStaleStates(const Segment& past, std::vector<Fault>& faults) co
 // Adds `fault` for the workload steps that start at index `first`, if enough of them remain.
 void Planner::AddSteps(Fault fault, size_t first, std::vector<Fault>& faults) const {
   if (first + fault.steps > options_.workload.size()) return;
-  std::vector<std::string> labels;
-  for (size_t i = first; i < first + fault.steps; ++i) {
-    labels.push_back(absl::StrCat("step ", i + 1, " (", options_.workload[i], ")"));
-  }
-  fault.target = absl::StrJoin(labels, " and ");
+  fault.target = DescribeSteps(options_.workload, first, fault.steps);
   faults.push_back(std::move(fault));
 }
 

@@ -79,9 +79,8 @@ std::string Describe(const PlannedRun& run);
 // Returns whether `history` is a prefix of a run of the current version without faults.
 bool IsReferencePrefix(const History& history);
 
-// Returns the name of a run in schedules, such as `start, and the request "..." is lost`. It is
-// unique among the results of RunsAfter.
-std::string LabelOf(const RunRequest& request);
+// Returns the value of Fault::target for `count` steps of `workload` from the index `first` on.
+std::string DescribeSteps(const std::vector<std::string>& workload, size_t first, size_t count);
 
 // Returns WholeRun(request, record) with the description of its fault.
 Segment DescribedRun(const RunRequest& request, const RunRecord& record);

@@ -3,22 +3,21 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "base/status_macros.h"
-#include "try/search/planner.h"
 #include "try/search/replayer.h"
+#include "try/search/schedule.h"
 #include "try/search/targets.h"
 
 namespace try_ {
-
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(WriteTarget, by, verb, group, kind, name_space, name,
-                                   subresource, step, occurrence)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Fault, kind, write, target, code, seconds, steps, order,
-                                   refuses_streaming)
 
 namespace {
 
 // A difference goes on to change later lines, so few digits are enough.
 constexpr size_t kDigits = 4;
+
+// Keeps the runs of an exact replay apart from the cached ones of a later search.
+constexpr uint32_t kExactRepetition = UINT32_MAX;
 
 std::string DigestsOf(const std::vector<std::string>& trace) {
   std::string digests;
@@ -50,81 +49,93 @@ absl::Status Differs(const std::string& what) {
   return absl::FailedPreconditionError("the replay differs from the recording at " + what);
 }
 
-absl::StatusOr<Segment> RepeatRun(const Json& run, const History& before, RunRequest request,
-                                  WorkerPool& pool, SnapshotStore& snapshots) {
-  request.fault = run.at("fault").get<Fault>();
-  request.seed = run.at("seed").get<uint32_t>();
-  request.old_version = run.at("old_version").get<bool>();
-  if (absl::c_none_of(FaultDefinitions(),
-                      [&](const auto& one) { return one.kind == request.fault.kind; })) {
-    return Differs("an unknown fault");
-  }
-  if (request.fault.kind == Fault::Kind::kStaleState)
-    request.fault.snapshot = StatesOf(before.at(0)).at(run.at("stale").get<size_t>());
-  ASSIGN_OR_RETURN(Segment segment, Execute(request, pool));
-  if (const auto difference = FirstDifferenceFrom(run.at("trace").get<std::string>(),
-                                                  snapshots.TraceOf(*segment.record))) {
-    return Differs(absl::StrCat(*difference, ", in run ", before.size() + 1));
-  }
-  if (!run.contains("crash")) return segment;
-  for (Segment& crash : CrashesOf(segment, snapshots)) {
-    if (run["crash"] != Json::array({crash.writes, crash.converged})) continue;
-    crash.crash_text = run.at("crash_text").get<std::string>();
+// Returns the request for `run`, which continues the history `before`.
+absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const History& before,
+                                           const PlannerOptions& options) {
+  RunRequest request = {.snapshot = before.empty() ? options.start : before.back().snapshot,
+                        .fault = FaultOf(run, options.workload),
+                        .seed = run.recording().seed(),
+                        .repetition = kExactRepetition,
+                        .old_version = run.old_version()};
+  if (request.fault.kind != Fault::Kind::kStaleState) return request;
+  const size_t stale_writes = run.recording().stale_writes();
+  if (before.empty() || stale_writes > before[0].record->writes.size())
+    return Differs("its stale state");
+  request.fault.snapshot = StatesOf(before[0])[stale_writes];
+  return request;
+}
+
+// Returns the prefix of `whole` that ends in the crash of `run`. Generated names are recognized
+// only after the reference runs, so the crash point is found by its position.
+absl::StatusOr<Segment> RecordedCrash(const schedule::Run& run, const Segment& whole,
+                                      SnapshotStore& snapshots) {
+  const schedule::Recording& recording = run.recording();
+  for (Segment& crash : CrashesOf(whole, snapshots)) {
+    if (crash.writes != recording.writes() || crash.converged != recording.converged()) continue;
+    crash.crash_text = Describe(run.crash());
     return crash;
   }
   return Differs("its crash point");
 }
 
-}  // namespace
-
-Json RecordingOf(const History& history, const RunRecord& reference, const WorkerPool& pool,
-                 const SnapshotStore& snapshots) {
-  Json recording = {{"longest_wait_ms", pool.longest_wait_ms()}};
-  if (history[0].record != &reference)
-    recording["reference"] = DigestsOf(snapshots.TraceOf(reference));
-  for (const Segment& segment : history) {
-    const RunRequest& request = segment.request;
-    Json run = {{"fault", request.fault},
-                {"seed", request.seed},
-                {"old_version", request.old_version},
-                {"trace", DigestsOf(snapshots.TraceOf(*segment.record))}};
-    if (request.fault.kind == Fault::Kind::kStaleState) {
-      const std::vector<std::string> states = StatesOf(history[0]);
-      run["stale"] = absl::c_find(states, request.fault.snapshot) - states.begin();
-    }
-    if (segment.crashed) {
-      run["crash"] = Json::array({segment.writes, segment.converged});
-      run["crash_text"] = segment.crash_text;
-    }
-    recording["runs"].push_back(std::move(run));
+schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
+                                const SnapshotStore& snapshots) {
+  schedule::Recording recording;
+  recording.set_seed(segment.request.seed);
+  if (const Fault& fault = segment.request.fault; fault.kind == Fault::Kind::kStaleState) {
+    const std::vector<std::string> states = StatesOf(first);
+    const auto stale = absl::c_find(states, fault.snapshot);
+    STOPGAP_CHECK(stale != states.end(), "a stale state is a state of the first run");
+    recording.set_stale_writes(static_cast<uint32_t>(stale - states.begin()));
   }
+  if (segment.crashed) {
+    recording.set_writes(static_cast<uint32_t>(segment.writes));
+    recording.set_converged(static_cast<uint32_t>(segment.converged));
+  }
+  recording.set_trace(DigestsOf(snapshots.TraceOf(*segment.record)));
   return recording;
 }
 
-absl::StatusOr<History> Repeat(const Json& recording, const std::string& start, WorkerPool& pool,
-                               SnapshotStore& snapshots) {
-  History history;
-  try {  // NOLINT(exceptions): the JSON library's way to report a missing field.
-    pool.set_longest_wait_ms(recording.at("longest_wait_ms").get<int64_t>());
-    for (const Json& run : recording.at("runs")) {
-      // Its own repetition keeps the run apart from those of a later search.
-      const RunRequest request = {.snapshot = history.empty() ? start : history.back().snapshot,
-                                  .repetition = UINT32_MAX};
-      ASSIGN_OR_RETURN(Segment segment, RepeatRun(run, history, request, pool, snapshots));
-      history.push_back(std::move(segment));
-    }
-    if (recording.contains("reference")) {  // The finding is a difference from it.
-      ASSIGN_OR_RETURN(const Segment reference,
-                       Execute({.snapshot = start, .repetition = UINT32_MAX}, pool));
-      if (const auto difference = FirstDifferenceFrom(recording["reference"].get<std::string>(),
-                                                      snapshots.TraceOf(*reference.record))) {
-        return Differs(*difference + ", in the run without faults");
-      }
-    }
-  } catch (const std::exception&) {  // NOLINT(exceptions)
-    history.clear();
+}  // namespace
+
+schedule::Schedule RecordedScheduleOf(const History& history, const RunRecord& reference,
+                                      const WorkerPool& pool, SnapshotStore& snapshots) {
+  schedule::Schedule schedule = ScheduleOf(history, snapshots);
+  for (int at = 0; at < schedule.runs_size(); ++at) {
+    *schedule.mutable_runs(at)->mutable_recording() =
+        RecordingOf(history[at], history[0], snapshots);
   }
-  if (history.empty()) return absl::FailedPreconditionError("the schedule has no valid recording");
+  schedule.set_longest_wait_ms(pool.longest_wait_ms());
+  if (history[0].record != &reference)
+    schedule.set_reference_trace(DigestsOf(snapshots.TraceOf(reference)));
+  return schedule;
+}
+
+absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const PlannerOptions& options,
+                               WorkerPool& pool, SnapshotStore& snapshots) {
+  STOPGAP_CHECK(!schedule.runs().empty(), "a schedule has at least one run");
+  pool.set_longest_wait_ms(schedule.longest_wait_ms());
+  History history;
+  for (const schedule::Run& run : schedule.runs()) {
+    ASSIGN_OR_RETURN(const RunRequest request, RecordedRequest(run, history, options));
+    ASSIGN_OR_RETURN(Segment segment, Execute(request, pool));
+    if (const auto difference =
+            FirstDifferenceFrom(run.recording().trace(), snapshots.TraceOf(*segment.record))) {
+      return Differs(absl::StrCat(*difference, ", in run ", history.size() + 1));
+    }
+    if (run.has_crash()) {
+      ASSIGN_OR_RETURN(segment, RecordedCrash(run, segment, snapshots));
+    }
+    history.push_back(std::move(segment));
+  }
+  if (schedule.has_reference_trace()) {  // The finding is a difference from it.
+    ASSIGN_OR_RETURN(const Segment reference,
+                     Execute({.snapshot = options.start, .repetition = kExactRepetition}, pool));
+    if (const auto difference =
+            FirstDifferenceFrom(schedule.reference_trace(), snapshots.TraceOf(*reference.record))) {
+      return Differs(*difference + ", in the run without faults");
+    }
+  }
   return history;
 }
 

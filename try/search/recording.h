@@ -1,7 +1,7 @@
 // Executes a history again exactly, without the oracles, and compares the traces.
 //
-// A recording is JSON with each run's fault, crash point and a short digest of each line of its
-// trace.
+// The recordings in a schedule (schedule.proto) hold each run's seed, the position of its crash and
+// a short digest of each line of its trace.
 
 #ifndef TRY_SEARCH_RECORDING_H_
 #define TRY_SEARCH_RECORDING_H_
@@ -11,21 +11,22 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "try/oracles/json.h"
 #include "try/oracles/snapshot.h"
+#include "try/search/planner.h"
+#include "try/search/schedule.pb.h"
 #include "try/search/worker_pool.h"
 
 namespace try_ {
 
-// Returns the recording of a history, whose logs must not have been discarded.
-Json RecordingOf(const History& history, const RunRecord& reference, const WorkerPool& pool,
-                 const SnapshotStore& snapshots);
+// Returns ScheduleOf `history` with its recordings. Its logs must not have been discarded.
+schedule::Schedule RecordedScheduleOf(const History& history, const RunRecord& reference,
+                                      const WorkerPool& pool, SnapshotStore& snapshots);
 
-// Executes a recording once, and the run without faults unless it begins with that. Both start from
-// the initial snapshot `start`. Errors: FailedPrecondition, with the first request that differs, or
-// if the recording is malformed; Unavailable if a sandbox failed; Cancelled if interrupted.
-absl::StatusOr<History> Repeat(const Json& recording, const std::string& start, WorkerPool& pool,
-                               SnapshotStore& snapshots);
+// Executes the valid runs of a schedule once, and the run without faults unless they begin with
+// that. Both start from `options.start`. Errors: FailedPrecondition, with the first request that
+// differs; Unavailable if a sandbox failed; Cancelled if interrupted.
+absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const PlannerOptions& options,
+                               WorkerPool& pool, SnapshotStore& snapshots);
 
 // Describes the first line in which two executions of a run differ, such as "request 12, PUT
 // /api/…".

@@ -1,11 +1,11 @@
 #include "try/search/replayer.h"
 
-#include <functional>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "google/protobuf/util/message_differencer.h"
+#include "try/search/schedule.h"
 #include "try/search/targets.h"
 
 namespace try_ {
@@ -18,9 +18,9 @@ PlannerOptions WithoutSampling(PlannerOptions options) {
   return options;
 }
 
-absl::Status DidNotOccur(const std::string& label) {
+absl::Status DidNotOccur(const std::string& event) {
   return absl::FailedPreconditionError(
-      absl::StrCat("the controller diverges from the schedule; this did not occur: ", label));
+      absl::StrCat("the controller diverges from the schedule; this did not occur: ", event));
 }
 
 bool IsDown(const History& history) {
@@ -28,66 +28,103 @@ bool IsDown(const History& history) {
          history.back().record->end == RunRecord::End::kTerminated;
 }
 
-// Returns the items whose label is `wanted`, and then those that differ only in the occurrence.
-template <typename T>
-std::vector<T> Matching(std::vector<T> items, const auto& label_of, const std::string& wanted,
-                        bool any_occurrence) {
-  const auto is_exact = [&](const T& item) { return label_of(item) == wanted; };
-  std::erase_if(items, [&](const T& item) {
-    return !is_exact(item) &&
-           !(any_occurrence && WithoutOccurrences(label_of(item)) == WithoutOccurrences(wanted));
-  });
-  absl::c_stable_partition(items, is_exact);
-  return items;
+// Describes the version or the fault with which a run starts.
+std::string DescribeStart(const schedule::Run& run, const std::vector<std::string>& workload) {
+  const RunRecord none;
+  const RunRequest request = {
+      .snapshot = "", .fault = FaultOf(run, workload), .old_version = run.old_version()};
+  const std::string fault = DescribedRun(request, none).fault_text;
+  return fault.empty() ? "the controller restarts" : fault;
+}
+
+schedule::Run WithoutOccurrence(schedule::Run run) {
+  if (run.fault().has_write()) run.mutable_fault()->mutable_write()->clear_occurrence();
+  return run;
+}
+
+schedule::CrashPoint WithoutOccurrence(schedule::CrashPoint crash) {
+  if (crash.has_after_write()) crash.mutable_after_write()->clear_occurrence();
+  return crash;
+}
+
+// Returns the items that a schedule would save as `wanted`. With `any_occurrence`, those that
+// differ from it only in the occurrence follow.
+template <typename Item, typename Saved>
+std::vector<Item> Matching(const std::vector<Item>& items, const auto& save, const Saved& wanted,
+                           bool any_occurrence) {
+  using google::protobuf::util::MessageDifferencer;
+  std::vector<Item> matches, other_occurrences;
+  for (const Item& item : items) {
+    const Saved saved = save(item);
+    if (MessageDifferencer::Equals(saved, wanted)) {
+      matches.push_back(item);
+    } else if (MessageDifferencer::Equals(WithoutOccurrence(saved), WithoutOccurrence(wanted))) {
+      other_occurrences.push_back(item);
+    }
+  }
+  if (any_occurrence)
+    matches.insert(matches.end(), other_occurrences.begin(), other_occurrences.end());
+  return matches;
 }
 
 }  // namespace
-
-engine::Path PathOf(const History& history) {
-  engine::Path path;
-  for (const Segment& segment : history) {
-    engine::PathEntry& entry = path.entries.emplace_back();
-    entry.step = LabelOf(segment.request);
-    if (!segment.crashed) continue;
-    entry.crash_point = {static_cast<uint32_t>(segment.writes + segment.converged),
-                         segment.crash_text};
-  }
-  return path;
-}
 
 Replayer::Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions options)
     : runner_(runner),
       snapshots_(snapshots),
       planner_(snapshots, WithoutSampling(std::move(options))) {}
 
-absl::StatusOr<std::vector<History>> Replayer::Follow(const engine::Path& path, uint32_t seed,
-                                                      bool any_occurrence) {
-  const auto label_of = [](const RunRequest& request) { return LabelOf(request); };
+absl::StatusOr<std::vector<History>> Replayer::Follow(const schedule::Schedule& schedule,
+                                                      uint32_t seed, bool any_occurrence) {
   std::vector<History> histories = {{}};
-  for (const engine::PathEntry& entry : path.entries) {
-    std::string missing = entry.step;
+  for (const schedule::Run& run : schedule.runs()) {
+    bool has_started = false;
     for (const History& history : std::exchange(histories, {})) {
       if (!IsDown(history)) continue;
-      ASSIGN_OR_RETURN(const std::vector<RunRequest> runs, RunsAfter(history, seed));
-      for (RunRequest request : Matching(runs, label_of, entry.step, any_occurrence)) {
-        request.seed += seed;
-        ASSIGN_OR_RETURN(const Segment whole, Execute(request, runner_));
-        if (request.fault.kind != Fault::Kind::kNone && !whole.record->fault_fired) continue;
-        std::vector<Segment> ends = {whole};
-        if (entry.crash_point.ordinal != 0) {
-          missing = entry.crash_point.label;
-          ends = Matching(CrashesOf(whole, snapshots_), std::mem_fn(&Segment::crash_text), missing,
-                          any_occurrence);
-        }
-        for (const Segment& end : ends) histories.emplace_back(history).push_back(end);
+      ASSIGN_OR_RETURN(const std::vector<Segment> executed,
+                       ExecuteAfter(history, run, seed, any_occurrence));
+      for (const Segment& whole : executed) {
+        has_started = true;
+        for (const Segment& end : EndsOf(whole, run, any_occurrence))
+          histories.emplace_back(history).push_back(end);
       }
     }
-    if (histories.empty()) return DidNotOccur(missing);
+    if (!has_started) return DidNotOccur(DescribeStart(run, planner_.options().workload));
+    if (histories.empty()) return DidNotOccur(Describe(run.crash()));
   }
   std::erase_if(histories, IsDown);
   if (histories.empty())
     return absl::FailedPreconditionError("the schedule ends without a restart");
   return histories;
+}
+
+// Executes the requests that can follow `history` and that start as `run` does. Returns the whole
+// runs whose fault has fired.
+absl::StatusOr<std::vector<Segment>> Replayer::ExecuteAfter(const History& history,
+                                                            const schedule::Run& run, uint32_t seed,
+                                                            bool any_occurrence) {
+  schedule::Run start = run;
+  start.clear_crash();
+  start.clear_recording();
+  const auto save = [&](const RunRequest& one) { return ScheduledStartOf(one, snapshots_); };
+  ASSIGN_OR_RETURN(const std::vector<RunRequest> requests, RunsAfter(history, seed));
+  std::vector<Segment> executed;
+  for (RunRequest request : Matching(requests, save, start, any_occurrence)) {
+    request.seed += seed;
+    ASSIGN_OR_RETURN(const Segment whole, Execute(request, runner_));
+    if (request.fault.kind == Fault::Kind::kNone || whole.record->fault_fired)
+      executed.push_back(whole);
+  }
+  return executed;
+}
+
+// Returns the prefixes of `whole` that end as `run` does.
+std::vector<Segment> Replayer::EndsOf(const Segment& whole, const schedule::Run& run,
+                                      bool any_occurrence) {
+  if (!run.has_crash()) return {whole};
+  const std::vector<WriteTarget> targets = TargetsOf(*whole.record, snapshots_);
+  const auto save = [&](const Segment& crash) { return CrashPointOf(crash, targets); };
+  return Matching(CrashesOf(whole, snapshots_), save, run.crash(), any_occurrence);
 }
 
 absl::StatusOr<std::vector<RunRequest>> Replayer::RunsAfter(const History& history, uint32_t seed) {

@@ -1,7 +1,8 @@
-// Executes a schedule by its labels, for a controller that may have changed since the recording.
+// Executes the faults of a schedule, for a controller that may have changed since the recording.
 //
-// A schedule names faults and crash points by the labels of their writes (try/search/targets.h), so
-// it does not depend on the order of unrelated writes, on generated names or on state hashes.
+// A schedule identifies faults and crash points by the targets of their writes
+// (try/search/targets.h), so it does not depend on the order of unrelated writes, on generated
+// names or on state hashes.
 
 #ifndef TRY_SEARCH_REPLAYER_H_
 #define TRY_SEARCH_REPLAYER_H_
@@ -10,14 +11,11 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "engine/path.h"
 #include "try/sandbox/runner.h"
 #include "try/search/planner.h"
+#include "try/search/schedule.pb.h"
 
 namespace try_ {
-
-// Returns the schedule of `history`, with one entry per segment.
-engine::Path PathOf(const History& history);
 
 // Returns DescribedRun of the run's result. Errors: Unavailable if a sandbox failed; Cancelled if
 // interrupted.
@@ -28,15 +26,19 @@ class Replayer {
   // `runner` and `snapshots` must outlive the replayer.
   Replayer(Runner& runner, SnapshotStore& snapshots, PlannerOptions options);
 
-  // Executes `path` with the random values of `seed`. A changed controller may make more or fewer
-  // writes with the same label, so `any_occurrence` also injects each fault at all of those.
-  // Returns at least one history, and that with the recorded labels first.
+  // Executes the valid runs of `schedule` with the random values of `seed`. A changed controller
+  // may make more or fewer writes with the same target, so `any_occurrence` also injects each fault
+  // at all of those. Returns at least one history, and that with the recorded occurrences first.
   // Errors: FailedPrecondition if a write did not occur or a fault did not fire, in which case
   // another seed may succeed; Unavailable if a sandbox failed; Cancelled if interrupted.
-  absl::StatusOr<std::vector<History>> Follow(const engine::Path& path, uint32_t seed,
+  absl::StatusOr<std::vector<History>> Follow(const schedule::Schedule& schedule, uint32_t seed,
                                               bool any_occurrence);
 
  private:
+  absl::StatusOr<std::vector<Segment>> ExecuteAfter(const History& history,
+                                                    const schedule::Run& run, uint32_t seed,
+                                                    bool any_occurrence);
+  std::vector<Segment> EndsOf(const Segment& whole, const schedule::Run& run, bool any_occurrence);
   absl::StatusOr<std::vector<RunRequest>> RunsAfter(const History& history, uint32_t seed);
 
   Runner& runner_;

@@ -452,20 +452,20 @@ void Search::LookBeyondHorizon() {
     late_write_.reset();
 }
 
-absl::Status Search::Repeat(const Json& recording) {
-  ASSIGN_OR_RETURN(History history, try_::Repeat(recording, opened_.snapshot(), pool_, snapshots_));
+absl::Status Search::Repeat(const schedule::Schedule& schedule) {
+  ASSIGN_OR_RETURN(History history, try_::Repeat(schedule, PlannerOptionsOf(), pool_, snapshots_));
   results_ = {{.history = std::move(history), .differences = {}}};
   return absl::OkStatus();
 }
 
-absl::StatusOr<uint32_t> Search::Replay(const engine::Path& path) {
+absl::StatusOr<uint32_t> Search::Replay(const schedule::Schedule& schedule) {
   const RunResult baseline = ResultOf({WholeRun({.snapshot = opened_.snapshot()}, *reference_)});
   Replayer replayer(pool_, snapshots_, PlannerOptionsOf());
   absl::Status error;
   uint32_t executions = 0;
   bool has_bug = false;
   for (uint32_t seed = 0; seed < kReplaySeeds && !has_bug && !was_interrupted(); ++seed) {
-    const auto histories = replayer.Follow(path, seed, /*any_occurrence=*/seed == 0);
+    const auto histories = replayer.Follow(schedule, seed, /*any_occurrence=*/seed == 0);
     error.Update(histories.status());
     if (!histories.ok()) continue;
     ++executions;

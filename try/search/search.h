@@ -15,12 +15,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/path.h"
-#include "try/oracles/json.h"
 #include "try/oracles/oracle.h"
 #include "try/search/cause.h"
 #include "try/search/horizon.h"
 #include "try/search/plan.h"
+#include "try/search/schedule.pb.h"
 #include "try/search/worker_pool.h"
 
 namespace try_ {
@@ -77,12 +76,12 @@ class Search {
   void Explore();
 
   // See try_::Repeat. It needs only Open. On success, the history is the only result, unchecked.
-  absl::Status Repeat(const Json& recording);
+  absl::Status Repeat(const schedule::Schedule& schedule);
 
   // Follows a schedule with several seeds, until it shows a bug. The last result is the execution
   // to show. Returns the number of seeds, or FailedPrecondition if the controller always
   // diverges.
-  absl::StatusOr<uint32_t> Replay(const engine::Path& path);
+  absl::StatusOr<uint32_t> Replay(const schedule::Schedule& schedule);
 
   // Returns a one-line progress message.
   std::string Progress() const;

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
+#include "try/search/schedule.h"
 #include "try/search/test_util.h"
 #include "try/search/timeline.h"
 
@@ -117,11 +118,12 @@ TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
   const Cause& cause = search.causes()[0];
   EXPECT_TRUE(cause.IsBug());
   EXPECT_EQ(search.results()[cause.results[0]].differences[0].kind, Difference::Kind::kRepeated);
-  const engine::Path path = PathOf(search.results()[cause.results[0]].history);
+  const schedule::Schedule schedule =
+      ScheduleOf(search.results()[cause.results[0]].history, search.snapshots());
 
   Search again(Options("random-name"));
   ASSERT_TRUE(Begin(again).ok());
-  ASSERT_TRUE(again.Replay(path).ok());
+  ASSERT_TRUE(again.Replay(schedule).ok());
   EXPECT_EQ(again.causes().size(), 1u);
   const engine::Timeline timeline = TimelineOf(again.results().back(), again.snapshots());
   ASSERT_GE(timeline.steps_size(), 4);
@@ -310,21 +312,20 @@ TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
 
 TEST_F(SearchTest, RepeatsARecordingWithoutReferenceRunsAndNamesTheFirstDifference) {
   Search& search = Explore(Options("second-crash"));
-  const Json recording =
-      RecordingOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
-  const auto repeat = [&](const std::string& controller, const Json& json) {
+  const schedule::Schedule schedule =
+      RecordedScheduleOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
+  const auto repeat = [&](const std::string& controller) {
     Search again(Options(controller));
     EXPECT_TRUE(again.Open().ok());
-    return std::string(again.Repeat(json).message());
+    return std::string(again.Repeat(schedule).message());
   };
   const auto logs = [&] {
     return std::distance(std::filesystem::directory_iterator(directory_ + "/logs"), {});
   };
   const auto before = logs();
-  EXPECT_EQ(repeat("second-crash", recording), "");
+  EXPECT_EQ(repeat("second-crash"), "");
   EXPECT_EQ(logs() - before, 2 * 3);  // The log and the trace of each run.
-  EXPECT_THAT(repeat("good", recording), HasSubstr("at request 2, idle, in run 2"));
-  EXPECT_THAT(repeat("second-crash", {{"runs", 1}}), HasSubstr("no valid recording"));
+  EXPECT_THAT(repeat("good"), HasSubstr("at request 2, idle, in run 2"));
 }
 
 TEST_F(SearchTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
@@ -335,27 +336,30 @@ TEST_F(SearchTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
 
 TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
   Explore(Options("random-name"));
-  engine::Path path = PathOf(Bugs().at(0));
-  path.entries[0].crash_point.label = "the controller crashes after \"create Job default/a\"";
+  schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->snapshots());
+  schedule.mutable_runs(0)->mutable_crash()->mutable_after_write()->set_name("a");
   for (const auto& [controller, seeds] : {std::pair("unlucky", 2u), std::pair("good", 8u)}) {
     Search again(Options(controller));
     ASSERT_TRUE(Begin(again).ok());
-    EXPECT_EQ(again.Replay(path).value_or(0), seeds);
+    EXPECT_EQ(again.Replay(schedule).value_or(0), seeds);
     EXPECT_EQ(again.causes().empty(), seeds == 8);
   }
   Search other(Options("renamed"));
   ASSERT_TRUE(Begin(other).ok());
-  EXPECT_EQ(other.Replay(path).status().code(), absl::StatusCode::kFailedPrecondition);
+  const absl::Status diverged = other.Replay(schedule).status();
+  EXPECT_EQ(diverged.code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_THAT(std::string(diverged.message()),
+              HasSubstr("did not occur: the controller crashes after \"create Job default/a\""));
 }
 
 TEST_F(SearchTest, ReplayFindsABugWhoseWriteHasAnotherNumber) {
   Explore(Options("phases"));
-  engine::Path path = PathOf(Bugs().at(0));
-  std::string& label = path.entries[0].crash_point.label;
-  label.insert(label.size() - 1, ", 2nd time");
+  schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->snapshots());
+  schedule::Write& write = *schedule.mutable_runs(0)->mutable_crash()->mutable_after_write();
+  write.set_occurrence(write.occurrence() + 1);
   Search again(Options("phases"));
   ASSERT_TRUE(Begin(again).ok());
-  ASSERT_TRUE(again.Replay(path).ok());
+  ASSERT_TRUE(again.Replay(schedule).ok());
   EXPECT_EQ(again.causes().size(), 1u);
 }
 
@@ -363,12 +367,13 @@ TEST_F(SearchTest, ARecordingIsNotExactIfTheRunWithoutFaultsDiffers) {
   SearchOptions options = Options("random-name");
   CampaignIn(options).add_faults("lost-response");
   Search& search = Explore(options);
-  Json recording = RecordingOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
+  schedule::Schedule schedule =
+      RecordedScheduleOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
   for (const bool is_same : {true, false}) {
     Search again(options);
     ASSERT_TRUE(again.Open().ok());
-    EXPECT_EQ(again.Repeat(recording).ok(), is_same);
-    recording["reference"] = "0000";
+    EXPECT_EQ(again.Repeat(schedule).ok(), is_same);
+    schedule.set_reference_trace("0000");
   }
 }
 
@@ -395,11 +400,32 @@ TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
                      .workload = {"apply edit", "apply edit"},
                      .upgrade = true});
   for (const RunResult& result : search.results()) {
-    const auto again = replayer.Follow(PathOf(result.history), 0, /*any_occurrence=*/true);
+    const schedule::Schedule schedule = ScheduleOf(result.history, search.snapshots());
+    const auto again = replayer.Follow(schedule, 0, /*any_occurrence=*/true);
     ASSERT_TRUE(again.ok()) << again.status();
-    EXPECT_EQ(PathOf(again->front()), PathOf(result.history));
+    EXPECT_EQ(Describe(again->front()), Describe(result.history));
     EXPECT_EQ(again->front().back().request.fault.write, result.history.back().request.fault.write);
   }
+}
+
+TEST_F(SearchTest, EveryScheduleDescribesItsFaultsAsTheSearchDoes) {
+  Search& search = Explore(Options("cached", 2));
+  std::set<Fault::Kind> kinds;
+  for (const RunResult& result : search.results()) {
+    const schedule::Schedule schedule = ScheduleOf(result.history, search.snapshots());
+    for (int at = 0; at < schedule.runs_size(); ++at) {
+      const schedule::Run& run = schedule.runs(at);
+      const Segment& segment = result.history[at];
+      Fault fault = FaultOf(run, {"apply edit", "apply edit"});
+      fault.snapshot = segment.request.fault.snapshot;
+      EXPECT_EQ(fault, segment.request.fault) << segment.fault_text;
+      EXPECT_EQ(run.has_crash() ? Describe(run.crash()) : "", segment.crash_text);
+      kinds.insert(fault.kind);
+    }
+  }
+  using enum Fault::Kind;
+  EXPECT_THAT(kinds,
+              testing::IsSupersetOf({kStaleState, kEarlyStep, kMissedSteps, kRejectedWrite}));
 }
 
 TEST_F(SearchTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {

@@ -137,8 +137,7 @@ std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots) {
         record.converged[crash.converged].writes() <= crash.writes) {
       const protocol::Converged& point = record.converged[crash.converged++];
       crash.snapshot = point.snapshot();
-      crash.crash_text = "the controller crashes while idle";
-      if (point.step() > 0) absl::StrAppend(&crash.crash_text, " after step ", point.step());
+      crash.crash_text = DescribeIdleCrash(point.step());
     } else {
       const WriteRecord& write = record.writes.at(crash.writes++);
       const bool hidden = write.by() == WriteRecord::CLUSTER && !record.watched.empty() &&
@@ -150,6 +149,12 @@ std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots) {
     crashes.push_back(crash);
   }
   return crashes;
+}
+
+std::string DescribeIdleCrash(int32_t step) {
+  std::string text = "the controller crashes while idle";
+  if (step > 0) absl::StrAppend(&text, " after step ", step);
+  return text;
 }
 
 bool EndsConverged(const Segment& segment) {

@@ -51,6 +51,9 @@ std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record
 // `crash_text`.
 std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots);
 
+// Returns the `crash_text` for the convergence point after `step` workload steps.
+std::string DescribeIdleCrash(int32_t step);
+
 // Returns whether `segment` ends at a convergence point.
 bool EndsConverged(const Segment& segment);
 

@@ -1,13 +1,13 @@
-// `stopgap replay --live`: holds a simulator schedule to the real system.
+// `stopgap replay --live`: compares a simulator schedule with the real system.
 
-#ifndef GATE_REPLAY_LIVE_H_
-#define GATE_REPLAY_LIVE_H_
+#ifndef OPERATOR_CONFORMANCE_COMMAND_H_
+#define OPERATOR_CONFORMANCE_COMMAND_H_
 
 #include "absl/status/statusor.h"
 #include "engine/schedule.h"
 #include "model/scenarios/scenario.h"
 
-namespace gate {
+namespace conformance {
 
 // Repeats `file` live and prints the comparison. Returns `simulated_code` if both systems agree,
 // kExitDiverged if they differ, and kExitIncomplete if a step cannot be done live. Errors: the
@@ -15,6 +15,6 @@ namespace gate {
 absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
                                   const engine::ScheduleFile& file, int simulated_code);
 
-}  // namespace gate
+}  // namespace conformance
 
-#endif  // GATE_REPLAY_LIVE_H_
+#endif  // OPERATOR_CONFORMANCE_COMMAND_H_

@@ -15,7 +15,7 @@ import tempfile
 import time
 import unittest
 
-TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
+TREE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
 READERS = os.path.join(TREE, ".stopgap/readers")
 sys.dont_write_bytecode = True
 sys.path[:0] = [os.path.join(TREE, "tools"), READERS]

@@ -1,4 +1,4 @@
-#include "gate/replay_live.h"
+#include "operator/conformance/command.h"
 
 #include <unistd.h>
 
@@ -14,18 +14,17 @@
 #include "base/temp_directory.h"
 #include "operator/conformance/live_replay.h"
 
-namespace gate {
+namespace conformance {
 namespace {
-
-using Outcome = conformance::LiveResult::Outcome;
 
 void ShowProgress(size_t done, size_t all) {
   if (isatty(STDERR_FILENO)) std::fprintf(stderr, "\r\033[Klive: step %zu of %zu", done + 1, all);
 }
 
-void PrintEnd(const conformance::LiveResult& result) {
+void PrintEnd(const LiveResult& result) {
   const std::string where = result.entry ? absl::StrCat("step ", *result.entry) : "setup";
-  std::printf("\n%s at %s: %s\n", result.outcome == Outcome::kDiverges ? "DIVERGENCE" : "NOT DONE",
+  std::printf("\n%s at %s: %s\n",
+              result.outcome == LiveResult::Outcome::kDiverges ? "DIVERGENCE" : "NOT DONE",
               where.c_str(), result.label.c_str());
   for (const absl::string_view line : absl::StrSplit(result.explanation, '\n', absl::SkipEmpty())) {
     std::printf("  %s\n", std::string(line).c_str());
@@ -40,7 +39,7 @@ absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
                                   const engine::ScheduleFile& file, int simulated_code) {
   const base::TempDirectory temporary;
   if (temporary.name().empty()) return base::UsageError("cannot create a temporary directory");
-  conformance::Installation installation;
+  Installation installation;
   installation.source = std::filesystem::absolute(base::Root());
   installation.temporary = temporary.name();
   installation.assets = base::GetEnv("KUBEBUILDER_ASSETS");
@@ -53,8 +52,8 @@ absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
   }
   base::Warn("repeating the run with the manager, kube-apiserver and PostgreSQL");
   const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
-  const absl::StatusOr<conformance::LiveResult> result =
-      conformance::ReplayLive(scenario, file, installation, [&](size_t done, size_t all) {
+  const absl::StatusOr<LiveResult> result =
+      ReplayLive(scenario, file, installation, [&](size_t done, size_t all) {
         ShowProgress(done, all);
         return *interrupted == 0;
       });
@@ -65,21 +64,21 @@ absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
   }
   RETURN_IF_ERROR(result.status());
 
-  if (result->outcome != Outcome::kAgrees) PrintEnd(*result);
+  if (result->outcome != LiveResult::Outcome::kAgrees) PrintEnd(*result);
   std::printf("\ncompared: %zu steps with setup, %zu writes, %zu %s\n", result->steps,
               result->writes, result->crashes, result->crashes == 1 ? "crash" : "crashes");
   switch (result->outcome) {
-    case Outcome::kAgrees:
+    case LiveResult::Outcome::kAgrees:
       std::puts("live: agrees with the simulator");
       return simulated_code;
-    case Outcome::kDiverges:
+    case LiveResult::Outcome::kDiverges:
       std::puts("live: diverges from the simulator");
       return base::kExitDiverged;
-    case Outcome::kUnsupported:
+    case LiveResult::Outcome::kUnsupported:
       std::puts("live: incomplete, because a step cannot be done live");
       return base::kExitIncomplete;
   }
   return base::kExitUsage;
 }
 
-}  // namespace gate
+}  // namespace conformance

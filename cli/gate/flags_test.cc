@@ -1,6 +1,6 @@
 // Tests of command-line parsing and help.
 
-#include "cli/flags.h"
+#include "cli/gate/flags.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "base/version.h"
 
-namespace cli {
+namespace cli::gate_program {
 namespace {
 
 using ::testing::ElementsAre;
@@ -23,19 +23,6 @@ absl::StatusOr<Invocation> Parse(const std::string& line) {
 template <class Options>
 Options ParseAs(const std::string& line) {
   return std::get<Options>(Parse(line).value());
-}
-
-TEST(FlagsTest, TryFillsTheCampaignAndLeavesTheControllersFlags) {
-  const auto options = ParseAs<try_::TryOptions>(
-      "try --focus [1,2]==[x] --apply=a --focus y --horizon 1m30s --thorough -- manager --help --");
-  EXPECT_EQ(options.flags.ShortDebugString(),
-            R"(apply: "a" thorough: true focus: "[1,2]==[x]" focus: "y" horizon: "1m30s")");
-  EXPECT_THAT(options.command, ElementsAre("manager", "--help", "--"));
-}
-
-TEST(FlagsTest, ExampleTakesAnOptionalValue) {
-  EXPECT_EQ(ParseAs<try_::TryOptions>("try --example --thorough").example, "buggy");
-  EXPECT_EQ(ParseAs<try_::TryOptions>("try --example fixed").example, "fixed");
 }
 
 TEST(FlagsTest, ScenariosAreRepeatable) {
@@ -55,15 +42,7 @@ TEST(FlagsTest, ExplainsInvalidInput) {
       {"gate --parallel 1 --parallel 2", "--parallel"},
       {"gate --timeout 30", "such as 30s"},
       {"gate --json --quiet", "expected a value"},
-      {"try manager", "after --"},
-      {"try --example -- manager", "either"},
-      {"try --env =x -- manager", "NAME=VALUE"},
-      {"try --env KUBECONFIG -- manager", "reserved"},
-      {"try --horizon 1m --horizon 2m -- manager", "--horizon"},
-      {"try --app-stub=x -- manager", "app-stub is a key of stopgap.yaml"},
-      {"try --shard 1/2 --accept later", "excludes"},
       {"package", "unknown command"},
-      {"try --horizon 0s -- manager", "from 1s"},
       {"replay file --objects", "--step"},
       {"explain", "NAME is required"},
   };
@@ -73,12 +52,9 @@ TEST(FlagsTest, ExplainsInvalidInput) {
 }
 
 TEST(FlagsTest, AMissingValueDoesNotConsumeTheNextArgument) {
-  for (const char* line :
-       {"gate --junit= a b", "merge --junit= 1.json 2.json", "try --focus --apply=a -- manager"}) {
+  for (const char* line : {"gate --junit= a b", "merge --junit= 1.json 2.json"}) {
     EXPECT_THAT(std::string(Parse(line).status().message()), HasSubstr("expected a value")) << line;
   }
-  EXPECT_THAT(ParseAs<try_::TryOptions>("try --focus=--id= -- manager --name=").flags.focus(),
-              ElementsAre("--id="));
 }
 
 TEST(FlagsTest, HelpShowsDefaultsAndHidesDebuggingFlags) {
@@ -90,4 +66,4 @@ TEST(FlagsTest, HelpShowsDefaultsAndHidesDebuggingFlags) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace cli::gate_program

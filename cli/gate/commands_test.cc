@@ -1,5 +1,5 @@
 // End-to-end tests of the commands, run in-process through RunCommand.
-#include "cli/commands.h"
+#include "cli/gate/commands.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@
 #include "reports/render/json.h"
 #include "reports/result.h"
 
-namespace cli {
+namespace cli::gate_program {
 namespace {
 
 std::string Temporary(const std::string& name) {
@@ -691,4 +691,4 @@ TEST(ReplayTest, WarnsAboutChangedStates) {
 }
 
 }  // namespace
-}  // namespace cli
+}  // namespace cli::gate_program

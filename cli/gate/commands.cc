@@ -1,0 +1,67 @@
+#include "cli/gate/commands.h"
+
+#include <utility>
+#include <variant>
+
+#include "base/command.h"
+#include "base/status_macros.h"
+#include "cli/gate/flags.h"
+#include "gate/explain.h"
+#include "gate/finish.h"
+#include "gate/gate.h"
+#include "gate/report.h"
+#include "gate/table.h"
+#include "gate/witness.h"
+
+namespace cli::gate_program {
+namespace {
+
+struct Dispatcher {
+  using ExitCode = absl::StatusOr<int>;
+  ExitCode operator()(const HelpText& help) const { return PrintHelp(help); }
+  ExitCode operator()(const gate::GateOptions& options) const { return gate::RunGate(options); }
+  ExitCode operator()(const gate::WitnessOptions& options) const {
+    return gate::RunWitness(options);
+  }
+  ExitCode operator()(const gate::TableOptions& options) const { return gate::RunTable(options); }
+  ExitCode operator()(const gate::ReportOptions& options) const { return gate::RunReport(options); }
+  ExitCode operator()(const gate::ReferenceOptions& options) const {
+    return gate::RunReference(options);
+  }
+  ExitCode operator()(const gate::ExplainOptions& options) const {
+    return gate::RunExplain(options);
+  }
+  ExitCode operator()(const ReplayFlags& flags) const {
+    if (flags.live) return base::UsageError("--live needs the `stopgap` command");
+    return RunReplay(flags);
+  }
+  ExitCode operator()(const reports::MergeOptions& options) const {
+    ASSIGN_OR_RETURN(reports::Result merged, ReadShards(options));
+    if (!merged.has_gate()) return base::UsageError("expected shards of `gate`");
+    return gate::FinishMerged(options, std::move(*merged.mutable_gate()));
+  }
+};
+
+}  // namespace
+
+int RunCommand(const std::vector<std::string>& arguments) {
+  const absl::StatusOr<Invocation> invocation = ParseCommandLine(arguments);
+  if (!invocation.ok()) return ExitCodeOf(invocation.status());
+  return ExitCodeOf(std::visit(Dispatcher(), *invocation));
+}
+
+absl::StatusOr<int> RunReplay(const ReplayFlags& flags, const gate::AfterReplay& then) {
+  RETURN_IF_ERROR(reports::CheckOutputs(flags.outputs, {flags.file}));
+  if (flags.pause_at) return base::UsageError("--pause-at needs a schedule of `try`; use --step");
+  const gate::ReplayOptions options = {.file = flags.file,
+                                       .design = flags.design,
+                                       .all = flags.all,
+                                       .step = flags.step,
+                                       .objects = flags.objects,
+                                       .save_regression = flags.save_regression,
+                                       .outputs = flags.outputs};
+  const absl::StatusOr<int> code = gate::RunReplay(options, then);
+  return code.ok() ? code : CannotReplay(flags, code.status());
+}
+
+}  // namespace cli::gate_program

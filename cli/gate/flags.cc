@@ -1,0 +1,225 @@
+#include "cli/gate/flags.h"
+
+#include <limits>
+
+#include "base/status_macros.h"
+
+namespace cli::gate_program {
+namespace {
+
+void AddWorkerFlags(const Command& command, gate::ExploreOptions& options) {
+  command.AddNumber("--parallel", options.parallel, 1, 64,
+                    "Number of scenarios to explore at once");
+  command.AddSwitch("--quiet", options.quiet, "Do not print progress to standard error");
+}
+
+Flag AddFaultsMax(const Command& command, std::optional<uint32_t>& value) {
+  return command.AddNumber(
+      "--faults-max", value, 0, 1000,
+      "Inject at most N faults per run, crashes included (default: set by the scenario)");
+}
+
+void AddGate(const Parser& parser, Invocation& parsed) {
+  const Command command =
+      AddCommand(parser, "gate",
+                 {"The gate runs each scenario in a deterministic simulator, injects a stop (a "
+                  "controller crash) before and after every durable write, and checks the "
+                  "properties in docs/gate/properties.md. A window is the interval between two "
+                  "durable writes. It is readable if, after a stop there, the next pass (one "
+                  "Reconcile call) draws the right conclusion from the stored state.",
+                  "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
+                  "incomplete (a limit was reached or a scenario could not run); 4 a checked-in "
+                  "document or regression schedule is out of date. With --exhaustive or "
+                  "--random-pairs, reaching a limit is not an error."});
+  auto& options = command.Bind<gate::GateOptions>(parsed);
+  command.AddOptionalArguments("SCENARIO", options.explore.scenarios,
+                               "Names or globs of scenarios in scenarios/ (default: all)");
+  AddWorkerFlags(command, options.explore);
+  command.AddText("--shard", "K/N", options.shard,
+                  "Run only shard K of N; combine the --json files with `stopgap merge`");
+  command.AddSwitch("--fail-fast", options.fail_fast, "Stop at the first violation")
+      .Excludes("--shard");
+  command.AddSwitch("--verbose", options.verbose,
+                    "List every scenario with its counts and verdict");
+
+  command.StartGroup("Search");
+  command.AddSwitch("--exhaustive", options.exhaustive,
+                    "Allow any number of faults per run, and list scenarios "
+                    "whose state space keeps growing");
+  AddFaultsMax(command, options.faults_max).Excludes("--exhaustive");
+  command.AddSwitch("--no-extra-crash", options.no_extra_crash,
+                    "Do not allow one crash in addition to each scenario's fault bound");
+  command.AddNumber("--states-max", options.states_max, 0, 1'000'000'000,
+                    "Explore at most N states per scenario (default: set by the scenario)");
+  command.AddDuration("--timeout", options.timeout, absl::ZeroDuration(), absl::Hours(300),
+                      "Time limit for the whole search, such as 10m");
+  command.AddNumber(
+      "--random-pairs", options.random_pairs, 1, 100'000,
+      "Check N random scenarios, each combined with the faults and user actions of another");
+  command
+      .AddNumber("--seed", options.seed, 0, std::numeric_limits<int64_t>::max(),
+                 "Seed for --random-pairs")
+      .Needs("--random-pairs");
+  command
+      .AddText(
+          "--drop-assumption", "NAME", options.drop_assumption,
+          "Show a counterexample without one of the assumptions listed with the verdict, such as "
+          "lease-is-not-removed. Checks the scenarios that depend on it, unless others are named")
+      .Excludes("--random-pairs");
+  command.AddText(
+      "--exchange", "A,B", options.exchange,
+      "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "
+      "Steps: authorize, lease, stage, snapshot, consume, mark, create, confirm, record");
+  AddDesign(command, options.explore.design).Excludes("--exchange");
+
+  AddOutputs(command, options.outputs, options.schedule_dir);
+
+  command.StartHiddenGroup();
+  command.AddSwitch(
+      "--exact", options.exact,
+      "Do not canonicalize states; practical only for small scenarios with --faults-max 1");
+  command.AddSwitch("--no-memo", options.no_memo,
+                    "Execute every pass instead of reusing memoized results");
+  command.AddSwitch("--all-probes", options.all_probes, "Also run the probes that repeat a step");
+  command.AddSwitch("--no-journal", options.no_journal,
+                    "Do not record which rules each pass follows");
+}
+
+void AddWitness(const Parser& parser, Invocation& parsed) {
+  const Command command = AddCommand(
+      parser, "witness",
+      {"A goal is a durable write, such as dispatch-mark, or a value of a scenario's `reaches` "
+       "field, such as \"verdict adopt\", \"step kill\", \"act suspend\", \"phase InSync\" or "
+       "\"outcome Partial\". With --design, \"window NAME\" is an admitted window.",
+       "The special goal unknown-outcome shows two runs that look identical to the controller "
+       "although the Job ended differently.",
+       "Exit codes: 0 reached; 1 unreachable; 2 invalid input; 3 a limit was reached first."});
+  auto& options = command.Bind<gate::WitnessOptions>(parsed);
+  command.AddArgument("SCENARIO", options.scenario, "Name of a scenario in scenarios/");
+  command.AddArguments("GOAL", options.goals, "Goals to reach in one run, in this order");
+  AddDesign(command, options.design);
+  AddFaultsMax(command, options.faults_max);
+  AddScheduleDir(command, options.schedule_dir);
+}
+
+gate::ReportOptions& AddReportFlags(const Command& command, gate::ReportOptions::Kind kind,
+                                    Invocation& parsed) {
+  auto& options = command.Bind<gate::ReportOptions>(parsed);
+  options.kind = kind;
+  command.AddList("--scenario", "GLOB", options.explore.scenarios,
+                  "Explore only matching scenarios, and skip the checks that need all of them");
+  AddWorkerFlags(command, options.explore);
+  command
+      .AddText("--from", "FILE", options.from,
+               "Read the output of `stopgap gate --json` instead of exploring the scenarios")
+      .Excludes("--scenario")
+      .Excludes("--parallel");
+  return options;
+}
+
+Flag AddWrite(const Command& command, gate::ReportOptions& options, const std::string& document) {
+  return command.AddSwitch("--write", options.write, "Update " + document + " instead of printing")
+      .Excludes("--scenario");
+}
+
+void AddTable(const Parser& parser, Invocation& parsed) {
+  const Command command = AddCommand(
+      parser, "table",
+      {"Explores a few scenarios and derives every cell from their runs.",
+       "Exit codes: 0 success; 1 an explored run violates a property; 2 invalid input; 3 a limit "
+       "was reached; 4 with --check, a checked-in table is out of date."});
+  auto& options = command.Bind<gate::TableOptions>(parsed);
+  command.AddSwitch("--all", options.all,
+                    "Add readings, every other write, user actions and counts");
+  command.AddText("--format", "FORMAT", options.format, "markdown, html or json")
+      .OneOf({"markdown", "html", "json"});
+  command
+      .AddText("--example", "ROW", options.example,
+               "Replay and save one run for each alternative in this row")
+      .Excludes("--format")
+      .Excludes("--all");
+  AddDesign(command, options.design);
+  AddScheduleDir(command, options.schedule_dir);
+  const Flag check = command.AddSwitch("--check", options.check,
+                                       "Only verify that the tables in docs/ are up to date");
+  const Flag write =
+      command.AddSwitch("--write", options.write, "Update the tables in docs/ instead of printing");
+  write.Excludes("--check");
+  for (const char* flag : {"--all", "--format", "--example", "--design"}) {
+    check.Excludes(flag);
+    write.Excludes(flag);
+  }
+}
+
+void AddReports(const Parser& parser, Invocation& parsed) {
+  using Kind = gate::ReportOptions::Kind;
+  constexpr char kExitCodes[] =
+      "Exit codes: 0 success; 1 a check failed; 2 invalid input; 3 a limit was reached.";
+  const Command command = AddCommand(parser, "report");
+
+  const Command coverage = command.AddCommand(
+      {.name = "coverage",
+       .summary = "Count how often each property, write and rule was exercised",
+       .paragraphs = {"Fails if a property is violated, or if a durable write or lifecycle rule is "
+                      "never reached and model/scenarios/rules.cc does not exempt it.",
+                      kExitCodes}});
+  coverage.AddText("--json", "FILE", AddReportFlags(coverage, Kind::kCoverage, parsed).json,
+                   "Also write the write and rule counts as JSON");
+
+  const Command safety = command.AddCommand(
+      {.name = "safety-state",
+       .summary = "List the status fields that crash recovery depends on",
+       .paragraphs = {"Fails unless each field is written by its own resource family (schema or "
+                      "migration) and by no other.",
+                      kExitCodes}});
+  AddWrite(safety, AddReportFlags(safety, Kind::kSafetyState, parsed), "docs/gate/safety-state.md");
+
+  const Command guarantees = command.AddCommand(
+      {.name = "guarantees",
+       .summary = "List each guarantee with the properties and tests that check it",
+       .paragraphs = {"Fails if a property is violated or never exercised, or if a cited test does "
+                      "not exist. Use ./tools/test --full to run the tests.",
+                      kExitCodes}});
+  AddReportFlags(guarantees, Kind::kGuarantees, parsed);
+
+  const Command order = command.AddCommand(
+      {.name = "order",
+       .summary = "List the scenarios by measured size, smallest first",
+       .paragraphs = {"The gate explores them in the order of scenarios/order.txt.", kExitCodes}});
+  AddWrite(order, AddReportFlags(order, Kind::kOrder, parsed), "scenarios/order.txt");
+
+  const Command reference = command.AddCommand(
+      {.name = "reference",
+       .summary = "Check the pages that define properties, assumptions, rules and writes",
+       .paragraphs = {
+           "The pages are generated from the declarations in model/. No scenario is explored.",
+           "Exit codes: 0 the pages are up to date; 2 invalid input; 4 a page is out of date."}});
+  reference.AddSwitch("--write", reference.Bind<gate::ReferenceOptions>(parsed).write,
+                      "Update the pages in docs/");
+}
+
+void AddExplain(const Parser& parser, Invocation& parsed) {
+  const Command command = AddCommand(parser, "explain", {"Exit codes: 0 success; 2 unknown name."});
+  command.AddArguments("NAME", command.Bind<gate::ExplainOptions>(parsed).words,
+                       "A property, assumption, durable write, rule, verdict or scenario");
+}
+
+}  // namespace
+
+absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments) {
+  Parser parser;
+  Invocation parsed;
+  for (const auto add : {AddGate, AddTable, AddWitness, AddExplain, AddReports})
+    add(parser, parsed);
+  std::optional<ReplayFlags> replay;
+  std::optional<reports::MergeOptions> merge;
+  AddReplay(parser, replay);
+  AddMerge(parser, merge);
+  ASSIGN_OR_RETURN(const std::optional<HelpText> help, parser.Parse(arguments));
+  if (help) return Invocation(*help);
+  if (replay) return Invocation(*replay);
+  if (merge) return Invocation(*merge);
+  return parsed;
+}
+
+}  // namespace cli::gate_program

@@ -1,0 +1,36 @@
+"""Rules for the tests that are Python scripts."""
+
+# The tag of the tests that only `tools/test --full` runs.
+FULL = "full"
+
+# The files from which tools/try_setup.py installs and builds the sandbox and its examples.
+SANDBOX_SOURCES = [
+    "//examples/controllers:sources",
+    "//tools:test_support",
+    "//try/sandbox:sources",
+]
+
+def sandbox_test(name, programs, data = [], script = None, short = False, cached = True, **kwargs):
+    """Declares a test that needs the Go programs or the real API server.
+
+    The script builds the Go programs outside Bazel, which therefore depends on their sources.
+
+    Args:
+      name: The test's name.
+      programs: Binaries, whose paths are the script's arguments unless `args` is given.
+      data: Every other file of the tree that the script reads, apart from SANDBOX_SOURCES.
+      script: The default is NAME.py.
+      short: Whether `tools/test` runs it without --full.
+      cached: False if the script reads files that cannot be listed in `data`.
+      **kwargs: Other attributes of sh_test.
+    """
+    kwargs.setdefault("args", ["$(location %s)" % program for program in programs])
+    native.sh_test(
+        name = name,
+        size = "medium",  # Bazel reserves memory by size.
+        timeout = "eternal",
+        srcs = [script or name + ".py"],
+        data = programs + data + SANDBOX_SOURCES,
+        tags = ([] if short else [FULL]) + ([] if cached else ["external"]),
+        **kwargs
+    )

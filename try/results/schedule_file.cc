@@ -1,0 +1,165 @@
+#include "try/results/schedule_file.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/command.h"
+#include "base/files.h"
+#include "base/sha256.h"
+#include "base/status_macros.h"
+#include "engine/text_errors.h"
+#include "google/protobuf/text_format.h"
+#include "google/protobuf/util/field_mask_util.h"
+#include "try/config/campaign.h"
+#include "try/search/schedule.h"
+
+namespace try_ {
+namespace {
+
+using google::protobuf::TextFormat;
+using schedule::Schedule;
+
+// See: https://protobuf.dev/reference/protobuf/textformat-spec/#header
+std::string ScheduleHeader() {
+  return absl::StrCat("# proto-file: ", Schedule::descriptor()->file()->name(),
+                      "\n# proto-message: ", Schedule::descriptor()->full_name(), "\n");
+}
+
+std::string PrintFields(const Schedule& schedule) {
+  std::string text;
+  const bool is_printed = TextFormat::PrintToString(schedule, &text);
+  STOPGAP_CHECK(is_printed, "a schedule cannot be printed");
+  return text;
+}
+
+// Returns the value of Schedule.sha256, which does not depend on the layout of a file.
+std::string ScheduleDigest(Schedule schedule) {
+  schedule.clear_sha256();
+  return base::Sha256Hex(PrintFields(schedule));
+}
+
+std::string PrintWithDigest(Schedule schedule) {
+  schedule.set_sha256(ScheduleDigest(schedule));
+  return ScheduleHeader() + PrintFields(schedule);
+}
+
+using StringEdit = absl::FunctionRef<std::string(const config::Field&, const std::string&)>;
+
+// Replaces each string in `message` and in the messages within it.
+void EditStrings(google::protobuf::Message& message, StringEdit edit) {
+  const auto& access = *message.GetReflection();
+  std::vector<const config::Field*> fields;
+  access.ListFields(message, &fields);
+  for (const config::Field* field : fields) {
+    const bool is_string = field->cpp_type() == config::Field::CPPTYPE_STRING;
+    const bool is_message = field->cpp_type() == config::Field::CPPTYPE_MESSAGE;
+    if (!field->is_repeated()) {
+      if (is_message) EditStrings(*access.MutableMessage(&message, field), edit);
+      if (is_string)
+        access.SetString(&message, field, edit(*field, access.GetString(message, field)));
+      continue;
+    }
+    for (int at = 0; at < access.FieldSize(message, field); ++at) {
+      if (is_message) EditStrings(*access.MutableRepeatedMessage(&message, field, at), edit);
+      if (!is_string) continue;
+      const std::string edited = edit(*field, access.GetRepeatedString(message, field, at));
+      access.SetRepeatedString(&message, field, at, edited);
+    }
+  }
+}
+
+// The finding keeps its placeholders, because it is only printed.
+void ExpandInheritedValues(Schedule& schedule) {
+  const auto& entries = schedule.campaign().env();
+  const Environment environment({entries.begin(), entries.end()});
+  const auto expand = [&](const config::Field& field, const std::string& text) {
+    return config::SettingOf(field).json() ? environment.ExpandJson(text)
+                                           : environment.Expand(text);
+  };
+  EditStrings(*schedule.mutable_campaign(), expand);
+  for (schedule::Run& run : *schedule.mutable_runs()) EditStrings(run, expand);
+  if (schedule.has_reference_trace())
+    schedule.set_reference_trace(environment.Expand(schedule.reference_trace()));
+}
+
+absl::Status ErrorAtLine(const std::string& file, int line, absl::string_view problem) {
+  return base::UsageError(file, ":", line, ": ", problem);
+}
+
+absl::Status CheckScheduledRuns(const Schedule& schedule, const std::string& file,
+                                const TextFormat::ParseInfoTree& locations) {
+  if (schedule.runs().empty()) return ErrorAtLine(file, 1, "expected at least one run");
+  const config::Field* runs = Schedule::descriptor()->FindFieldByNumber(Schedule::kRunsFieldNumber);
+  const size_t steps = config::ChangesOf(schedule.campaign()).size();
+  for (int at = 0; at < schedule.runs_size(); ++at) {
+    const absl::Status status = CheckScheduledRun(schedule.runs(at), steps);
+    if (status.ok()) continue;
+    const int line = std::max(locations.GetLocation(runs, at).line, 0) + 1;
+    return ErrorAtLine(file, line, status.message());
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string FormatSchedule(Schedule schedule, const Environment& environment) {
+  EditStrings(schedule, [&](const config::Field&, const std::string& text) {
+    return environment.Redact(text);
+  });
+  return PrintWithDigest(std::move(schedule));
+}
+
+void AddFindingToSchedule(reports::CauseReport& finding) {
+  using google::protobuf::util::FieldMaskUtil;
+  Schedule schedule;
+  TextFormat::ParseInfoTree locations;
+  if (finding.schedule().empty()) return;
+  if (!engine::ParseTextProto(finding.schedule(), "", schedule, locations).ok()) return;
+
+  google::protobuf::FieldMask description;
+  FieldMaskUtil::FromString(
+      "title,id,severity,property,expected,differences,injected_faults,faults", &description);
+  schedule.clear_finding();
+  FieldMaskUtil::MergeMessageTo(finding, description, {}, schedule.mutable_finding());
+  finding.set_schedule(PrintWithDigest(std::move(schedule)));
+}
+
+absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file) {
+  if (!text.starts_with(ScheduleHeader())) {
+    return ErrorAtLine(file, 1,
+                       absl::StrCat("expected the two header lines of a schedule of `try`; see ",
+                                    Schedule::descriptor()->file()->name()));
+  }
+  // A truncated line would explain a syntax error, so it is reported first.
+  const int last_line = engine::LineAt(text, text.size());
+  if (!text.ends_with("\n"))
+    return ErrorAtLine(file, last_line, "expected a final newline: the file is truncated");
+  Schedule schedule;
+  TextFormat::ParseInfoTree locations;
+  RETURN_IF_ERROR(engine::ParseTextProto(text, file, schedule, locations));
+  if (schedule.sha256().empty())
+    return ErrorAtLine(file, last_line, "expected sha256: the file is truncated");
+  if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
+  RETURN_IF_ERROR(CheckScheduledRuns(schedule, file, locations));
+
+  const bool is_edited = schedule.sha256() != ScheduleDigest(schedule);
+  ExpandInheritedValues(schedule);
+  const TextFormat::ParseInfoTree* campaign_locations = locations.GetTreeForNested(
+      Schedule::descriptor()->FindFieldByNumber(Schedule::kCampaignFieldNumber), -1);
+  STOPGAP_CHECK(campaign_locations != nullptr, "the parser has not located the campaign");
+  ASSIGN_OR_RETURN(config::File settings,
+                   config::FromTextFormat(schedule.campaign(), file, *campaign_locations));
+  return ScheduleFile{std::move(schedule), std::move(settings), is_edited};
+}
+
+absl::StatusOr<ScheduleFile> LoadSchedule(const std::string& file) {
+  const absl::StatusOr<std::string> text = base::ReadFile(file);
+  if (!text.ok()) return base::UsageError(text.status().message());
+  return ParseSchedule(*text, file);
+}
+
+}  // namespace try_

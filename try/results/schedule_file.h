@@ -1,0 +1,39 @@
+// Reads and writes the schedule files of `try`. try/search/schedule.proto documents the format.
+
+#ifndef TRY_RESULTS_SCHEDULE_FILE_H_
+#define TRY_RESULTS_SCHEDULE_FILE_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "reports/report.pb.h"
+#include "try/config/file.h"
+#include "try/results/environment.h"
+#include "try/search/schedule.pb.h"
+
+namespace try_ {
+
+// Returns the text of a schedule file, with placeholders for the inherited values of `environment`.
+std::string FormatSchedule(schedule::Schedule schedule, const Environment& environment);
+
+// Copies the description of a redacted finding into its `schedule`, unless that is empty or
+// malformed. The description of a shard's finding is final only after `merge`.
+void AddFindingToSchedule(reports::CauseReport& finding);
+
+// A valid schedule, with the values that its campaign inherits from this process.
+struct ScheduleFile {
+  schedule::Schedule schedule;
+  config::File settings;   // Its campaign, with the line of each value.
+  bool is_edited = false;  // Whether the fields no longer have the file's `sha256`.
+};
+
+// Parses a schedule. `file` is used only in errors. Errors: InvalidArgument, "FILE:LINE: ...", if
+// the text is malformed or truncated, or has an invalid setting or run.
+absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file);
+
+// Reads and parses a file. Errors: as ParseSchedule, or InvalidArgument if it cannot be read.
+absl::StatusOr<ScheduleFile> LoadSchedule(const std::string& file);
+
+}  // namespace try_
+
+#endif  // TRY_RESULTS_SCHEDULE_FILE_H_

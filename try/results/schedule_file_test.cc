@@ -1,0 +1,123 @@
+#include "try/results/schedule_file.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <string>
+
+#include "absl/strings/str_replace.h"
+
+namespace try_ {
+namespace {
+
+constexpr char kScheduleText[] = R"(# proto-file: try/search/schedule.proto
+# proto-message: try_.schedule.Schedule
+campaign {
+  processes { command: "manager" }
+  steps { apply: "edit.yaml" }
+  steps {
+    patch { object: "Task/a" merge: '{"spec":{"a":1}}' }
+  }
+  states_max: 99
+}
+runs { crash { idle_after_step: 0 } recording { converged: 1 trace: "9c0e" } }
+runs { fault { kind: EARLY_STEP steps: [1, 2] } }
+sha256: "stale"
+)";
+
+schedule::Schedule ExampleSchedule() { return ParseSchedule(kScheduleText, "f").value().schedule; }
+
+std::string ScheduleErrorWith(const std::string& before, const std::string& after) {
+  const absl::Status status =
+      ParseSchedule(absl::StrReplaceAll(kScheduleText, {{before, after}}), "f").status();
+  EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
+  return std::string(status.message());
+}
+
+TEST(ScheduleFileTest, BeginsWithTheHeaderByWhichReplayRecognizesIt) {
+  EXPECT_THAT(FormatSchedule(ExampleSchedule(), Environment({})),
+              testing::StartsWith("# proto-file: try/search/schedule.proto\n"
+                                  "# proto-message: try_.schedule.Schedule\n"));
+}
+
+TEST(ScheduleFileTest, NoticesAnEditedValueButNotAComment) {
+  const std::string text = FormatSchedule(ExampleSchedule(), Environment({}));
+  EXPECT_FALSE(ParseSchedule(text + "# A comment.\n", "f").value().is_edited);
+  const std::string edited = absl::StrReplaceAll(text, {{"states_max: 99", "states_max: 98"}});
+  EXPECT_TRUE(ParseSchedule(edited, "f").value().is_edited);
+}
+
+TEST(ScheduleFileTest, ALaterFindingReplacesThatOfAShard) {
+  reports::CauseReport finding;
+  finding.set_schedule(FormatSchedule(ExampleSchedule(), Environment({})));
+  finding.add_injected_faults("a crash");
+  finding.add_seen_in("a history");
+  for (const std::string id : {"of-the-shard", "of-the-merge"}) {
+    finding.set_id(id);
+    AddFindingToSchedule(finding);
+    const ScheduleFile file = ParseSchedule(finding.schedule(), "f").value();
+    EXPECT_FALSE(file.is_edited);
+    EXPECT_EQ(file.schedule.finding().id(), id);
+    EXPECT_EQ(file.schedule.finding().injected_faults_size(), 1);
+    EXPECT_EQ(file.schedule.finding().seen_in_size(), 0);
+  }
+}
+
+TEST(ScheduleFileTest, HidesInheritedValuesAndRestoresThem) {
+  const std::string value = "a \"secret\" value";
+  const std::string patch = R"({"spec":{"a":"a \"secret\" value"}})";
+  setenv("SCHEDULE_TOKEN", value.c_str(), 1);
+  schedule::Schedule schedule = ExampleSchedule();
+  config::Campaign& campaign = *schedule.mutable_campaign();
+  campaign.add_env("SCHEDULE_TOKEN");
+  campaign.mutable_processes(0)->add_command(value);
+  campaign.mutable_steps(1)->mutable_patch()->set_merge(patch);
+  schedule.mutable_runs(0)->mutable_crash()->mutable_after_write()->set_name(value);
+
+  const std::string text = FormatSchedule(schedule, Environment({"SCHEDULE_TOKEN"}));
+  EXPECT_THAT(text, testing::Not(testing::HasSubstr("secret")));
+  const ScheduleFile file = ParseSchedule(text, "f").value();
+  EXPECT_FALSE(file.is_edited);
+  EXPECT_EQ(file.settings.campaign.processes(0).command(1), value);
+  EXPECT_EQ(file.settings.campaign.steps(1).patch().merge(), patch);
+  EXPECT_EQ(file.schedule.runs(0).crash().after_write().name(), value);
+}
+
+TEST(ScheduleFileTest, NamesTheLineOfAnInvalidSetting) {
+  using testing::StartsWith;
+  EXPECT_THAT(ScheduleErrorWith("99", "0"), StartsWith("f:9: states-max: expected an integer"));
+  EXPECT_THAT(ScheduleErrorWith("Task/a", "a"), StartsWith("f:7: steps[1].patch.object: "));
+  EXPECT_THAT(ScheduleErrorWith("1}}'", "'"),
+              StartsWith("f:7: steps[1].patch.merge: expected a mapping"));
+  EXPECT_THAT(ScheduleErrorWith("states_max", "states"),
+              StartsWith("f:9: expected a field of Campaign"));
+}
+
+TEST(ScheduleFileTest, NamesTheLineOfAnInvalidRun) {
+  EXPECT_EQ(ScheduleErrorWith("idle_after_step: 0", ""),
+            "f:11: expected after_write or idle_after_step in the crash");
+  EXPECT_EQ(ScheduleErrorWith("EARLY_STEP", "BLACKHOLE_WRITES"),
+            "f:12: expected a kind of fault that `try` injects");
+  for (const char* steps : {"[]", "[0, 1]", "[2, 1]", "[2, 3]"}) {
+    EXPECT_EQ(ScheduleErrorWith("[1, 2]", steps),
+              "f:12: expected consecutive steps of the workload, which has 2");
+  }
+  EXPECT_EQ(ScheduleErrorWith("runs {", "# runs {"), "f:1: expected at least one run");
+}
+
+TEST(ScheduleFileTest, RejectsEveryTruncatedFile) {
+  const std::string text = kScheduleText;
+  for (size_t size = 0; size < text.size(); ++size)
+    EXPECT_TRUE(absl::IsInvalidArgument(ParseSchedule(text.substr(0, size), "f").status())) << size;
+  EXPECT_EQ(ScheduleErrorWith("sha256: \"stale\"\n", ""),
+            "f:13: expected sha256: the file is truncated");
+}
+
+TEST(ScheduleFileTest, AnUnreadableFileIsAnInvalidArgument) {
+  EXPECT_EQ(LoadSchedule("no/such/file").status(),
+            absl::InvalidArgumentError("no/such/file: cannot be read"));
+}
+
+}  // namespace
+}  // namespace try_
