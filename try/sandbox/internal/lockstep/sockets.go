@@ -135,6 +135,9 @@ func (w *World) Dial(network *isolate.Network, from netip.Addr, to netip.AddrPor
 	return c, nil
 }
 
+// IsFromStub reports whether a program other than a Controller has made the connection.
+func (c *Conn) IsFromStub() bool { return c.Owner != nil && c.Owner.Role != Controller }
+
 // Buffered returns the input that Read has not returned yet.
 func (c *Conn) Buffered() []byte { return c.in }
 

@@ -367,3 +367,18 @@ func WithNamespaces(given []*Manifest, more ...string) []*Manifest {
 	}
 	return append(namespaces, others...)
 }
+
+// AllObjects returns the CRDs, the initial objects, the Deployments and the objects of the steps, in
+// that order.
+func (in *Input) AllObjects() (all []*unstructured.Unstructured) {
+	groups := [][]*Manifest{in.CRDs, in.Objects, in.Deployments}
+	for _, step := range in.Workload {
+		groups = append(groups, step.Apply)
+	}
+	for _, group := range groups {
+		for _, m := range group {
+			all = append(all, m.Object)
+		}
+	}
+	return all
+}

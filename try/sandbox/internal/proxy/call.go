@@ -49,7 +49,7 @@ func (s *Session) Call(x *lockstep.Exchange, to application.Target, forward func
 	if a.Code = int32(result.Code); a.Code >= http.StatusBadRequest {
 		a.Message = fmt.Sprintf("%.200s", strings.Join(strings.Fields(string(result.Body)), " "))
 	}
-	s.host.Called(a.WriteRecord, x.URL.RequestURI())
+	s.stubs.Called(a.WriteRecord, x.URL.RequestURI())
 	if failure := s.complete(a); failure != nil {
 		return errorResponse(failure)
 	}

@@ -96,7 +96,7 @@ func (s *Session) execute(q *request, a *attempt, stdin []byte) (Result, *metav1
 		return Result{}, failure
 	}
 	query := q.URL.Query()
-	result := s.host.Exec(q.info.Namespace+"/"+q.info.Name, query.Get("container"), query["command"], stdin)
+	result := s.stubs.Exec(q.info.Namespace+"/"+q.info.Name, query.Get("container"), query["command"], stdin)
 	a.Code = http.StatusOK
 	if failure := s.complete(a); failure != nil {
 		return Result{}, failure
@@ -196,7 +196,7 @@ func (s *Session) log(q *request) *response {
 	if denial := s.authorize(q); denial != nil {
 		return denial
 	}
-	text, found := s.host.PodLog(q.info.Namespace, q.info.Name)
+	text, found := s.stubs.PodLog(q.info.Namespace, q.info.Name)
 	if !found {
 		return textResponse(http.StatusNotFound, "pods \""+q.info.Name+"\" not found")
 	}

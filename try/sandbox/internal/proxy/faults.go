@@ -34,7 +34,7 @@ func (s *Session) injectBefore(a *attempt) *metav1.Status {
 		return timeout()
 	case s.injects(protocol.Fault_CONFLICT) && s.isTarget(a):
 		s.hit(a)
-		s.host.Touch(a.groupKind(), a.Namespace, a.Name)
+		s.effects.Touch(a.groupKind(), a.Namespace, a.Name)
 	case s.injects(protocol.Fault_REJECTED_WRITE) && s.rejects(a):
 		s.hit(a)
 		a.Code = s.fault.Code
@@ -47,11 +47,11 @@ func (s *Session) injectBefore(a *attempt) *metav1.Status {
 func (s *Session) injectAfter(a *attempt) *metav1.Status {
 	switch {
 	case a.Faulted && s.injects(protocol.Fault_TERMINATION):
-		s.host.Terminate()
+		s.effects.Terminate()
 	case a.Faulted && s.injects(protocol.Fault_LOST_RESPONSE):
 		return timeout()
 	case a.Faulted && s.interferes():
-		s.host.Interfere(a.WriteRecord)
+		s.effects.Interfere(a.WriteRecord)
 	}
 	return nil
 }

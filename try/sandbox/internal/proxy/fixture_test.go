@@ -67,9 +67,10 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// fixture is a Host with its own namespace.
+// fixture is a run with its own namespace.
 type fixture struct {
-	Host      // the methods that these tests do not reach
+	Stubs // with Effects, the methods that these tests do not reach
+	Effects
 	t         *testing.T
 	namespace string
 	session   *Session
@@ -113,7 +114,7 @@ func newFixture(t *testing.T) *fixture {
 // inject starts a session, whose stale state is the current one.
 func (f *fixture) inject(fault *protocol.Fault) {
 	f.session = inTurn(func() *Session {
-		shared.Session = shared.NewSession(Config{Host: f, Fault: fault, StaleVersion: server.Storage.Revision(), MaxHold: time.Hour})
+		shared.Session = shared.NewSession(Config{Host: f, Stubs: f, Effects: f, Fault: fault, StaleVersion: server.Storage.Revision(), MaxHold: time.Hour})
 		return shared.Session
 	})
 }

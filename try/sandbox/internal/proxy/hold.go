@@ -34,7 +34,7 @@ func (s *Session) isDelayed(kind string, revision int64) bool {
 
 // arrived notes an event that is about to be held or sent.
 func (s *Session) arrived(kind string, revision int64) {
-	s.host.BeforeEvent(kind)
+	s.stubs.BeforeEvent(kind)
 	if s.notified[kind] = true; !s.isDelayed(kind, revision) {
 		return
 	}

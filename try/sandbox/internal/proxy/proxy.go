@@ -5,6 +5,7 @@ package proxy
 
 import (
 	"crypto/subtle"
+	"crypto/tls"
 	"net/http"
 	"path"
 	"strings"
@@ -25,8 +26,9 @@ type Proxy struct {
 	World    *lockstep.World
 	Upstream *upstream.Client
 	Kinds    *apiserver.Kinds
-	Token    string // if not empty, every request must carry it
-	User     string // whose permissions the controller has; empty for an administrator
+	TLS      func() *tls.Config // for Serve
+	Token    string             // if not empty, every request must carry it
+	User     string             // whose permissions the controller has; empty for an administrator
 	// Session serves the controller's requests. If it is nil, they are only forwarded.
 	Session *Session
 }
@@ -51,6 +53,9 @@ func Parse(q *http.Request) (*apirequest.RequestInfo, error) {
 	return info, err
 }
 
+// Serve serves a connection in its task.
+func (p *Proxy) Serve(c *lockstep.Conn) { lockstep.ServeHTTP(c, p.TLS, p.Handle) }
+
 // Handle serves one request; see lockstep.ServeHTTP. Those of stubs have an administrator's permissions.
 func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 	_, token, _ := strings.Cut(x.Header.Get("Authorization"), " ")
@@ -65,7 +70,7 @@ func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 	if info.IsResourceRequest {
 		q.kind = info.APIGroup + "/" + p.Kinds.KindOf(q.resource())
 	}
-	if owner := x.Conn.Owner; owner != nil && owner.Role != lockstep.Controller {
+	if x.Conn.IsFromStub() {
 		q.user = ""
 	} else if s := p.Session; s != nil {
 		result := s.serve(q)

@@ -25,33 +25,43 @@ type Host interface {
 	Observe(*protocol.WriteRecord) bool
 	// Record takes a snapshot after a write and reports both to the client.
 	Record(*protocol.WriteRecord)
+	// Accessed records whether a requested resource is served.
+	Accessed(health.Access)
+	// Responded records the API server's response to a request such as "update configmaps".
+	Responded(request string, code int, body []byte)
+}
+
+// Stubs stands in for everything outside the API server.
+type Stubs interface {
 	// RecordExternal records a write if the external dependency's state has changed.
 	RecordExternal()
-	// StepCluster performs at most one action of the built-in controllers.
-	StepCluster()
-	// Terminate sends SIGTERM to the controller.
-	Terminate()
 	// Exec runs a command in the Pod NAMESPACE/NAME and adds it to the state.
 	Exec(pod, container string, command []string, stdin []byte) Result
 	// Called adds a mutating call to the application, whose record has its code, to the state.
 	Called(record *protocol.WriteRecord, uri string)
 	// PodLog returns a Pod's log and whether the Pod exists.
 	PodLog(namespace, name string) ([]byte, bool)
-	// Accessed records whether a requested resource is served.
-	Accessed(health.Access)
-	// Responded records the API server's response to a request such as "update configmaps".
-	Responded(request string, code int, body []byte)
+	// BeforeEvent is called before a watch event of a GROUP/KIND is sent or held.
+	BeforeEvent(groupKind string)
+}
+
+// Effects performs the parts of a write's fault that lie outside the proxy.
+type Effects interface {
+	// StepCluster performs at most one action of the built-in controllers.
+	StepCluster()
+	// Terminate sends SIGTERM to the controller.
+	Terminate()
 	// Touch gives an object a new resourceVersion.
 	Touch(groupKind, namespace, name string)
 	// Interfere deletes the object of the last write, or undoes that write.
 	Interfere(*protocol.WriteRecord)
-	// BeforeEvent is called before a watch event of a GROUP/KIND is sent or held.
-	BeforeEvent(groupKind string)
 }
 
 // Config describes a run to the proxy.
 type Config struct {
 	Host         Host
+	Stubs        Stubs
+	Effects      Effects
 	Fault        *protocol.Fault // may be nil
 	StaleVersion int64           // the resourceVersion of a STALE_STATE fault's snapshot
 	MaxHold      time.Duration   // limits each period in which watch events are held
@@ -69,6 +79,8 @@ type Session struct {
 	LocksFailUntil time.Time
 
 	host    Host
+	stubs   Stubs
+	effects Effects
 	fault   *protocol.Fault
 	maxHold time.Duration
 	exempt  func(resource, namespace, name string) bool
@@ -93,7 +105,7 @@ type Session struct {
 // NewSession returns a session to assign to p.Session.
 func (p *Proxy) NewSession(c Config) *Session {
 	s := &Session{
-		Proxy: p, host: c.Host, fault: c.Fault, maxHold: c.MaxHold, exempt: c.Exempt,
+		Proxy: p, host: c.Host, stubs: c.Stubs, effects: c.Effects, fault: c.Fault, maxHold: c.MaxHold, exempt: c.Exempt,
 		target:  target{WriteTarget: c.Fault.GetWrite()},
 		watched: map[string]bool{}, notified: map[string]bool{}, hold: hold{repeats: map[string]int{}},
 		reads:  directReads{kinds: map[string]bool{}, failed: map[string]bool{}},
@@ -108,9 +120,6 @@ func (p *Proxy) NewSession(c Config) *Session {
 	}
 	return s
 }
-
-// Host returns the run that the session belongs to.
-func (s *Session) Host() Host { return s.host }
 
 // HasRequests reports whether the controller has made any request.
 func (s *Session) HasRequests() bool { return s.hasRequests }

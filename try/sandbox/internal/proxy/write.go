@@ -75,7 +75,7 @@ func (s *Session) admit(a *attempt) *metav1.Status {
 		return timeout()
 	}
 	if !a.isLock {
-		s.host.RecordExternal()
+		s.stubs.RecordExternal()
 	}
 	failure := s.injectBefore(a)
 	if failure != nil {
@@ -105,7 +105,7 @@ func (s *Session) complete(a *attempt) *metav1.Status {
 		s.writes++
 		s.limitRetries(request, maxWriteRepeats)
 		if s.injects(protocol.Fault_BUSY_CLUSTER) {
-			s.host.StepCluster()
+			s.effects.StepCluster()
 		}
 	}
 	return s.injectAfter(a)

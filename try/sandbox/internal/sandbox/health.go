@@ -28,26 +28,21 @@ func (r *run) observeHealth() bool {
 	s, done := r.sandbox, int(r.state.StepsDone)
 	objects := s.snapshots.Objects()
 	obstacles := sync.OnceValue(func() map[types.UID]string { return controllers.Obstacles(objects) })
-	unfinished := r.readiness.Observe(objects, s.isDeletion(done), func(uid types.UID) string {
-		return cmp.Or(r.builtIn.rejections[uid], obstacles()[uid])
+	unfinished := r.readiness.Observe(objects, s.workload.IsDeletion(done), func(uid types.UID) string {
+		return cmp.Or(r.builtIn.Rejection(uid), obstacles()[uid])
 	})
 	last := len(s.workload) // expectations apply before the final deletions
-	for s.isDeletion(last) {
+	for s.workload.IsDeletion(last) {
 		last--
 	}
-	expected := s.stepExpectations[done]
+	expected := s.checks.StepExpectations[done]
 	if done == last {
-		expected = slices.Concat(expected, s.expectations)
+		expected = slices.Concat(expected, s.checks.Expectations)
 	}
 	if len(expected) > 0 {
 		r.unmet[done] = unmetExpectations(expected, r.expressionState())
 	}
 	return unfinished || len(r.unmet[done]) > 0
-}
-
-// isDeletion reports whether the workload step with this number, counting from 1, is a deletion.
-func (s *sandbox) isDeletion(step int) bool {
-	return step > 0 && slices.ContainsFunc(s.workload[step-1], func(a *userRequest) bool { return a.verb == "delete" })
 }
 
 func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (unmet []string) {
@@ -69,7 +64,7 @@ func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (
 
 func (r *run) healthAt(reason protocol.Ended_Reason) *protocol.Health {
 	conditions, unready := r.readiness.Report()
-	h := &protocol.Health{Conditions: append(conditions, r.statelessNote()...), Unstated: r.readiness.Unstated(), Untouched: r.readiness.Untouched(), Unreachable: r.unreachable}
+	h := &protocol.Health{Conditions: append(conditions, r.stubs.StatelessNote()...), Unstated: r.readiness.Unstated(), Untouched: r.readiness.Untouched(), Unreachable: r.unreachable}
 	if reason != protocol.Ended_FINISHED {
 		r.errors.Failed()
 		h.Problems = r.errors.Problems()
@@ -84,8 +79,8 @@ func (r *run) healthAt(reason protocol.Ended_Reason) *protocol.Health {
 			add(text)
 		}
 	}
-	if r.stepsLeft() > 0 {
-		add(fmt.Sprintf("workload step %d cannot be applied: %s", r.state.StepsDone+1, r.steps.obstacle))
+	if r.steps.Left() > 0 {
+		add(fmt.Sprintf("workload step %d cannot be applied: %s", r.state.StepsDone+1, r.steps.Obstacle()))
 	}
 	return h
 }

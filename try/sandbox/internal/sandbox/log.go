@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/upstream"
 )
 
 const logBytesMax = 16 << 20
@@ -31,38 +32,40 @@ func (l *runLog) add(line string) {
 }
 
 func (l *runLog) append(line string) {
-	l.text, l.lines = append(append(l.text, line...), '\n'), l.lines+1
-}
-
-// count returns the number of lines so far.
-func (l *runLog) count() uint32 {
-	return l.lines
+	l.text = append(l.text, line...)
+	l.text = append(l.text, '\n')
+	l.lines++
 }
 
 // saveLog writes the files of Ended.log after a run has ended. It returns their name, or "" if that fails.
 func (r *run) saveLog() string {
-	files := map[string][]byte{"": r.log.text, ".trace": r.session.Trace}
-	if r.request.Snapshot == r.sandbox.start && r.injects(protocol.Fault_NONE) && r.fault.GetSeconds() == 0 {
-		files[".events"] = r.events()
+	bySuffix := map[string][]byte{"": r.log.text, ".trace": r.session.Trace}
+	if isExtended := r.request.Fault.GetSeconds() > 0; r.isReference() && !isExtended {
+		r.session.StoreEvents()
+		bySuffix[".events"] = storedEvents(r.sandbox.upstream)
 	}
-	logs, name := filepath.Join(r.sandbox.dir, "logs"), rand.Text()
-	for suffix, text := range files {
-		if os.MkdirAll(logs, 0o700) != nil || os.WriteFile(filepath.Join(logs, name+suffix), text, 0o600) != nil {
+	dir, name := filepath.Join(r.sandbox.dir, "logs"), rand.Text()
+	if os.MkdirAll(dir, 0o700) != nil {
+		return ""
+	}
+	for suffix, text := range bySuffix {
+		if os.WriteFile(filepath.Join(dir, name+suffix), text, 0o600) != nil {
 			return ""
 		}
 	}
 	return name
 }
 
-// events returns the Events of the run, one on each line.
-func (r *run) events() (lines []byte) {
-	r.session.StoreEvents()
+// storedEvents returns the cluster's Events, one on each line, or nothing if they cannot be read.
+func storedEvents(client *upstream.Client) (lines []byte) {
+	_, body, err := client.Admin(http.MethodGet, "/api/v1/events", "", nil)
 	var list unstructured.UnstructuredList
-	if _, body, err := r.sandbox.upstream.Admin(http.MethodGet, "/api/v1/events", "", nil); err == nil && list.UnmarshalJSON(body) == nil {
-		for _, event := range list.Items {
-			line, _ := event.MarshalJSON() // it ends with a newline
-			lines = append(lines, line...)
-		}
+	if err != nil || list.UnmarshalJSON(body) != nil {
+		return nil
+	}
+	for _, event := range list.Items {
+		line, _ := event.MarshalJSON() // it ends with a newline
+		lines = append(lines, line...)
 	}
 	return lines
 }

@@ -1,37 +1,23 @@
 package sandbox
 
 import (
+	"slices"
 	"time"
 
 	"stopgap.dev/sandbox/internal/convergence"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/recorder"
+	"stopgap.dev/sandbox/internal/replicas"
 )
 
-const (
-	realJump     = 100 * time.Millisecond // the longest sleep in real time
-	takeoverJump = time.Second            // the longest jump while a paused leader is replaced
-)
-
-// stage is the period from the start of a run, or from a workload step, to a convergence point.
-type stage struct {
-	began time.Time
-	waits []wait
-	exits int
-	// overshoot is the part of the last jump by which a long one exceeded the usual one. If a change
-	// follows, it may have been due that much earlier.
-	overshoot wait
-}
-
-// wait is a jump during which the controller was down or waiting for a lock.
-type wait struct {
-	began  time.Time
-	length time.Duration
-}
+// realJump is the longest sleep in real time.
+const realJump = 100 * time.Millisecond
 
 // loop drives the run until it is over. See docs/internals/run-loop.md.
 func (r *run) loop() {
 	for r.settle() {
-		if !r.act() && !r.serveClient() && r.ctx.Err() == nil {
+		hasActed := r.act() || r.recorder.ServeWaiting()
+		if !hasActed && !r.isOver() {
 			r.jumpOrConverge()
 		}
 	}
@@ -39,159 +25,224 @@ func (r *run) loop() {
 
 // settle runs the system until it is idle. It returns false if the run is over.
 func (r *run) settle() bool {
-	goesOn := func() bool { return r.ctx.Err() == nil }
-	r.sandbox.world.Settle(goesOn)
-	return r.check(r.sandbox.world.Err()) && goesOn()
+	world := r.sandbox.world
+	world.Settle(func() bool { return !r.isOver() })
+	return r.check(world.Err()) && !r.isOver()
 }
 
 // act takes the most urgent action in an idle system, and reports whether there was one.
 func (r *run) act() bool {
-	if r.superviseStubs() || r.paused != nil && r.paused.atIdle() || r.superviseReplicas() || r.applyDueStep() {
+	if r.stubs.Supervise() || r.faults.pause.Act() || r.superviseReplicas() || r.steps.ApplyDue() {
 		return true
 	}
-	r.followStartup()
-	if jump := r.activity.timers.Jump(r.sandbox.world.NextTimer()); jump > 0 {
-		r.advance(jump)
+	if isStuck := r.replicas.FollowStartup(); isStuck {
+		r.stop(ending(protocol.Ended_TIMEOUT))
+	}
+	if r.fireShortTimer() {
 		return true
 	}
-	clear(r.journal.repeats)
-	if r.resumeStandbys() {
+	r.journal.Idle()
+	if r.leadership.ResumeStandbys() {
 		return true
 	}
 	if r.session.EndRejection() {
 		r.disturb()
 	}
-	if !r.holdsCluster() && r.clusterActs() {
+	if !r.replicas.HoldsCluster() && r.builtIn.StepUntilWatched() {
 		return true
 	}
-	if r.session.Advance() {
-		// A delayed watch of a periodically written kind releases events forever.
-		if r.activity.changed(false); !r.injects(protocol.Fault_DELAYED_WATCH) {
+	if hasReleasedEvents := r.session.Advance(); hasReleasedEvents {
+		r.activity.Changed(false)
+		if !r.faults.injects(protocol.Fault_DELAYED_WATCH) { // for a periodically written kind, it releases events forever
 			r.disturb()
 		}
 		return true
 	}
-	mayConverge := !r.Now().Before(r.tracker.Deadline(r.Now()).Add(-time.Second)) // the clock may still move
-	return r.pollExternal(mayConverge)
+	now := r.Now()
+	mayConverge := r.tracker.Deadline(now).Sub(now) <= time.Second // a dump may still move the clock
+	return r.stubs.Poll(mayConverge)
+}
+
+// superviseReplicas attends to the controller's processes, and reports whether it has acted.
+func (r *run) superviseReplicas() bool {
+	if r.replicas.IsTerminating() {
+		if r.replicas.HasTerminated() {
+			r.stop(ending(protocol.Ended_TERMINATED))
+		}
+		return r.isOver()
+	}
+	event, err := r.replicas.Supervise()
+	r.check(err)
+	switch event {
+	case replicas.Nothing:
+		return r.faults.addSecondProcess()
+	case replicas.Exited:
+		r.leadership.SteppedDown()
+	case replicas.CrashLoop:
+		r.leadership.SteppedDown() // a lease overrun is the better explanation
+		r.stop(ending(protocol.Ended_EXITED))
+	case replicas.Restarted:
+	}
+	return true
+}
+
+// fireShortTimer advances the clock to a timer that continues the controller's work, if there is one.
+func (r *run) fireShortTimer() bool {
+	jump := r.activity.Timers.Jump(r.sandbox.world.NextTimer())
+	if jump > 0 {
+		r.advance(jump)
+	}
+	return jump > 0
 }
 
 // disturb restarts the horizon after an event other than a write.
 func (r *run) disturb() {
 	r.tracker.Restart(r.Now())
-	r.activity.changed(true)
+	r.activity.Changed(true)
 }
 
+// jumpOrConverge follows an idle point at which nothing is left to do.
 func (r *run) jumpOrConverge() {
-	now, nextTimer := r.Now(), r.sandbox.world.NextTimer()
-	deadline := r.tracker.Deadline(now)
-	usual := min(r.tracker.Jump(now, nextTimer), r.sandbox.horizon)
+	s := r.sandbox
+	now, nextTimer := r.Now(), s.world.NextTimer()
+	horizonEnd := r.tracker.Deadline(now)
+	usual := min(r.tracker.Jump(now, nextTimer), s.horizon)
 	jump := usual
-	if !r.AwaitsElection() {
-		jump = max(jump, r.tracker.LongJump(now, r.activity.last, time.Duration(r.request.LongestWaitMs)*time.Millisecond))
+	if !r.replicas.AwaitsElection() {
+		longestWait := time.Duration(r.request.LongestWaitMs) * time.Millisecond
+		jump = max(jump, r.tracker.LongJump(now, r.activity.Last, longestWait))
 	}
-	if !r.sandbox.world.Virtual() {
+	waits := []time.Time{horizonEnd, r.faults.earliestConvergence(), r.steps.WaitsUntil()}
+	if s.world.Virtual() {
+		waits = append(waits, r.activity.Retries.Deadline())
+	} else {
 		jump = min(jump, realJump)
-	} else if retry := r.activity.retries.Deadline(); retry.After(deadline) {
-		deadline = retry
 	}
-	for _, earliest := range []time.Time{r.earliestConvergence(), r.advanceEnd()} {
-		if earliest.After(deadline) {
-			deadline = earliest
-		}
+	convergesAt := slices.MaxFunc(waits, time.Time.Compare)
+	if r.faults.isLockOutage() { // the leader must notice it as it would in real time
+		jump = min(jump, takeoverJump)
+		r.disturb()
 	}
-	jump = r.lockOutageJump(jump)
-	if r.paused != nil && r.paused.pending() {
+	if r.faults.pause.IsInProgress() {
 		jump = min(jump, takeoverJump)
 		r.tracker.Restart(now)
-	} else if !now.Before(deadline) && r.isRunning() {
+	} else if !now.Before(convergesAt) && r.replicas.IsWorking() {
 		r.converge()
 		return
 	}
-	held, _ := r.session.Deadline()
-	for _, at := range append(r.replicaDeadlines(), deadline, held, r.builtIn.deadline) {
-		if at.After(now) {
-			jump = min(jump, at.Sub(now))
+	release, _ := r.session.Deadline()
+	for _, deadline := range append(r.replicas.Deadlines(), convergesAt, release, r.builtIn.Deadline()) {
+		if deadline.After(now) {
+			jump = min(jump, deadline.Sub(now))
 		}
 	}
 	r.tracker.Jumped(jump)
-	r.journal.attempts.Jumped(jump)
-	r.advance(r.protectLeader(jump, nextTimer))
-	r.stage.overshoot = wait{now, max(0, r.Now().Sub(now)-usual)}
+	r.journal.Jumped(jump)
+	r.advance(r.leadership.PrepareJump(jump, nextTimer))
+	r.stage.Jumped(now, r.Now().Sub(now)-usual)
 }
 
-// earliestConvergence lets a run without faults stay in one step for as long as a faulty run did.
-func (r *run) earliestConvergence() time.Time {
-	if !r.injects(protocol.Fault_NONE) || r.fault.GetWrite().GetStep() != r.state.StepsDone || !r.sandbox.world.Virtual() {
-		return time.Time{}
+// advance lets at most d pass.
+func (r *run) advance(d time.Duration) {
+	began := r.Now()
+	isWaiting := r.replicas.IsDown() || r.replicas.AwaitsElection()
+	passed := r.sandbox.world.Advance(d)
+	if isWaiting {
+		r.stage.Waited(began, passed)
 	}
-	return r.began.Add(time.Duration(r.fault.GetSeconds()) * time.Second)
+	r.errors.Advance(passed)
 }
 
-func (r *run) advance(jump time.Duration) {
-	began, isWaiting := r.Now(), len(r.running()) == 0 || r.AwaitsElection()
-	if jump = r.sandbox.world.Advance(jump); isWaiting {
-		r.stage.waits = append(r.stage.waits, wait{began, jump})
-	}
-	r.errors.Advance(jump)
-}
-
+// beginStage starts the period from the start of the run, or from a workload step, to a convergence point.
 func (r *run) beginStage() {
-	r.stage = stage{began: r.Now()}
-	r.tracker.NextStep(r.stage.began)
+	now := r.Now()
+	r.stage = convergence.NewStage(now)
+	r.tracker.NextStep(now)
+	r.journal.NextStep(now)
 	r.session.NextStep()
-	r.journal.attempts = convergence.NewTracker(r.sandbox.horizon, r.stage.began)
+	r.replicas.NextStep()
 	r.watchdog.Reset(r.timeout())
 }
 
 // converge reports a convergence point, and then continues the workload or ends the run.
 func (r *run) converge() {
 	now := r.Now()
-	if r.checkRenewals(); r.ctx.Err() != nil {
+	r.leadership.CheckRenewals()
+	if r.isOver() {
 		return
 	}
 	if r.request.RecordAt != "" {
 		r.awaitClient()
 		return
 	}
-	if r.interference != nil {
-		r.interfere()
+	if r.faults.sendInterference() {
 		return
 	}
-	if r.observeHealth() && r.tracker.MayBeProgressing(now) {
+	if hasWorkLeft := r.observeHealth(); hasWorkLeft && r.tracker.MayBeProgressing(now) {
 		r.tracker.Restart(now)
 		return
 	}
-	if r.steps.isOverdue { // this point was reported before
+	if r.steps.IsOverdue() { // the step has been retried for a horizon since this point was reported
 		r.stop(ending(protocol.Ended_FINISHED))
 		return
 	}
-	r.flush()
-	s := r.sandbox
-	// The snapshot is that of the last change. A newer one would give restarts an extra horizon.
-	point := &protocol.Converged{
-		Snapshot: r.name, Step: r.state.StepsDone, Writes: r.journal.sent, DelayMs: r.delay(now).Milliseconds(),
-		LogLines: r.log.count(),
-	}
-	r.evaluateConverged(point)
-	for _, p := range r.tracker.Periodic(now) {
-		point.Periodic = append(point.Periodic, &protocol.PeriodicChange{GroupKind: p.GroupKind, Namespace: p.Namespace, Name: p.Name, Paths: p.Paths})
-	}
-	s.out.Send(point)
-	r.journal.hasConverged = true
+	r.reportConverged(now)
+	r.leadership.Converged()
 	r.continueWorkload()
 }
 
-// delay returns the value of Converged.delay_ms.
-func (r *run) delay(now time.Time) time.Duration {
-	from, last := r.stage.began, r.tracker.LastChange(now)
-	if released := r.session.LastRelease(); released.After(from) {
-		from = released
+func (r *run) reportConverged(now time.Time) {
+	r.flush()
+	point := &protocol.Converged{
+		Snapshot: r.name, // that of the last change; a newer one would give restarts an extra horizon
+		Step:     r.state.StepsDone,
+		Writes:   r.journal.Flushed(),
+		DelayMs:  r.stage.Delay(r.session.LastRelease(), r.tracker.LastChange(now)).Milliseconds(),
+		LogLines: r.log.lines,
 	}
-	delay := last.Sub(from)
-	for _, w := range r.stage.waits {
-		if !w.began.Before(from) && w.began.Before(last) {
-			delay -= w.length
+	r.sandbox.checks.CheckConverged(point, r.expressionState())
+	for _, p := range r.tracker.Periodic(now) {
+		point.Periodic = append(point.Periodic, &protocol.PeriodicChange{GroupKind: p.GroupKind, Namespace: p.Namespace, Name: p.Name, Paths: p.Paths})
+	}
+	r.sandbox.out.Send(point)
+}
+
+// continueWorkload follows a convergence point.
+func (r *run) continueWorkload() {
+	hasBegunOutage := r.faults.beginLockOutage()
+	hasSteps := r.steps.Left() > 0
+	if !hasSteps && !hasBegunOutage {
+		r.stop(ending(protocol.Ended_FINISHED))
+		return
+	}
+	r.beginStage()
+	if hasSteps {
+		r.steps.Continue()
+		r.faults.missSteps()
+	}
+}
+
+// awaitClient replaces continueWorkload for RunRequest.record_at. It serves the client until that writes.
+func (r *run) awaitClient() {
+	s := r.sandbox
+	r.watchdog.Stop()
+	if r.recorder == nil {
+		var err error
+		r.recorder, err = recorder.Start(recorder.Config{
+			Socket:      socketIn(s.dir),
+			Authority:   s.authority,
+			Upstream:    s.upstream,
+			Kinds:       s.kinds,
+			Objects:     s.snapshots.Objects,
+			Out:         s.out,
+			BeforeWrite: r.beginStage,
+			Record:      r.Record,
+		})
+		if !r.check(err) {
+			return
 		}
+		r.session.StoreEvents()
+		s.out.Send(&protocol.Paused{Address: r.request.RecordAt, Kubeconfig: s.server.KubeconfigAt(r.request.RecordAt)})
 	}
-	return max(0, delay)
+	r.recorder.AwaitWrite()
 }

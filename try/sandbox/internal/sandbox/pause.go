@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"path/filepath"
@@ -9,9 +10,10 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// pauseSocket is in the shared directory. Unlike a port, it is reachable from the host's network
-// namespace. Connections carry TLS to kube-apiserver, which requires the administrator's token.
-const pauseSocket = "paused.sock"
+// socketIn returns the socket in the shared directory at which a sandbox serves a client on the host. Unlike
+// a port, it is reachable from the host's network namespace. Connections carry TLS, and require the
+// administrator's token.
+func socketIn(dir string) string { return filepath.Join(dir, "paused.sock") }
 
 // pause restores a snapshot and serves it until the sandbox exits.
 func (s *sandbox) pause(q *protocol.PauseRequest) error {
@@ -25,9 +27,9 @@ func (s *sandbox) pause(q *protocol.PauseRequest) error {
 	if err := s.snapshots.Restore(state); err != nil {
 		return err
 	}
-	listener, err := net.Listen("unix", filepath.Join(s.dir, pauseSocket))
+	listener, err := net.Listen("unix", socketIn(s.dir))
 	if err != nil {
-		return err
+		return fmt.Errorf("serving the snapshot: %w", err)
 	}
 	go splice(listener, "tcp", s.server.Address())
 	s.out.Send(&protocol.Paused{Address: q.Address, Kubeconfig: s.server.KubeconfigAt(q.Address)})
@@ -39,10 +41,10 @@ func (s *sandbox) pause(q *protocol.PauseRequest) error {
 func Forward(dir string, in io.Reader, out *protocol.Writer) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return err
+		return fmt.Errorf("opening a port for the paused sandbox: %w", err)
 	}
 	defer listener.Close()
-	go splice(listener, "unix", filepath.Join(dir, pauseSocket))
+	go splice(listener, "unix", socketIn(dir))
 	out.Send(&protocol.Paused{Address: listener.Addr().String()})
 	_, err = io.Copy(io.Discard, in)
 	return err

@@ -2,63 +2,64 @@ package sandbox
 
 import (
 	"context"
-	"crypto/sha256"
+	"errors"
 	"fmt"
-	"math/rand/v2"
-	"slices"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"stopgap.dev/sandbox/internal/builtin"
 	"stopgap.dev/sandbox/internal/convergence"
+	"stopgap.dev/sandbox/internal/deployment"
 	"stopgap.dev/sandbox/internal/election"
 	"stopgap.dev/sandbox/internal/health"
+	"stopgap.dev/sandbox/internal/invariant"
+	"stopgap.dev/sandbox/internal/journal"
+	"stopgap.dev/sandbox/internal/leadership"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/proxy"
+	"stopgap.dev/sandbox/internal/recorder"
+	"stopgap.dev/sandbox/internal/replicas"
+	"stopgap.dev/sandbox/internal/stubs"
+	"stopgap.dev/sandbox/internal/workload"
 )
 
 // run is one execution of the controller from a snapshot. It implements proxy.Host.
 type run struct {
-	sandbox    *sandbox
-	request    *protocol.RunRequest
-	fault      *protocol.Fault
-	paused     *pausedLeader // nil unless that is the fault
-	isCautious bool          // no jump may overrun a lease
-	began      time.Time
-	session    *proxy.Session
-	errors     *health.Errors
-	activity   activity
-	log        runLog
+	sandbox *sandbox
+	request *protocol.RunRequest
+	began   time.Time
 
 	// The run is over when ctx is done. Its cause is an ending or a failure.
 	ctx      context.Context
 	stop     context.CancelCauseFunc
 	watchdog *watchdog // enforces RunRequest.timeout_ms
 
-	state      *protocol.Snapshot // the part of the state that is not in etcd
-	name       string             // ID of the snapshot after the last change
-	dumps      dumps
-	journal    journal
+	state *protocol.Snapshot // the part of the state that is not in etcd
+	name  string             // ID of the snapshot after the last change
+
+	// The parts that act.
+	session  *proxy.Session
+	replicas *replicas.Set
+	stubs    *stubs.Run
+	builtIn  *builtin.Run
+	steps    *workload.Progress
+	faults   *injector
+	recorder *recorder.Recorder // nil unless a client replaces the workload
+
+	// The parts that observe.
+	journal    *journal.Journal
+	leadership *leadership.Leadership
 	tracker    *convergence.Tracker
-	stage      stage
-	steps      steps
-	replicas   []*replica
-	startup    startup
-	restarts   uint32
-	killAt     time.Time // the end of the grace period; zero before SIGTERM
-	locks      *election.Locks
-	leadership leadership
-	builtIn    builtIn
-	readiness  *health.Readiness
-	unmet      map[int][]string // expectations, by step
-	fired      bool             // for the faults that the proxy does not inject
+	activity   convergence.Activity
+	stage      convergence.Stage
+	log        runLog
 
-	recorder     *recorder    // nil unless a client replaces the workload
-	interference *userRequest // is due at the next convergence point
-
-	hasAppFiles bool     // at any time in the run
-	unreachable []string // see Health
+	errors      *health.Errors
+	readiness   *health.Readiness
+	unmet       map[int][]string // expectations, by step
+	unreachable []string         // see Health
 }
 
 // ending is the cause of a run that ends without a failure of the sandbox.
@@ -74,15 +75,16 @@ func (r *run) check(err error) bool {
 	return err == nil
 }
 
-func (r *run) injects(kind protocol.Fault_Kind) bool { return r.fault.GetKind() == kind }
+func (r *run) isOver() bool { return r.ctx.Err() != nil }
 
 // Now returns the virtual time.
 func (r *run) Now() time.Time { return r.sandbox.world.Now() }
 
 // run executes a request and sends its responses, unless it returns an error.
 func (s *sandbox) run(q *protocol.RunRequest) error {
-	for isCautious := q.RecordAt != ""; ; isCautious = true {
-		r, err := s.begin(q, isCautious)
+	isCautious := q.RecordAt != "" // a client's actions cannot be repeated
+	for {
+		r, err := begin(s, q, isCautious)
 		if err != nil {
 			return err
 		}
@@ -92,209 +94,286 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 			return err
 		}
 		cause := context.Cause(r.ctx)
-		if reason, ok := cause.(ending); ok {
+		if reason, isEnding := cause.(ending); isEnding {
 			r.reportEnd(protocol.Ended_Reason(reason))
 			return nil
-		} else if cause != errLeaseOverrun {
+		}
+		if !errors.Is(cause, leadership.ErrLeaseOverrun) {
 			return r.withLog(cause)
 		}
+		isCautious = true
 	}
 }
 
-// begin restores the snapshot, injects any startup fault, and starts the controller.
-func (s *sandbox) begin(q *protocol.RunRequest, isCautious bool) (*run, error) {
-	r := &run{
-		sandbox: s, request: q, fault: q.Fault, name: q.Snapshot, isCautious: isCautious, fired: q.Fault.GetKind() == protocol.Fault_RACE,
-		errors: health.NewErrors(), readiness: health.NewReadiness(), unmet: map[int][]string{},
-		activity: activity{retries: convergence.Retries{}},
+// begin restores the snapshot, injects any startup fault, and starts the controller. If isCautious, no
+// jump of the run overruns a lease.
+func begin(s *sandbox, q *protocol.RunRequest, isCautious bool) (*run, error) {
+	if err := s.network.Prepare(replicasFor(q.Fault)); err != nil {
+		return nil, err
 	}
-	r.ctx, r.stop = context.WithCancelCause(context.Background())
-	if s.isolated && (r.injects(protocol.Fault_SECOND_PROCESS) || r.injects(protocol.Fault_PAUSED_LEADER) || s.interceptDependency) {
-		if err := s.openNetwork(); err != nil {
-			return nil, err
-		}
-	}
-	staleVersion, err := r.restore()
+	state, staleVersion, err := restore(s, q)
 	if err != nil {
 		s.endWorld()
 		return nil, err
 	}
-	r.session = s.proxy.NewSession(proxy.Config{Host: r, Fault: r.fault, StaleVersion: staleVersion, MaxHold: s.horizon / 4, Exempt: s.installsCertificate})
-	if r.injects(protocol.Fault_PAUSED_LEADER) {
-		r.paused = &pausedLeader{run: r, takeover: r.session.Takeover}
-		r.session.Takeover.IsSecond = r.paused.isSecond
+	objects := s.snapshots.ByKey()
+	if err := s.beginWorld(state, q.Seed, q.Fault.GetOrder()); err != nil {
+		s.endWorld()
+		return nil, err
 	}
-	expire := func() {
-		r.stop(ending(protocol.Ended_TIMEOUT))
-		s.world.Abort()
+	skipped := time.Duration(q.Fault.GetSkippedSeconds()) * time.Second
+	s.world.Set(time.UnixMilli(state.TimeMs).Add(skipped)) // the stubs may have taken time to start
+	r := &run{
+		sandbox: s, request: q, began: s.world.Now(), state: state, name: q.Snapshot, activity: convergence.NewActivity(),
+		errors: health.NewErrors(), readiness: health.NewReadiness(), unmet: map[int][]string{},
 	}
-	r.watchdog = newWatchdog(r.timeout(), expire)
-	unregister := context.AfterFunc(s.interrupted, expire)
-	context.AfterFunc(r.ctx, func() { unregister() })
-	s.proxy.Session = r.session
-	r.injectBeforeStart()
+	r.ctx, r.stop = context.WithCancelCause(context.Background())
+	r.startWatchdog()
+	r.connectReplicas(objects, isCautious)
+	r.connectActors(objects, staleVersion)
+	s.current, s.proxy.Session = r, r.session
+	r.faults.beforeStart()
 	r.beginStage()
-	if err := r.addReplica(); err != nil {
+	if err := r.replicas.Add(); err != nil {
 		r.end()
 		return nil, err
 	}
 	return r, nil
 }
 
-// beginWorld starts the programs and the generated values of a run from state. Their random numbers
-// differ from those of the runs that led there, so a regenerated password does not look retained.
-func (s *sandbox) beginWorld(state *protocol.Snapshot, seed uint64, order uint32) error {
-	s.upstream.Begin(seed)
-	s.entropy = rand.New(rand.NewChaCha8(sha256.Sum256(fmt.Appendln(nil, seed, state.Version, state.TimeMs, state.External, len(state.Execs)))))
-	var orderSeed uint64
-	if order != 0 {
-		orderSeed = seed<<32 | uint64(order)
+// restore ends the current World, and resets the cluster. For a STALE_STATE fault, it puts the older
+// snapshot into the storage's history and returns its resourceVersion.
+func restore(s *sandbox, q *protocol.RunRequest) (state *protocol.Snapshot, staleVersion int64, err error) {
+	if state, err = s.snapshots.Load(q.Snapshot); err != nil {
+		return nil, 0, err
 	}
-	return s.world.Reset(time.UnixMilli(state.TimeMs), orderSeed)
+	s.endWorld()
+	s.world.Set(time.UnixMilli(state.TimeMs))
+	if q.Fault.GetKind() != protocol.Fault_STALE_STATE {
+		return state, 0, s.snapshots.Restore(state)
+	}
+	older, err := s.snapshots.Load(q.Fault.Snapshot)
+	if err != nil {
+		return nil, 0, err
+	}
+	if err := s.snapshots.Restore(older); err != nil {
+		return nil, 0, err
+	}
+	return state, int64(older.Version), s.snapshots.Advance(state)
 }
 
-// endWorld kills all programs, including the stubs.
-func (s *sandbox) endWorld() {
-	s.proxy.Session = nil
-	s.world.Close()
-	s.upstream.CloseWebhooks()
-	s.stopRelays()
-	if s.router != nil {
-		s.router.Reset()
+func (r *run) startWatchdog() {
+	expire := func() {
+		r.stop(ending(protocol.Ended_TIMEOUT))
+		r.sandbox.world.Abort()
 	}
+	r.watchdog = newWatchdog(r.timeout(), expire)
+	unregister := context.AfterFunc(r.sandbox.interrupted, expire)
+	context.AfterFunc(r.ctx, func() { unregister() })
 }
 
 // timeout returns the real time allowed for reaching a convergence point.
 func (r *run) timeout() time.Duration {
 	timeout := time.Duration(r.request.TimeoutMs) * time.Millisecond
 	if !r.sandbox.world.Virtual() {
-		timeout += startupHorizons * r.sandbox.horizon
+		timeout += replicas.StartupHorizons * r.sandbox.horizon
 	}
 	return timeout
 }
 
-// restore resets the cluster, the external state and the clock. For a STALE_STATE fault, it puts
-// the older snapshot into the storage's history and returns its resourceVersion.
-func (r *run) restore() (staleVersion int64, err error) {
+// connectReplicas creates the parts that follow the controller's processes. objects are the restored ones.
+func (r *run) connectReplicas(objects journal.Objects, isCautious bool) {
 	s := r.sandbox
-	if r.state, err = s.snapshots.Load(r.name); err != nil {
-		return 0, err
-	}
-	s.endWorld()
-	s.world.Set(time.UnixMilli(r.state.TimeMs))
-	restore := s.snapshots.Restore
-	if r.injects(protocol.Fault_STALE_STATE) {
-		older, err := s.snapshots.Load(r.fault.Snapshot)
-		if err == nil {
-			err = restore(older)
-		}
-		if err != nil {
-			return 0, err
-		}
-		staleVersion, restore = int64(older.Version), s.snapshots.Advance
-	}
-	if err := restore(r.state); err != nil {
-		return 0, err
-	}
-	objects := s.snapshots.ByKey()
-	if err := s.beginWorld(r.state, r.request.Seed, r.fault.GetOrder()); err != nil {
-		return 0, err
-	}
-	if err := s.loadExternal(r.state); err != nil {
-		return 0, err
-	}
-	s.world.Set(time.UnixMilli(r.state.TimeMs + 1000*int64(r.fault.GetSkippedSeconds()))) // the stub may have taken time to start
-	r.dumps.note(s.dependency.process)
-	clear(s.cluster.failed)
-	r.began = r.Now()
-	r.tracker = convergence.NewTracker(s.horizon, r.began)
-	r.journal = journal{objects: objects, repeats: map[string]int{}, attempts: convergence.NewTracker(s.horizon, r.began)}
-	var locks []*unstructured.Unstructured
+	var stored []*unstructured.Unstructured
 	for _, key := range r.state.Locks {
-		locks = append(locks, r.journal.objects[key])
+		stored = append(stored, objects[key])
 	}
-	r.locks = election.NewLocks(s.networkOf(0).Hostname(), locks)
-	return staleVersion, nil
+	locks := election.NewLocks(s.network.Of(0).Hostname(), stored)
+	r.tracker = convergence.NewTracker(s.horizon, r.began)
+	r.replicas = replicas.New(replicas.Config{
+		Clock:       s.world,
+		Horizon:     s.horizon,
+		Locks:       locks,
+		Launch:      r.launch,
+		OnLine:      r.logged,
+		Disturb:     r.disturb,
+		LastChange:  r.tracker.LastChange,
+		HasRequests: func() bool { return r.session.HasRequests() },
+		HasBacklog:  func() bool { return r.builtIn.IsPending() },
+	})
+	r.leadership = leadership.New(leadership.Config{
+		Clock:      s.world,
+		Locks:      locks,
+		Replicas:   r.replicas,
+		Objects:    s.snapshots.Objects,
+		IsCautious: isCautious,
+		Fail:       r.stop,
+	})
 }
 
-func (r *run) injectBeforeStart() {
-	r.sandbox.server.Storage.Skip(int64(r.fault.GetSkippedVersions()))
-	if r.state.RequestsDone > 0 && !r.injects(protocol.Fault_EARLY_STEP) { // no convergence point lies within a step
-		r.steps = steps{due: 1, isOverdue: true}
+// connectActors creates the journal, and the parts whose writes it records.
+func (r *run) connectActors(objects journal.Objects, staleVersion int64) {
+	s, q := r.sandbox, r.request
+	r.journal = journal.New(journal.Config{Objects: objects, Locks: r.leadership, Tracker: r.tracker, Horizon: s.horizon, Now: r.began})
+	r.stubs = s.stubs.NewRun(stubs.RunConfig{
+		State:        r.state,
+		Epoch:        s.snapshots.Start,
+		MaySkipDumps: q.LongestWaitMs != 0,
+		Journal:      r.journal,
+		Record:       r.Record,
+		Exclude:      r.watchdog.exclude,
+		Fail:         r.stop,
+	})
+	r.faults = &injector{run: r, fault: q.Fault}
+	r.session = s.proxy.NewSession(proxy.Config{
+		Host:         r,
+		Stubs:        r.stubs,
+		Effects:      r.faults,
+		Fault:        q.Fault,
+		StaleVersion: staleVersion,
+		MaxHold:      s.horizon / 4,
+		Exempt:       s.bootstrap.Permits,
+	})
+	r.stubs.Attach(r.session)
+	r.builtIn = s.cluster.NewRun(builtin.RunConfig{
+		State:    r.state,
+		Session:  r.session,
+		External: r.stubs,
+		Record:   r.Record,
+		SetError: r.errors.SetClusterError,
+		Fail:     r.stop,
+		IsOver:   r.isOver,
+	})
+	r.steps = workload.NewProgress(s.workload, workload.RunConfig{
+		State:       r.state,
+		Clock:       s.world,
+		Horizon:     s.horizon,
+		IsReference: r.isReference(),
+		API:         s.upstream.Admin,
+		Objects:     s.snapshots.Objects,
+		Expressions: func() invariant.State { return r.expressionState() },
+		Recorder:    r,
+		OnStep:      r.beginStage,
+		Fail:        r.stop,
+	})
+}
+
+// isReference reports whether the run starts at the initial snapshot and has no fault.
+func (r *run) isReference() bool {
+	return r.request.Snapshot == r.sandbox.start && r.request.Fault.GetKind() == protocol.Fault_NONE
+}
+
+// launch implements replicas.Config.Launch.
+func (r *run) launch(l replicas.Launch) (replicas.Process, error) {
+	s := r.sandbox
+	if err := s.network.Connect(l.Replica, s.stubs.Ports()); err != nil {
+		return nil, err
 	}
-	switch r.fault.GetKind() {
-	case protocol.Fault_NO_CLUSTER_FAULTS:
-		r.state.ClusterFaults, r.fired = slices.Clone(r.sandbox.cluster.faults), true
-	case protocol.Fault_EARLY_STEP:
-		r.applyEarlySteps()
-	case protocol.Fault_DOWNTIME:
-		r.passDowntime(time.Duration(r.fault.Seconds) * time.Second)
-		r.fired = true
+	if l.IsAlone {
+		if err := s.environment.Reset(); err != nil {
+			return nil, err
+		}
+		r.leadership.Restarted()
+		r.activity = convergence.NewActivity()
 	}
+	r.activity.Changed(false)
+	given := deployment.CommandLine{Words: r.request.Command, Variables: r.request.Environment}
+	line, err := s.pods.CommandLine(given, l.Replica, s.snapshots.Objects())
+	if err != nil {
+		return nil, err
+	}
+	if l.IsAlone {
+		if err := s.pods.LinkTemporary(s.environment.Temporary); err != nil {
+			return nil, err
+		}
+	}
+	p, err := s.world.Start(lockstep.Program{
+		Role:        lockstep.Controller,
+		Command:     line.Words,
+		Environment: s.environment.Variables(line.Variables),
+		Network:     s.network.Of(l.Replica),
+		Seed:        s.entropy.Uint64(),
+		Stdout:      l.Output,
+	})
+	if err != nil {
+		return nil, deployment.NotStarted(given.Words[0], err)
+	}
+	return p, nil
 }
 
 // end records the last changes of the external state, and kills all programs.
 func (r *run) end() {
-	if r.sandbox.world.Err() == nil {
-		r.recordExternal()
+	s := r.sandbox
+	if s.world.Err() == nil {
+		r.stubs.RecordChange()
 	}
 	r.watchdog.Stop()
 	r.stop(nil)
-	if r.sandbox.router != nil {
-		r.unreachable = r.sandbox.router.Unreachable(r.sandbox.snapshots.Objects())
-	}
-	r.sandbox.endWorld()
+	r.unreachable = s.network.Unreachable(s.snapshots.Objects())
+	s.endWorld()
 }
 
-// longestWait returns the value of Ended.longest_wait_ms.
-func (r *run) longestWait() time.Duration {
-	if r.dumps.areNeeded || !r.sandbox.world.Virtual() {
-		return 0
-	}
-	return r.tracker.LongestWait() + time.Second
-}
+// outputLines is the length of Ended.output.
+const outputLines = 20
 
 func (r *run) reportEnd(reason protocol.Ended_Reason) {
-	first, session := r.replicas[0], r.session
-	code, lines := first.process.ExitCode(), first.output.Lines(20)
-	if reason == protocol.Ended_EXITED {
-		lines = first.output.Summary(20)
-	}
+	s, session, first := r.sandbox, r.session, r.replicas.All()[0]
 	r.flush()
-	r.sandbox.out.Send(&protocol.Ended{
-		Reason: reason, Code: int32(code), Snapshot: r.name, Ms: r.Now().Sub(r.began).Milliseconds(),
-		Output: lines, Detail: r.detailAt(reason), Health: r.healthAt(reason),
-		Watched: session.Watched(), Notified: session.Notified(), StaleReadable: session.StaleReadable(),
-		StreamsLists: session.StreamsLists(), ReadDirectly: session.ReadDirectly(),
-		FaultFired: r.fired || session.Fired(), Restarts: r.restarts,
-		LongestWaitMs: r.longestWait().Milliseconds(), WasPreempted: r.sandbox.world.WasPreempted,
-		Log: r.saveLog(),
-	})
-}
-
-// detailAt returns the value of Ended.detail.
-func (r *run) detailAt(reason protocol.Ended_Reason) string {
+	ended := &protocol.Ended{
+		Reason:        reason,
+		Code:          int32(first.Process.ExitCode()),
+		Snapshot:      r.name,
+		Ms:            r.Now().Sub(r.began).Milliseconds(),
+		Output:        first.Output.Lines(outputLines),
+		Health:        r.healthAt(reason),
+		Watched:       session.Watched(),
+		Notified:      session.Notified(),
+		StaleReadable: session.StaleReadable(),
+		StreamsLists:  session.StreamsLists(),
+		ReadDirectly:  session.ReadDirectly(),
+		FaultFired:    r.faults.hasFired(),
+		Restarts:      r.replicas.Restarts(),
+		WasPreempted:  s.world.WasPreempted,
+	}
 	switch reason {
 	case protocol.Ended_EXITED:
-		return strings.TrimPrefix(r.sandbox.pods.initNote(), "; ")
+		ended.Output = first.Output.Summary(outputLines)
+		ended.Detail = s.pods.InitNote()
 	case protocol.Ended_TIMEOUT:
-		return r.describeTimeout()
+		ended.Detail = timeoutReport{
+			limit:          r.timeout(),
+			writes:         r.journal.Summary(),
+			hasNoRequest:   r.replicas.AwaitsFirstRequest(),
+			wasPreempted:   s.world.WasPreempted,
+			wasInterrupted: s.interrupted.Err() != nil,
+		}.String()
 	}
-	return ""
+	if s.world.Virtual() && !r.stubs.NeedsAllDumps() {
+		ended.LongestWaitMs = (r.tracker.LongestWait() + time.Second).Milliseconds()
+	}
+	ended.Log = r.saveLog()
+	s.out.Send(ended)
 }
 
-func (r *run) describeTimeout() string {
-	done := fmt.Sprintf("made %d writes, most recently %s", len(r.journal.own), strings.Join(r.latest(), ", "))
-	if r.startup.phase == beforeFirstRequest {
+// timeoutReport is Ended.detail after a TIMEOUT.
+type timeoutReport struct {
+	limit          time.Duration
+	writes         string // from journal.Journal.Summary
+	hasNoRequest   bool
+	wasPreempted   bool
+	wasInterrupted bool
+}
+
+func (t timeoutReport) String() string {
+	done := t.writes
+	if t.hasNoRequest {
 		done = "requested no resource from the API server"
-	} else if len(r.journal.own) == 0 {
-		done = "made no writes"
 	}
-	if r.sandbox.world.WasPreempted {
+	if t.wasPreempted {
 		done += "; a thread computed for ten seconds without a system call"
 	}
-	if r.sandbox.interrupted.Err() != nil {
+	if t.wasInterrupted {
 		return "when it was interrupted, it had " + done
 	}
-	return fmt.Sprintf("after %v of real time (see `timeout`), it had %s", r.timeout(), done)
+	return fmt.Sprintf("after %v of real time (see `timeout`), it had %s", t.limit, done)
 }

@@ -1,29 +1,20 @@
 package sandbox
 
 import (
-	"context"
 	"strings"
 	"testing"
-
-	"stopgap.dev/sandbox/internal/lockstep"
-	"stopgap.dev/sandbox/internal/protocol"
+	"time"
 )
 
 func TestATimeoutNamesItsSettingTheLastWritesAndABusyThread(t *testing.T) {
-	interrupted, interrupt := context.WithCancel(t.Context())
-	r := &run{
-		sandbox: &sandbox{world: &lockstep.World{WasPreempted: true}, interrupted: interrupted},
-		request: &protocol.RunRequest{TimeoutMs: 5000},
-		startup: startup{phase: beforeFirstRequest + 1},
-		journal: journal{own: []string{"create Job a", "delete Job a"}},
-	}
+	report := timeoutReport{limit: 5 * time.Second, writes: "made 2 writes, most recently create Job a, delete Job a", wasPreempted: true}
 	const want = "after 5s of real time (see `timeout`), it had made 2 writes, most recently create Job a, delete Job a; " +
 		"a thread computed for ten seconds without a system call"
-	if got := r.detailAt(protocol.Ended_TIMEOUT); got != want {
+	if got := report.String(); got != want {
 		t.Error(got)
 	}
-	interrupt()
-	if got := r.detailAt(protocol.Ended_TIMEOUT); !strings.HasPrefix(got, "when it was interrupted, it had made 2") {
+	report.wasInterrupted = true
+	if got := report.String(); !strings.HasPrefix(got, "when it was interrupted, it had made 2") {
 		t.Error(got)
 	}
 }

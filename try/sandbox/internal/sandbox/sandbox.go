@@ -1,89 +1,87 @@
 // Package sandbox implements the server side of try/sandbox/sandbox.proto. It sets up the control plane
-// and the initial objects, and then executes runs (see run.go): it restores a snapshot, starts the
+// and the initial objects (setup.go), and then executes runs (run.go): it restores a snapshot, starts the
 // controller, and applies each workload step once the system has converged.
+//
+// The package only connects others, which own the state, and decides in which order they act. See
+// docs/internals/run-loop.md.
 package sandbox
 
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net/netip"
-	"os"
-	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/apiserver"
-	"stopgap.dev/sandbox/internal/application"
-	"stopgap.dev/sandbox/internal/controllers"
+	"stopgap.dev/sandbox/internal/builtin"
+	"stopgap.dev/sandbox/internal/convergence"
+	"stopgap.dev/sandbox/internal/deployment"
+	"stopgap.dev/sandbox/internal/environment"
+	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/manifest"
+	"stopgap.dev/sandbox/internal/manual"
+	"stopgap.dev/sandbox/internal/network"
 	"stopgap.dev/sandbox/internal/pki"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/proxy"
+	"stopgap.dev/sandbox/internal/rbac"
 	"stopgap.dev/sandbox/internal/snapshot"
+	"stopgap.dev/sandbox/internal/stubs"
 	"stopgap.dev/sandbox/internal/upstream"
+	"stopgap.dev/sandbox/internal/webhooks"
+	"stopgap.dev/sandbox/internal/workload"
 )
 
-// sandbox holds the control plane and the configuration that all runs share.
+// serverPort is kube-apiserver's port in an isolated sandbox. A fixed one keeps snapshots comparable.
+const serverPort = 16444
+
+const namespacesRemedy = "allow user namespaces (sysctl user.max_user_namespaces, kernel.apparmor_restrict_unprivileged_userns=0) " +
+	"or run as root with CAP_SYS_ADMIN"
+
+// sandbox holds the parts that all runs share.
 type sandbox struct {
-	dir     string // shared with other sandboxes
-	private string // this sandbox's own directory
-	out     *protocol.Writer
-
+	dir         string // shared with other sandboxes
+	out         *protocol.Writer
 	interrupted context.Context // is done after an InterruptRequest
+	isolated    bool
+	environment *environment.Environment
 
-	isolated   bool
-	hasAccount bool           // whether the service account files are mounted
-	address    netip.AddrPort // of the proxy
-	tls        func() *tls.Config
-	kubeconfig string
-	token      string
-	temporary  *isolate.TempDir // nil if the controller uses the host's TMPDIR
+	// The control plane, from the first OpenRequest on.
+	world        *lockstep.World
+	clockWarning string // why the requested virtual clock is unavailable
+	authority    *pki.Authority
+	server       *apiserver.Server
+	upstream     *upstream.Client
+	proxy        *proxy.Proxy
+	network      *network.Network
 
-	network             *isolate.Network     // the second network namespace, created on demand
-	serverPorts         []uint16             // of the dependency and the application stub
-	relays              []*lockstep.Listener // of those ports, in the second namespace
-	router              *application.Router  // nil without cluster DNS
-	resolverErr         error                // why there is none in an isolated sandbox
-	interceptDependency bool                 // whether the controller runs in it
-
-	authority         *pki.Authority
-	account           account
-	inputs            []*unstructured.Unstructured // the objects in the user's files
-	server            *apiserver.Server
-	world             *lockstep.World
-	upstream          *upstream.Client
-	entropy           *rand.Rand // seeds the programs of the current run
-	dump              string     // the digest of the dependency's last dump
-	proxy             *proxy.Proxy
-	kinds             *apiserver.Kinds
-	snapshots         *snapshot.Store
-	dependency        *dependency
-	stubs             *stubFiles
-	app               *appStub // nil without app-stub
-	cluster           *cluster
-	execStub          string
-	webhookPorts      []int64
-	webhookNamespaces []string // of the webhooks' Services
-	mayCertify        bool     // see installsCertificate
-	needsCertificate  bool     // whether the controller has attempted such a write
-	start             string   // ID of the initial snapshot
-	workload          [][]*userRequest
-	manual            *manual // nil before the first ControlRequest
-
+	// The campaign; see setUp.
+	kinds     *apiserver.Kinds
+	snapshots *snapshot.Store
 	input     *manifest.Input
-	created   map[*manifest.Manifest]bool // the initial objects that were not skipped
-	namespace string                      // of objects that name none
-	pods      pods
+	horizon   time.Duration
+	checks    *invariant.Checks
+	pods      *deployment.Pods
+	account   rbac.Account
+	webhooks  *webhooks.Services
+	bootstrap *webhooks.Bootstrap
+	stubs     *stubs.Stubs
+	cluster   *builtin.Cluster
+	workload  workload.Steps
+	start     string // ID of the initial snapshot
 
-	runConfig
+	entropy *rand.Rand      // seeds the programs of the current World
+	current *run            // nil between runs
+	manual  *manual.Control // nil before the first ControlRequest
 }
 
 // Serve handles requests and exits at the end of in, storing snapshots in dir. It must run in the
@@ -92,45 +90,75 @@ type sandbox struct {
 func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) error {
 	interrupted, interrupt := context.WithCancel(ctx)
 	defer interrupt()
-	s := &sandbox{dir: dir, private: isolate.PrivateDir(), out: out, interrupted: interrupted}
-	if s.isolated = isolate.SetUp(); s.isolated {
-		if err := isolate.HideCredentials(); err != nil {
-			return err
-		}
-		if fixed, err := isolate.MountPrivate(s.private, accountDir); err == nil {
-			s.private, s.hasAccount = fixed, true
-		}
-	}
-	if err := isolate.RestrictEnvironment(filepath.Join(s.private, commandsHome)); err != nil {
+	s := &sandbox{dir: dir, out: out, interrupted: interrupted}
+	if err := s.isolate(); err != nil {
 		return err
 	}
-	// Read only after SetUp. If it fails, another child starts and needs the same input.
+	// Read only after isolate. If that fails, another child starts and needs the same input.
 	for q := range protocol.ReadRequests(in, out, interrupt, isolate.Exit) {
-		var err error
-		switch {
-		case q.GetOpen().GetCampaign().GetAppStub() != "" && !s.isolated:
-			err = protocol.InputErrorf("app-stub needs a private network, so it does not work with --allow-host-network; %s", namespacesRemedy)
-		case q.GetOpen() != nil && !s.isolated && !q.GetOpen().AllowHostNetwork:
-			err = protocol.InputErrorf("cannot isolate the network, so the controller could reach real clusters and services; %s, or pass --allow-host-network", namespacesRemedy)
-		case q.GetOpen() != nil:
-			if s.server == nil {
-				if err := s.startControlPlane(ctx, q.GetOpen()); err != nil {
-					return err
-				}
+		if err := s.checkRequest(q); err != nil {
+			out.Fail(err)
+			continue
+		}
+		if q.GetOpen() != nil && s.server == nil {
+			if err := s.startControlPlane(ctx, q.GetOpen()); err != nil {
+				return err
 			}
-			err = s.prepare(q.GetOpen())
-		case s.snapshots == nil:
-			err = protocol.InputErrorf("the first request must be open")
-		case q.GetRun() != nil:
-			err = s.run(q.GetRun())
-		case q.GetControl() != nil:
-			err = s.control(q.GetControl())
-		case q.GetPause() != nil:
-			err = s.pause(q.GetPause())
 		}
-		if err != nil {
-			s.out.Fail(err)
+		if err := s.handle(q); err != nil {
+			out.Fail(err)
 		}
+	}
+	return nil
+}
+
+// isolate hides the host from the sandbox's programs, as far as this machine permits.
+func (s *sandbox) isolate() error {
+	s.environment = &environment.Environment{Dir: isolate.PrivateDir()}
+	s.isolated = isolate.SetUp()
+	if s.isolated {
+		if err := isolate.HideCredentials(); err != nil {
+			return fmt.Errorf("hiding the host's credentials: %w", err)
+		}
+		if fixed, err := isolate.MountPrivate(s.environment.Dir, environment.AccountDir); err == nil {
+			s.environment.Dir = fixed
+			s.environment.IsInCluster = true
+		}
+	}
+	if err := isolate.RestrictEnvironment(stubs.Home(s.environment.Dir)); err != nil {
+		return fmt.Errorf("restricting the environment: %w", err)
+	}
+	return nil
+}
+
+// checkRequest returns an input error for a request that this sandbox cannot serve now.
+func (s *sandbox) checkRequest(q *protocol.Request) error {
+	open := q.GetOpen()
+	switch {
+	case open == nil && s.snapshots == nil:
+		return protocol.InputErrorf("the first request must be open")
+	case open == nil || s.isolated:
+		return nil
+	case open.GetCampaign().GetAppStub() != "":
+		return protocol.InputErrorf("app-stub needs a private network, so it does not work with --allow-host-network; %s", namespacesRemedy)
+	case !open.AllowHostNetwork:
+		return protocol.InputErrorf("cannot isolate the network, so the controller could reach real clusters and services; "+
+			"%s, or pass --allow-host-network", namespacesRemedy)
+	}
+	return nil
+}
+
+// handle sends the responses to a request, unless it returns an error.
+func (s *sandbox) handle(q *protocol.Request) error {
+	switch {
+	case q.GetOpen() != nil:
+		return open(s, q.GetOpen())
+	case q.GetRun() != nil:
+		return s.run(q.GetRun())
+	case q.GetControl() != nil:
+		return s.control(q.GetControl())
+	case q.GetPause() != nil:
+		return s.pause(q.GetPause())
 	}
 	return nil
 }
@@ -142,129 +170,160 @@ func (s *sandbox) startControlPlane(ctx context.Context, q *protocol.OpenRequest
 	}
 	secret, err := pki.Open(s.dir)
 	if err != nil {
-		return err
+		return fmt.Errorf("opening the campaign's keys: %w", err)
 	}
-	options := apiserver.Options{Dir: s.private, Assets: q.Assets, Accounts: secret}
-	if s.authority = secret; s.isolated { // no other user can connect, so the keys may be predictable
-		if s.authority, err = pki.Derive(fmt.Sprint(q.Campaign.GetSeed())); err != nil {
-			return err
+	options := apiserver.Options{Dir: s.environment.Dir, Assets: q.Assets, Accounts: secret, Authority: secret}
+	if s.isolated { // no other user can connect, so the keys may be predictable
+		if options.Authority, err = pki.Derive(fmt.Sprint(q.Campaign.GetSeed())); err != nil {
+			return fmt.Errorf("creating the certificate authority: %w", err)
 		}
 		options.Address = lockstep.Loopback(serverPort).String()
 	}
-	options.Authority, s.token = s.authority, s.authority.Token()
-	s.upstream = &upstream.Client{World: s.world, Route: s.webhookRoute}
+	s.authority = options.Authority
+	s.upstream = &upstream.Client{World: s.world, Route: s.routeWebhook}
 	s.upstream.Hook(&options)
 	if s.server, err = apiserver.Start(ctx, options); err != nil {
 		return err
 	}
 	s.upstream.Server = s.server
-	if err := s.openProxy(); err != nil {
-		return err
-	}
-	return s.openRouter()
+	return s.openProxy()
 }
 
-// prepare validates the input and creates the initial snapshot.
-func (s *sandbox) prepare(q *protocol.OpenRequest) error {
-	c := q.Campaign
-	for name, value := range q.Environment {
-		os.Setenv(name, value)
-	}
-	var err error
-	if s.kinds, err = apiserver.NewKinds(s.server.Config); err != nil {
-		return err
-	}
-	s.proxy.Kinds = s.kinds
-	if s.snapshots, err = snapshot.NewStore(s.dir, s.server); err != nil {
-		return err
-	}
-	input, err := manifest.ReadInput(q)
+// openWorld checks the virtual clock's program. If that fails, runs use real time.
+func (s *sandbox) openWorld(q *protocol.OpenRequest) error {
+	day, err := time.Parse(time.DateOnly, q.Campaign.GetDate())
 	if err != nil {
-		return err
+		return protocol.InputErrorf("date: %v", err)
 	}
-	s.input, s.created, s.namespace = input, map[*manifest.Manifest]bool{}, c.GetNamespace()
-	if err := s.choosePods(c.GetProcesses()); err != nil {
-		return err
+	s.world = lockstep.Real()
+	if !q.Campaign.GetRealTime() {
+		if virtual, err := lockstep.Open(q.Clock, s.isolated); err == nil {
+			s.world = virtual
+		} else {
+			s.clockWarning = fmt.Sprintf("runs use real time, so they are not reproducible and long timers are not tested: %v", err)
+		}
 	}
-	if err := s.trustWebhooks(input); err != nil {
-		return err
-	}
-	if err := s.define(input.CRDs); err != nil {
-		return err
-	}
-	if err := s.upstream.Normalize(); err != nil {
-		return err
-	}
-	if err := s.configureRuns(c); err != nil {
-		return err
-	}
-	if err := s.openStubs(c); err != nil {
-		return err
-	}
-	s.execStub = c.GetExecStub()
-	s.cluster = &cluster{pod: c.GetPodStub(), environment: s.stubs.environment(podKind), shell: s.shell, objects: s.snapshots.Objects, failed: map[string]int{}, options: controllers.Options{
-		Kinds: controllers.KindsOf(input.CRDObjects()), RootCertificate: string(s.authority.Certificate), Minor: s.server.Minor,
-	}}
-	s.cluster.options.PodEnd, s.cluster.options.Hidden = s.cluster.podEnd, s.snapshots.Hidden
-	if s.cluster.options.Disabled, err = controllers.Select(c.GetDisableController()...); err != nil {
-		return protocol.InputErrorf("disable-controller: %v", err)
-	}
-	s.dependency = &dependency{
-		server: server{key: "dependency", kind: dependencyKind, command: c.GetDependency()}, sandbox: s, dumpCommand: c.GetDependencyDump(), restoreCommand: c.GetDependencyRestore(),
-	}
-	s.interceptDependency = c.GetThorough() && c.GetDependency() != "" && c.GetDependencyDump() != ""
-	if err := s.openApplication(c.GetAppStub()); err != nil {
-		return err
-	}
-	if s.workload, err = s.plan(input.Workload); err != nil {
-		return err
-	}
-	if err := s.beginSetUp(&protocol.Snapshot{TimeMs: s.world.Now().UnixMilli()}, c); err != nil {
-		return err
-	}
-	name, err := s.populate(q)
-	if err != nil {
-		return err
-	}
-	s.start, s.cluster.faults = name, c.GetClusterFault() // no cluster faults during setup
-	s.out.Send(&protocol.Opened{
-		Snapshot: name, Isolated: s.isolated, Version: s.kinds.ServerVersion(),
-		Skipped: input.Skipped, Limits: s.limits(), ServiceAccount: s.account.name, VirtualClock: s.world.Virtual(),
-	})
+	s.world.Set(convergence.StartTime(day))
 	return nil
 }
 
-// beginSetUp starts the dependency and the application stub outside a run.
-func (s *sandbox) beginSetUp(state *protocol.Snapshot, c *protocol.Campaign) error {
-	s.endWorld()
-	if err := s.beginWorld(state, uint64(c.GetSeed()), 0); err != nil {
+// openProxy serves the API to the sandbox's programs.
+func (s *sandbox) openProxy() (err error) {
+	token := s.authority.Token()
+	s.proxy = &proxy.Proxy{World: s.world, Upstream: s.upstream}
+	if !s.isolated { // other users can connect
+		s.proxy.Token = token
+	}
+	s.proxy.TLS, err = s.authority.ServerConfig("kubernetes.default.svc", "kubernetes.default.svc.cluster.local", "kubernetes.default", "kubernetes")
+	if err != nil {
+		return fmt.Errorf("issuing the proxy's certificate: %w", err)
+	}
+	if s.network, err = network.Open(s.world, s.isolated, s.proxy.Serve); err != nil {
 		return err
 	}
-	defer s.world.Set(time.UnixMilli(state.TimeMs))
-	return s.loadExternal(state)
+	s.environment.Address = s.network.Address
+	s.environment.Authority = s.authority.Certificate
+	s.environment.Token = token
+	if err := s.environment.WriteCredentials("default"); err != nil {
+		return err
+	}
+	return s.network.OpenRouter(s.environment.ResolvConfPath())
 }
 
-const namespacesRemedy = "allow user namespaces (sysctl user.max_user_namespaces, kernel.apparmor_restrict_unprivileged_userns=0) or run as root with CAP_SYS_ADMIN"
+// routeWebhook implements upstream.Client.Route. As through a Service, a call reaches a replica that
+// is running and not paused, if there is one.
+func (s *sandbox) routeWebhook(to apiserver.Service) (namespace *isolate.Network, port uint16) {
+	if s.current != nil {
+		if active := s.current.replicas.Active(); len(active) > 0 {
+			namespace = s.network.Of(active[0].Index)
+		}
+	}
+	return namespace, s.webhooks.TargetPort(s.snapshots.Objects(), to)
+}
+
+// beginWorld starts the stubs and the generated values from state. The random numbers of its programs
+// differ from those of the runs that led there, so a regenerated password does not look retained.
+func (s *sandbox) beginWorld(state *protocol.Snapshot, seed uint64, order uint32) error {
+	s.upstream.Begin(seed)
+	origin := fmt.Appendln(nil, seed, state.Version, state.TimeMs, state.External, len(state.Execs))
+	s.entropy = rand.New(rand.NewChaCha8(sha256.Sum256(origin)))
+	var orderSeed uint64
+	if order != 0 {
+		orderSeed = seed<<32 | uint64(order)
+	}
+	if err := s.world.Reset(time.UnixMilli(state.TimeMs), orderSeed); err != nil {
+		return err
+	}
+	return s.stubs.Load(state)
+}
+
+// endWorld kills all programs, including the stubs.
+func (s *sandbox) endWorld() {
+	if s.current != nil {
+		s.current.stubs.Detach()
+	}
+	s.current, s.proxy.Session = nil, nil
+	s.world.Close()
+	s.upstream.CloseWebhooks()
+	s.network.Reset()
+}
+
+// shell seeds the programs of the current World.
+func (s *sandbox) shell() stubs.Shell {
+	return stubs.Shell{World: s.world, Seed: func() uint64 { return s.entropy.Uint64() }}
+}
+
+// saveNow stores a snapshot with the current time. Rounding up keeps the clock of a run from it
+// ahead of all stored timestamps.
+func (s *sandbox) saveNow(state *protocol.Snapshot) (id string, err error) {
+	state.TimeMs = s.world.Now().UnixMilli() + 1
+	if s.snapshots.Start.IsZero() {
+		s.snapshots.Start = s.world.Now()
+	}
+	if id, err = s.snapshots.Save(state); err != nil {
+		return "", fmt.Errorf("saving a snapshot: %w", err)
+	}
+	return id, nil
+}
+
+// control performs one action and sends the response, unless it returns an error.
+func (s *sandbox) control(q *protocol.ControlRequest) (err error) {
+	if !s.isolated || !s.world.Virtual() {
+		return protocol.InputErrorf("a network namespace and the virtual clock are required: %s", strings.Join(s.limits(), "; "))
+	}
+	if s.manual == nil {
+		config := manual.Config{Proxy: s.proxy, Environment: s.environment, Snapshots: s.snapshots, Cluster: s.cluster, Shell: s.shell()}
+		if s.manual, err = manual.Open(config); err != nil {
+			return err
+		}
+	}
+	reply, err := s.manual.Do(q)
+	if err != nil {
+		return err
+	}
+	s.out.Send(reply)
+	return nil
+}
 
 // limits returns warnings about features that are unavailable in this sandbox.
-func (s *sandbox) limits() []string {
-	limits := []string{}
+func (s *sandbox) limits() (limits []string) {
 	if s.clockWarning != "" {
 		limits = append(limits, s.clockWarning)
 	}
-	if warning := cmp.Or(s.pods.warning, s.account.warning); warning != "" && s.account.name == "" {
+	if warning := cmp.Or(s.pods.Warning, s.account.Warning); warning != "" && s.account.Name == "" {
 		limits = append(limits, warning)
 	}
-	if slices.ContainsFunc(s.inputs, func(o *unstructured.Unstructured) bool { return o.GetKind() == "ResourceQuota" }) {
+	isQuota := func(o *unstructured.Unstructured) bool { return o.GetKind() == "ResourceQuota" }
+	if slices.ContainsFunc(s.input.AllObjects(), isQuota) {
 		limits = append(limits, "no quota controller runs: a ResourceQuota is enforced only if its status is given, and its usage never decreases")
 	}
 	if !s.isolated {
 		limits = append(limits, "the controller can reach the host's network, and runs cannot execute in parallel; "+namespacesRemedy)
 	}
-	if s.resolverErr != nil {
-		limits = append(limits, fmt.Sprintf("kubernetes.default.svc does not resolve: %v", s.resolverErr))
+	if err := s.network.ResolverErr; err != nil {
+		limits = append(limits, fmt.Sprintf("kubernetes.default.svc does not resolve: %v", err))
 	}
-	if !s.hasAccount {
+	if !s.environment.IsInCluster {
 		limits = append(limits, "in-cluster configuration is unavailable; the controller must use KUBECONFIG")
 	}
 	return limits

@@ -20,7 +20,8 @@ func newWatchdog(timeout time.Duration, expire func()) *watchdog {
 
 // Reset starts a new timeout.
 func (w *watchdog) Reset(timeout time.Duration) {
-	w.deadline, w.spare = time.Now().Add(timeout), extensionFactor*timeout
+	w.deadline = time.Now().Add(timeout)
+	w.spare = extensionFactor * timeout
 	w.Timer.Reset(timeout)
 }
 
@@ -28,7 +29,8 @@ func (w *watchdog) Reset(timeout time.Duration) {
 func (w *watchdog) exclude(began time.Time) {
 	extension := min(time.Since(began), w.spare)
 	if w.Stop() {
-		w.deadline, w.spare = w.deadline.Add(extension), w.spare-extension
+		w.deadline = w.deadline.Add(extension)
+		w.spare -= extension
 		w.Timer.Reset(time.Until(w.deadline))
 	}
 }

@@ -1,0 +1,237 @@
+package builtin
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"path"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/controllers"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/webhooks"
+)
+
+// Session knows the controller's requests; see proxy.Session.
+type Session interface {
+	IsWatched(groupKind string) bool
+	FailedReads() int
+}
+
+// External notices the effects of the Pod stub; see stubs.Run.
+type External interface {
+	RecordChange()
+	Observe() bool
+}
+
+// RunConfig connects the built-in controllers to a run.
+type RunConfig struct {
+	State    *protocol.Snapshot // receives the Pods' logs and the injected faults
+	Session  Session
+	External External
+	// Record completes a write, sets its Changed field and refreshes the Store.
+	Record func(*protocol.WriteRecord)
+	// SetError receives the reason why the last action failed, or "".
+	SetError func(reason string)
+	Fail     func(error) // ends the run
+	IsOver   func() bool
+}
+
+// Run is the state of the built-in controllers in one run.
+type Run struct {
+	cluster *Cluster
+	config  RunConfig
+
+	isBlocked  bool                 // the next action keeps failing, and nothing has changed since
+	rejections map[types.UID]string // why it fails, by the owners of the object that it would create
+	outlook    outlook
+}
+
+// outlook is the result of IsPending. It holds for one version of the objects, until the deadline.
+type outlook struct {
+	isPending bool
+	version   uint64    // 0 if it must be computed again
+	deadline  time.Time // the next timer, or zero
+}
+
+func (o *outlook) holds(version uint64, now time.Time) bool {
+	hasExpired := !o.deadline.IsZero() && !now.Before(o.deadline)
+	return o.version == version && !hasExpired
+}
+
+func (o *outlook) addDeadline(at time.Time) {
+	if o.deadline.IsZero() || at.Before(o.deadline) {
+		o.deadline = at
+	}
+}
+
+// NewRun forgets the failures of earlier runs, and returns the state of a new one.
+func (c *Cluster) NewRun(config RunConfig) *Run {
+	clear(c.failures)
+	return &Run{cluster: c, config: config}
+}
+
+// DisableFaults treats all cluster faults as injected.
+func (r *Run) DisableFaults() { r.config.State.ClusterFaults = slices.Clone(r.cluster.faults.enabled) }
+
+// Deadline returns the next timer as of the last IsPending or Step, or the zero time.
+func (r *Run) Deadline() time.Time { return r.outlook.deadline }
+
+// Rejection returns why an object of the given owner cannot be created, or "".
+func (r *Run) Rejection(owner types.UID) string { return r.rejections[owner] }
+
+// Unblock permits another attempt of a failing action. Call it after each relevant change.
+func (r *Run) Unblock() { r.isBlocked = false }
+
+func (r *Run) check(err error) bool {
+	if err != nil {
+		r.config.Fail(err)
+	}
+	return err == nil
+}
+
+// IsPending reports whether the built-in controllers have work now. It runs no stubs.
+func (r *Run) IsPending() bool {
+	c := r.cluster
+	version, now := c.config.Store.Version(), c.config.Now()
+	if r.outlook.holds(version, now) {
+		return r.outlook.isPending
+	}
+	r.outlook = outlook{version: version}
+	options := c.faults.apply(c.config.Options, r.config.State.ClusterFaults)
+	options.Now = now
+	options.PodEnd = nil
+	options.OnDeadline = r.outlook.addDeadline
+	act, err := controllers.Next(c.config.Store.Objects(), options)
+	r.outlook.isPending = r.check(err) && act != nil
+	return r.outlook.isPending
+}
+
+// Step attempts and records the next action. It returns false if there is none for now.
+func (r *Run) Step() bool { return r.step() != nil }
+
+// StepUntilWatched performs the actions up to the first write to a kind that the controller watches,
+// and reports whether there was any.
+func (r *Run) StepUntilWatched() (hasActed bool) {
+	for act := r.step(); act != nil; act = r.step() {
+		hasActed = true
+		if r.config.Session.IsWatched(act.Resource.Group + "/" + act.Kind) {
+			break
+		}
+	}
+	return hasActed
+}
+
+// Drain performs actions until there is none for now.
+func (r *Run) Drain() {
+	for r.Step() {
+	}
+}
+
+// PassDowntime lets the built-in controllers work alone for d. advance lets at most the given time pass.
+func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
+	r.setDowntime(true)
+	defer r.setDowntime(false)
+	r.Drain()
+	now := r.cluster.config.Now
+	end := now().Add(d)
+	for now().Before(end) && !r.config.IsOver() {
+		next := end
+		if at := r.Deadline(); at.After(now()) && at.Before(end) {
+			next = at
+		}
+		advance(next.Sub(now()))
+		r.Drain()
+	}
+}
+
+func (r *Run) setDowntime(isDowntime bool) {
+	r.cluster.faults.isDowntime = isDowntime
+	r.outlook.version = 0
+}
+
+func (r *Run) step() *controllers.Act {
+	act := r.next()
+	if act == nil {
+		return nil
+	}
+	c := r.cluster
+	failedReads := r.config.Session.FailedReads()
+	code, response, err := c.perform(act)
+	if !r.check(err) {
+		return nil
+	}
+	w := recordOf(act, code)
+	isAccepted := code < http.StatusBadRequest
+	if !isAccepted {
+		w.Message = apiserver.ErrorMessage(response)
+		r.reportRejected(act, w.Message)
+	} else if fault := c.faults.injecting; fault != "" {
+		r.config.State.ClusterFaults = append(r.config.State.ClusterFaults, fault)
+	}
+	if webhooks.IsUnavailable(code, response) {
+		return nil // retried at the next idle point
+	}
+	if hasRunStub := len(c.logs) > 0; hasRunStub {
+		r.config.External.Observe()
+	}
+	r.config.Record(w)
+	isDiscarded := isAccepted && !act.HadEffect(c.config.Store.Objects())
+	if isDiscarded {
+		r.reportDiscarded(act)
+	}
+	hasFailed := !w.Changed || isDiscarded
+	// A webhook may deny a request because its own read has failed.
+	isDueToFault := r.config.Session.FailedReads() != failedReads
+	r.isBlocked = hasFailed && !c.mayRetry(act) && !isDueToFault
+	return act
+}
+
+// next returns the action to attempt, or nil. It may run the Pod stub.
+func (r *Run) next() *controllers.Act {
+	if r.isBlocked || r.config.IsOver() {
+		return nil
+	}
+	r.rejections = nil
+	r.config.SetError("")
+	if !r.IsPending() {
+		return nil
+	}
+	if r.cluster.config.PodStub != "" {
+		r.config.External.RecordChange() // separates the controller's effects from a Pod's
+	}
+	act, err := r.cluster.next(r.config.State)
+	if !r.check(err) {
+		return nil
+	}
+	return act
+}
+
+func recordOf(act *controllers.Act, code int) *protocol.WriteRecord {
+	return &protocol.WriteRecord{
+		By: protocol.WriteRecord_CLUSTER, Actor: act.Actor, Verb: act.Verb, Group: act.Resource.Group, Kind: act.Kind,
+		Namespace: act.Namespace, Name: act.Name, Subresource: act.Subresource, Code: int32(code),
+	}
+}
+
+func (r *Run) reportRejected(act *controllers.Act, message string) {
+	name := path.Join(act.Namespace, act.Name)
+	r.config.SetError(fmt.Sprintf("the %s cannot %s %s %s: %s", act.Actor, act.Verb, act.Kind, name, message))
+	var o metav1.PartialObjectMetadata
+	json.Unmarshal(act.Body, &o) // any other body has no owners
+	r.rejections = map[types.UID]string{}
+	for _, owner := range o.OwnerReferences {
+		r.rejections[owner.UID] = fmt.Sprintf("cannot %s a %s: %s", act.Verb, act.Kind, message)
+	}
+}
+
+func (r *Run) reportDiscarded(act *controllers.Act) {
+	r.config.SetError(fmt.Sprintf(
+		"the %s's request to %s %s %s has no effect, so the built-in controllers cannot proceed; the API server or a webhook discards the change",
+		act.Actor, act.Verb, act.Kind, path.Join(act.Namespace, act.Name, act.Subresource)))
+}
