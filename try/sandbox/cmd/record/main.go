@@ -128,7 +128,8 @@ func (r *recorder) write() {
 	_, after := r.call(http.MethodGet, one, "", nil)
 	row["sequence"], row["code"] = r.sequence, code
 	if code >= 300 {
-		row["reason"], row["message"] = text(decoded, "reason"), masked.ReplaceAllString(text(decoded, "message"), "<uid>")
+		row["reason"] = text(decoded, "reason")
+		row["message"] = masked.ReplaceAllString(text(decoded, "message"), "<uid>")
 	}
 	row["moved"] = bit(text(before, "metadata", "resourceVersion") != text(after, "metadata", "resourceVersion"))
 	r.addStored(after, row)
@@ -175,7 +176,10 @@ func (r *recorder) send(row, before object, all, one string) (int, object) {
 }
 
 func (r *recorder) body(row, before, meta object) object {
-	meta["name"], meta["labels"], meta["finalizers"], meta["ownerReferences"] = row["name"], nil, nil, nil
+	meta["name"] = row["name"]
+	meta["labels"] = nil
+	meta["finalizers"] = nil
+	meta["ownerReferences"] = nil
 	if row["label"] != "" {
 		meta["labels"] = object{"label": row["label"]}
 	}
@@ -239,8 +243,13 @@ func (r *recorder) addStored(after, row object) {
 	}
 	owners, _ := meta["ownerReferences"].([]any)
 	spec := after["spec"].(object)
-	row["after.generation"], row["after.label"], row["after.finalizers"], row["after.owners"] = meta["generation"], text(after, "metadata", "labels", "label"), bits, len(owners)
-	row["after.interval"], row["after.suspend"], row["after.phase"] = spec["interval"], bit(spec["suspend"] == true), text(after, "status", "phase")
+	row["after.generation"] = meta["generation"]
+	row["after.label"] = text(after, "metadata", "labels", "label")
+	row["after.finalizers"] = bits
+	row["after.owners"] = len(owners)
+	row["after.interval"] = spec["interval"]
+	row["after.suspend"] = bit(spec["suspend"] == true)
+	row["after.phase"] = text(after, "status", "phase")
 	row["after.deleting"] = bit(meta["deletionTimestamp"] != nil)
 }
 

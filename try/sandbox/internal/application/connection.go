@@ -107,7 +107,8 @@ func (s Stub) Stream(x *lockstep.Exchange) *lockstep.Response {
 	}
 	defer server.Close()
 	w := s.router.world
-	if w.Wait(lockstep.Reply, func() bool { return server.Readable() || x.Conn.Ended() }); !server.Readable() {
+	w.Wait(lockstep.Reply, func() bool { return server.Readable() || x.Conn.Ended() })
+	if !server.Readable() {
 		return nil
 	}
 	reader := bufio.NewReader(server)

@@ -40,7 +40,8 @@ func (r *Router) respond(network *isolate.Network, query []byte) []byte {
 		RCode: dnsmessage.RCodeNameError,
 	}
 	add := func(kind dnsmessage.Type, body dnsmessage.ResourceBody) {
-		if m.RCode = dnsmessage.RCodeSuccess; wanted.Type == kind {
+		m.RCode = dnsmessage.RCodeSuccess
+		if wanted.Type == kind {
 			m.Answers = append(m.Answers, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: wanted.Name, Class: dnsmessage.ClassINET}, Body: body})
 		}
 	}

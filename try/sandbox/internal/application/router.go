@@ -84,7 +84,9 @@ func (r *Router) Update(objects []*unstructured.Unstructured, ports []uint16) er
 	if slices.Equal(relevant, r.objects) && slices.Equal(ports, r.ports) {
 		return nil
 	}
-	r.objects, r.ports, r.table = relevant, ports, newTable(relevant, ports)
+	r.objects = relevant
+	r.ports = ports
+	r.table = newTable(relevant, ports)
 	return r.listen()
 }
 

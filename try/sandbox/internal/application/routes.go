@@ -67,10 +67,12 @@ func (t table) addName(name string, address netip.Addr) {
 }
 
 func (t table) addService(service *corev1.Service, endpoints []*corev1.Pod, ports []uint16) {
-	name, address := service.Name+"."+service.Namespace+".svc."+domain, addressOf(service.Spec.ClusterIP)
+	name := service.Name + "." + service.Namespace + ".svc." + domain
+	address := addressOf(service.Spec.ClusterIP)
 	for _, pod := range endpoints {
 		ip := addressOf(pod.Status.PodIP)
-		if t.addName(dashed(ip)+"."+name, ip); pod.Spec.Subdomain == service.Name && pod.Spec.Hostname != "" {
+		t.addName(dashed(ip)+"."+name, ip)
+		if pod.Spec.Subdomain == service.Name && pod.Spec.Hostname != "" {
 			t.addName(pod.Spec.Hostname+"."+name, ip)
 		}
 		if service.Spec.ClusterIP == corev1.ClusterIPNone {
@@ -81,7 +83,8 @@ func (t table) addService(service *corev1.Service, endpoints []*corev1.Pod, port
 		return
 	}
 	t.addName(name, address)
-	if t.pointers[address] = name; len(endpoints) == 0 && len(service.Spec.Selector) > 0 {
+	t.pointers[address] = name
+	if len(endpoints) == 0 && len(service.Spec.Selector) > 0 {
 		return
 	}
 	for _, port := range service.Spec.Ports {

@@ -183,7 +183,8 @@ func leeway(deployment *object, replicas int) (surge, unavailable int) {
 		return 0, 0
 	}
 	rolling := merged(fields{"maxSurge": "25%", "maxUnavailable": "25%"}, part(deployment.spec, "strategy", "rollingUpdate"))
-	surge, unavailable = share(rolling["maxSurge"], replicas, true), share(rolling["maxUnavailable"], replicas, false)
+	surge = share(rolling["maxSurge"], replicas, true)
+	unavailable = share(rolling["maxUnavailable"], replicas, false)
 	if surge == 0 && unavailable == 0 {
 		unavailable = 1
 	}

@@ -234,7 +234,8 @@ func (j *job) startPod() *Act {
 		prefix = j.giveIndex(metadata, spec, labels)
 	}
 	metadata["labels"] = labels
-	metadata["name"], metadata["generateName"] = j.w.freeName(podKind, j.o.namespace, prefix), prefix
+	metadata["name"] = j.w.freeName(podKind, j.o.namespace, prefix)
+	metadata["generateName"] = prefix
 	if j.tracked {
 		metadata["finalizers"] = append(without(list(metadata, "finalizers"), jobTracking), jobTracking)
 	}
@@ -255,7 +256,8 @@ func (j *job) note() *Act {
 	}}
 	if j.indexed {
 		status["uncountedTerminatedPods"].(fields)["succeeded"] = []any{} // completedIndexes records them
-		status["completedIndexes"], status["succeeded"] = indexText(j.doneIndexes()), j.succeeded
+		status["completedIndexes"] = indexText(j.doneIndexes())
+		status["succeeded"] = j.succeeded
 	}
 	if notesVerdict {
 		status["conditions"] = j.condition(text(j.verdict, "type"))
@@ -288,7 +290,8 @@ func (j *job) count() *Act {
 	}
 	if j.verdict != nil && j.going() == 0 {
 		if text(j.verdict, "type") == "SuccessCriteriaMet" {
-			status["conditions"], status["completionTime"] = j.condition("Complete"), j.w.now()
+			status["conditions"] = j.condition("Complete")
+			status["completionTime"] = j.w.now()
 		} else {
 			status["conditions"] = j.condition("Failed")
 		}

@@ -11,7 +11,8 @@ func emptyNamespace(w *state) *Act {
 			if o.namespace != namespace.name {
 				continue
 			}
-			if full = true; !o.deleting {
+			full = true
+			if !o.deleting {
 				return w.remove(o, fields{"propagationPolicy": "Background"})
 			}
 		}

@@ -148,7 +148,8 @@ func (w *state) patchStatus(o *object, status fields) *Act {
 }
 
 func (w *state) patchPart(o *object, subresource string, change fields) *Act {
-	if change = w.withoutNewFields(o.kind, change); !changes(o.all, change) {
+	change = w.withoutNewFields(o.kind, change)
+	if !changes(o.all, change) {
 		return nil
 	}
 	change = with(change, "metadata", merged(part(change, "metadata"), o.identity()))

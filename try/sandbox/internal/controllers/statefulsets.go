@@ -218,7 +218,8 @@ func (s *stateful) createClaims(n int) *Act {
 // claims that have another controller.
 func (s *stateful) ownClaims(n int, pod *object) *Act {
 	policy := part(s.set.spec, "persistentVolumeClaimRetentionPolicy")
-	whenDeleted, whenScaled := text(policy, "whenDeleted") == "Delete", text(policy, "whenScaled") == "Delete"
+	whenDeleted := text(policy, "whenDeleted") == "Delete"
+	whenScaled := text(policy, "whenScaled") == "Delete"
 	for _, template := range s.claimTemplates() {
 		claim := s.w.find(claimKind, s.set.namespace, s.claimName(template, n))
 		if claim == nil || claim.deleting {

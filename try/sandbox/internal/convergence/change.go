@@ -59,7 +59,8 @@ func diffFields(path string, before, after any, report func(path string, value a
 		return
 	}
 	old, now := childrenOf(before), childrenOf(after)
-	if old == nil || now == nil || reflect.DeepEqual(old, now) { // equal children: a new order
+	isAtomic := old == nil || now == nil
+	if isAtomic || reflect.DeepEqual(old, now) { // equal children: a new order
 		report(path, after)
 		return
 	}

@@ -24,22 +24,27 @@ func StartTime(day time.Time) time.Time {
 // late by up to a quarter of the time since the last relevant change, which bounds the cost of
 // tickers. Timers that are due on a full minute fire on time, as cron schedules require.
 func (t *Tracker) Jump(now time.Time, nextTimer time.Duration) time.Duration {
-	quiet, grid := now.Sub(t.origin), time.Minute
+	quiet := now.Sub(t.origin)
+	grid := time.Minute
 	if quiet > time.Hour && !t.createsPeriodically(now) {
 		grid = 15 * time.Minute
 	}
-	tick := now.Add(-cronMargin).Truncate(grid).Add(grid + cronMargin)
-	return max(nextTimer, min(max(quiet/4, ShortTimer), tick.Sub(now)))
+	nextTick := now.Add(-cronMargin).Truncate(grid).Add(grid + cronMargin)
+	lateness := max(quiet/4, ShortTimer)
+	return max(nextTimer, min(lateness, nextTick.Sub(now)))
 }
 
 // LongJump returns a longer jump than Jump once nothing relevant has changed for longestWait, and
 // otherwise 0. Each is less than three times as long as any before it, so that a series stays regular.
 // A controller that has been active since then gets none, because it may be counting its polls.
 func (t *Tracker) LongJump(now, lastActive time.Time, longestWait time.Duration) time.Duration {
-	if from := t.origin.Add(longestWait); longestWait > 0 && now.After(from) && !lastActive.After(from) && !t.createsPeriodically(now) {
-		return min(2*now.Sub(t.origin), t.lastJump*5/2)
+	from := t.origin.Add(longestWait)
+	hasWaited := longestWait > 0 && now.After(from)
+	isSilent := !lastActive.After(from)
+	if !hasWaited || !isSilent || t.createsPeriodically(now) {
+		return 0
 	}
-	return 0
+	return min(2*now.Sub(t.origin), t.lastJump*5/2)
 }
 
 // LongestWait returns the longest time without a relevant change that was followed by one.
@@ -71,8 +76,10 @@ func (s *ShortTimers) Requested(description string) {
 	if s.known == nil {
 		s.known = map[string]bool{}
 	}
-	if s.requested = true; !s.known[description] {
-		s.spent, s.known[description] = 0, true
+	s.requested = true
+	if !s.known[description] {
+		s.known[description] = true
+		s.spent = 0
 	}
 }
 
@@ -80,12 +87,13 @@ func (s *ShortTimers) Requested(description string) {
 func (s *ShortTimers) Jump(nextTimer time.Duration) time.Duration {
 	requested := s.requested
 	s.requested = false
+	isShort := nextTimer <= ShortTimer
 	switch {
-	case nextTimer <= ShortTimer && s.spent < tickWindow:
+	case isShort && s.spent < tickWindow:
 		jump := max(nextTimer, s.spent/2, time.Millisecond)
 		s.spent += jump
 		return jump
-	case nextTimer > ShortTimer || !requested:
+	case !isShort || !requested:
 		s.spent, s.polls = tickWindow, 0
 	case s.polls < pollsMax: // possibly a rate limiter
 		s.polls++

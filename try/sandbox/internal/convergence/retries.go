@@ -17,7 +17,8 @@ type failure struct {
 // Failed records a failed attempt.
 func (r Retries) Failed(operation string, now time.Time) {
 	before, isKnown := r[operation]
-	r[operation] = failure{now, !isKnown || before.isAwaited && now.Sub(before.at) < time.Second}
+	isSameAttempt := before.isAwaited && now.Sub(before.at) < time.Second
+	r[operation] = failure{at: now, isAwaited: !isKnown || isSameAttempt}
 }
 
 // Succeeded records that the operation needs no retry.
@@ -26,7 +27,7 @@ func (r Retries) Succeeded(operation string) { delete(r, operation) }
 // Changed records a change after which failed operations may succeed.
 func (r Retries) Changed() {
 	for operation, f := range r {
-		r[operation] = failure{f.at, true}
+		r[operation] = failure{at: f.at, isAwaited: true}
 	}
 }
 

@@ -37,30 +37,44 @@ type series struct {
 
 func (s *series) add(round int, now time.Time, value string, countLimit int) {
 	if round != s.lastRound {
-		if gap := now.Sub(s.last); s.rounds == 1 {
-			s.minGap, s.maxGap = gap, gap
-		} else if s.rounds > 1 {
-			if gap > 3*s.maxGap {
-				s.regular = 0
-			}
-			s.minGap, s.maxGap = min(s.minGap, gap), max(s.maxGap, gap)
-		}
-		s.rounds, s.regular, s.lastRound = s.rounds+1, s.regular+1, round
+		s.beginRound(round, now.Sub(s.last))
 	}
 	if sum := sha256.Sum256([]byte(value)); !s.values[sum] {
 		s.values[sum] = true
 		if s.lastCount != round {
-			s.counted, s.lastCount = s.counted+1, round
+			s.counted++
+			s.lastCount = round
 		}
 	}
 	s.last = now
-	s.isPeriodic = s.regular > roundsIfRepeating && (!s.isCounting() || s.counted > countLimit)
+	mayBeProgress := s.isCounting() && s.counted <= countLimit
+	s.isPeriodic = s.regular > roundsIfRepeating && !mayBeProgress
+}
+
+// beginRound counts a round with a change. gap is the time since the previous change, if there was one.
+func (s *series) beginRound(round int, gap time.Duration) {
+	switch s.rounds {
+	case 0:
+	case 1:
+		s.minGap, s.maxGap = gap, gap
+	default:
+		if gap > 3*s.maxGap {
+			s.regular = 0
+		}
+		s.minGap = min(s.minGap, gap)
+		s.maxGap = max(s.maxGap, gap)
+	}
+	s.rounds++
+	s.regular++
+	s.lastRound = round
 }
 
 func (s *series) isCounting() bool { return s.lastCount == s.lastRound }
 
 // recurs reports whether the series is periodic and has not stopped.
-func (s *series) recurs(now time.Time) bool { return s.isPeriodic && now.Sub(s.last) <= 2*s.maxGap }
+func (s *series) recurs(now time.Time) bool { return s.isPeriodic && !s.hasStopped(now) }
+
+func (s *series) hasStopped(now time.Time) bool { return now.Sub(s.last) > 2*s.maxGap }
 
 // covers reports whether a family has been created repeatedly and includes the named object.
 func (s *series) covers(name string) bool {

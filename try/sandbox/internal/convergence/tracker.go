@@ -5,6 +5,7 @@ package convergence
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -44,7 +45,10 @@ func (t *Tracker) NextStep(now time.Time) {
 }
 
 // Jumped records a clock jump. Changes repeat on a timer only if a jump separates them.
-func (t *Tracker) Jumped(length time.Duration) { t.round, t.lastJump = t.round+1, length }
+func (t *Tracker) Jumped(length time.Duration) {
+	t.round++
+	t.lastJump = length
+}
 
 // Write remembers the changes of one write, to classify it later.
 type Write struct {
@@ -56,16 +60,22 @@ type Write struct {
 
 // IsPeriodic reports whether the write only repeated changes that are still recurring.
 func (w Write) IsPeriodic(now time.Time) bool {
-	return !w.isEarly && len(w.series) > 0 && !slices.ContainsFunc(w.series, func(s *series) bool { return !s.recurs(now) })
+	isFinite := func(s *series) bool { return !s.recurs(now) }
+	return !w.isEarly && len(w.series) > 0 && !slices.ContainsFunc(w.series, isFinite)
 }
 
 // Observe records the changes that one write made.
 func (t *Tracker) Observe(now time.Time, changes []Change) (w Write) {
 	for _, c := range changes {
 		s := t.add(now, c)
-		w.series, w.isEarly = append(w.series, s), w.isEarly || s.rounds <= roundsTested
+		w.series = append(w.series, s)
+		if s.rounds <= roundsTested {
+			w.isEarly = true
+		}
 		if !s.isPeriodic {
-			w.Relevant, t.relevant, t.longestWait = true, now, max(t.longestWait, now.Sub(t.origin))
+			w.Relevant = true
+			t.relevant = now
+			t.longestWait = max(t.longestWait, now.Sub(t.origin))
 			t.origin = later(t.origin, now.Add(-s.minGap)) // keep jumps well below the period
 		}
 	}
@@ -87,7 +97,7 @@ func (t *Tracker) add(now time.Time, c Change) *series {
 	k := key{Object: c.Object, path: c.field(now)}
 	s := t.seriesOf(k, c)
 	s.add(t.round, now, withoutTimes(c.Value, now), limit)
-	if family := t.familyOf(k, s); family != nil && now.Sub(family.last) <= 2*family.maxGap {
+	if family := t.familyOf(k, s); family != nil && !family.hasStopped(now) {
 		return family
 	}
 	return s
@@ -109,10 +119,13 @@ func (t *Tracker) familyOf(k key, s *series) *series {
 }
 
 // independent yields all series except the fields of periodically created objects.
-func (t *Tracker) independent(now time.Time) func(func(key, *series) bool) {
+func (t *Tracker) independent(now time.Time) iter.Seq2[key, *series] {
 	return func(yield func(key, *series) bool) {
 		for k, s := range t.series {
-			if family := t.familyOf(k, s); (family == nil || !family.recurs(now)) && !yield(k, s) {
+			if family := t.familyOf(k, s); family != nil && family.recurs(now) {
+				continue
+			}
+			if !yield(k, s) {
 				return
 			}
 		}
@@ -154,7 +167,8 @@ type Periodic struct {
 
 // Periodic returns the changes that are still recurring, sorted.
 func (t *Tracker) Periodic(now time.Time) (all []Periodic) {
-	paths, finished := map[Object][]string{}, t.LastChange(now)
+	paths := map[Object][]string{}
+	finished := t.LastChange(now)
 	for k, s := range t.independent(now) {
 		switch {
 		case !s.recurs(now), !s.last.After(finished): // the latter merely accompanied finite progress

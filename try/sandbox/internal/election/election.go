@@ -46,7 +46,11 @@ func Parse(o *unstructured.Unstructured) (Lock, bool) {
 		return Lock{}, false
 	}
 	seconds, _ := record.LeaseDurationSeconds.Int64()
-	return Lock{record.HolderIdentity, time.Duration(seconds) * time.Second, record.AcquireTime != nil && record.LeaseTransitions != nil}, true
+	return Lock{
+		Holder:     record.HolderIdentity,
+		Duration:   time.Duration(seconds) * time.Second,
+		isComplete: record.AcquireTime != nil && record.LeaseTransitions != nil,
+	}, true
 }
 
 // Key names a lock. GroupKind is "/ConfigMap", for example.
@@ -101,7 +105,8 @@ func (l *Locks) Observe(before, after *unstructured.Unstructured, objects func()
 	key := KeyOf(after)
 	old, _ := Parse(before)
 	wasKnown := l.Has(key)
-	if hasData(after) || !wasKnown && after.GetKind() == "Lease" && !l.electsLeader(after, old, lock, objects()) {
+	isUnknownLease := !wasKnown && after.GetKind() == "Lease"
+	if hasData(after) || (isUnknownLease && !l.electsLeader(after, old, lock, objects())) {
 		l.Forget(key)
 		return Ordinary
 	}
@@ -134,19 +139,24 @@ func (l *Locks) electsLeader(o *unstructured.Unstructured, old, lock Lock, objec
 		l.renewals[key] = 0
 	}
 	isPlain := len(o.GetLabels())+len(o.GetAnnotations()) == 0
-	return lockName.MatchString(key.Name) || lock.isComplete && (isPlain || strings.HasPrefix(lock.Holder, l.hostname)) || l.renewals[key] >= 2
+	isFromLibrary := lock.isComplete && (isPlain || strings.HasPrefix(lock.Holder, l.hostname))
+	keepsRenewing := l.renewals[key] >= 2
+	return lockName.MatchString(key.Name) || isFromLibrary || keepsRenewing
 }
 
 // belongsToObject reports whether a Lease is owned or held by something other than a process.
 func belongsToObject(lease *unstructured.Unstructured, holder string, objects []*unstructured.Unstructured) bool {
-	if slices.ContainsFunc(lease.GetOwnerReferences(), func(o metav1.OwnerReference) bool { return o.Kind != "Pod" && o.Kind != "Deployment" }) {
+	isOtherOwner := func(o metav1.OwnerReference) bool { return o.Kind != "Pod" && o.Kind != "Deployment" }
+	if slices.ContainsFunc(lease.GetOwnerReferences(), isOtherOwner) {
 		return true
 	}
 	return slices.ContainsFunc(objects, func(o *unstructured.Unstructured) bool {
 		group := o.GroupVersionKind().Group
 		isCustom := strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io")
-		return (isCustom || group == "batch" || o.GetKind() == "Node") &&
-			(slices.Contains(strings.Split(holder, "/"), o.GetName()) || strings.Contains(holder, string(o.GetUID())))
+		if mayHold := isCustom || group == "batch" || o.GetKind() == "Node"; !mayHold {
+			return false
+		}
+		return slices.Contains(strings.Split(holder, "/"), o.GetName()) || strings.Contains(holder, string(o.GetUID()))
 	})
 }
 

@@ -40,7 +40,8 @@ func OfObject(o *unstructured.Unstructured, crds []*unstructured.Unstructured, p
 func OfExternal(dump []byte, period Period) *protocol.Facts {
 	var value any
 	decoder := json.NewDecoder(bytes.NewReader(dump))
-	if decoder.UseNumber(); json.Valid(dump) {
+	decoder.UseNumber()
+	if json.Valid(dump) {
 		decoder.Decode(&value)
 	}
 	switch value.(type) {
@@ -68,7 +69,9 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 	}
 	var owner string
 	if owners := o.GetOwnerReferences(); len(owners) > 0 {
-		owner, f.OwnerUid, f.OwnerName = owners[0].Kind, string(owners[0].UID), owners[0].Name
+		owner = owners[0].Kind
+		f.OwnerUid = string(owners[0].UID)
+		f.OwnerName = owners[0].Name
 	}
 	if prefix := o.GetGenerateName(); prefix != "" && (f.Kind != "Pod" || o.GetLabels()["statefulset.kubernetes.io/pod-name"] != f.Name) {
 		f.Generated = prefix + "*"
@@ -79,11 +82,13 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 	case kind == "ControllerRevision.apps" && (owner == "StatefulSet" || owner == "DaemonSet"):
 		f.Generated, f.IsHistory = f.OwnerName+"-*", true
 	case kind == "ReplicaSet.apps" && owner == "Deployment":
-		f.Generated, f.IsHistory = f.OwnerName+"-*", text("spec", "replicas") == "0"
+		f.Generated = f.OwnerName + "-*"
+		f.IsHistory = text("spec", "replicas") == "0"
 	case kind == "Job.batch":
 		f.IsOneOff = true
 	case kind == "Pod":
-		f.Address, f.IsOneOff = text("status", "podIP"), text("spec", "restartPolicy") != "Always" && owner != "Job"
+		f.Address = text("status", "podIP")
+		f.IsOneOff = text("spec", "restartPolicy") != "Always" && owner != "Job"
 	case kind == "Service" && text("spec", "clusterIP") != corev1.ClusterIPNone:
 		f.Address = text("spec", "clusterIP")
 	}

@@ -65,7 +65,8 @@ func (p Period) Times(text string) (times []string) {
 func mayHaveTime(text string) bool {
 	length := 0
 	for _, c := range []byte(text) {
-		if length++; c != '-' && (c < '0' || c > ':') {
+		length++
+		if c != '-' && (c < '0' || c > ':') {
 			length = 0
 		} else if length == len("13:01:05") {
 			return true

@@ -111,7 +111,9 @@ func (r *Invariant) Check(s State) *protocol.InvariantResult {
 			continue
 		}
 		if holds, reason := r.holds(s.bind(o, variables)); !holds {
-			result.Holds, result.Object, result.Error = false, NameOf(o), reason
+			result.Holds = false
+			result.Object = NameOf(o)
+			result.Error = reason
 			return result
 		}
 	}

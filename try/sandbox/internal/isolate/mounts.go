@@ -41,7 +41,8 @@ func Link(path, target, private string) error {
 	// A cover is reused if possible, because each one over the root doubles the number of mounts.
 	if _, err := os.Lstat(entry); err == nil || coverOf(dir, private) == "" {
 		isReadOnly := unix.Access(dir, unix.W_OK) == unix.EROFS
-		if err = cover(dir, filepath.Base(entry), private); err == nil && isReadOnly {
+		err = cover(dir, filepath.Base(entry), private)
+		if err == nil && isReadOnly {
 			err = ReadOnly(dir)
 		}
 		if err != nil {

@@ -51,7 +51,7 @@ func newVirtualClock(program string) (Clock, error) {
 	if err != nil {
 		return Clock{}, fmt.Errorf("cannot attach shared memory: %w", err)
 	}
-	return Clock{program, segment, (*page)(unsafe.Pointer(&memory[0]))}, nil
+	return Clock{program: program, segment: segment, page: (*page)(unsafe.Pointer(&memory[0]))}, nil
 }
 
 // Virtual reports whether the clock is virtual.

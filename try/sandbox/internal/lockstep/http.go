@@ -36,11 +36,14 @@ type Exchange struct {
 func ServeHTTP(c *Conn, config func() *tls.Config, handle func(*Exchange) *Response) {
 	const handshakeRecord = 0x16
 	var stream net.Conn = c
-	if c.world.Wait(Immediate, c.Readable); config != nil && bytes.HasPrefix(c.in, []byte{handshakeRecord}) {
+	c.world.Wait(Immediate, c.Readable)
+	startsTLS := bytes.HasPrefix(c.in, []byte{handshakeRecord})
+	if config != nil && startsTLS {
 		stream = tls.Server(c, config())
 		defer stream.Close()
 	}
-	for reader := bufio.NewReader(stream); ; {
+	reader := bufio.NewReader(stream)
+	for {
 		q, err := http.ReadRequest(reader)
 		if err != nil {
 			return
@@ -59,7 +62,8 @@ func ServeHTTP(c *Conn, config func() *tls.Config, handle func(*Exchange) *Respo
 			return
 		}
 		c.world.Wait(Reply, Always)
-		if x.Send(response); q.Close {
+		x.Send(response)
+		if q.Close {
 			return
 		}
 	}
@@ -69,15 +73,17 @@ func ServeHTTP(c *Conn, config func() *tls.Config, handle func(*Exchange) *Respo
 func (x *Exchange) Send(r *Response) {
 	var text bytes.Buffer
 	fmt.Fprintf(&text, "HTTP/1.1 %d %s\r\n", r.Code, http.StatusText(r.Code))
-	r.Header.WriteSubset(&text, map[string]bool{"Content-Length": x.Method != http.MethodHead, "Transfer-Encoding": true, "Connection": true})
+	hasBody := x.Method != http.MethodHead
+	replaced := map[string]bool{"Content-Length": hasBody, "Transfer-Encoding": true, "Connection": true}
+	r.Header.WriteSubset(&text, replaced)
 	if x.Close {
 		text.WriteString("Connection: close\r\n")
 	}
-	if x.Method != http.MethodHead {
+	if hasBody {
 		text.WriteString("Content-Length: " + strconv.Itoa(len(r.Body)) + "\r\n")
 	}
 	text.WriteString("\r\n")
-	if x.Method != http.MethodHead {
+	if hasBody {
 		text.Write(r.Body)
 	}
 	x.Stream.Write(text.Bytes())
@@ -87,8 +93,10 @@ func (x *Exchange) Send(r *Response) {
 // read chunks.
 func (x *Exchange) Forward(to *Conn) error {
 	q := x.Clone(x.Context())
-	q.Body, q.ContentLength, q.TransferEncoding = nil, int64(len(x.Payload)), nil
-	if q.Close = q.Header.Get("Upgrade") == ""; len(x.Payload) > 0 {
+	q.Body, q.TransferEncoding = nil, nil
+	q.ContentLength = int64(len(x.Payload))
+	q.Close = q.Header.Get("Upgrade") == ""
+	if len(x.Payload) > 0 {
 		q.Body = io.NopCloser(bytes.NewReader(x.Payload))
 	}
 	return q.Write(to)
@@ -101,5 +109,5 @@ func ReadResponse(from *Conn, q *http.Request) (*Response, error) {
 		return nil, err
 	}
 	body, err := io.ReadAll(r.Body)
-	return &Response{r.StatusCode, r.Header, body}, err
+	return &Response{Code: r.StatusCode, Header: r.Header, Body: body}, err
 }

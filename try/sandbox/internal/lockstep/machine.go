@@ -38,9 +38,12 @@ type (
 		value, size uint64
 	}
 	status struct {
-		nextTimer                         time.Duration // a monotonic time
-		exitCode                          int32
-		hasRun, hasInput, wasPreempted, _ bool
+		nextTimer    time.Duration // a monotonic time
+		exitCode     int32
+		hasRun       bool
+		hasInput     bool
+		wasPreempted bool
+		_            bool
 	}
 )
 
@@ -64,12 +67,13 @@ type tracer struct {
 func startTracer(c Clock, order uint64, isolated bool) (*tracer, error) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("creating the tracer's socket: %w", err)
 	}
 	theirs := os.NewFile(uintptr(ends[1]), "tracer")
 	defer theirs.Close()
 	t := &tracer{command: exec.Command(c.program, "serve", strconv.Itoa(c.segment), fmt.Sprint(order)), socket: ends[0]}
-	t.command.Stdin, t.command.Stderr = theirs, &t.log
+	t.command.Stdin = theirs
+	t.command.Stderr = &t.log
 	t.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if isolated {
 		t.command.SysProcAttr.Cloneflags = syscall.CLONE_NEWPID
@@ -95,7 +99,8 @@ func (t *tracer) start(p *Process, files []*os.File) error {
 	text := strings.Join(words, "\x00") + "\x00"
 	p.id = t.count
 	t.count++
-	_, err := t.exchange(request{startRequest, p.id, p.Seed, uint64(len(text))}, unix.UnixRights(descriptors...), text)
+	q := request{kind: startRequest, program: p.id, value: p.Seed, size: uint64(len(text))}
+	_, err := t.exchange(q, unix.UnixRights(descriptors...), text)
 	return err
 }
 
@@ -103,23 +108,34 @@ func (t *tracer) do(kind requestType, p *Process, value uint64) (status, error) 
 	return t.exchange(request{kind: kind, program: p.id, value: value}, nil, "")
 }
 
+// exchange sends a request, followed by text, and returns the response. rights holds file descriptors.
 func (t *tracer) exchange(q request, rights []byte, text string) (s status, err error) {
-	for rest := append(bytesOf(&q), text...); len(rest) > 0 && err == nil; rights = nil {
-		var n int
-		n, err = uninterrupted(func() (int, error) { return unix.SendmsgN(t.socket, rest, rights, nil, unix.MSG_NOSIGNAL) })
-		rest = rest[max(n, 0):]
-	}
+	t.send(append(bytesOf(&q), text...), rights)
 	// Most turns are short. Waiting for them without Go's scheduler keeps its monitor thread asleep.
 	read := unix.Read
 	if rawPoll([]unix.PollFd{{Fd: int32(t.socket), Events: unix.POLLIN}}, 5*time.Millisecond) > 0 {
 		read = rawRead
 	}
-	if n, _ := uninterrupted(func() (int, error) { return read(t.socket, bytesOf(&s)) }); n != len(bytesOf(&s)) {
+	response := bytesOf(&s)
+	n, _ := uninterrupted(func() (int, error) { return read(t.socket, response) })
+	if n != len(response) {
 		t.abort()
 		t.command.Wait()
 		return s, errors.New(t.log.LastLine())
 	}
 	return s, nil
+}
+
+// send ignores errors. They mean that the tracer has exited, which the next read shows.
+func (t *tracer) send(message, rights []byte) {
+	for len(message) > 0 {
+		n, err := uninterrupted(func() (int, error) { return unix.SendmsgN(t.socket, message, rights, nil, unix.MSG_NOSIGNAL) })
+		if err != nil {
+			return
+		}
+		message = message[n:]
+		rights = nil // they accompany the first byte
+	}
 }
 
 func (t *tracer) abort() { t.command.Process.Kill() }

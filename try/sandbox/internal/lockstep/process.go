@@ -3,6 +3,7 @@ package lockstep
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -95,24 +96,26 @@ func (w *World) Start(program Program) (*Process, error) {
 func (p *Process) openFiles() (files []*os.File, err error) {
 	input, err := unix.MemfdCreate("stdin", unix.MFD_CLOEXEC)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("creating standard input: %w", err)
 	}
 	files = []*os.File{os.NewFile(uintptr(input), "stdin")}
 	if _, err := files[0].WriteAt(p.Stdin, 0); err != nil {
-		return files, err
+		return files, fmt.Errorf("writing standard input: %w", err)
 	}
 	for _, to := range []io.Writer{p.Stdout, p.Stderr} {
 		if to == nil {
-			return append(files, files[1]), nil
+			stdout := files[1]
+			return append(files, stdout), nil
 		}
 		var ends [2]int
 		if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
-			return files, err
+			return files, fmt.Errorf("creating a pipe for the output: %w", err)
 		}
 		unix.FcntlInt(uintptr(ends[0]), unix.F_SETPIPE_SZ, pipeBytes)
 		unix.Fchmod(ends[0], 0o666) // a program that switches its user may open /dev/stderr
 		unix.SetNonblock(ends[0], true)
-		p.outputs, files = append(p.outputs, &pipe{ends[0], to}), append(files, os.NewFile(uintptr(ends[1]), "output"))
+		p.outputs = append(p.outputs, &pipe{fd: ends[0], to: to})
+		files = append(files, os.NewFile(uintptr(ends[1]), "output"))
 	}
 	return files, nil
 }
@@ -131,7 +134,7 @@ func (p *Process) do(kind requestType, value uint64) status {
 	}
 	s, err := w.machine.do(kind, p, value)
 	if err != nil {
-		w.fail(errors.New("the tracer has exited: " + err.Error()))
+		w.fail(fmt.Errorf("the tracer has exited: %w", err))
 		return status{}
 	}
 	p.status = s
@@ -166,7 +169,8 @@ func (p *Process) Paused() bool { return p.isPaused }
 
 // SetPaused stops or resumes the process. Timers that became due in the meantime fire at once.
 func (p *Process) SetPaused(isPaused bool) {
-	if p.isPaused = isPaused; p.world.Virtual() {
+	p.isPaused = isPaused
+	if p.world.Virtual() {
 		return
 	}
 	signal := syscall.SIGCONT
@@ -183,7 +187,8 @@ const commandLimit = time.Hour
 // the exit code. Errors: those of Start and Err, and if the command does not end.
 func (w *World) Run(program Program) (output []byte, exitCode int, err error) {
 	var stdout bytes.Buffer
-	program.Role, program.Stdout = Command, &stdout
+	program.Role = Command
+	program.Stdout = &stdout
 	p, err := w.Start(program)
 	if err != nil {
 		return nil, -1, err

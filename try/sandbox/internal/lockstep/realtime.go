@@ -28,8 +28,9 @@ type child struct {
 func newFreeRunning() *freeRunning { return &freeRunning{others: process.Children(os.Getpid())} }
 
 func (m *freeRunning) start(p *Process, files []*os.File) error {
-	c := &child{exec.Command(p.Command[0], p.Command[1:]...), make(chan struct{})}
-	c.Env, c.Stdin, c.Stdout, c.Stderr = p.environment(), files[0], files[1], files[2]
+	c := &child{Cmd: exec.Command(p.Command[0], p.Command[1:]...), exited: make(chan struct{})}
+	c.Env = p.environment()
+	c.Stdin, c.Stdout, c.Stderr = files[0], files[1], files[2]
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := p.Network.Do(c.Start); err != nil {
 		return err
@@ -38,12 +39,14 @@ func (m *freeRunning) start(p *Process, files []*os.File) error {
 		c.Wait()
 		close(c.exited)
 	}()
-	p.id, m.programs = int32(len(m.programs)), append(m.programs, c)
+	p.id = int32(len(m.programs))
+	m.programs = append(m.programs, c)
 	return nil
 }
 
 func (m *freeRunning) do(kind requestType, p *Process, value uint64) (status, error) {
-	c, s := m.programs[p.id], status{nextTimer: Never, exitCode: -1}
+	c := m.programs[p.id]
+	s := status{nextTimer: Never, exitCode: -1}
 	switch kind {
 	case turnRequest:
 		process.AwaitSleep(c.Process.Pid)

@@ -43,7 +43,8 @@ func (w *World) listen(l *Listener, kind int) (_ *Listener, err error) {
 		return nil, err
 	}
 	unix.SetsockoptInt(l.fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
-	if err = unix.Bind(l.fd, sockaddrOf(l.Address)); err == nil && kind == unix.SOCK_STREAM {
+	err = unix.Bind(l.fd, sockaddrOf(l.Address))
+	if err == nil && kind == unix.SOCK_STREAM {
 		err = unix.Listen(l.fd, 4096)
 	}
 	if err != nil {
@@ -51,7 +52,8 @@ func (w *World) listen(l *Listener, kind int) (_ *Listener, err error) {
 		return nil, &os.PathError{Op: "listen at", Path: l.Address.String(), Err: err}
 	}
 	unix.SetNonblock(l.fd, true)
-	l.world, l.Address = w, localAddress(l.fd)
+	l.world = w
+	l.Address = localAddress(l.fd)
 	w.listeners = append(w.listeners, l)
 	slices.SortStableFunc(w.listeners, func(a, b *Listener) int { return a.Address.Compare(b.Address) })
 	return l, nil
@@ -110,8 +112,8 @@ type Conn struct {
 	fd            int // -1 after Close
 	local, remote netip.AddrPort
 	in, out       []byte
-	isEnded       bool // no more input will arrive
-	afterOutput   func()
+	isEnded       bool   // no more input will arrive
+	afterOutput   func() // set by Close and CloseWrite, and called once out is sent
 }
 
 // Dial connects to a program's port. If from is valid, it is the source address.
@@ -124,7 +126,8 @@ func (w *World) Dial(network *isolate.Network, from netip.Addr, to netip.AddrPor
 		unix.Bind(fd, sockaddrOf(netip.AddrPortFrom(from, 0)))
 	}
 	unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_SNDTIMEO, &unix.Timeval{Sec: 1}) // a full backlog stays full
-	if _, err := uninterrupted(func() (int, error) { return 0, unix.Connect(fd, sockaddrOf(to)) }); err != nil && err != unix.EISCONN {
+	_, err = uninterrupted(func() (int, error) { return 0, unix.Connect(fd, sockaddrOf(to)) })
+	if err != nil && err != unix.EISCONN { // an interrupted attempt may have succeeded
 		unix.Close(fd)
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: net.TCPAddrFromAddrPort(to), Err: err}
 	}
@@ -148,10 +151,11 @@ func (c *Conn) Ended() bool { return c.isEnded }
 func (c *Conn) Readable() bool { return len(c.in) > 0 || c.isEnded }
 
 func (c *Conn) Read(b []byte) (int, error) {
-	if c.Readable() {
-	} else if c.ReadTimeout <= 0 {
+	switch {
+	case c.Readable():
+	case c.ReadTimeout <= 0:
 		c.world.Wait(Immediate, c.Readable)
-	} else if !c.world.Await(c.ReadTimeout, c.Readable) {
+	case !c.world.Await(c.ReadTimeout, c.Readable):
 		return 0, cmp.Or(c.world.Err(), os.ErrDeadlineExceeded)
 	}
 	if len(c.in) == 0 {
@@ -163,7 +167,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 }
 
 func (c *Conn) Write(b []byte) (int, error) {
-	if c.fd < 0 || c.afterOutput != nil {
+	if !c.isWritable() {
 		return 0, net.ErrClosed
 	}
 	c.out = append(c.out, b...)
@@ -176,19 +180,21 @@ func (c *Conn) flush() {
 		n, err := unix.SendmsgN(c.fd, c.out, nil, nil, unix.MSG_NOSIGNAL)
 		if err == unix.EAGAIN {
 			return
-		} else if err != nil { // the peer is gone
+		}
+		if err != nil { // the peer is gone
 			n = len(c.out)
 		}
 		c.out = c.out[n:]
 	}
-	if c.world.wakeAll(); len(c.out) == 0 && c.afterOutput != nil {
+	c.world.wakeAll()
+	if len(c.out) == 0 && c.afterOutput != nil {
 		c.afterOutput()
 	}
 }
 
 // CloseWrite ends the output after the bytes written so far.
 func (c *Conn) CloseWrite() {
-	if c.fd >= 0 && c.afterOutput == nil {
+	if c.isWritable() {
 		c.afterOutput = func() { unix.Shutdown(c.fd, unix.SHUT_WR) }
 		c.flush()
 	}
@@ -196,18 +202,28 @@ func (c *Conn) CloseWrite() {
 
 // Close ends the input at once, and the output after the bytes written so far.
 func (c *Conn) Close() error {
-	if w := c.world; c.fd >= 0 {
-		c.in, c.isEnded, c.afterOutput = nil, true, func() {
-			unix.Close(c.fd)
-			c.fd, w.conns = -1, slices.DeleteFunc(w.conns, func(other *Conn) bool { return other == c })
-		}
-		if w.Err() != nil {
-			c.out = nil
-		}
-		c.flush()
+	if c.isReleased() {
+		return nil
 	}
+	c.in = nil
+	c.isEnded = true
+	c.afterOutput = c.release
+	if c.world.Err() != nil {
+		c.out = nil
+	}
+	c.flush()
 	return nil
 }
+
+func (c *Conn) release() {
+	unix.Close(c.fd)
+	c.fd = -1
+	c.world.conns = slices.DeleteFunc(c.world.conns, func(other *Conn) bool { return other == c })
+}
+
+func (c *Conn) isReleased() bool { return c.fd < 0 }
+
+func (c *Conn) isWritable() bool { return !c.isReleased() && c.afterOutput == nil }
 
 // These complete net.Conn.
 
@@ -294,7 +310,8 @@ func (w *World) drain(fd int, take func([]byte)) (isEnded bool) {
 		if n <= 0 {
 			return err != unix.EAGAIN
 		}
-		if take(w.buffer[:n]); n >= os.Getpagesize() { // the writer may have been blocked
+		take(w.buffer[:n])
+		if n >= os.Getpagesize() { // the writer may have been blocked
 			w.wakeAll()
 		}
 	}
@@ -334,25 +351,33 @@ func (l *Listener) accept(owner *Process) bool {
 // client. atBoundary, which may be nil, is called between a response and the client's next request.
 func (w *World) Relay(client, server *Conn, atBoundary func()) {
 	defer server.Close()
-	for hasResponded, isOpen := false, true; ; {
-		w.Wait(Immediate, func() bool { return server.Readable() || isOpen && client.Readable() })
+	hasResponded, isClientOpen := false, true
+	hasRequest := func() bool { return isClientOpen && client.Readable() }
+	endResponse := func() {
+		if hasResponded && atBoundary != nil {
+			atBoundary()
+		}
+		hasResponded = false
+	}
+	for {
+		w.Wait(Immediate, func() bool { return server.Readable() || hasRequest() })
 		if len(server.in) > 0 {
 			client.Write(server.in)
-			server.in, hasResponded = nil, true
+			server.in = nil
+			hasResponded = true
 		}
-		if isOpen && client.Readable() {
-			if hasResponded && atBoundary != nil {
-				atBoundary()
-			}
+		if hasRequest() {
+			endResponse()
 			server.Write(client.in)
-			if client.in, hasResponded, isOpen = nil, false, !client.isEnded; !isOpen {
+			client.in = nil
+			if client.isEnded {
+				isClientOpen = false
 				server.CloseWrite()
 			}
 		}
-		if server.isEnded && len(server.in) == 0 || client.fd < 0 {
-			if hasResponded && atBoundary != nil {
-				atBoundary()
-			}
+		isServerDone := server.isEnded && len(server.in) == 0
+		if isServerDone || client.isReleased() {
+			endResponse()
 			return
 		}
 	}

@@ -76,7 +76,8 @@ func Open(program string, isolated bool) (w *World, err error) {
 	if w.Clock, err = newVirtualClock(program); err != nil {
 		return nil, err
 	}
-	if w.isolated = isolated; isolated && w.check() == nil {
+	w.isolated = isolated
+	if isolated && w.check() == nil {
 		return w, nil
 	}
 	w.isolated = false
@@ -101,7 +102,10 @@ func (w *World) check() error {
 // ready tasks. With 0, threads run first in, first out, and tasks by Rank.
 func (w *World) Reset(now time.Time, order uint64) (err error) {
 	w.Close()
-	w.order, w.focus, w.WasPreempted, w.serverInput = nil, everything, false, uptime
+	w.focus = everything
+	w.WasPreempted = false
+	w.serverInput = uptime
+	w.order = nil
 	if order != 0 {
 		w.order = rand.New(rand.NewPCG(order, 0))
 	}
@@ -229,63 +233,89 @@ func (w *World) Go(owner *Process, f func()) {
 // runs its deferred calls and ends. ready must have no side effects.
 func (w *World) Wait(rank Rank, ready func() bool) {
 	t := w.current
+	if t == nil {
+		panic("lockstep: Wait outside a task")
+	}
 	w.waits++
-	if t.ready, t.rank, t.since = ready, rank, w.waits; !t.yield(struct{}{}) {
+	t.ready, t.rank = ready, rank
+	t.since = w.waits
+	if !t.yield(struct{}{}) {
 		panic(errStopped)
 	}
 }
 
 func (w *World) resume(t *task) {
 	outer := w.current
-	w.current, t.ready = t, nil
+	w.current = t
+	t.ready = nil
 	if _, isAlive := t.resume(); !isAlive {
 		w.tasks = slices.DeleteFunc(w.tasks, func(other *task) bool { return other == t })
 	}
 	w.current = outer
 }
 
+// isInFocus reports whether a program and its tasks may run. p is nil for a task of the sandbox.
 func (w *World) isInFocus(p *Process) bool {
-	return w.focus == everything || p == nil || p.Role == Server || p.Role == Command && w.focus == noControllers
+	switch {
+	case p == nil || p.Role == Server:
+		return true
+	case p.Role == Command:
+		return w.focus != onlyServers
+	}
+	return w.focus == everything
 }
 
 func (w *World) isReady(t *task) bool { return t.ready != nil && w.isInFocus(t.owner) && t.ready() }
 
-// choose returns the next task to resume, or nil. Within Await, it prefers the work that has arisen
-// since, such as the requests that a webhook makes.
+// choose returns the next task to resume, or nil.
 func (w *World) choose() (chosen *task) {
-	class := func(t *task) (n int) {
-		if t.rank == Last {
-			n += 2
-		}
-		if t.since <= w.mark {
-			n++
-		}
-		return n
-	}
-	total := 0
+	totalWeight := 0
 	for _, t := range w.tasks {
 		switch {
 		case !w.isReady(t):
-		case chosen == nil || class(t) < class(chosen):
-			chosen, total = t, t.weight
-		case class(t) > class(chosen):
-		case w.order != nil:
-			if total += t.weight; w.order.IntN(total) < t.weight {
+		case chosen == nil || w.classOf(t) < w.classOf(chosen):
+			chosen, totalWeight = t, t.weight
+		case w.classOf(t) > w.classOf(chosen):
+		case w.order != nil: // weighted reservoir sampling
+			totalWeight += t.weight
+			if w.order.IntN(totalWeight) < t.weight {
 				chosen = t
 			}
-		case t.rank < chosen.rank || t.rank == chosen.rank && t.since < chosen.since:
+		case t.precedes(chosen):
 			chosen = t
 		}
 	}
 	return chosen
 }
 
+// classOf orders the ready tasks whatever the seed is, lowest first. Within Await, it prefers the work that
+// has arisen since, such as the requests that a webhook makes.
+func (w *World) classOf(t *task) (class int) {
+	if t.rank == Last {
+		class += 2
+	}
+	if precedesAwait := t.since <= w.mark; precedesAwait {
+		class++
+	}
+	return class
+}
+
+// precedes is the order within a class if there is no seed.
+func (t *task) precedes(other *task) bool {
+	if t.rank != other.rank {
+		return t.rank < other.rank
+	}
+	return t.since < other.since
+}
+
 // settle runs programs and Immediate tasks until all are blocked.
 func (w *World) settle() {
+	isImmediate := func(t *task) bool { return t.rank == Immediate && w.isReady(t) }
+	needsTurn := func(p *Process) bool { return p.mayRun && w.isActive(p) }
 	for w.Err() == nil {
-		if i := slices.IndexFunc(w.tasks, func(t *task) bool { return t.rank == Immediate && w.isReady(t) }); i >= 0 {
+		if i := slices.IndexFunc(w.tasks, isImmediate); i >= 0 {
 			w.resume(w.tasks[i])
-		} else if i := slices.IndexFunc(w.processes, func(p *Process) bool { return p.mayRun && w.isActive(p) }); i >= 0 {
+		} else if i := slices.IndexFunc(w.processes, needsTurn); i >= 0 {
 			w.turn(w.processes[i])
 		} else {
 			return
@@ -300,9 +330,13 @@ func (w *World) turn(p *Process) {
 	if s.hasRun {
 		w.wakeAll()
 	}
-	p.mayRun, w.WasPreempted = false, w.WasPreempted || s.wasPreempted
+	p.mayRun = false
+	if s.wasPreempted {
+		w.WasPreempted = true
+	}
 	if s.hasInput || !w.Virtual() {
-		if p.Inputs++; p.Role == Server {
+		p.Inputs++
+		if p.Role == Server {
 			w.serverInput = w.elapsed()
 		}
 	}
@@ -333,7 +367,8 @@ func (w *World) Step() bool {
 // Settle calls Step until it returns false or goesOn does. It first lets all programs notice changes
 // to their files.
 func (w *World) Settle(goesOn func() bool) {
-	for w.wakeAll(); goesOn() && w.Step(); {
+	w.wakeAll()
+	for goesOn() && w.Step() {
 	}
 }
 
@@ -343,8 +378,10 @@ func (w *World) Await(limit time.Duration, done func() bool) bool {
 	outer := w.mark
 	defer func() { w.mark = outer }()
 	w.mark = w.waits
-	for end := w.elapsed() + limit; ; {
-		if w.settle(); done() {
+	end := w.elapsed() + limit
+	for {
+		w.settle()
+		if done() {
 			return true
 		}
 		if w.Step() {
@@ -410,7 +447,8 @@ func (w *World) advance(d time.Duration, done func() bool) {
 	}
 	isServer := func(p *Process) bool { return p.Role == Server }
 	hasInput := func(p *Process) bool { return !isServer(p) && w.isActive(p) && p.do(hasInputRequest, 0).hasInput }
-	for end := w.elapsed() + d; w.Err() == nil; {
+	end := w.elapsed() + d
+	for w.Err() == nil {
 		step := max(w.nextTimerOf(isServer), (w.elapsed()-w.serverInput)/4)
 		if left := end - w.elapsed(); step >= left {
 			w.page.monotonic.Add(int64(max(left, 0)))

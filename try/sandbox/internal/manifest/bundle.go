@@ -18,7 +18,8 @@ func (in *Input) readBundle(q *protocol.OpenRequest) error {
 			return err
 		}
 		for _, m := range found {
-			if m.Source = InBundle; q.BundleTitle != "" {
+			m.Source = InBundle
+			if q.BundleTitle != "" {
 				m.file = q.BundleTitle
 			}
 			kind := m.Object.GetKind()

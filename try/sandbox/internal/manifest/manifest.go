@@ -85,7 +85,8 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 	for _, path := range q.Campaign.GetApply() {
 		in.readsSamples = true
 		found, err := in.read(path)
-		if in.readsSamples = false; err != nil {
+		in.readsSamples = false
+		if err != nil {
 			return nil, err
 		}
 		for _, m := range found {
@@ -107,7 +108,8 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 		case *protocol.Step_Patch:
 			step.Merge, err = readPatch(action.Patch)
 		case *protocol.Step_Apply:
-			if step.Apply, err = in.read(action.Apply); err == nil && len(step.Apply) == 0 {
+			step.Apply, err = in.read(action.Apply)
+			if err == nil && len(step.Apply) == 0 {
 				err = protocol.InputErrorf("%s contains no objects", action.Apply)
 			}
 		}
@@ -128,7 +130,8 @@ func readPatch(patch *protocol.Patch) ([]byte, error) {
 	if err != nil {
 		return nil, protocol.InputErrorf("%v", err)
 	}
-	if text, err = yaml.YAMLToJSON(text); err != nil || text[0] != '{' {
+	text, err = yaml.YAMLToJSON(text)
+	if err != nil || text[0] != '{' {
 		return nil, protocol.InputErrorf("%s: expected a mapping in YAML or JSON", patch.GetFile())
 	}
 	return text, nil
@@ -267,7 +270,8 @@ var lineInError = regexp.MustCompile(`line (\d+): `)
 func (d document) objects(file string) (found []*Manifest, reason string, err error) {
 	var value any
 	if err := yaml.Unmarshal([]byte(d.text), &value); err != nil {
-		line, message := d.line, strings.TrimPrefix(strings.TrimPrefix(err.Error(), "error converting YAML to JSON: "), "yaml: ")
+		line := d.line
+		message := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "error converting YAML to JSON: "), "yaml: ")
 		if at := lineInError.FindStringSubmatch(message); at != nil {
 			within, _ := strconv.Atoi(at[1])
 			line, message = line+within-1, strings.Replace(message, at[0], "", 1)

@@ -143,7 +143,8 @@ func (a *Authority) issue(template *x509.Certificate) (certificate, key []byte, 
 	}
 	serial := sha256.Sum256(key)
 	template.SerialNumber = new(big.Int).SetBytes(serial[:16])
-	template.NotBefore, template.NotAfter = time.Unix(0, 0), time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
+	template.NotBefore = time.Unix(0, 0)
+	template.NotAfter = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
 	certificate, err = x509.CreateCertificate(nil, template, a.parsed, private.Public(), a.signer)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: key}), err
 }

@@ -38,15 +38,17 @@ func (s *Session) Call(x *lockstep.Exchange, to application.Target, forward func
 			s.Note(x.Method+" "+to.String()+" "+x.URL.RequestURI(), x.Payload, result.Body)
 		}
 	}()
-	a := &attempt{exchange: x, resource: to.Kind, wouldChange: func() bool { return true }, WriteRecord: &protocol.WriteRecord{
+	record := &protocol.WriteRecord{
 		By: protocol.WriteRecord_CONTROLLER, Verb: x.Method, Group: callGroup, Kind: to.Kind,
 		Namespace: to.Namespace, Name: to.Name, Subresource: pathPattern(x.URL.Path),
-	}}
+	}
+	a := &attempt{WriteRecord: record, exchange: x, resource: to.Kind, wouldChange: func() bool { return true }}
 	if failure := s.admit(a); failure != nil {
 		return errorResponse(failure)
 	}
 	s.World.Aside(func() { result = forward() })
-	if a.Code = int32(result.Code); a.Code >= http.StatusBadRequest {
+	a.Code = int32(result.Code)
+	if a.Code >= http.StatusBadRequest {
 		a.Message = fmt.Sprintf("%.200s", strings.Join(strings.Fields(string(result.Body)), " "))
 	}
 	s.stubs.Called(a.WriteRecord, x.URL.RequestURI())

@@ -30,20 +30,24 @@ func (s *Session) endDisconnection() {
 	}
 	for _, w := range s.watches {
 		if d.affects(w.GroupKind) && !w.isClosed {
-			w.isClosed, s.fired = true, true
+			w.isClosed = true
+			s.fired = true
 			d.closed[w.GroupKind]++
 		}
 	}
 	if len(d.closed) == 0 {
 		d.awaited = d.kind
 	}
-	d.kind, d.compacted = "", s.Upstream.Server.Storage.Revision()
+	d.kind = ""
+	d.compacted = s.Upstream.Server.Storage.Revision()
 }
 
 // isExpired reports whether a request resumes a disconnected watch, and counts it if so.
 func (s *Session) isExpired(q *request) bool {
 	d := &s.disconnection
-	if version := q.resumesAt(); d.closed[q.kind] == 0 || version == 0 || version >= d.compacted {
+	version := q.resumesAt()
+	isCompacted := version != 0 && version < d.compacted
+	if d.closed[q.kind] == 0 || !isCompacted {
 		return false
 	}
 	d.closed[q.kind]--

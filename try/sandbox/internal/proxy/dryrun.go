@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"reflect"
 	"slices"
@@ -27,8 +28,8 @@ func (s *Session) wouldChange(q *request) bool {
 	}
 	if info.Verb == "deletecollection" {
 		var list metav1.PartialObjectMetadataList
-		return json.Unmarshal(response.Body, &list) == nil &&
-			slices.ContainsFunc(list.Items, func(o metav1.PartialObjectMetadata) bool { return o.DeletionTimestamp == nil })
+		isLive := func(o metav1.PartialObjectMetadata) bool { return o.DeletionTimestamp == nil }
+		return json.Unmarshal(response.Body, &list) == nil && slices.ContainsFunc(list.Items, isLive)
 	}
 	// The controller may lack the permission to get the object.
 	_, stored, err := s.Upstream.Admin(http.MethodGet, q.URL.Path, "", nil)
@@ -50,9 +51,10 @@ func asDryRun(q *request) (*request, error) {
 	if q.Method == http.MethodDelete && len(q.Payload) > 0 { // the API server then ignores options in the query
 		options, err := deleteOptionsIn(q.Payload)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("decoding DeleteOptions: %w", err)
 		}
-		options.TypeMeta, options.DryRun = metav1.TypeMeta{}, []string{metav1.DryRunAll}
+		options.TypeMeta = metav1.TypeMeta{}
+		options.DryRun = []string{metav1.DryRunAll}
 		dry.Payload = jsonOf(options)
 		dry.Header.Set("Content-Type", "application/json")
 	}

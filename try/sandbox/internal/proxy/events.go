@@ -9,32 +9,38 @@ import (
 // event serves a request for Events, other than a watch. They are not part of a snapshot, and are not
 // even stored until the controller does more than to create named ones and patch them.
 func (s *Session) event(q *request) *response {
-	name, info := q.info.Name, *q.info
+	name := q.info.Name
 	if q.Method == http.MethodPost {
 		name, _ = upstream.NameIn(q.Payload)
 	}
-	isNew, isUpdate := q.Method == http.MethodPost && name != "" && s.events[name] == nil, q.Method == http.MethodPatch && s.events[name] != nil
+	known := s.events[name]
+	isNew := q.Method == http.MethodPost && name != "" && known == nil
+	isUpdate := q.Method == http.MethodPatch && known != nil
 	if !isNew && !isUpdate {
 		s.StoreEvents()
 	}
 	if s.readsEvents {
 		return s.Upstream.Do(q.upstream())
 	}
-	info.Name = "" // so that one review serves all
-	if denial := s.authorize(&request{info: &info, user: q.user}); denial != nil {
+	anyEvent := *q.info
+	anyEvent.Name = "" // so that one review serves all
+	if denial := s.authorize(&request{info: &anyEvent, user: q.user}); denial != nil {
 		return denial
 	}
-	if s.deferred = append(s.deferred, q.upstream()); isNew {
-		s.events[name] = &response{Code: http.StatusOK, Header: http.Header{"Content-Type": q.Header["Content-Type"]}, Body: q.Payload}
-		return &response{Code: http.StatusCreated, Header: s.events[name].Header, Body: q.Payload}
+	s.deferred = append(s.deferred, q.upstream())
+	if isUpdate {
+		return known
 	}
-	return s.events[name]
+	header := http.Header{"Content-Type": q.Header["Content-Type"]}
+	s.events[name] = &response{Code: http.StatusOK, Header: header, Body: q.Payload}
+	return &response{Code: http.StatusCreated, Header: header, Body: q.Payload}
 }
 
 // StoreEvents performs the deferred writes of Events, and defers no more.
 func (s *Session) StoreEvents() {
 	deferred := s.deferred
-	s.deferred, s.readsEvents = nil, true
+	s.deferred = nil
+	s.readsEvents = true
 	for _, q := range deferred {
 		s.Upstream.Do(q)
 	}

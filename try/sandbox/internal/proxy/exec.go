@@ -24,7 +24,17 @@ const execV4, execV5 = "v4.channel.k8s.io", "v5.channel.k8s.io"
 // channelNames are the names of the streams in SPDY. Their indexes are the channels of a WebSocket.
 var channelNames = []string{"stdin", "stdout", "stderr", "error"}
 
-const stdoutChannel, stderrChannel, errorChannel = 1, 2, 3
+const (
+	stdinChannel = iota
+	stdoutChannel
+	stderrChannel
+	errorChannel
+)
+
+// wantsChannel reports whether the client of an exec reads a channel.
+func (q *request) wantsChannel(channel int) bool {
+	return channel == errorChannel || q.isSet(channelNames[channel])
+}
 
 // Result is the outcome of a command in a Pod.
 type Result struct {
@@ -50,7 +60,8 @@ func (s *Session) exec(q *request) *response {
 	}
 	a := s.newAttempt(q, "exec", func() bool { return true })
 	if denial := s.authorize(q); denial != nil {
-		a.Code, a.Message = int32(denial.Code), apiserver.ErrorMessage(denial.Body)
+		a.Code = int32(denial.Code)
+		a.Message = apiserver.ErrorMessage(denial.Body)
 		s.host.Record(a.WriteRecord)
 		return denial
 	}
@@ -78,10 +89,12 @@ func (s *Session) exec(q *request) *response {
 	s.trace(q, int(status.Code), slices.Concat(streams.stdin, result.Stdout, result.Stderr, jsonOf(status)))
 	s.World.Wait(lockstep.Reply, lockstep.Always)
 	if q.isSet("tty") {
-		result.Stdout, result.Stderr = slices.Concat(result.Stdout, result.Stderr), nil
+		result.Stdout = slices.Concat(result.Stdout, result.Stderr)
+		result.Stderr = nil
 	}
-	for channel, data := range [][]byte{stdoutChannel: result.Stdout, stderrChannel: result.Stderr, errorChannel: jsonOf(status)} {
-		if len(data) > 0 && (channel == errorChannel || q.isSet(channelNames[channel])) {
+	outputs := [][]byte{stdoutChannel: result.Stdout, stderrChannel: result.Stderr, errorChannel: jsonOf(status)}
+	for channel, data := range outputs {
+		if len(data) > 0 && q.wantsChannel(channel) {
 			streams.send(channel, data)
 		}
 	}
@@ -133,13 +146,13 @@ func openSocketStreams(q *request) *execStreams {
 	}
 	e.receive = func() error {
 		_, message, err := socket.ReadMessage()
-		if len(message) > 0 && message[0] == 0 {
+		if len(message) > 0 && message[0] == stdinChannel {
 			e.stdin = append(e.stdin, message[1:]...)
 		}
 		return err
 	}
 	for _, channel := range []int{stdoutChannel, stderrChannel, errorChannel} { // the kubelet announces that it is ready
-		if channel == errorChannel || q.isSet(channelNames[channel]) {
+		if q.wantsChannel(channel) {
 			e.send(channel, nil)
 			break
 		}
@@ -158,7 +171,8 @@ func openSPDYStreams(q *request) *execStreams {
 		framer.WriteFrame(frame)
 		out.Flush()
 	}
-	e, ids := &execStreams{}, map[string]spdy.StreamId{}
+	e := &execStreams{}
+	ids := map[string]spdy.StreamId{} // by channel name
 	e.send = func(channel int, data []byte) {
 		for part := range slices.Chunk(data, 1<<20) {
 			write(&spdy.DataFrame{StreamId: ids[channelNames[channel]], Data: part})

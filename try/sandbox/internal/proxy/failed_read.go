@@ -21,13 +21,14 @@ type directReads struct {
 // failsRead reports whether a FAILED_READ fault replaces a response that has the given status.
 // Failing a read of a missing object would not expose a controller that takes errors for NotFound.
 func (s *Session) failsRead(q *request, code int) bool {
-	if q.URL.Query().Get("resourceVersion") != "" || q.info.Resource == "leases" || code != http.StatusOK {
+	if q.isFromInformer() || q.info.Resource == "leases" || code != http.StatusOK {
 		return false
 	}
-	kind, url := q.kind, q.URL.String()
-	s.reads.kinds[kind] = true
-	if !s.injects(protocol.Fault_FAILED_READ) || kind != s.fault.GroupKind ||
-		s.reads.failed[url] || len(s.reads.failed) == maxFailedReads {
+	s.reads.kinds[q.kind] = true
+	url := q.URL.String()
+	isTarget := s.injects(protocol.Fault_FAILED_READ) && q.kind == s.fault.GroupKind
+	mayFail := !s.reads.failed[url] && len(s.reads.failed) < maxFailedReads
+	if !isTarget || !mayFail {
 		return false
 	}
 	s.reads.failed[url] = true

@@ -38,7 +38,8 @@ func (s *Session) injectBefore(a *attempt) *metav1.Status {
 	case s.injects(protocol.Fault_REJECTED_WRITE) && s.rejects(a):
 		s.hit(a)
 		a.Code = s.fault.Code
-		return apiError(a.Code, reasons[a.Code], fmt.Sprintf(rejectionMessages[a.Code], fmt.Sprintf("%s %q", a.resource, a.Name)))
+		subject := fmt.Sprintf("%s %q", a.resource, a.Name)
+		return apiError(a.Code, reasons[a.Code], fmt.Sprintf(rejectionMessages[a.Code], subject))
 	}
 	return nil
 }
@@ -54,6 +55,11 @@ func (s *Session) injectAfter(a *attempt) *metav1.Status {
 		s.effects.Interfere(a.WriteRecord)
 	}
 	return nil
+}
+
+// followsWrite reports whether injectAfter handles the fault.
+func (s *Session) followsWrite() bool {
+	return s.injects(protocol.Fault_LOST_RESPONSE) || s.injects(protocol.Fault_TERMINATION) || s.interferes()
 }
 
 func (s *Session) interferes() bool {
@@ -72,11 +78,14 @@ type rejection struct {
 	left uint32
 }
 
+// covers reports whether a rejection in progress extends to a later write.
+func (r rejection) covers(a *attempt) bool { return r.left > 0 && r.kind == a.groupKind() && !a.isLock }
+
 // rejects reports whether to reject a write, and counts it if so.
 func (s *Session) rejects(a *attempt) bool {
 	if s.isTarget(a) {
 		s.rejection = rejection{kind: a.groupKind(), left: max(1, s.fault.MaxRejections)}
-	} else if s.rejection.left == 0 || s.rejection.kind != a.groupKind() || a.isLock {
+	} else if !s.rejection.covers(a) {
 		return false
 	}
 	s.rejection.left--

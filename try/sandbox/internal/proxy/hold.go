@@ -35,17 +35,20 @@ func (s *Session) isDelayed(kind string, revision int64) bool {
 // arrived notes an event that is about to be held or sent.
 func (s *Session) arrived(kind string, revision int64) {
 	s.stubs.BeforeEvent(kind)
-	if s.notified[kind] = true; !s.isDelayed(kind, revision) {
+	s.notified[kind] = true
+	if !s.isDelayed(kind, revision) {
 		return
 	}
-	if s.fired = true; s.hold.until.IsZero() {
+	s.fired = true
+	if s.hold.until.IsZero() {
 		s.holdFor(s.faultDuration())
 	}
 }
 
 // holds reports whether to withhold the event of a revision.
 func (s *Session) holds(w *watch, revision int64) bool {
-	return s.isDelayed(w.GroupKind, revision) || s.disconnection.affects(w.GroupKind) || w.isStale && s.stale.affects(w.GroupKind)
+	staysStale := w.isStale && s.stale.affects(w.GroupKind)
+	return s.isDelayed(w.GroupKind, revision) || s.disconnection.affects(w.GroupKind) || staysStale
 }
 
 // Deadline returns the virtual time at which Advance will next release events, if any are held.
@@ -72,7 +75,8 @@ func (s *Session) limitRetries(request string, limit int) {
 	if s.hold.until.IsZero() {
 		return
 	}
-	if s.hold.repeats[request]++; s.hold.repeats[request] == limit {
+	s.hold.repeats[request]++
+	if s.hold.repeats[request] == limit {
 		s.release()
 	}
 }

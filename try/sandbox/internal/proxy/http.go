@@ -45,7 +45,8 @@ func apiError(code int32, reason metav1.StatusReason, message string) *metav1.St
 // withQuery returns a copy of a request with changed parameters. An empty value removes one.
 func (q *request) withQuery(changes map[string]string) *request {
 	other, exchange := *q, *q.Exchange
-	other.Exchange, exchange.Request = &exchange, q.Clone(q.Context())
+	exchange.Request = q.Clone(q.Context())
+	other.Exchange = &exchange
 	query := q.URL.Query()
 	for name, value := range changes {
 		query.Del(name)
@@ -62,6 +63,11 @@ func (q *request) isSet(name string) bool {
 	value := q.URL.Query().Get(name)
 	return strings.EqualFold(value, "true") || value == "1"
 }
+
+// isFromInformer reports whether a get or list names a resourceVersion, as those of informers do.
+func (q *request) isFromInformer() bool { return q.URL.Query().Get("resourceVersion") != "" }
+
+func (q *request) isDryRun() bool { return q.URL.Query().Get("dryRun") != "" }
 
 func (q *request) wantsSocket() bool { return strings.EqualFold(q.Header.Get("Upgrade"), "websocket") }
 

@@ -92,10 +92,10 @@ func (s *Session) serve(q *request) *response {
 		return s.watch(q)
 	case info.Resource == "events":
 		return s.event(q)
-	case s.World.Now().Before(s.LocksFailUntil) && s.host.IsLock(q.kind, info.Namespace, info.Name):
+	case s.World.Now().Before(s.LocksFailUntil) && s.isForLock(q):
 		s.fired = true
 		return errorResponse(timeout())
-	case s.injects(protocol.Fault_BLACKHOLE_WRITES) && info.Resource != "leases" && (q.isWrite() && !s.isExempt(q) || info.Subresource == "exec"):
+	case s.isBlackholed(q):
 		return s.blackhole(q.Exchange)
 	case info.Resource == "pods" && info.Subresource == "exec":
 		return s.exec(q)
@@ -107,6 +107,19 @@ func (s *Session) serve(q *request) *response {
 	return s.read(q)
 }
 
+func (s *Session) isForLock(q *request) bool {
+	return s.host.IsLock(q.kind, q.info.Namespace, q.info.Name)
+}
+
+// isBlackholed reports whether a BLACKHOLE_WRITES fault blocks a request. Leader election continues.
+func (s *Session) isBlackholed(q *request) bool {
+	if !s.injects(protocol.Fault_BLACKHOLE_WRITES) || q.info.Resource == "leases" {
+		return false
+	}
+	isBlockedWrite := q.isWrite() && !s.isExempt(q)
+	return isBlockedWrite || q.info.Subresource == "exec"
+}
+
 // blackhole never responds.
 func (s *Session) blackhole(x *lockstep.Exchange) *response {
 	s.World.Wait(lockstep.Immediate, x.Conn.Ended)
@@ -116,7 +129,8 @@ func (s *Session) blackhole(x *lockstep.Exchange) *response {
 // isWrite reports whether a request may change stored state.
 func (q *request) isWrite() bool {
 	info := q.info
-	if !info.IsResourceRequest || q.URL.Query().Get("dryRun") != "" || info.APIGroup == "authorization.k8s.io" || info.APIGroup == "authentication.k8s.io" {
+	isReview := info.APIGroup == "authorization.k8s.io" || info.APIGroup == "authentication.k8s.io"
+	if !info.IsResourceRequest || q.isDryRun() || isReview {
 		return false
 	}
 	switch info.Verb {
@@ -145,18 +159,23 @@ func (q *request) verb() string {
 }
 
 func (q *request) upstream() *upstream.Request {
-	out, info := &upstream.Request{Method: q.Method, URI: q.URL.RequestURI(), Header: q.Header, Body: q.Payload, User: q.user}, q.info
+	out := &upstream.Request{Method: q.Method, URI: q.URL.RequestURI(), Header: q.Header, Body: q.Payload, User: q.user}
+	info := q.info
 	isSimple := info.Subresource == "" || info.Subresource == "status" || info.Subresource == "scale"
-	if q.kind == "" || !isSimple || q.Method != http.MethodGet && !q.isWrite() || info.Verb == "deletecollection" {
+	isReadOrWrite := q.Method == http.MethodGet || q.isWrite()
+	hasSubject := q.kind != "" && isSimple && isReadOrWrite && info.Verb != "deletecollection"
+	if !hasSubject {
 		return out
 	}
 	name := info.Name
 	if info.Verb == "create" {
-		if name, _ = upstream.NameIn(q.Payload); name == "" {
+		name, _ = upstream.NameIn(q.Payload)
+		if name == "" {
 			return out
 		}
 	}
-	if out.Subject = q.kind; info.Verb != "list" {
+	out.Subject = q.kind
+	if info.Verb != "list" {
 		out.Name = info.Namespace + "/" + name
 	}
 	return out
@@ -164,7 +183,7 @@ func (q *request) upstream() *upstream.Request {
 
 // forward sends a request to the API server with the controller's permissions.
 func (s *Session) forward(q *request) *response {
-	if s.host.IsLock(q.kind, q.info.Namespace, q.info.Name) && q.info.Subresource == "" && q.URL.Query().Get("dryRun") == "" {
+	if s.isForLock(q) && q.info.Subresource == "" && !q.isDryRun() {
 		return s.Upstream.DoLock(q.upstream())
 	}
 	result := s.Upstream.Do(q.upstream())

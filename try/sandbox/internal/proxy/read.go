@@ -20,10 +20,10 @@ func (s *Session) read(q *request) *response {
 	s.limitRetries(q.URL.String(), maxReadRepeats)
 	result := s.forward(q) // also before a stale read, for validation and authorization
 	if info.Verb == "list" {
-		isInformer := q.URL.Query().Get("resourceVersion") != ""
-		s.host.Accessed(health.Access{Resource: q.resource(), Served: result.Code != http.StatusNotFound, Needed: isInformer})
+		s.host.Accessed(health.Access{Resource: q.resource(), Served: result.Code != http.StatusNotFound, Needed: q.isFromInformer()})
 	}
-	if version := s.staleVersionFor(q); version != 0 && (result.Code == http.StatusOK || result.Code == http.StatusNotFound) {
+	isPermitted := result.Code == http.StatusOK || result.Code == http.StatusNotFound
+	if version := s.staleVersionFor(q); version != 0 && isPermitted {
 		if older := s.readAt(version, q); older != nil {
 			s.servedStale(q)
 			result = older
@@ -38,7 +38,8 @@ func (s *Session) read(q *request) *response {
 // readAt performs a get or list at a resourceVersion. It returns nil if that is impossible.
 func (s *Session) readAt(version int64, q *request) *response {
 	if q.info.Verb == "list" { // like the API server's watch cache, it ignores the limit
-		result := s.Upstream.Do(q.withQuery(map[string]string{"resourceVersion": fmt.Sprint(version), "resourceVersionMatch": "Exact", "limit": ""}).upstream())
+		exact := q.withQuery(map[string]string{"resourceVersion": fmt.Sprint(version), "resourceVersionMatch": "Exact", "limit": ""})
+		result := s.Upstream.Do(exact.upstream())
 		if result.Code != http.StatusOK {
 			return nil
 		}
@@ -48,7 +49,8 @@ func (s *Session) readAt(version int64, q *request) *response {
 	list, _ := s.Upstream.List(&upstream.Watch{Resource: q.resource(), Namespace: q.info.Namespace, Name: q.info.Name}, version)
 	if list == nil {
 		return nil
-	} else if len(list.Items) == 0 {
+	}
+	if len(list.Items) == 0 {
 		return errorResponse(apiError(http.StatusNotFound, metav1.StatusReasonNotFound, fmt.Sprintf("%s %q not found", q.info.Resource, q.info.Name)))
 	}
 	return jsonResponse(http.StatusOK, list.Items[0])

@@ -105,12 +105,20 @@ type Session struct {
 // NewSession returns a session to assign to p.Session.
 func (p *Proxy) NewSession(c Config) *Session {
 	s := &Session{
-		Proxy: p, host: c.Host, stubs: c.Stubs, effects: c.Effects, fault: c.Fault, maxHold: c.MaxHold, exempt: c.Exempt,
-		target:  target{WriteTarget: c.Fault.GetWrite()},
-		watched: map[string]bool{}, notified: map[string]bool{}, hold: hold{repeats: map[string]int{}},
-		reads:  directReads{kinds: map[string]bool{}, failed: map[string]bool{}},
-		stale:  staleness{only: c.Fault.GetGroupKind(), version: c.StaleVersion, readable: map[string]bool{}, served: map[string]bool{}},
-		events: map[string]*response{},
+		Proxy:    p,
+		host:     c.Host,
+		stubs:    c.Stubs,
+		effects:  c.Effects,
+		fault:    c.Fault,
+		maxHold:  c.MaxHold,
+		exempt:   c.Exempt,
+		target:   target{WriteTarget: c.Fault.GetWrite()},
+		watched:  map[string]bool{},
+		notified: map[string]bool{},
+		hold:     hold{repeats: map[string]int{}},
+		reads:    directReads{kinds: map[string]bool{}, failed: map[string]bool{}},
+		stale:    staleness{only: c.Fault.GetGroupKind(), version: c.StaleVersion, readable: map[string]bool{}, served: map[string]bool{}},
+		events:   map[string]*response{},
 	}
 	switch c.Fault.GetKind() {
 	case protocol.Fault_STALE_STATE:

@@ -43,7 +43,8 @@ func (s *staleness) affects(kind string) bool {
 		return false
 	}
 	group, _, _ := strings.Cut(kind, "/")
-	return s.stage == allKindsStale || s.stage == customKindsStale && !scheme.Scheme.IsGroupRegistered(group)
+	isCustom := !scheme.Scheme.IsGroupRegistered(group)
+	return s.stage == allKindsStale || (s.stage == customKindsStale && isCustom)
 }
 
 // oldestPermitted returns the oldest resourceVersion of the state that a read may return. It
@@ -59,7 +60,8 @@ func oldestPermitted(q *request) (int64, bool) {
 	case "list":
 		match := metav1.ResourceVersionMatch(query.Get("resourceVersionMatch"))
 		limit, _ := strconv.Atoi(query.Get("limit"))
-		isExact := match == metav1.ResourceVersionMatchExact || match == "" && version > 0 && limit > 0
+		isImplicitlyExact := match == "" && version > 0 && limit > 0
+		isExact := match == metav1.ResourceVersionMatchExact || isImplicitlyExact
 		return version, !isExact && query.Get("continue") == ""
 	case "watch":
 		return version, q.hasInitialEvents()
@@ -89,7 +91,9 @@ func (s *Session) refuseStreamingList(q *request) *response {
 	if !q.isSet("sendInitialEvents") || q.URL.Query().Get("resourceVersion") != "" {
 		return nil
 	}
-	if s.stale.readable[q.kind], s.stale.streams = true, true; !s.injects(protocol.Fault_STALE_STATE) {
+	s.stale.readable[q.kind] = true
+	s.stale.streams = true
+	if !s.injects(protocol.Fault_STALE_STATE) {
 		return nil
 	}
 	return errorResponse(apiError(http.StatusUnprocessableEntity, metav1.StatusReasonInvalid,
@@ -112,7 +116,8 @@ func (s *Session) servedStale(q *request) {
 // extendStaleness restarts the first stage, because the controller could not act on it so far.
 func (s *Session) extendStaleness() {
 	// An election that reads its lock stale could otherwise never end.
-	if s.stale.stage == allKindsStale && len(s.stale.served) > 0 && !s.stale.served["coordination.k8s.io/Lease"] {
+	isLockStale := s.stale.served["coordination.k8s.io/Lease"]
+	if s.stale.stage == allKindsStale && len(s.stale.served) > 0 && !isLockStale {
 		s.holdFor(stageDurations[allKindsStale])
 	}
 }

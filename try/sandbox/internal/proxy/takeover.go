@@ -47,7 +47,8 @@ func (t *Takeover) MarkFired() { t.session.fired = true }
 // the second one's if the phase permits. It reports whether any write was held.
 func (t *Takeover) Wake() bool {
 	waiting := t.waiting
-	t.waiting, t.wakes = 0, t.wakes+1
+	t.waiting = 0
+	t.wakes++
 	return waiting > 0
 }
 
@@ -61,6 +62,16 @@ func (t *Takeover) wait(a *attempt) bool {
 
 func (t *Takeover) isSecond(a *attempt) bool { return t.IsSecond(a.exchange.Conn.Owner) }
 
+func (t *Takeover) isFirstDeposed() bool { return t.phase == Probing || t.phase == Deposed }
+
+// isPausePoint reports whether to pause the leader before a write: the fault's, or else its first change.
+func (t *Takeover) isPausePoint(a *attempt) bool {
+	if t.session.fault.Write == nil {
+		return a.wouldChange()
+	}
+	return t.session.isTarget(a)
+}
+
 // admit reports whether to perform a write. It may first hold it.
 func (t *Takeover) admit(a *attempt) bool {
 	if a.isLock || a.Group == "coordination.k8s.io" {
@@ -68,7 +79,9 @@ func (t *Takeover) admit(a *attempt) bool {
 	}
 	what := a.groupKind() + "/" + a.Subresource + " " + a.Namespace + "/" + a.Name
 	if t.isSecond(a) {
-		t.unguarded[what] = t.unguarded[what] || !t.secondElected
+		if !t.secondElected {
+			t.unguarded[what] = true
+		}
 		for t.secondElected && (t.phase == Interrupted || t.phase == Probing) {
 			if !t.wait(a) {
 				return false
@@ -76,16 +89,16 @@ func (t *Takeover) admit(a *attempt) bool {
 		}
 		return true
 	}
-	if s := t.session; t.phase == Leading && t.firstElected && (s.fault.Write == nil && a.wouldChange() || s.isTarget(a)) {
+	if t.phase == Leading && t.firstElected && t.isPausePoint(a) {
 		t.phase = Interrupted
 		a.Faulted = true
-		s.host.Record(a.WriteRecord)
+		t.session.host.Record(a.WriteRecord)
 	}
 	if t.phase == Interrupted {
 		t.wait(a)
 		return false
 	}
-	a.Deposed = (t.phase == Probing || t.phase == Deposed) && !t.unguarded[what]
+	a.Deposed = t.isFirstDeposed() && !t.unguarded[what]
 	return true
 }
 
@@ -95,8 +108,9 @@ func (t *Takeover) observe(a *attempt) {
 	case !a.Election || !a.Changed:
 	case t.isSecond(a):
 		t.secondElected = true
-	case t.phase == Probing || t.phase == Deposed:
-		t.phase, a.Deposed = Over, false
+	case t.isFirstDeposed():
+		t.phase = Over
+		a.Deposed = false
 	default:
 		t.firstElected = true
 	}

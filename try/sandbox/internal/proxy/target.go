@@ -16,9 +16,11 @@ type target struct {
 // matches compares everything except the occurrence. The record must describe the request, so that
 // a generated name is not yet known.
 func (t *target) matches(w *protocol.WriteRecord) bool {
-	return t.WriteTarget != nil && t.Step == w.Step && t.Verb == w.Verb &&
-		t.Group == w.Group && t.Kind == w.Kind && t.Subresource == w.Subresource &&
-		matchesPattern(t.Namespace, w.Namespace) && matchesPattern(t.Name, cmp.Or(w.Name, w.GenerateName))
+	if t.WriteTarget == nil || t.Step != w.Step {
+		return false
+	}
+	isSameOperation := t.Verb == w.Verb && t.Group == w.Group && t.Kind == w.Kind && t.Subresource == w.Subresource
+	return isSameOperation && matchesPattern(t.Namespace, w.Namespace) && matchesPattern(t.Name, cmp.Or(w.Name, w.GenerateName))
 }
 
 // isNext reports whether the next matching write that changes the state is the target.

@@ -31,7 +31,10 @@ type watch struct {
 }
 
 func (q *request) hasInitialEvents() bool {
-	return q.isSet("sendInitialEvents") || q.resumesAt() == 0 && !q.URL.Query().Has("sendInitialEvents")
+	if q.URL.Query().Has("sendInitialEvents") {
+		return q.isSet("sendInitialEvents")
+	}
+	return q.resumesAt() == 0
 }
 
 // resumesAt returns the resourceVersion after which a watch starts, or 0 if it names none or
@@ -49,7 +52,10 @@ func (p *Proxy) watch(q *request, w *watch) *response {
 	if w == nil {
 		w = &watch{}
 	}
-	w.Watch = upstream.Watch{Resource: q.resource(), GroupKind: q.kind, Namespace: q.info.Namespace, Name: q.info.Name, Query: q.URL.Query(), Accept: q.Header.Get("Accept")}
+	w.Watch = upstream.Watch{
+		Resource: q.resource(), GroupKind: q.kind, Namespace: q.info.Namespace, Name: q.info.Name,
+		Query: q.URL.Query(), Accept: q.Header.Get("Accept"),
+	}
 	if denial := p.authorize(q); denial != nil {
 		return denial
 	}
@@ -76,7 +82,8 @@ func (p *Proxy) watch(q *request, w *watch) *response {
 		send(event)
 	}
 	for {
-		if p.World.Wait(lockstep.WatchEvent, func() bool { return w.isClosed || w.Pending() }); w.isClosed {
+		p.World.Wait(lockstep.WatchEvent, func() bool { return w.isClosed || w.Pending() })
+		if w.isClosed {
 			return nil
 		}
 		event, revision, isError := w.Next()
@@ -84,14 +91,16 @@ func (p *Proxy) watch(q *request, w *watch) *response {
 			continue
 		}
 		if w.holds != nil {
-			if w.arrived(revision); w.holds(revision) {
+			w.arrived(revision)
+			if w.holds(revision) {
 				p.World.Wait(lockstep.WatchEvent, func() bool { return w.isClosed || !w.holds(revision) })
 			}
 		}
 		if w.isClosed {
 			return nil
 		}
-		if send(event); isError {
+		send(event)
+		if isError {
 			return nil
 		}
 	}
@@ -133,11 +142,13 @@ func (p *Proxy) beginStream(q *request, w *watch) (send func(event []byte), end 
 		read()
 		w.isClosed = true
 	})
-	return func(event []byte) {
-		if write(event); w.sent != nil {
+	send = func(event []byte) {
+		write(event)
+		if w.sent != nil {
 			w.sent(event)
 		}
-	}, end
+	}
+	return send, end
 }
 
 func closeSocket(socket *websocket.Conn) {
@@ -175,7 +186,8 @@ func (s *Session) watch(q *request) *response {
 	w.holds = func(revision int64) bool { return s.holds(w, revision) }
 	w.arrived = func(revision int64) { s.arrived(q.kind, revision) }
 	w.sent = func(event []byte) { s.Note("an event of the watch "+q.URL.RequestURI(), event) }
-	s.watches, s.watched[q.kind] = append(s.watches, w), true
+	s.watched[q.kind] = true
+	s.watches = append(s.watches, w)
 	defer func() { s.watches = slices.DeleteFunc(s.watches, func(other *watch) bool { return other == w }) }()
 	if s.disconnection.awaited == q.kind {
 		s.disconnect(q.kind)

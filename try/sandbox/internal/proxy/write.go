@@ -3,6 +3,7 @@ package proxy
 import (
 	"bytes"
 	"net/http"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -27,10 +28,11 @@ func (a *attempt) groupKind() string { return a.Group + "/" + a.Kind }
 
 func (s *Session) newAttempt(q *request, verb string, wouldChange func() bool) *attempt {
 	info := q.info
-	return &attempt{exchange: q.Exchange, resource: info.Resource, wouldChange: wouldChange, WriteRecord: &protocol.WriteRecord{
-		By: protocol.WriteRecord_CONTROLLER, Verb: verb, Group: info.APIGroup, Kind: q.kind[len(info.APIGroup)+1:],
+	record := &protocol.WriteRecord{
+		By: protocol.WriteRecord_CONTROLLER, Verb: verb, Group: info.APIGroup, Kind: strings.TrimPrefix(q.kind, info.APIGroup+"/"),
 		Namespace: info.Namespace, Name: info.Name, Subresource: info.Subresource,
-	}}
+	}
+	return &attempt{WriteRecord: record, exchange: q.Exchange, resource: info.Resource, wouldChange: wouldChange}
 }
 
 // isExempt applies Config.Exempt to a write.
@@ -54,7 +56,8 @@ func (s *Session) write(q *request) *response {
 		return errorResponse(failure)
 	}
 	result := s.forward(q)
-	if a.Code = int32(result.Code); a.Code >= http.StatusBadRequest {
+	a.Code = int32(result.Code)
+	if a.Code >= http.StatusBadRequest {
 		a.Message = apiserver.ErrorMessage(result.Body)
 	}
 	if a.Verb != "delete" { // controllers clean up optional kinds without checking for them
@@ -90,9 +93,11 @@ func (s *Session) admit(a *attempt) *metav1.Status {
 func (s *Session) complete(a *attempt) *metav1.Status {
 	request := a.Verb + " " + a.exchange.URL.Path + " " + a.Name // before a generated name is known
 	isRenewal := !s.host.Observe(a.WriteRecord)
-	if !isRenewal && a.matches && a.Changed && s.target.count() &&
-		(s.injects(protocol.Fault_LOST_RESPONSE) || s.injects(protocol.Fault_TERMINATION) || s.interferes()) {
-		s.hit(a)
+	if isOccurrence := !isRenewal && a.matches && a.Changed; isOccurrence {
+		isTarget := s.target.count()
+		if isTarget && s.followsWrite() {
+			s.hit(a)
+		}
 	}
 	if s.Takeover != nil {
 		s.Takeover.observe(a)

@@ -111,7 +111,8 @@ func Aggregate(objects []*unstructured.Unstructured) (changed []*rbacv1.ClusterR
 		again = false
 		for _, role := range roles {
 			if role.AggregationRule != nil && addSelectedRules(role, roles) {
-				if again = true; !slices.Contains(changed, role) {
+				again = true
+				if !slices.Contains(changed, role) {
 					changed = append(changed, role)
 				}
 			}

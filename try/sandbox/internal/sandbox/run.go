@@ -317,7 +317,8 @@ func (r *run) end() {
 const outputLines = 20
 
 func (r *run) reportEnd(reason protocol.Ended_Reason) {
-	s, session, first := r.sandbox, r.session, r.replicas.All()[0]
+	s, session := r.sandbox, r.session
+	first := r.replicas.All()[0]
 	r.flush()
 	ended := &protocol.Ended{
 		Reason:        reason,

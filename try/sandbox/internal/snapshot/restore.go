@@ -35,7 +35,10 @@ func (w *Store) install(saved *protocol.Snapshot, write func(storage.Contents, i
 	if err := write(contents, int64(saved.Version)); err != nil {
 		return err
 	}
-	w.objects, w.hidden, w.hiddenID, w.encoded = objects, hidden, saved.Hidden, nil
+	w.objects = objects
+	w.hidden = hidden
+	w.hiddenID = saved.Hidden
+	w.encoded = nil
 	w.version, w.revision = saved.Version, int64(saved.Version)
 	return nil
 }

@@ -107,7 +107,8 @@ func (w *Store) Refresh() (changed []*Object, err error) {
 			return nil, err
 		}
 		if o := w.objects[key]; o != old {
-			if w.version = uint64(revision); o != nil {
+			w.version = uint64(revision)
+			if o != nil {
 				changed = append(changed, o)
 			}
 		}

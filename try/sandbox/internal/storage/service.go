@@ -122,7 +122,8 @@ func (s *service) Txn(_ context.Context, q *pb.TxnRequest) (*pb.TxnResponse, err
 		}
 		r.Responses = append(r.Responses, response)
 	}
-	if r.Header = s.header(); len(r.Responses) > 0 && r.Responses[0].GetResponsePut() != nil {
+	r.Header = s.header()
+	if len(r.Responses) > 0 && r.Responses[0].GetResponsePut() != nil {
 		r.Header = r.Responses[0].GetResponsePut().Header // the object's resourceVersion
 	}
 	return r, nil

@@ -100,7 +100,8 @@ func (s *Store) Write(key string, value []byte) int64 {
 func (s *Store) write(entry mvccpb.KeyValue) int64 {
 	subject := &entry
 	if entry.Value == nil {
-		if subject = s.contents[string(entry.Key)]; subject == nil {
+		subject = s.contents[string(entry.Key)]
+		if subject == nil {
 			return s.revision
 		}
 	}

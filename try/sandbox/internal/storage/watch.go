@@ -106,7 +106,8 @@ func (s *Store) receive(client pb.Watch_WatchServer, t *stream) {
 func (s *Store) closeWatchers(matches func(*watcher) bool) {
 	for w := range s.watchers {
 		if matches(w) {
-			if w.stream = nil; !w.resumable {
+			w.stream = nil
+			if !w.resumable {
 				delete(s.watchers, w)
 			}
 		}

@@ -49,7 +49,9 @@ func (s *Stubs) RunPod(command string, pod *unstructured.Unstructured) (PodResul
 		return PodResult{Log: err.Error(), ExitCode: 1}, nil
 	}
 	defer os.RemoveAll(dir)
-	env, root, termination := dir+"/env", dir+"/root", dir+"/termination"
+	env := filepath.Join(dir, "env")
+	root := filepath.Join(dir, "root")
+	termination := filepath.Join(dir, "termination")
 	err := errors.Join(podfiles.Write(pod, s.store.Objects(), env, root), os.WriteFile(termination, nil, 0o600))
 	if err != nil {
 		return PodResult{Log: err.Error(), ExitCode: 1, Message: err.Error()}, nil

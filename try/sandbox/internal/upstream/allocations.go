@@ -47,60 +47,88 @@ func (a *allocations) isTaken(format string, value any) bool {
 	return bytes.Contains(a.taken, fmt.Appendf(nil, format, value))
 }
 
-// choose replaces the new values in a Service. Those that a client has set have a field manager.
+// portField is the end of the fields nodePort and healthCheckNodePort in JSON.
+const portField = `odePort":%d`
+
+// choose replaces the new values in a Service with ones that derive from d.
 func (a *allocations) choose(value []byte, d digest) []byte {
 	var service corev1.Service
 	if json.Unmarshal(value, &service) != nil {
 		return value
 	}
-	isRequested := func(path ...string) bool {
-		for _, manager := range service.ManagedFields {
-			var fields map[string]any
-			if manager.FieldsV1 != nil {
-				json.Unmarshal(manager.FieldsV1.GetRawBytes(), &fields)
-			}
-			for _, name := range append([]string{"f:spec"}, path...) {
-				fields, _ = fields[name].(map[string]any)
-			}
-			if fields != nil {
-				return true
-			}
-		}
-		return false
-	}
-	var pairs []string
 	number := int(binary.BigEndian.Uint32(d[:]) >> 1)
-	if from, err := netip.ParseAddr(service.Spec.ClusterIP); err == nil && !a.isTaken("%q", from) && !isRequested("f:clusterIP") && !isRequested("f:clusterIPs") {
-		for n := number; !a.toAddress.IsValid() || a.isTaken("%q", a.toAddress); n++ {
-			offset := firstDynamicAddress + n%dynamicAddresses
-			a.fromAddress, a.toAddress = from, netip.AddrFrom4([4]byte{10, 96, byte(offset >> 8), byte(offset)})
-		}
-		pairs = append(pairs, fmt.Sprintf("%q", from), fmt.Sprintf("%q", a.toAddress))
-	}
-	var chosen []int32
-	note := func(port int32, isRequested bool) {
-		if isRequested {
-			a.taken = fmt.Appendf(a.taken, `odePort":%d`, port)
-		} else if port != 0 && !slices.Contains(chosen, port) {
-			chosen = append(chosen, port)
-		}
-	}
-	for _, p := range service.Spec.Ports {
-		note(p.NodePort, isRequested("f:ports", fmt.Sprintf(`k:{"port":%d,"protocol":%q}`, p.Port, p.Protocol), "f:nodePort"))
-	}
-	note(service.Spec.HealthCheckNodePort, isRequested("f:healthCheckNodePort"))
-	const portField = `odePort":%d` // of nodePort and healthCheckNodePort
-	for _, from := range slices.DeleteFunc(chosen, func(port int32) bool { return a.isTaken(portField, port) }) {
-		for number++; a.isTaken(portField, firstDynamicPort+number%dynamicPorts); number++ {
-		}
-		to := firstDynamicPort + number%dynamicPorts
-		a.fromPorts, a.toPorts = append(a.fromPorts, int(from)), append(a.toPorts, to)
-		pairs = append(pairs, fmt.Sprintf(portField, from), fmt.Sprintf(portField, to))
-	}
+	pairs := a.chooseAddress(&service, number)
+	pairs = append(pairs, a.choosePorts(&service, number)...)
 	if len(pairs) > 0 {
 		a.service = "/api/v1/namespaces/" + service.Namespace + "/services/" + service.Name
 	}
 	return []byte(strings.NewReplacer(pairs...).Replace(string(value)))
+}
+
+// isRequested reports whether a client has set a field of the spec. Such a field has a manager.
+func isRequested(service *corev1.Service, path ...string) bool {
+	for _, manager := range service.ManagedFields {
+		var fields map[string]any
+		if manager.FieldsV1 != nil {
+			json.Unmarshal(manager.FieldsV1.GetRawBytes(), &fields)
+		}
+		for _, name := range append([]string{"f:spec"}, path...) {
+			fields, _ = fields[name].(map[string]any)
+		}
+		if fields != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// chooseAddress returns the old and the new text of a cluster IP that the server has just allocated, if any.
+func (a *allocations) chooseAddress(service *corev1.Service, number int) (pairs []string) {
+	from, err := netip.ParseAddr(service.Spec.ClusterIP)
+	isNew := err == nil && !a.isTaken("%q", from)
+	if !isNew || isRequested(service, "f:clusterIP") || isRequested(service, "f:clusterIPs") {
+		return nil
+	}
+	for !a.toAddress.IsValid() || a.isTaken("%q", a.toAddress) {
+		offset := firstDynamicAddress + number%dynamicAddresses
+		a.fromAddress = from
+		a.toAddress = netip.AddrFrom4([4]byte{10, 96, byte(offset >> 8), byte(offset)})
+		number++
+	}
+	return []string{fmt.Sprintf("%q", from), fmt.Sprintf("%q", a.toAddress)}
+}
+
+// choosePorts returns the old and the new text of each node port that the server has just allocated.
+func (a *allocations) choosePorts(service *corev1.Service, number int) (pairs []string) {
+	var allocated []int32
+	note := func(port int32, path ...string) {
+		if isRequested(service, path...) {
+			a.taken = fmt.Appendf(a.taken, portField, port)
+		} else if port != 0 && !slices.Contains(allocated, port) {
+			allocated = append(allocated, port)
+		}
+	}
+	for _, p := range service.Spec.Ports {
+		note(p.NodePort, "f:ports", fmt.Sprintf(`k:{"port":%d,"protocol":%q}`, p.Port, p.Protocol), "f:nodePort")
+	}
+	note(service.Spec.HealthCheckNodePort, "f:healthCheckNodePort")
+	nextPort := func() int {
+		number++
+		return firstDynamicPort + number%dynamicPorts
+	}
+	for _, from := range allocated {
+		if isOld := a.isTaken(portField, from); isOld {
+			continue
+		}
+		to := nextPort()
+		for a.isTaken(portField, to) {
+			to = nextPort()
+		}
+		a.fromPorts = append(a.fromPorts, int(from))
+		a.toPorts = append(a.toPorts, to)
+		pairs = append(pairs, fmt.Sprintf(portField, from), fmt.Sprintf(portField, to))
+	}
+	return pairs
 }
 
 // moveRecords makes the allocators' own records agree, so that they still reject duplicates.
@@ -124,14 +152,16 @@ func (a *allocations) moveRecords(store *storage.Store) {
 func moveBits(store *storage.Store, name string, first int, from, to []int) {
 	key := apiserver.Prefix + "ranges/" + name
 	var record corev1.RangeAllocation
-	if entry := store.Get(key); len(from) == 0 || entry == nil || json.Unmarshal(entry.Value, &record) != nil {
+	entry := store.Get(key)
+	if len(from) == 0 || entry == nil || json.Unmarshal(entry.Value, &record) != nil {
 		return
 	}
 	bits := new(big.Int).SetBytes(record.Data)
-	for bit, numbers := range [][]int{from, to} {
-		for _, n := range numbers {
-			bits.SetBit(bits, n-first, uint(bit))
-		}
+	for _, n := range from {
+		bits.SetBit(bits, n-first, 0)
+	}
+	for _, n := range to {
+		bits.SetBit(bits, n-first, 1)
 	}
 	record.Data = bits.Bytes()
 	value, _ := json.Marshal(record)

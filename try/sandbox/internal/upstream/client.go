@@ -85,7 +85,8 @@ func (c *Client) Hook(options *apiserver.Options) {
 
 // Begin starts a run, whose generated values derive from seed. Call it after each restore.
 func (c *Client) Begin(seed uint64) {
-	c.seed, c.renewed = seed, map[string]bool{}
+	c.seed = seed
+	c.renewed = map[string]bool{}
 	c.state.reset(c.Server.Storage)
 	c.memo.begin()
 }
@@ -152,7 +153,7 @@ func (c *Client) syncAfter(writes []storage.Change) {
 // VersionOf returns the resourceVersion of an object of a GROUP/KIND, or "" if it does not exist.
 func (c *Client) VersionOf(kind, namespace, name string) string {
 	c.state.update()
-	if stored := c.state.objects[kind+" "+namespace+"/"+name]; stored != nil {
+	if stored := c.state.find(kind, namespace, name); stored != nil {
 		return strconv.FormatInt(stored.entry.ModRevision, 10)
 	}
 	return ""
@@ -161,7 +162,7 @@ func (c *Client) VersionOf(kind, namespace, name string) string {
 // Touch stores an object of a GROUP/KIND again, which only changes its resourceVersion.
 func (c *Client) Touch(kind, namespace, name string) {
 	c.state.update()
-	if stored := c.state.objects[kind+" "+namespace+"/"+name]; stored != nil {
+	if stored := c.state.find(kind, namespace, name); stored != nil {
 		c.Server.Storage.Write(string(stored.entry.Key), stored.entry.Value)
 		c.Server.SyncKeys([]string{string(stored.entry.Key)})
 	}
@@ -175,7 +176,8 @@ func (c *Client) Share() {
 
 // Admin makes a request as an administrator, and returns the status and the body in JSON.
 func (c *Client) Admin(method, uri, contentType string, body []byte) (int, []byte, error) {
-	response := c.Do(&Request{Method: method, URI: uri, Body: body, Header: http.Header{"Content-Type": {contentType}, "Accept": {"application/json"}}})
+	header := http.Header{"Content-Type": {contentType}, "Accept": {"application/json"}}
+	response := c.Do(&Request{Method: method, URI: uri, Body: body, Header: header})
 	if response.Code == http.StatusBadGateway {
 		return 0, nil, fmt.Errorf("the API server: %s", response.Body)
 	}
@@ -197,8 +199,9 @@ func (c *Client) roundTrip(q *Request) *Response {
 			out.Header[name] = values
 		}
 	}
-	out.Header.Set("Audit-ID", "stopgap")                                      // spares the server a UUID
-	if q.User != "" && out.Header.Get(transport.ImpersonateUserHeader) == "" { // the client's own takes precedence
+	out.Header.Set("Audit-ID", "stopgap") // spares the server a UUID
+	clientImpersonates := out.Header.Get(transport.ImpersonateUserHeader) != ""
+	if q.User != "" && !clientImpersonates {
 		out.Header.Set(transport.ImpersonateUserHeader, q.User)
 	}
 	if isDiscovery(q.URI) && strings.Contains(out.Header.Get("Accept"), "protobuf") {
@@ -236,7 +239,7 @@ func (c *Client) Authorize(user string, info *request.RequestInfo) error {
 	}}
 	body, err := json.Marshal(review)
 	if err != nil {
-		return err
+		return fmt.Errorf("encoding an access review: %w", err)
 	}
 	response := c.Do(&Request{
 		Method: http.MethodPost, URI: "/apis/authorization.k8s.io/v1/subjectaccessreviews", Body: body,

@@ -58,7 +58,9 @@ func (c *call) replace(text []byte) []byte {
 // rewrite implements apiserver.Options.Rewrite. The storage calls it while the client waits.
 func (c *Client) rewrite(key, value, previous []byte, revision int64) ([]byte, []byte) {
 	one := c.current.Load()
-	if apiserver.ResourceOfKey(string(key)) == "events" && !c.isShared.Load() && (one == nil || !strings.Contains(one.URI, "/events")) {
+	isEvent := apiserver.ResourceOfKey(string(key)) == "events"
+	mayBeFromClient := c.isShared.Load() || (one != nil && strings.Contains(one.URI, "/events"))
+	if isEvent && !mayBeFromClient {
 		return nil, nil // the server's own, which it writes at any time
 	}
 	if one == nil || apiserver.IsInternal(&mvccpb.KeyValue{Key: key, Value: value}) {
@@ -72,7 +74,8 @@ func (c *Client) rewrite(key, value, previous []byte, revision int64) ([]byte, [
 		if created.GenerateName != "" && one.isChosen(created.Name) {
 			one.replaceSuffix(created.Name, d)
 		}
-		if volume := string(tokenVolume.Find(value)); created.Kind == "Pod" && volume != "" && one.isChosen(volume) {
+		volume := string(tokenVolume.Find(value))
+		if created.Kind == "Pod" && volume != "" && one.isChosen(volume) {
 			one.replaceSuffix(volume, d)
 		}
 		key, value = one.replace(key), one.replace(value)
@@ -85,13 +88,36 @@ func (c *Client) rewrite(key, value, previous []byte, revision int64) ([]byte, [
 
 // replaceUID keeps a UID that is derived already, since a validating webhook may have seen it.
 func (c *call) replaceUID(uid string) {
-	derived := c.uids[max(0, slices.IndexFunc(c.uids, func(d digest) bool { return uidFrom(d) == uid }))]
-	c.replaced = append(c.replaced, uid, uidFrom(derived))
+	derived := uid
+	if !slices.ContainsFunc(c.uids, func(d digest) bool { return uidFrom(d) == uid }) {
+		derived = uidFrom(c.uids[0])
+	}
+	c.replaced = append(c.replaced, uid, derived)
 }
 
 func (c *call) replaceSuffix(name string, d digest) {
 	suffix := suffixFrom(d)
 	c.replaced = append(c.replaced, name, name[:len(name)-len(suffix)]+suffix)
+}
+
+// prefixLengthMax is the part of generateName that kube-apiserver uses.
+const prefixLengthMax = 58
+
+// replaceUnstored finds the server's choices in the response to a creation that has stored nothing.
+func (c *call) replaceUnstored(response *Response) {
+	if _, prefix := NameIn(c.Body); prefix != "" {
+		prefix = prefix[:min(len(prefix), prefixLengthMax)]
+		generated := regexp.MustCompile(regexp.QuoteMeta(prefix) + "[" + suffixLetters + "]{5}")
+		for _, name := range generated.FindAllString(string(response.Body), -1) {
+			if c.isChosen(name) {
+				c.replaceSuffix(name, digestOf(c.Body, c.seed))
+			}
+		}
+	}
+	uid := string(anyUID.Find(response.Body))
+	if response.Code == http.StatusCreated && uid != "" && c.isChosen(uid) {
+		c.replaceUID(uid)
+	}
 }
 
 // normalize returns the response that the server would have given with the derived values.
@@ -100,17 +126,7 @@ func (c *Client) normalize(one *call, response *Response) *Response {
 		response.Body = sortDiscovery(response.Body)
 	}
 	if one.Method == http.MethodPost && one.replaced == nil { // a dry run or an error may show them too
-		d := digestOf(one.Body, one.seed)
-		if _, prefix := NameIn(one.Body); prefix != "" {
-			for _, name := range regexp.MustCompile(regexp.QuoteMeta(prefix[:min(len(prefix), 58)])+"["+suffixLetters+"]{5}").FindAll(response.Body, -1) {
-				if one.isChosen(string(name)) {
-					one.replaceSuffix(string(name), d)
-				}
-			}
-		}
-		if uid := string(anyUID.Find(response.Body)); response.Code == http.StatusCreated && uid != "" && one.isChosen(uid) {
-			one.replaceUID(uid)
-		}
+		one.replaceUnstored(response)
 	}
 	response.Body = one.replace(response.Body)
 	if a := one.allocations; a != nil && a.service != "" {
@@ -177,11 +193,13 @@ func (c *Client) Normalize() error {
 		return err
 	}
 	contents, _ := c.Server.Storage.Contents()
-	normal, revision := storage.Contents{}, int64(firstRevision)
+	normal := storage.Contents{}
+	revision := int64(firstRevision)
 	for _, key := range slices.Sorted(maps.Keys(contents)) {
 		var stored metav1.PartialObjectMetadata
 		value := contents[key].Value
-		if json.Unmarshal(value, &stored); stored.UID != "" {
+		json.Unmarshal(value, &stored)
+		if stored.UID != "" {
 			value = bytes.ReplaceAll(value, []byte(stored.UID), []byte(uidFrom(digestOf([]byte(key)))))
 		}
 		revision++

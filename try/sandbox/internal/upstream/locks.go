@@ -19,7 +19,7 @@ import (
 func (c *Client) DoLock(q *Request) *Response {
 	c.state.update()
 	key := q.Method + " " + q.URI + " " + q.User + " " + string(c.state.admission[:])
-	if stored := c.state.objects[q.Subject+" "+q.Name]; stored != nil && c.renewed[key] {
+	if stored := c.state.subjectOf(q); stored != nil && c.renewed[key] {
 		if response := c.serveLock(q, stored); response != nil {
 			return response
 		}
@@ -27,7 +27,8 @@ func (c *Client) DoLock(q *Request) *Response {
 	calls := c.webhookCalls
 	response := c.Do(q)
 	if response.Code == http.StatusOK {
-		c.renewed[key] = c.webhookCalls == calls && (q.Method == http.MethodGet || q.Method == http.MethodPut)
+		isReadOrUpdate := q.Method == http.MethodGet || q.Method == http.MethodPut
+		c.renewed[key] = isReadOrUpdate && c.webhookCalls == calls
 	}
 	return response
 }
@@ -46,7 +47,8 @@ func (c *Client) serveLock(q *Request, stored *Object) *Response {
 			return nil
 		}
 		after, ok := lock.(metav1.Object)
-		if !ok || after.GetResourceVersion() != strconv.FormatInt(revision, 10) || after.GetUID() != before.GetUID() || before.GetDeletionTimestamp() != nil {
+		isCurrent := ok && after.GetResourceVersion() == strconv.FormatInt(revision, 10) && after.GetUID() == before.GetUID()
+		if !isCurrent || before.GetDeletionTimestamp() != nil {
 			return nil
 		}
 		lock.GetObjectKind().SetGroupVersionKind(*kind)
@@ -54,7 +56,8 @@ func (c *Client) serveLock(q *Request, stored *Object) *Response {
 		after.SetCreationTimestamp(before.GetCreationTimestamp())
 		after.SetManagedFields(before.GetManagedFields())
 		value, err := json.Marshal(lock)
-		if value = append(value, '\n'); err != nil || !isRenewal(stored.entry.Value, value) {
+		value = append(value, '\n')
+		if err != nil || !isRenewal(stored.entry.Value, value) {
 			return nil
 		}
 		if !bytes.Equal(value, stored.entry.Value) {
@@ -67,12 +70,14 @@ func (c *Client) serveLock(q *Request, stored *Object) *Response {
 }
 
 func isRenewal(before, after []byte) bool {
-	var holders [2]string
-	for i, text := range [][]byte{before, after} {
-		var o unstructured.Unstructured
-		o.UnmarshalJSON(text)
-		lock, _ := election.Parse(&o)
-		holders[i] = lock.Holder
-	}
-	return holders[0] != "" && holders[0] == holders[1]
+	holder := holderIn(before)
+	return holder != "" && holder == holderIn(after)
+}
+
+// holderIn returns "" unless text is a lock that is held.
+func holderIn(text []byte) string {
+	var o unstructured.Unstructured
+	o.UnmarshalJSON(text)
+	lock, _ := election.Parse(&o)
+	return lock.Holder
 }

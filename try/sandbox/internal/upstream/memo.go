@@ -38,7 +38,8 @@ type memoKeys struct {
 }
 
 func (m *memo) begin() {
-	if m.runs++; m.results == nil || m.bytes > memoBytesMax {
+	m.runs++
+	if m.results == nil || m.bytes > memoBytesMax {
 		m.results, m.bytes = map[digest]result{}, 0
 	}
 }
@@ -62,8 +63,8 @@ func (c *Client) keysOf(q *Request) (keys memoKeys) {
 	case q.Subject == "" || q.Method != http.MethodGet && (s.policies > 0 || strings.Contains(q.URI, "dryRun") || bytes.Contains(q.Body, []byte("dryRun"))):
 	case q.Name == "": // a list also reports the revision at which it was first made
 		keys.narrow = digestOf(nil, asked, s.admission, s.changed[q.Subject], c.memo.runs)
-	case s.objects[q.Subject+" "+q.Name] != nil:
-		keys.narrow = digestOf(nil, asked, s.admission, s.objects[q.Subject+" "+q.Name].digest)
+	case s.subjectOf(q) != nil:
+		keys.narrow = digestOf(nil, asked, s.admission, s.subjectOf(q).digest)
 	case q.Method == http.MethodGet || q.Name == "/" || q.Method == http.MethodDelete:
 		keys.narrow = digestOf(nil, asked, s.admission)
 	}

@@ -61,15 +61,26 @@ type state struct {
 
 	// Digests of the whole history, and of the objects that affect requests.
 	all, admission digest
-	definitions    digest             // of the CRDs
-	changed        map[string]int64   // the revision of the last change in this run, by GROUP/KIND
-	objects        map[string]*Object // by GROUP/KIND NAMESPACE/NAME
-	policies       int                // the number of admission policies
+	definitions    digest           // of the CRDs
+	changed        map[string]int64 // the revision of the last change in this run, by GROUP/KIND
+	objects        map[objectName]*Object
+	policies       int // the number of admission policies
 }
+
+// objectName is a GROUP/KIND and a NAMESPACE/NAME.
+type objectName struct{ groupKind, name string }
+
+// find returns the current version of an object, or nil.
+func (s *state) find(groupKind, namespace, name string) *Object {
+	return s.objects[objectName{groupKind, namespace + "/" + name}]
+}
+
+// subjectOf returns the current version of the object that a request names, or nil.
+func (s *state) subjectOf(q *Request) *Object { return s.objects[objectName{q.Subject, q.Name}] }
 
 func (s *state) reset(store *storage.Store) {
 	known := s.parsed
-	*s = state{store: store, parsed: map[*mvccpb.KeyValue]*Object{}, changed: map[string]int64{}, objects: map[string]*Object{}}
+	*s = state{store: store, parsed: map[*mvccpb.KeyValue]*Object{}, changed: map[string]int64{}, objects: map[objectName]*Object{}}
 	contents, _ := store.Contents()
 	for _, entry := range contents {
 		if o := known[entry]; o != nil {
@@ -94,7 +105,13 @@ func (s *state) parse(entry *mvccpb.KeyValue) *Object {
 	}
 	json.Unmarshal(entry.Value, &head)
 	group := head.APIVersion[:max(0, strings.Index(head.APIVersion, "/"))]
-	s.parsed[entry] = &Object{group + "/" + head.Kind, head.Metadata.Namespace, head.Metadata.Name, entry, digestOf(entry.Value, entry.ModRevision)}
+	s.parsed[entry] = &Object{
+		GroupKind: group + "/" + head.Kind,
+		Namespace: head.Metadata.Namespace,
+		Name:      head.Metadata.Name,
+		entry:     entry,
+		digest:    digestOf(entry.Value, entry.ModRevision),
+	}
 	return s.parsed[entry]
 }
 
@@ -106,14 +123,17 @@ func (s *state) toggle(o *Object, sign int) {
 	if o.GroupKind == "apiextensions.k8s.io/CustomResourceDefinition" {
 		s.definitions = s.definitions.toggled(o.digest)
 	}
-	key, name := string(o.entry.Key), o.GroupKind+" "+o.Namespace+"/"+o.Name
+	key := string(o.entry.Key)
 	if apiserver.AffectsRequests(key) {
 		s.admission = s.admission.toggled(o.digest)
 	}
 	if apiserver.IsPolicy(key) {
 		s.policies += sign
 	}
-	if s.objects[name] = o; sign < 0 {
+	name := objectName{o.GroupKind, o.Namespace + "/" + o.Name}
+	if sign > 0 {
+		s.objects[name] = o
+	} else {
 		delete(s.objects, name)
 	}
 }
@@ -130,13 +150,14 @@ func (s *state) follow(history []storage.Change, areNew bool) {
 		if one.Event.Type == mvccpb.DELETE {
 			after = nil
 		}
-		change := Change{one.Revision, s.parse(before), s.parse(after)}
+		change := Change{Revision: one.Revision, Before: s.parse(before), After: s.parse(after)}
 		if apiserver.IsInternal(change.Subject().entry) {
 			continue
 		}
 		s.all = digestOf(s.all[:], change.Revision, change.After == nil, change.Subject().digest)
 		s.changed[change.Subject().GroupKind] = change.Revision
-		if s.changes = append(s.changes, change); areNew {
+		s.changes = append(s.changes, change)
+		if areNew {
 			s.toggle(change.Before, -1)
 			s.toggle(change.After, 1)
 		}

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -52,7 +51,10 @@ func (w *Watch) mediaType() string {
 
 func (c *Client) list(w *Watch, namespace, name string, revision int64) (*List, *Response) {
 	query := url.Values{"resourceVersion": {fmt.Sprint(revision)}, "resourceVersionMatch": {"Exact"}}
-	fields := slices.DeleteFunc([]string{w.Query.Get("fieldSelector")}, func(s string) bool { return s == "" })
+	var fields []string
+	if given := w.Query.Get("fieldSelector"); given != "" {
+		fields = append(fields, given)
+	}
 	if name != "" {
 		fields = append(fields, "metadata.name="+name)
 	}
@@ -78,23 +80,30 @@ func (c *Client) list(w *Watch, namespace, name string, revision int64) (*List, 
 func (c *Client) Follow(w *Watch, revision int64) bool {
 	changes, oldest := c.History()
 	w.client = c
-	for w.next = len(changes); w.next > 0 && changes[w.next-1].Revision > revision; {
+	w.next = len(changes)
+	for w.next > 0 && changes[w.next-1].Revision > revision {
 		w.next--
 	}
 	// A client may watch an object from its own resourceVersion.
-	o := c.state.objects[w.GroupKind+" "+w.Namespace+"/"+w.Name]
-	return revision >= oldest || o != nil && o.entry.ModRevision == revision
+	o := c.state.find(w.GroupKind, w.Namespace, w.Name)
+	isOwnVersion := o != nil && o.entry.ModRevision == revision
+	return revision >= oldest || isOwnVersion
 }
 
 // Pending reports whether a change may yield an event.
 func (w *Watch) Pending() bool {
-	for changes, _ := w.client.History(); w.next < len(changes); w.next++ {
-		o := changes[w.next].Subject()
-		if o.GroupKind == w.GroupKind && (w.Namespace == "" || w.Namespace == o.Namespace) && (w.Name == "" || w.Name == o.Name) {
-			return true
-		}
+	changes, _ := w.client.History()
+	for w.next < len(changes) && !w.covers(changes[w.next].Subject()) {
+		w.next++
 	}
-	return false
+	return w.next < len(changes)
+}
+
+// covers reports whether an object is in the watch's scope, whatever its selectors are.
+func (w *Watch) covers(o *Object) bool {
+	isInNamespace := w.Namespace == "" || w.Namespace == o.Namespace
+	hasName := w.Name == "" || w.Name == o.Name
+	return o.GroupKind == w.GroupKind && isInNamespace && hasName
 }
 
 // Event returns a line of a watch's response.
@@ -119,10 +128,11 @@ func (w *Watch) eventOf(change Change) (event []byte, isError bool) {
 	if failure == nil && (after == nil || hasSelector) {
 		before, failure = w.versionOf(change.Before, change.Revision-1)
 	}
+	wasVisible := before != nil || (!hasSelector && change.Before != nil)
 	switch {
 	case failure != nil:
 		return Event("ERROR", failure.Body), true
-	case after != nil && (before != nil || !hasSelector && change.Before != nil):
+	case after != nil && wasVisible:
 		return Event("MODIFIED", after), false
 	case after != nil:
 		return Event("ADDED", after), false

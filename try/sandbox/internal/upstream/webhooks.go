@@ -41,9 +41,13 @@ type tunnel struct {
 func (ts *tunnels) serve(client net.Conn, to apiserver.Service) {
 	t := &tunnel{client: client, to: to}
 	ts.change(func() { ts.all = append(ts.all, t) })
-	for buffer := make([]byte, 32<<10); !t.isEnded; {
+	buffer := make([]byte, 32<<10)
+	for !t.isEnded {
 		n, err := client.Read(buffer)
-		ts.change(func() { t.input, t.isEnded = append(t.input, buffer[:n]...), err != nil })
+		ts.change(func() {
+			t.input = append(t.input, buffer[:n]...)
+			t.isEnded = err != nil
+		})
 	}
 }
 
@@ -64,7 +68,8 @@ func (ts *tunnels) list() []*tunnel {
 }
 
 func (ts *tunnels) close(t *tunnel) {
-	if t.client.Close(); t.webhook != nil {
+	t.client.Close()
+	if t.webhook != nil {
 		t.webhook.Close()
 	}
 	ts.mu.Lock()
@@ -87,11 +92,12 @@ func (c *Client) send(one *call) *Response {
 	done := make(chan *Response, 1)
 	go func() { done <- c.roundTrip(one.Request) }()
 	isMine := func(t *tunnel) bool { return t.user == one }
+	isCallingWebhook := func() bool { return slices.ContainsFunc(c.tunnels.list(), isMine) }
 	hasOutput := func() bool {
 		return slices.ContainsFunc(c.tunnels.list(), func(t *tunnel) bool { return isMine(t) && t.webhook.Readable() })
 	}
 	for {
-		if !slices.ContainsFunc(c.tunnels.list(), isMine) {
+		if !isCallingWebhook() {
 			select {
 			case response := <-done:
 				return response
@@ -103,7 +109,7 @@ func (c *Client) send(one *call) *Response {
 		if len(done) > 0 {
 			break
 		}
-		if !slices.ContainsFunc(c.tunnels.list(), isMine) {
+		if !isCallingWebhook() {
 			continue
 		}
 		hasTimedOut := false
@@ -141,7 +147,8 @@ func (c *Client) passInput(one *call) (hadInput bool) {
 		c.tunnels.mu.Unlock()
 		switch {
 		case t.webhook == nil && !isEnded:
-			c.webhookCalls, hadInput = c.webhookCalls+1, true
+			c.webhookCalls++
+			hadInput = true
 			network, port := c.Route(t.to)
 			webhook, err := c.World.Dial(network, netip.Addr{}, lockstep.Loopback(port))
 			if err != nil {
@@ -153,7 +160,9 @@ func (c *Client) passInput(one *call) (hadInput bool) {
 			io.WriteString(t.client, "HTTP/1.1 200 OK\r\n\r\n")
 		case t.webhook != nil && len(input) > 0:
 			t.webhook.Write(input)
-			t.user, c.webhookCalls, hadInput = one, c.webhookCalls+1, true
+			t.user = one
+			c.webhookCalls++
+			hadInput = true
 		}
 		if isEnded {
 			c.tunnels.close(t)
@@ -170,7 +179,8 @@ func (c *Client) returnOutput(selects func(*tunnel) bool) (hadOutput bool) {
 			continue
 		}
 		io.CopyN(t.client, t.webhook, int64(len(t.webhook.Buffered())))
-		if hadOutput = true; t.webhook.Ended() {
+		hadOutput = true
+		if t.webhook.Ended() {
 			c.tunnels.close(t)
 		}
 	}
