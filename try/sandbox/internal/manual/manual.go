@@ -209,7 +209,7 @@ func (c *Control) send(message *protocol.HttpMessage) (*protocol.HttpMessage, er
 	response := c.upstream.Do(&upstream.Request{
 		Method: q.Method, URI: message.Path, Header: q.Header, Body: message.Body, User: c.config.Proxy.User,
 	})
-	return messageOf(response), c.upstream.Server.Err()
+	return messageOf(response), nil
 }
 
 func messageOf(response *lockstep.Response) *protocol.HttpMessage {

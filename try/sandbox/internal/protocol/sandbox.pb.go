@@ -337,6 +337,7 @@ const (
 	Failure_SERVER     Failure_Source = 0 // The sandbox or its control plane; retrying may help.
 	Failure_INPUT      Failure_Source = 1 // The user's files or flags.
 	Failure_CONTROLLER Failure_Source = 2 // The controller could not be started.
+	Failure_INTERNAL   Failure_Source = 3 // The sandbox has found a bug of its own, which retrying would hide.
 )
 
 // Enum value maps for Failure_Source.
@@ -345,11 +346,13 @@ var (
 		0: "SERVER",
 		1: "INPUT",
 		2: "CONTROLLER",
+		3: "INTERNAL",
 	}
 	Failure_Source_value = map[string]int32{
 		"SERVER":     0,
 		"INPUT":      1,
 		"CONTROLLER": 2,
+		"INTERNAL":   3,
 	}
 )
 
@@ -3642,18 +3645,19 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a:\n" +
 	"\fPodLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xb9\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xc7\x01\n" +
 	"\aFailure\x125\n" +
 	"\x06source\x18\x01 \x01(\x0e2\x1d.try_.protocol.Failure.SourceR\x06source\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x10\n" +
 	"\x03log\x18\x03 \x01(\tR\x03log\x12\x1a\n" +
-	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\"/\n" +
+	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\"=\n" +
 	"\x06Source\x12\n" +
 	"\n" +
 	"\x06SERVER\x10\x00\x12\t\n" +
 	"\x05INPUT\x10\x01\x12\x0e\n" +
 	"\n" +
-	"CONTROLLER\x10\x02\"\xd9\x05\n" +
+	"CONTROLLER\x10\x02\x12\f\n" +
+	"\bINTERNAL\x10\x03\"\xd9\x05\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.try_.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.try_.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +

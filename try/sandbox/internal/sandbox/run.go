@@ -90,7 +90,7 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		}
 		r.loop()
 		r.end()
-		if err := s.server.Err(); err != nil {
+		if err := s.checkControlPlane(); err != nil {
 			return err
 		}
 		cause := context.Cause(r.ctx)

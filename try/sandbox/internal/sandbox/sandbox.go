@@ -230,6 +230,17 @@ func (s *sandbox) openProxy() (err error) {
 	return s.network.OpenRouter(s.environment.ResolvConfPath())
 }
 
+// checkControlPlane fails if any response so far cannot be trusted.
+func (s *sandbox) checkControlPlane() error {
+	if err := s.server.Err(); err != nil { // a server that has died also fails an audit
+		return err
+	}
+	if err := s.upstream.Err(); err != nil {
+		return &protocol.Failure{Source: protocol.Failure_INTERNAL, Message: "this is a bug in Stopgap; please report it: " + err.Error()}
+	}
+	return nil
+}
+
 // routeWebhook implements upstream.Client.Route. As through a Service, a call reaches a replica that
 // is running and not paused, if there is one.
 func (s *sandbox) routeWebhook(to apiserver.Service) (namespace *isolate.Network, port uint16) {
@@ -298,7 +309,7 @@ func (s *sandbox) control(q *protocol.ControlRequest) (err error) {
 		}
 	}
 	reply, err := s.manual.Do(q)
-	if err != nil {
+	if err := cmp.Or(s.checkControlPlane(), err); err != nil {
 		return err
 	}
 	s.out.Send(reply)

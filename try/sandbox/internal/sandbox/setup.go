@@ -49,6 +49,9 @@ func open(s *sandbox, q *protocol.OpenRequest) error {
 			return err
 		}
 	}
+	if err := s.checkControlPlane(); err != nil {
+		return err
+	}
 	s.cluster.EnableFaults(q.Campaign.GetClusterFault())
 	s.out.Send(&protocol.Opened{
 		Snapshot:       s.start,

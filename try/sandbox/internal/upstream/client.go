@@ -3,7 +3,8 @@
 // The server handles one request at a time, and has finished reacting to it before the next. Its
 // random choices are replaced with values that derive from a seed, and its calls to webhooks take
 // turns with the controller. A response is then a function of the request and the stored state, so
-// repeated requests need not reach the server. See docs/internals/lockstep.md.
+// repeated requests need not reach the server. A sample of them does, as a check. See
+// docs/internals/lockstep.md.
 package upstream
 
 import (
@@ -59,6 +60,7 @@ type Client struct {
 	webhookCalls int // grows whenever the server talks to a webhook
 	state        state
 	memo         memo
+	audit        audit
 	renewed      map[string]bool // the requests for locks that the server has accepted in this run
 	isShared     atomic.Bool     // see Share
 }
@@ -74,6 +76,7 @@ type call struct {
 
 // Hook connects the client to a server that is about to start. Set Server once it has.
 func (c *Client) Hook(options *apiserver.Options) {
+	c.audit.period = auditPeriod
 	c.tunnels.activity = make(chan struct{}, 1)
 	options.Wrap, options.Rewrite = c.World.WallCommand, c.rewrite
 	options.Tunnel = func(client net.Conn, to apiserver.Service) {
@@ -95,18 +98,35 @@ func (c *Client) Begin(seed uint64) {
 func (c *Client) Do(q *Request) *Response {
 	c.state.update()
 	keys := c.keysOf(q)
-	if response := c.recall(keys); response != nil {
+	if response := c.recall(q, keys); response != nil {
 		return response
 	}
+	calls := c.webhookCalls
+	got := c.execute(q, c.send)
+	hasCalledWebhook := c.webhookCalls != calls
+	hasAllocated := q.mayAllocate() && len(got.writes) > 0
+	if !hasCalledWebhook && !hasAllocated && got.response.Code < http.StatusInternalServerError {
+		c.remember(keys, got)
+	}
+	return got.response
+}
+
+// mayAllocate reports whether a request may write a Service.
+func (q *Request) mayAllocate() bool {
+	return q.Method != http.MethodGet && strings.HasPrefix(q.URI, "/api/v1/") && strings.Contains(q.URI, "/services")
+}
+
+// execute lets the server perform a request, which send delivers, and replaces its random choices.
+func (c *Client) execute(q *Request, send func(*call) *Response) result {
 	before, _ := c.Server.Storage.History()
-	one, calls := &call{Request: q, seed: c.seed}, c.webhookCalls
-	if q.Method != http.MethodGet && strings.HasPrefix(q.URI, "/api/v1/") && strings.Contains(q.URI, "/services") {
+	one := &call{Request: q, seed: c.seed}
+	if q.mayAllocate() {
 		one.allocations = c.state.allocations()
 	}
 	one.uids = []digest{digestOf(q.Body, q.URI, c.seed, c.Server.Storage.Revision(), c.World.Now().Unix())}
 	outer := c.current.Load()
 	c.setCurrent(one)
-	response := c.send(one)
+	response := send(one)
 	c.setCurrent(outer)
 	after, _ := c.Server.Storage.History()
 	// Internal entries are written in the background, or for an allocation.
@@ -114,12 +134,7 @@ func (c *Client) Do(q *Request) *Response {
 		return apiserver.IsInternal(cmp.Or(change.Event.PrevKv, change.Event.Kv))
 	})
 	c.syncAfter(writes)
-	response = c.normalize(one, response)
-	hasAllocated := one.allocations != nil && len(writes) > 0
-	if c.webhookCalls == calls && !hasAllocated && response.Code < http.StatusInternalServerError {
-		c.remember(keys, response, writes)
-	}
-	return response
+	return result{response: c.normalize(one, response), writes: writes}
 }
 
 func (c *Client) setCurrent(one *call) {

@@ -22,6 +22,7 @@ type memo struct {
 	runs    int
 }
 
+// result is all that a request causes.
 type result struct {
 	response *Response
 	writes   []storage.Change
@@ -44,66 +45,96 @@ func (m *memo) begin() {
 	}
 }
 
-func (c *Client) keysOf(q *Request) (keys memoKeys) {
-	s, values := &c.state, []any{q.Method, q.URI, q.User}
+func (c *Client) keysOf(q *Request) memoKeys {
+	if !c.World.Virtual() || strings.Contains(q.URI, "/token") { // tokens are random
+		return memoKeys{}
+	}
+	values := []any{q.Method, q.URI, q.User}
 	for _, name := range slices.Sorted(maps.Keys(q.Header)) {
 		if forwards(name) {
 			values = append(values, name, q.Header[name])
 		}
 	}
 	asked := digestOf(q.Body, values...)
-	if !c.World.Virtual() || strings.Contains(q.URI, "/token") { // tokens are random
-		return keys
+	second := c.World.Now().Unix() // the server stores no finer times
+	return memoKeys{
+		exact:  digestOf(nil, asked, c.state.all, c.Server.Storage.Revision(), c.state.oldest, second, c.seed),
+		narrow: c.narrowKey(q, asked),
 	}
-	// The server stores times in whole seconds.
-	keys.exact = digestOf(nil, asked, s.all, c.Server.Storage.Revision(), s.oldest, c.World.Now().Unix(), c.seed)
-	switch {
-	case isDiscovery(q.URI):
-		keys.narrow = digestOf(nil, asked, s.admission)
-	case q.Subject == "" || q.Method != http.MethodGet && (s.policies > 0 || strings.Contains(q.URI, "dryRun") || bytes.Contains(q.Body, []byte("dryRun"))):
-	case q.Name == "": // a list also reports the revision at which it was first made
-		keys.narrow = digestOf(nil, asked, s.admission, s.changed[q.Subject], c.memo.runs)
-	case s.subjectOf(q) != nil:
-		keys.narrow = digestOf(nil, asked, s.admission, s.subjectOf(q).digest)
-	case q.Method == http.MethodGet || q.Name == "/" || q.Method == http.MethodDelete:
-		keys.narrow = digestOf(nil, asked, s.admission)
+}
+
+// narrowKey returns the zero key for a request that may depend on more than its subject. asked is the
+// digest of the request.
+func (c *Client) narrowKey(q *Request, asked digest) digest {
+	s := &c.state
+	if isDiscovery(q.URI) {
+		return digestOf(nil, asked, s.admission)
 	}
-	return keys
+	isRead := q.Method == http.MethodGet
+	mayUseAnyObject := !isRead && s.policies > 0 // as the parameter of a policy
+	mayShowTime := !isRead && q.mayBeDryRun()
+	if q.Subject == "" || mayUseAnyObject || mayShowTime {
+		return digest{}
+	}
+	if q.isList() { // it also reports the revision at which it was first made
+		return digestOf(nil, asked, s.admission, s.changed[q.Subject], c.memo.runs)
+	}
+	if subject := s.subjectOf(q); subject != nil {
+		return digestOf(nil, asked, s.admission, subject.digest)
+	}
+	isReview := q.Name == "/"
+	if isRead || isReview || q.Method == http.MethodDelete {
+		return digestOf(nil, asked, s.admission)
+	}
+	return digest{}
+}
+
+// isList reports whether a request has a Subject but names no object.
+func (q *Request) isList() bool { return q.Subject != "" && q.Name == "" }
+
+func (q *Request) mayBeDryRun() bool {
+	return strings.Contains(q.URI, "dryRun") || bytes.Contains(q.Body, []byte("dryRun"))
 }
 
 // recall returns an earlier response and repeats its writes, or returns nil.
-func (c *Client) recall(keys memoKeys) *Response {
-	if known, ok := c.memo.results[keys.narrow]; ok {
-		return known.response
+func (c *Client) recall(q *Request, keys memoKeys) *Response {
+	known, isKnown := c.memo.results[keys.narrow]
+	if !isKnown {
+		known, isKnown = c.memo.results[keys.exact]
+		if !isKnown {
+			return nil
+		}
+		c.remember(memoKeys{narrow: keys.narrow}, known)
 	}
-	known, ok := c.memo.results[keys.exact]
-	if !ok {
-		return nil
+	if c.audit.isDue() && c.isReproducible(q.URI) {
+		c.audit.check(q, known, c.executeAlone(q)) // the server makes the writes
+		return known.response
 	}
 	for _, one := range known.writes {
 		c.Server.Storage.Write(string(one.Event.Kv.Key), one.Event.Kv.Value)
 	}
 	c.syncAfter(known.writes)
-	c.remember(memoKeys{narrow: keys.narrow}, known.response, known.writes)
 	return known.response
 }
 
-func (c *Client) remember(keys memoKeys, response *Response, writes []storage.Change) {
-	// The server must see the writes to which it reacts with others, or that it keeps track of.
-	if slices.ContainsFunc(writes, func(one storage.Change) bool {
-		resource := apiserver.ResourceOfKey(string(one.Event.Kv.Key))
-		return resource == "apiextensions.k8s.io" || resource == "resourcequotas"
-	}) {
+// mustReachServer reports whether the server reacts to a write with others, or keeps track of it.
+func mustReachServer(write storage.Change) bool {
+	resource := apiserver.ResourceOfKey(string(write.Event.Kv.Key))
+	return resource == "apiextensions.k8s.io" || resource == "resourcequotas"
+}
+
+func (c *Client) remember(keys memoKeys, r result) {
+	if slices.ContainsFunc(r.writes, mustReachServer) {
 		return
 	}
 	// A request may be invalid because of other objects, such as a Service that has its port.
-	if len(writes) > 0 || response.Code == http.StatusUnprocessableEntity {
+	if len(r.writes) > 0 || r.response.Code == http.StatusUnprocessableEntity {
 		keys.narrow = digest{}
 	}
 	for _, key := range []digest{keys.exact, keys.narrow} {
 		if key != (digest{}) {
-			c.memo.results[key] = result{response, writes}
-			c.memo.bytes += (1 + len(writes)) * len(response.Body)
+			c.memo.results[key] = r
+			c.memo.bytes += (1 + len(r.writes)) * len(r.response.Body)
 		}
 	}
 }

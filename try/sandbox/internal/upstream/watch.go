@@ -39,7 +39,7 @@ type List struct {
 
 // List returns the objects that w selects at a revision, or the server's error.
 func (c *Client) List(w *Watch, revision int64) (*List, *Response) {
-	return c.list(w, w.Namespace, w.Name, revision)
+	return parseList(c.Do(w.listRequest(w.Namespace, w.Name, revision)))
 }
 
 func (w *Watch) mediaType() string {
@@ -49,7 +49,8 @@ func (w *Watch) mediaType() string {
 	return "application/json"
 }
 
-func (c *Client) list(w *Watch, namespace, name string, revision int64) (*List, *Response) {
+// listRequest applies the watch's selectors at a revision. The namespace and name may be empty.
+func (w *Watch) listRequest(namespace, name string, revision int64) *Request {
 	query := url.Values{"resourceVersion": {fmt.Sprint(revision)}, "resourceVersionMatch": {"Exact"}}
 	var fields []string
 	if given := w.Query.Get("fieldSelector"); given != "" {
@@ -60,9 +61,12 @@ func (c *Client) list(w *Watch, namespace, name string, revision int64) (*List, 
 	}
 	query.Set("fieldSelector", strings.Join(fields, ","))
 	query.Set("labelSelector", w.Query.Get("labelSelector"))
-	response := c.Do(&Request{
-		Method: http.MethodGet, URI: apiserver.PathOf(w.Resource, namespace, "", "") + "?" + query.Encode(), Header: http.Header{"Accept": {w.mediaType()}},
-	})
+	uri := apiserver.PathOf(w.Resource, namespace, "", "") + "?" + query.Encode()
+	return &Request{Method: http.MethodGet, URI: uri, Header: http.Header{"Accept": {w.mediaType()}}}
+}
+
+// parseList returns the list in a response, or the response if it is an error.
+func parseList(response *Response) (*List, *Response) {
 	list := &List{}
 	if response.Code != http.StatusOK || json.Unmarshal(response.Body, list) != nil {
 		return nil, response
@@ -155,20 +159,27 @@ func (w *Watch) versionOf(o *Object, revision int64) ([]byte, *Response) {
 	selectors := maps.Clone(w.Query)
 	maps.DeleteFunc(selectors, func(name string, _ []string) bool { return !strings.HasSuffix(name, "Selector") })
 	key := digestOf(nil, o.digest, w.Resource, w.mediaType(), selectors.Encode(), c.state.definitions)
-	if known, ok := c.memo.results[key]; ok {
+	if known, isKnown := c.memo.results[key]; isKnown {
+		if c.audit.isDue() {
+			c.auditVersion(w.listRequest(o.Namespace, o.Name, revision), known.response.Body)
+		}
 		return known.response.Body, nil
 	}
 	calls := c.webhookCalls
-	list, failure := c.list(w, o.Namespace, o.Name, revision)
+	list, failure := parseList(c.Do(w.listRequest(o.Namespace, o.Name, revision)))
 	if failure != nil {
 		return nil, failure
 	}
-	item := &Response{}
-	if len(list.Items) > 0 {
-		item.Body = list.Items[0]
-	}
 	if c.webhookCalls == calls {
-		c.remember(memoKeys{narrow: key}, item, nil)
+		c.remember(memoKeys{narrow: key}, result{response: &Response{Body: list.first()}})
 	}
-	return item.Body, nil
+	return list.first(), nil
+}
+
+// first returns nil for an empty list.
+func (l *List) first() []byte {
+	if len(l.Items) == 0 {
+		return nil
+	}
+	return l.Items[0]
 }
