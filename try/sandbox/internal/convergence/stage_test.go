@@ -1,0 +1,43 @@
+package convergence
+
+import (
+	"testing"
+	"time"
+)
+
+func TestTheDelayExcludesWaitsAndTheOvershootBeforeAChange(t *testing.T) {
+	at := func(seconds int64) time.Time { return time.Unix(seconds, 0) }
+	s := NewStage(at(0))
+	s.Waited(at(0), 10*time.Second)
+	s.Jumped(at(20), 3*time.Second) // no change follows
+	s.Jumped(at(40), 5*time.Second)
+	s.Changed()
+	s.Changed()
+	s.Waited(at(100), time.Hour) // after the last change
+	for released, want := range map[int64]time.Duration{-1: 85 * time.Second, 30: 65 * time.Second, 200: 0} {
+		if got := s.Delay(at(released), at(100)); got != want {
+			t.Errorf("with events released at %d: %v, not %v", released, got, want)
+		}
+	}
+}
+
+func TestALoggedErrorAwaitsARetryUntilARelevantWriteSucceeds(t *testing.T) {
+	now, a := time.Unix(0, 0), NewActivity()
+	for i, c := range []struct {
+		act       func()
+		isAwaited bool
+	}{
+		{func() { a.Logged(now, false) }, false},
+		{func() { a.Logged(now, true) }, true},
+		{func() { a.Wrote(now, "a", Outcome{}) }, true},
+		{func() { a.Wrote(now, "a", Outcome{IsRelevant: true}) }, false},
+		{func() { a.Wrote(now, "b", Outcome{NeedsRetry: true}) }, true},
+		{func() { a.Wrote(now, "a", Outcome{IsRelevant: true}) }, true},
+		{func() { a.Wrote(now, "b", Outcome{}) }, false},
+	} {
+		c.act()
+		if a.Retries.Deadline().IsZero() == c.isAwaited {
+			t.Errorf("after action %d: %v", i, a.Retries)
+		}
+	}
+}
