@@ -20,7 +20,8 @@ func unprotectClaim(w *state, claim *object) *Act {
 // scheduled Pods count.
 func used(w *state, claim *object, onNode bool) bool {
 	for _, pod := range w.kinds[podKind] {
-		if pod.namespace != claim.namespace || onNode && text(pod.spec, "nodeName") == "" {
+		lacksNode := onNode && text(pod.spec, "nodeName") == ""
+		if pod.namespace != claim.namespace || lacksNode {
 			continue
 		}
 		for _, volume := range list(pod.spec, "volumes") {
@@ -120,8 +121,10 @@ func larger(claim, volume *object) string {
 	if asked == has {
 		return has
 	}
-	a, err := resource.ParseQuantity(asked)
-	if b, wrong := resource.ParseQuantity(has); err != nil || wrong == nil && a.Cmp(b) <= 0 {
+	wanted, wantedErr := resource.ParseQuantity(asked)
+	current, currentErr := resource.ParseQuantity(has)
+	isEnough := currentErr == nil && wanted.Cmp(current) <= 0
+	if wantedErr != nil || isEnough {
 		return has
 	}
 	return asked

@@ -246,7 +246,7 @@ func deploymentConditions(w *state, deployment, latest *object, all, updated []*
 	}
 	over := fmt.Sprintf("ReplicaSet %q has successfully progressed.", latest.name)
 	wasOver := slices.ContainsFunc(now, func(condition any) bool { return text(condition, "message") == over })
-	if len(all) == len(updated) && (wasOver || len(updated) == wanted && w.countAvailable(latest) == wanted) {
+	if len(all) == len(updated) && (wasOver || (len(updated) == wanted && w.countAvailable(latest) == wanted)) {
 		return w.conditions(now, "Progressing", "True", "NewReplicaSetAvailable", over, "lastUpdateTime")
 	}
 	return w.conditions(now, "Progressing", "True", "ReplicaSetUpdated", fmt.Sprintf("ReplicaSet %q is progressing.", latest.name), "lastUpdateTime")

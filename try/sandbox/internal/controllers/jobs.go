@@ -73,7 +73,9 @@ func expire(w *state, job *object) *Act {
 	}
 	ttl := number(-1, job.spec, "ttlSecondsAfterFinished")
 	for _, condition := range list(job.status, "conditions") {
-		if kind := text(condition, "type"); ttl < 0 || kind != "Complete" && kind != "Failed" {
+		kind := text(condition, "type")
+		isFinal := kind == "Complete" || kind == "Failed"
+		if ttl < 0 || !isFinal {
 			continue
 		}
 		if w.passed(text(condition, "lastTransitionTime"), ttl) {

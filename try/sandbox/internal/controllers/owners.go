@@ -33,7 +33,8 @@ func (w *state) controlled(owner *object, kind schema.GroupKind) []*object {
 // deletion to change immutable fields.
 func claimChildren(parents schema.GroupKind, children ...schema.GroupKind) func(*state) *Act {
 	return forEach(parents, func(w *state, parent *object) *Act {
-		if parent.deleting || parents == jobKind && !isManaged(parent) {
+		isForeignJob := parents == jobKind && !isManaged(parent)
+		if parent.deleting || isForeignJob {
 			return nil
 		}
 		for _, kind := range children {
@@ -50,7 +51,8 @@ func claimChildren(parents schema.GroupKind, children ...schema.GroupKind) func(
 func claimChild(w *state, parent, child *object) *Act {
 	isParent := func(owner any) bool { return text(owner, "uid") == parent.uid }
 	isOwned := isParent(child.controller)
-	if child.deleting || child.namespace != parent.namespace || child.controller != nil && !isOwned || isOwned == wants(parent, child) {
+	hasOtherController := child.controller != nil && !isOwned
+	if child.deleting || child.namespace != parent.namespace || hasOtherController || isOwned == wants(parent, child) {
 		return nil
 	}
 	owners := slices.DeleteFunc(slices.Clone(child.owners()), isParent)

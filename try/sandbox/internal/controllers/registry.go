@@ -98,8 +98,10 @@ func Select(names ...string) (map[string]bool, error) {
 	for _, name := range names {
 		isKnown := false
 		for _, r := range rules {
-			if name != "" && (name == r.name || name == r.alias || name == Manager && r.alias != "") {
-				selected[r.name], isKnown = true, true
+			isSelectedAsManager := name == Manager && r.alias != ""
+			if name != "" && (name == r.name || name == r.alias || isSelectedAsManager) {
+				selected[r.name] = true
+				isKnown = true
 			}
 		}
 		if !isKnown {

@@ -58,7 +58,7 @@ func sliceEndpoints(w *state) *Act {
 			serving := ready(pod)
 			endpoints = append(endpoints, merged(hostnameFor(service, pod), fields{
 				"addresses":  []any{text(pod.status, "podIP")},
-				"conditions": fields{"ready": publishes(service) || ready(pod) && !pod.deleting, "serving": serving, "terminating": pod.deleting},
+				"conditions": fields{"ready": getsTraffic(service, pod), "serving": serving, "terminating": pod.deleting},
 				"nodeName":   text(pod.spec, "nodeName"), "targetRef": target(pod),
 			}))
 		}
@@ -112,7 +112,7 @@ func listEndpoints(w *state) *Act {
 				"ip": text(pod.status, "podIP"), "nodeName": text(pod.spec, "nodeName"), "targetRef": target(pod),
 			})
 			switch {
-			case publishes(service) || ready(pod) && !pod.deleting:
+			case getsTraffic(service, pod):
 				reached = append(reached, address)
 			case !pod.deleting:
 				waiting = append(waiting, address)
@@ -235,11 +235,17 @@ func namedPort(pods []*object, name, protocol string) int {
 		for _, container := range list(pod.spec, "containers") {
 			for _, port := range list(container, "ports") {
 				its := text(port, "protocol")
-				if text(port, "name") == name && (its == protocol || its == "" && protocol == "TCP") {
+				isDefault := its == "" && protocol == "TCP"
+				if text(port, "name") == name && (its == protocol || isDefault) {
 					return number(0, port, "containerPort")
 				}
 			}
 		}
 	}
 	return 0
+}
+
+// getsTraffic reports whether a Pod behind a Service is among its ready endpoints.
+func getsTraffic(service, pod *object) bool {
+	return publishes(service) || (ready(pod) && !pod.deleting)
 }

@@ -93,8 +93,11 @@ func (s *stateful) fill() (act *Act, goOn bool) {
 		default:
 			act = s.ownClaims(n, pod)
 		}
-		if act != nil || s.inOrder && (pod == nil || !s.available(pod)) {
+		if act != nil {
 			return act, false
+		}
+		if s.inOrder && (pod == nil || !s.available(pod)) {
+			return nil, false
 		}
 	}
 	return nil, true

@@ -73,7 +73,8 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 		f.OwnerUid = string(owners[0].UID)
 		f.OwnerName = owners[0].Name
 	}
-	if prefix := o.GetGenerateName(); prefix != "" && (f.Kind != "Pod" || o.GetLabels()["statefulset.kubernetes.io/pod-name"] != f.Name) {
+	hasStableName := f.Kind == "Pod" && o.GetLabels()["statefulset.kubernetes.io/pod-name"] == f.Name
+	if prefix := o.GetGenerateName(); prefix != "" && !hasStableName {
 		f.Generated = prefix + "*"
 	} else if timeless := period.ReplaceTimes(f.Name, "*"); timeless != f.Name {
 		f.Generated = timeless
@@ -157,7 +158,8 @@ func (f *flattener) plain(path, text string) string {
 	if strings.HasPrefix(text, tokenVolume) {
 		return tokenVolume + "*"
 	}
-	if f.Kind == "Secret" && strings.HasPrefix(path, "data.") || strings.HasPrefix(text, pemInBase64) {
+	isSecretData := f.Kind == "Secret" && strings.HasPrefix(path, "data.")
+	if isSecretData || strings.HasPrefix(text, pemInBase64) {
 		if decoded, err := base64.StdEncoding.DecodeString(text); err == nil && utf8.Valid(decoded) {
 			return string(decoded)
 		}
@@ -167,13 +169,16 @@ func (f *flattener) plain(path, text string) string {
 
 func (f *flattener) addMap(path string, fields map[string]any, s shape) {
 	// An empty item counts. In a spec, an empty object can select an option, as `emptyDir: {}` does.
-	if len(fields) == 0 && (strings.HasSuffix(path, "]") || strings.HasPrefix(path, "spec.") && !strings.Contains(path+".", ".metadata.")) {
+	isItem := strings.HasSuffix(path, "]")
+	isOption := strings.HasPrefix(path, "spec.") && !strings.Contains(path+".", ".metadata.")
+	if len(fields) == 0 && (isItem || isOption) {
 		f.emit(path, "{}", protocol.Facts_Field_LITERAL)
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		at := strings.TrimPrefix(path+"."+Escape(name), ".")
+		isAssigned := slices.Contains(assignedPaths, at) || slices.Contains(assignedNames, name) || slices.Contains(assignedByKind[f.Kind], name)
 		switch {
-		case f.Kind != "" && (slices.Contains(assignedPaths, at) || slices.Contains(assignedNames, name) || slices.Contains(assignedByKind[f.Kind], name)):
+		case f.Kind != "" && isAssigned:
 		case f.Kind == "" || name != "observedGeneration":
 			f.add(at, fields[name], s.field(name))
 		case fmt.Sprint(fields[name]) == f.generation:

@@ -26,7 +26,8 @@ func (in *Input) readBundle(q *protocol.OpenRequest) error {
 			names := func(text string) bool {
 				return strings.EqualFold(text, kind) || strings.EqualFold(text, m.Title())
 			}
-			switch unused = slices.DeleteFunc(unused, names); {
+			unused = slices.DeleteFunc(unused, names)
+			switch {
 			case slices.ContainsFunc(skipped, names):
 			case isDefinition(m):
 				in.CRDs = append(in.CRDs, m)

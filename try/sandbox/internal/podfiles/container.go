@@ -65,13 +65,20 @@ func (c *Container) Update(before, objects []*unstructured.Unstructured, root st
 
 // Mounts reports whether the Pod has a volume for a ConfigMap or Secret.
 func (c *Container) Mounts(kind, namespace, name string) bool {
-	isSecret, isConfigMap := kind == "Secret", kind == "ConfigMap"
-	isProjected := func(p core.VolumeProjection) bool {
-		return isSecret && p.Secret != nil && p.Secret.Name == name || isConfigMap && p.ConfigMap != nil && p.ConfigMap.Name == name
+	if namespace != c.Pod.Namespace {
+		return false
 	}
-	return namespace == c.Pod.Namespace && slices.ContainsFunc(c.Pod.Spec.Volumes, func(v core.Volume) bool {
-		return isSecret && v.Secret != nil && v.Secret.SecretName == name || isConfigMap && v.ConfigMap != nil && v.ConfigMap.Name == name ||
-			v.Projected != nil && slices.ContainsFunc(v.Projected.Sources, isProjected)
+	isProjected := func(p core.VolumeProjection) bool {
+		if kind == "Secret" {
+			return p.Secret != nil && p.Secret.Name == name
+		}
+		return kind == "ConfigMap" && p.ConfigMap != nil && p.ConfigMap.Name == name
+	}
+	return slices.ContainsFunc(c.Pod.Spec.Volumes, func(v core.Volume) bool {
+		isSecret := kind == "Secret" && v.Secret != nil && v.Secret.SecretName == name
+		isConfigMap := kind == "ConfigMap" && v.ConfigMap != nil && v.ConfigMap.Name == name
+		hasProjection := v.Projected != nil && slices.ContainsFunc(v.Projected.Sources, isProjected)
+		return isSecret || isConfigMap || hasProjection
 	})
 }
 
@@ -133,7 +140,8 @@ func (c *Container) certificates(s sources) (secrets sources) {
 		}
 		stored := s.data("Secret", v.Secret.SecretName)
 		certificate, hasKey := stored[core.TLSCertKey]
-		if len(stored) > 0 && (!hasKey || certificate != "" && !slices.Contains(c.Shipped, certificate)) {
+		isOwnCertificate := certificate != "" && !slices.Contains(c.Shipped, certificate)
+		if len(stored) > 0 && (!hasKey || isOwnCertificate) {
 			continue
 		}
 		data := map[string]any{}

@@ -28,7 +28,11 @@ func ExitCode(state *os.ProcessState) int {
 // HasExited reports whether a process is gone or a zombie.
 func HasExited(pid int) bool {
 	fields := statOf(fmt.Sprint("/proc/", pid))
-	return len(fields) == 0 || fields[0] == "Z" && len(Threads(pid)) <= 1
+	if len(fields) == 0 {
+		return true
+	}
+	isZombie := fields[0] == "Z"
+	return isZombie && len(Threads(pid)) <= 1
 }
 
 // AwaitSleep waits for up to ten seconds until no thread of a process or its descendants has work.

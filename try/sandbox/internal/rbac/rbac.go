@@ -75,8 +75,12 @@ func mayReconcile(rules []rbacv1.PolicyRule, r schema.GroupResource) bool {
 	reads, writes := false, false
 	for _, rule := range rules {
 		if includes(rule.APIGroups, r.Group) && len(rule.ResourceNames) == 0 {
-			reads = reads || includes(rule.Resources, r.Resource) && includes(rule.Verbs, "list", "watch")
-			writes = writes || includes(rule.Resources, r.Resource, r.Resource+"/status", "*/status") && includes(rule.Verbs, "update", "patch")
+			if includes(rule.Resources, r.Resource) && includes(rule.Verbs, "list", "watch") {
+				reads = true
+			}
+			if includes(rule.Resources, r.Resource, r.Resource+"/status", "*/status") && includes(rule.Verbs, "update", "patch") {
+				writes = true
+			}
 		}
 	}
 	return reads && writes

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"fmt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"stopgap.dev/sandbox/internal/protocol"
@@ -33,7 +34,7 @@ func (w *Store) install(saved *protocol.Snapshot, write func(storage.Contents, i
 		}
 	}
 	if err := write(contents, int64(saved.Version)); err != nil {
-		return err
+		return fmt.Errorf("restoring a snapshot: %w", err)
 	}
 	w.objects = objects
 	w.hidden = hidden
@@ -64,7 +65,7 @@ func (w *Store) loadSet(saved *protocol.Snapshot, known objectSet) (objectSet, e
 		}
 		text, err := w.Blob(digest)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("reading the saved object %s: %w", key, err)
 		}
 		entry := &mvccpb.KeyValue{Key: []byte(key), Value: text, ModRevision: int64(saved.Versions[key])}
 		if set[key], err = parse(entry, digest); err != nil {

@@ -130,7 +130,7 @@ func (w *Store) update(key string, entry *mvccpb.KeyValue) error {
 	}
 	digest, err := w.put("objects", entry.Value)
 	if err != nil {
-		return err
+		return fmt.Errorf("saving the object %s: %w", key, err)
 	}
 	o, err := parse(entry, digest)
 	if err != nil {

@@ -73,7 +73,10 @@ func (s *Store) replace(contents Contents, revision int64) {
 
 // Equal reports whether two entries, which may be nil, have the same value and revision.
 func Equal(a, b *mvccpb.KeyValue) bool {
-	return a == b || a != nil && b != nil && a.ModRevision == b.ModRevision && bytes.Equal(a.Value, b.Value)
+	if a == b || a == nil || b == nil {
+		return a == b
+	}
+	return a.ModRevision == b.ModRevision && bytes.Equal(a.Value, b.Value)
 }
 
 func byRevision(a, b *mvccpb.KeyValue) int {
