@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/storage"
@@ -72,7 +73,8 @@ func (c *Client) narrowKey(q *Request, asked digest) digest {
 	}
 	isRead := q.Method == http.MethodGet
 	mayUseAnyObject := !isRead && s.policies > 0 // as the parameter of a policy
-	mayShowTime := !isRead && q.mayBeDryRun()
+	hasAges := strings.Contains(q.Header.Get("Accept"), "as=Table")
+	mayShowTime := hasAges || (!isRead && q.mayBeDryRun())
 	if q.Subject == "" || mayUseAnyObject || mayShowTime {
 		return digest{}
 	}
@@ -80,6 +82,11 @@ func (c *Client) narrowKey(q *Request, asked digest) digest {
 		return digestOf(nil, asked, s.admission, s.changed[q.Subject], c.memo.runs)
 	}
 	if subject := s.subjectOf(q); subject != nil {
+		// A write that sets a time has no effect now, but may have one in the next second.
+		now := c.World.Now().UTC().Format(time.RFC3339)
+		if !isRead && bytes.Contains(subject.entry.Value, []byte(now)) {
+			return digest{}
+		}
 		return digestOf(nil, asked, s.admission, subject.digest)
 	}
 	isReview := q.Name == "/"
