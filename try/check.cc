@@ -21,19 +21,19 @@ reports::Result ShowReference(Search& search, const Environment& environment,
                               const History& history) {
   PrintHistory({.history = history, .differences = {}}, search, environment);
   std::string text;
-  for (const std::string& condition : search.health().conditions())
+  for (const std::string& condition : search.health().conditions)
     absl::StrAppend(&text, "condition: ", condition, "\n");
   if (search.campaign().expect().empty()) {
-    for (const std::string& line : search.health().unstated())
+    for (const std::string& line : search.health().unstated)
       absl::StrAppend(&text, "unchecked: ", line, "; add `expect` to state its result\n");
   }
-  for (const protocol::Problem& problem : search.health().problems())
-    absl::StrAppend(&text, "problem: ", problem.text(), "\n");
+  for (const Problem& problem : search.health().problems)
+    absl::StrAppend(&text, "problem: ", problem.text, "\n");
   reports::Result result;
   result.set_workload(search.campaign().name());
   if (search.is_inconclusive()) {
     result.set_verdict("inconclusive");
-    result.set_headline("inconclusive; " + search.health().problems(0).text());
+    result.set_headline("inconclusive; " + search.health().problems[0].text);
   } else if (search.has_begun()) {
     const std::string plan = search.Preview();
     absl::StrAppend(&text, "plan: ", plan, "\n");

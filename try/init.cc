@@ -140,7 +140,7 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
     ClearProgress();
     attempt.problem = WithSecretsOf(search, environment).Redact(std::string(status.message()));
     WarnOfUnreachable(search, environment);
-    attempt.states_readiness = search.health().unstated().empty();
+    attempt.states_readiness = search.health().unstated.empty();
     if (const RunRecord* run = search.attempt()) {
       attempt.changes = absl::c_count_if(run->writes, [](const WriteRecord& write) {
         return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);

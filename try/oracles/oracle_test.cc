@@ -235,7 +235,7 @@ TEST_F(OracleTest, AnOrderWithoutFaultsPermitsAValueButNoObject) {
   EXPECT_EQ(Errors(races_[1]), Kinds{kExtra});
   races_.push_back(zone(3));
   EXPECT_EQ(Errors(zone(4)), Kinds());
-  edit_ = [](RunRecord& run) { run.health.add_problems(); };
+  edit_ = [](RunRecord& run) { run.observations.add_panics("panic: a"); };
   EXPECT_EQ(Errors(zone(2)), Kinds{kField});
 }
 
@@ -468,7 +468,9 @@ TEST_F(OracleTest, ReportsViolationsAndProcessFailures) {
   EXPECT_EQ(Errors(script), Kinds{kDeposed});
   edit_ = [](RunRecord& run) { run.end = RunRecord::End::kExited; };
   EXPECT_EQ(Errors(script), Kinds{kCrashLoop});
-  edit_ = [](RunRecord& run) { run.health.add_problems()->set_kind(protocol::Problem::REJECTION); };
+  edit_ = [](RunRecord& run) {
+    run.observations.add_refused_requests()->set_last_ns(60'000'000'000);
+  };
   EXPECT_EQ(Errors(script), Kinds{kRejected});
   Learn(script);
   EXPECT_EQ(Errors(script), Kinds());

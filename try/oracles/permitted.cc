@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "try/oracles/health.h"
 #include "try/oracles/learn.h"
 
 namespace try_ {
@@ -125,11 +126,11 @@ Permitted Alternatives::Orders(const RunRecord& reference) {
         {.snapshot = start_, .fault = {.kind = Fault::Kind::kRace, .order = order}, .seed = order});
     runner_.Prefetch(requests.back(), 0);
   }
+  const size_t usual_problems = HealthOf(reference).problems.size();
   Permitted permitted = {"varies"};
   for (const RunRequest& request : requests) {
     History run;
-    if (Extend(request, run) &&
-        run[0].record->health.problems_size() <= reference.health.problems_size())
+    if (Extend(request, run) && HealthOf(*run[0].record).problems.size() <= usual_problems)
       permitted.histories.push_back(run);
   }
   return permitted;

@@ -9,6 +9,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "try/oracles/errors.h"
+#include "try/oracles/health.h"
 #include "try/oracles/state.h"
 
 namespace try_ {
@@ -46,14 +48,14 @@ Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_
   if (run.end == RunRecord::End::kExited)
     add(kCrashLoop, "", run.output.empty() ? run.detail : run.output.back());
   if (run.end == RunRecord::End::kTimeout) add(kNoConvergence, "", run.detail);
-  const auto& problems = run.health.problems();
-  if (run.end == RunRecord::End::kConverged && has_steps_left)
-    add(kBlocked, "", problems.empty() ? "" : problems.rbegin()->text());
-  for (const protocol::Problem& problem : problems) {
-    const auto is_same = [&](const auto& other) { return other.subject() == problem.subject(); };
-    if (problem.kind() == protocol::Problem::REJECTION &&
-        absl::c_none_of(reference.health.problems(), is_same))
-      add(kRejected, problem.subject(), problem.text());
+  if (run.end == RunRecord::End::kConverged && has_steps_left) {
+    const std::optional<Problem> step = BlockedStepIn(run.observations);
+    add(kBlocked, "", step ? step->text : "");
+  }
+  const Problems usual = LastingRefusals(reference.observations);
+  for (const Problem& refusal : LastingRefusals(run.observations)) {
+    const auto is_same = [&](const Problem& other) { return other.subject == refusal.subject; };
+    if (absl::c_none_of(usual, is_same)) add(kRejected, refusal.subject, refusal.text);
   }
   return differences;
 }

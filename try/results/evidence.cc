@@ -270,9 +270,9 @@ std::string SaveReference(const std::string& schedule_dir, Search& search,
   const RunRecord& run = *search.attempt();
   reports::Result page = reports::NewResult(reports::kTryCommand);
   page.set_verdict("reference run");
-  *page.mutable_campaign()->mutable_conditions() = search.health().conditions();
-  for (const protocol::Problem& problem : search.health().problems())
-    page.add_inconclusive(problem.text());
+  for (const std::string& line : search.health().conditions)
+    page.mutable_campaign()->add_conditions(line);
+  for (const Problem& problem : search.health().problems) page.add_inconclusive(problem.text);
   reports::CauseReport& trace = *page.add_causes();
   trace.set_number(1);
   trace.set_title(title);
@@ -292,10 +292,10 @@ std::string SaveReference(const std::string& schedule_dir, Search& search,
 }
 
 void WarnOfUnreachable(Search& search, const Environment& environment) {
-  constexpr int kListedMax = 3;
-  const auto& all = search.health().unreachable();
+  constexpr size_t kListedMax = 3;
+  const auto& all = search.health().unreachable;
   if (all.empty()) return;
-  const int listed = std::min(all.size(), kListedMax);
+  const size_t listed = std::min(all.size(), kListedMax);
   base::Warn(
       WithSecretsOf(search, environment)
           .Redact(absl::StrCat(

@@ -145,7 +145,7 @@ void AddNotes(Search& search, reports::Result& result) {
                                   write->code(), " ", write->message(), ")"));
   }
   if (search.campaign().expect().empty()) {
-    for (const std::string& name : search.health().untouched())
+    for (const std::string& name : search.health().untouched)
       result.add_notes(name + " never gets a status; add `expect` to show that the work is done");
   }
   for (const Difference& difference : search.cluster_fault_effects()) {
@@ -167,10 +167,10 @@ void AddMaskedFields(Search& search, reports::Result& result) {
 
 // Adds the reference run's conditions, and a failed check if that run is inconclusive.
 void AddHealth(const Search& search, reports::Result& result) {
-  *result.mutable_campaign()->mutable_conditions() = search.health().conditions();
+  for (const std::string& line : search.health().conditions)
+    result.mutable_campaign()->add_conditions(line);
   if (!search.is_inconclusive()) return;
-  for (const protocol::Problem& problem : search.health().problems())
-    result.add_inconclusive(problem.text());
+  for (const Problem& problem : search.health().problems) result.add_inconclusive(problem.text);
   reports::Check* check = result.add_checks();
   check->set_group("controller");
   check->set_name("the reference run does its work");

@@ -162,7 +162,7 @@ TEST_F(SearchResultTest, EveryFormatExplainsAnInconclusiveResult) {
   for (const std::string& text :
        {text_, reports::RenderJunit(result_), reports::RenderSarif(result_),
         reports::RenderMarkdown(result_), reports::RenderGitHubAnnotations(result_)}) {
-    for (const char* part : {"inconclusive", "it panicked", "Task/default/a Known=True"}) {
+    for (const char* part : {"inconclusive", "it panicked", "Task/default/a Ready=True"}) {
       EXPECT_THAT(text, HasSubstr(part));
     }
   }

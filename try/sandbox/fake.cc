@@ -38,7 +38,7 @@
 //   repetitive       makes two no-op writes
 //   host-network     is correct, but the sandbox has no network namespace
 //
-// A second argument is reported as an error in the run's health.
+// A second argument is reported as a panic in the controller's output.
 
 #include <fnmatch.h>
 #include <unistd.h>
@@ -176,9 +176,16 @@ class FakeRun {
     for (const std::string& line : log_)
       trace << base::Sha256Hex(line).substr(0, 8) << " 0 " << line << '\n';
     trace.close();
-    Health& health = *ended.mutable_health();
-    health.add_conditions("Task/default/a Known=True");
-    if (!error_.empty()) health.add_problems()->set_text(error_);
+    Observations& observed = *ended.mutable_observations();
+    ObjectView& task = *observed.add_views()->add_objects();
+    task.set_kind("Task");
+    task.set_namespace_("default");
+    task.set_name("a");
+    task.set_is_custom(true);
+    Condition& ready = *task.add_conditions();
+    ready.set_type("Ready");
+    ready.set_status("True");
+    if (!error_.empty()) observed.add_panics(error_);
     ended.set_fault_fired(fired_ || fault_.write().occurrence() == 0);
     ended.add_watched("/Job");
     if (variant_ == "cached") {

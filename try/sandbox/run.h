@@ -44,7 +44,7 @@ struct RunRecord {
     kError,       // The sandbox failed; `detail` has the reason.
   };
   End end = End::kError;
-  protocol::Health health = {};
+  protocol::Observations observations = {};  // Empty after kError.
   std::vector<WriteRecord> writes = {};
   std::vector<protocol::Converged> converged = {};  // The convergence points, in order.
   std::vector<std::string> watched = {};            // Watched kinds, formatted as by KindOf.

@@ -98,22 +98,21 @@ absl::Status CheckNoInvalidWrites(const RunRecord& record, SnapshotStore& snapsh
 
 // Returns an error if the controller did not do its work. The end state then cannot serve as the
 // expected one: an equal state would prove nothing, and a faulty run may differ by getting further.
-absl::Status CheckHealth(const protocol::Health& health) {
-  if (health.problems().empty()) return absl::OkStatus();
-  const bool are_errors = absl::c_all_of(health.problems(), [](const protocol::Problem& one) {
-    return one.kind() == protocol::Problem::ERROR;
-  });
+absl::Status CheckHealth(const Health& health) {
+  if (health.problems.empty()) return absl::OkStatus();
+  const bool are_errors = absl::c_all_of(
+      health.problems, [](const Problem& one) { return one.kind == Problem::Kind::kError; });
   const char* remedy =
       " If the error is harmless, add a rule that matches {check: [error], value: ['*TEXT*']}.";
-  return absl::InvalidArgumentError(
-      absl::StrCat("in the reference run, ", health.problems(0).text(),
-                   "\n  No fault was injected.", are_errors ? remedy : ""));
+  return absl::InvalidArgumentError(absl::StrCat("in the reference run, ", health.problems[0].text,
+                                                 "\n  No fault was injected.",
+                                                 are_errors ? remedy : ""));
 }
 
 // Adds a problem for each binary file of a stub that differs between the reference runs. Its digest
 // is masked, so nothing of it is compared. See viewOf in sandbox/internal/stubs/files.go.
 void AddOpaqueFiles(const RunRecord& reference, const Rules& rules, SnapshotStore& snapshots,
-                    std::set<size_t>& used, protocol::Health& health) {
+                    std::set<size_t>& used, Health& health) {
   std::set<std::string> paths;
   for (const protocol::Converged& point : reference.converged) {
     const Object* state = snapshots.Get(point.snapshot()).Find(kExternalState);
@@ -125,13 +124,7 @@ void AddOpaqueFiles(const RunRecord& reference, const Rules& rules, SnapshotStor
   for (const std::string& path : paths) {
     Difference difference = {.object = kExternalState, .field = path};
     if (!rules.Apply(difference, {}, used) || difference.severity == Severity::kWarning) continue;
-    protocol::Problem& problem = *health.add_problems();
-    problem.set_kind(protocol::Problem::UNMET);
-    problem.set_text(absl::StrCat(
-        "the stub's binary file ", path,
-        " differs in every run; keep its state as JSON or text, or ignore it with a rule that "
-        "matches {object: [external], field: [",
-        path, "]}"));
+    health.problems.push_back(OpaqueFileProblem(path));
   }
 }
 
@@ -161,28 +154,20 @@ absl::Status Search::Open() {
 }
 
 // Keeps the problems that make the result inconclusive.
-void Search::SetHealth(protocol::Health health) {
+void Search::SetHealth(Health health) {
   const Rules rules(RulesOf(campaign()));
-  const auto problems = std::exchange(*health.mutable_problems(), {});
-  health_ = std::move(health);
-  for (protocol::Problem problem : problems) {
-    const bool is_unready = problem.kind() == protocol::Problem::UNREADY;
+  const auto is_accepted = [&](const Problem& problem) {
+    if (problem.kind == Problem::Kind::kRefusal) return true;  // It may be a probe.
+    if (problem.kind == Problem::Kind::kUnmet) return false;
+    const bool is_unready = problem.kind == Problem::Kind::kUnready;
     Difference one = {.kind = is_unready ? Difference::Kind::kUnready : Difference::Kind::kError,
-                      .object = problem.subject(),
-                      .found = problem.text()};
-    if (problem.kind() == protocol::Problem::REJECTION ||  // It may be a probe.
-        (problem.kind() != protocol::Problem::UNMET &&
-         (!rules.Apply(one, {}, reference_rules_) || one.severity == Severity::kWarning)))
-      continue;
-    if (!problem.cause().empty()) {
-      absl::StrAppend(problem.mutable_text(), "; it ", problem.cause());
-    } else if (is_unready) {
-      absl::StrAppend(problem.mutable_text(),
-                      "; if that is intended, add a rule that matches {check: [unready], object: [",
-                      problem.subject(), "]}");
-    }
-    *health_.add_problems() = problem;
-  }
+                      .object = problem.subject,
+                      .found = problem.text};
+    return !rules.Apply(one, {}, reference_rules_) || one.severity == Severity::kWarning;
+  };
+  std::erase_if(health.problems, is_accepted);
+  for (Problem& problem : health.problems) problem.text = WithCauseOrRemedy(problem);
+  health_ = std::move(health);
 }
 
 absl::Status Search::CheckReference(const RunRecord* reference) {
@@ -191,11 +176,11 @@ absl::Status Search::CheckReference(const RunRecord* reference) {
     return absl::CancelledError("interrupted");
   }
   attempt_ = reference;
-  SetHealth(reference->health);
+  SetHealth(HealthOf(*reference));
   if (reference->end != RunRecord::End::kConverged) return RunError(*reference);
   RETURN_IF_ERROR(CheckControllerWrote(*reference));
   if (absl::Status status = CheckInputs(*reference, snapshots_); !status.ok()) {
-    health_.Clear();  // Invalid input takes precedence.
+    health_ = {};  // Invalid input takes precedence.
     return status;
   }
   return CheckNoInvalidWrites(*reference, snapshots_);
@@ -233,16 +218,7 @@ absl::Status Search::Begin() {
     if (baseline->end != RunRecord::End::kConverged) return RunError(*baseline);
     cluster_fault_effects_ =
         CompareStates(snapshots_.Get(baseline->snapshot), snapshots_.Get(reference->snapshot));
-    // A cluster fault may rightly leave a resource unready.
-    protocol::Health health = reference->health;
-    health.clear_problems();
-    for (const RunRecord* run : {reference, baseline}) {
-      for (const protocol::Problem& problem : run->health.problems()) {
-        if ((problem.kind() >= protocol::Problem::UNREADY) == (run == baseline))
-          *health.add_problems() = problem;
-      }
-    }
-    SetHealth(health);
+    SetHealth(HealthWithClusterFaults(*reference, *baseline));
   }
   AddOpaqueFiles(*reference, Rules(RulesOf(campaign())), snapshots_, reference_rules_, health_);
   RETURN_IF_ERROR(CheckHealth(health_));

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "try/oracles/health.h"
 #include "try/oracles/oracle.h"
 #include "try/search/cause.h"
 #include "try/search/horizon.h"
@@ -87,8 +88,8 @@ class Search {
   std::string Progress() const;
 
   // The reference run's health, also after Begin has failed because of the controller.
-  const protocol::Health& health() const { return health_; }
-  bool is_inconclusive() const { return !health_.problems().empty(); }
+  const Health& health() const { return health_; }
+  bool is_inconclusive() const { return !health_.problems.empty(); }
   // The indexes of the rules that accept problems of the reference run.
   const std::set<size_t>& reference_rules() const { return reference_rules_; }
   // The latest run without faults, even if it has failed; null if there is none.
@@ -137,7 +138,7 @@ class Search {
   std::string Select(const Plan& plan);
   void Enqueue(PlannedRun run, std::vector<uint32_t> position);
   std::optional<History> RunUntilFired(const Pending& next);
-  void SetHealth(protocol::Health health);
+  void SetHealth(Health health);
   RunResult ResultOf(const History& history);
   bool Check(const History& history, const std::vector<uint32_t>& position);
   void LookBeyondHorizon();
@@ -163,7 +164,7 @@ class Search {
   std::vector<Cause> causes_;
   Differences cluster_fault_effects_;
   std::optional<LateWrite> late_write_;
-  protocol::Health health_;
+  Health health_;
   std::set<size_t> reference_rules_;
 };
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
+#include "try/oracles/readiness.h"
 
 namespace try_ {
 namespace {
@@ -42,7 +43,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.end = EndOf(ended.reason());
   record.code = ended.code();
   record.detail = ended.detail();
-  record.health = ended.health();
+  record.observations = ended.observations();
   record.ms = ended.ms();
   record.log = ended.log();
   if (!ended.snapshot().empty()) record.snapshot = ended.snapshot();
@@ -335,6 +336,10 @@ void WorkerPool::Handle(Worker& worker, const protocol::Response& response) {
   } else if (response.has_converged()) {
     record.converged.push_back(response.converged());
     record.snapshot = response.converged().snapshot();
+  } else if (response.has_question()) {
+    protocol::Request request;
+    request.mutable_answer()->set_has_work_left(HasWorkLeft(response.question().views()));
+    worker.sandbox->Send(request);
   } else if (response.has_ended()) {
     RecordEnd(response.ended(), record);
     Finish(worker);

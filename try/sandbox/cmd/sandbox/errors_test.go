@@ -110,34 +110,46 @@ func TestExitCodeShowsAFatalSignal(t *testing.T) {
 	}
 }
 
-func TestHealthShowsWorkThatCannotBeDone(t *testing.T) {
+func TestObservationsShowWorkThatCannotBeDone(t *testing.T) {
 	c := given(t)
 	get := func(query string) []string {
 		return []string{"bash", "-c", strings.Replace(hello, "/api/v1/namespaces/default", "/apis/absent.dev/v1/things"+query, 1) + "sleep infinity"}
 	}
 	for _, test := range []struct {
 		command []string
-		want    string
+		want    []string
 	}{
-		{[]string{"follow"}, ""},
-		{[]string{"podless"}, "statefulset controller cannot create Pod"},
-		{get(""), ""},
-		{get("?watch=true"), "things of absent.dev/v1"},
-		{get("?resourceVersion=0"), "things of absent.dev/v1"},
-		{[]string{"bash", "-c", "echo 'panic: early'; seq 9000; " + hello + "sleep infinity"}, "panic: early"},
+		{[]string{"follow"}, nil},
+		{[]string{"podless"}, []string{"statefulset controller create Pod"}},
+		{get(""), []string{"things absent.dev/v1, 1 streaks of plain lists"}},
+		{get("?watch=true"), []string{"things absent.dev/v1, 0 streaks of plain lists"}},
+		{get("?resourceVersion=0"), []string{"things absent.dev/v1, 0 streaks of plain lists"}},
+		{[]string{"bash", "-c", "echo 'panic: early'; seq 9000; " + hello + "sleep infinity"}, []string{"panic: early"}},
 	} {
-		got := strings.Join(problems(c.run(t, c.start, nil, test.command...).ended, protocol.Problem_ERROR), "\n")
-		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+		if got := failuresIn(c.run(t, c.start, nil, test.command...).ended.GetObservations()); !slices.Equal(got, test.want) {
 			t.Errorf("%q: got %q, want %q", test.command, got, test.want)
 		}
 	}
 }
 
-func problems(ended *protocol.Ended, kinds ...protocol.Problem_Kind) (texts []string) {
-	for _, problem := range ended.GetHealth().GetProblems() {
-		if slices.Contains(kinds, problem.Kind) {
-			texts = append(texts, problem.Text)
+// failuresIn returns the panics, the unserved APIs and the blocked write.
+func failuresIn(observed *protocol.Observations) []string {
+	all := observed.GetPanics()
+	for _, api := range observed.GetUnservedApis() {
+		all = append(all, fmt.Sprintf("%s %s, %d streaks of plain lists", api.Resource, api.GroupVersion, len(api.PlainLists)))
+	}
+	if w := observed.GetBlockedWrite(); w != nil {
+		all = append(all, w.Actor+" "+w.Verb+" "+w.Kind)
+	}
+	return all
+}
+
+// unmetIn returns the expectations that did not hold in any view.
+func unmetIn(ended *protocol.Ended) (unmet []string) {
+	for _, view := range ended.GetObservations().GetViews() {
+		for _, result := range view.Unmet {
+			unmet = append(unmet, result.Invariant)
 		}
 	}
-	return texts
+	return unmet
 }

@@ -190,7 +190,7 @@ func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 	}
 	s := c.run(t, c.start, nil, "sleep", "infinity")
 	expect(t, writes(s), []string{"create Secret 201", "update ConfigMap 200"})
-	expect(t, problems(s.ended, protocol.Problem_UNREADY, protocol.Problem_UNMET), []string{"expect '" + isPatched + "' does not hold"})
+	expect(t, unmetIn(s.ended), []string{isPatched})
 	// A restart, and steps while the controller is down, wait just as long.
 	for _, run := range []*transcript{s, c.run(t, s.converged[1].Snapshot, nil, "sleep", "infinity"),
 		c.run(t, c.start, &protocol.Fault{Kind: protocol.Fault_EARLY_STEP, Steps: 2}, "sleep", "infinity")} {

@@ -58,6 +58,7 @@ type client struct {
 	start   string // ID of the initial snapshot
 
 	// For the following runs.
+	hasWorkLeft   bool // the answer to each question
 	seed          uint64
 	longestWaitMs int64
 }
@@ -125,6 +126,8 @@ func (c *client) receive(t *testing.T, s *transcript, until ...string) string {
 			name, s.writes = "write", append(s.writes, r.Write)
 		case *protocol.Response_Converged:
 			name, s.converged = "converged", append(s.converged, r.Converged)
+		case *protocol.Response_Question:
+			c.send(t, &protocol.Answer{HasWorkLeft: c.hasWorkLeft})
 		case *protocol.Response_Ended:
 			name, s.ended = "ended", r.Ended
 		case *protocol.Response_Opened:

@@ -40,6 +40,9 @@ func (s script) finalize(finalizers string) {
 	s.apply(configMaps+"task", "{apiVersion: v1, kind: ConfigMap, metadata: {name: task, finalizers: [%s]}}", finalizers)
 }
 
+// countsMax is enough for a counter to pass for periodic for more than a horizon.
+const countsMax = 70
+
 var scripts = map[string]func(script){
 	"late": func(s script) {
 		time.Sleep(20 * time.Minute)
@@ -50,6 +53,12 @@ var scripts = map[string]func(script){
 	"heartbeat": func(s script) {
 		for ; ; time.Sleep(time.Second) {
 			s.set("a", time.Now().Format(time.RFC3339))
+		}
+	},
+	"counts": func(s script) {
+		for n := range countsMax {
+			s.set("a", n)
+			time.Sleep(time.Minute)
 		}
 	},
 	"exits-once": func(s script) {
@@ -97,7 +106,7 @@ func timed(_ context.Context, _ *rest.Config, client clients.Interface) error {
 // finished checks that a run has completed the workload.
 func finished(t *testing.T, s *transcript) *transcript {
 	t.Helper()
-	if s.ended.GetReason() != protocol.Ended_FINISHED || len(problems(s.ended, protocol.Problem_UNREADY, protocol.Problem_UNMET)) > 0 {
+	if s.ended.GetReason() != protocol.Ended_FINISHED || s.ended.Observations.BlockedStep != nil || len(unmetIn(s.ended)) > 0 {
 		t.Fatalf("%v %v", s.ended, s.failed)
 	}
 	return s
@@ -120,6 +129,16 @@ func TestAHeartbeatConverges(t *testing.T) {
 	}
 	if len(s.writes) > 150 || s.writes[1].Periodic || !s.writes[5].Periodic {
 		t.Error(len(s.writes), s.writes[:6])
+	}
+}
+
+func TestACounterReachesItsLimitOnlyIfTheClientSeesWorkLeft(t *testing.T) {
+	c := given(t)
+	for _, c.hasWorkLeft = range []bool{true, false} {
+		first := finished(t, c.run(t, c.start, nil, "timed", "counts")).converged[0]
+		if hasReachedLimit := first.Writes == countsMax; hasReachedLimit != c.hasWorkLeft {
+			t.Errorf("with the answer %t: %v", c.hasWorkLeft, first)
+		}
 	}
 }
 
@@ -198,7 +217,7 @@ func TestRecreationWaitsForFinalizers(t *testing.T) {
 	defer c.close()
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{file}, Steps: []*protocol.Step{{Action: &protocol.Step_Delete{Delete: "ConfigMap/task"}}, {Action: &protocol.Step_Apply{Apply: file}}}}})
 	stuck := c.run(t, c.start, nil, "timed", "never-finalizes")
-	if len(stuck.converged) != 2 || !strings.Contains(fmt.Sprint(problems(stuck.ended, protocol.Problem_UNREADY, protocol.Problem_UNMET)), "still terminating") {
+	if len(stuck.converged) != 2 || !strings.Contains(stuck.ended.GetObservations().GetBlockedStep().GetError(), "still terminating") {
 		t.Fatal(stuck.converged, stuck.ended, stuck.failed)
 	}
 	s := finished(t, c.run(t, stuck.converged[0].Snapshot, parseFault(t, "kind: EARLY_STEP steps: 2"), "timed", "finalizes"))

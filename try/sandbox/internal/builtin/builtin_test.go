@@ -26,7 +26,7 @@ type fixture struct {
 	message  string
 	requests []string
 	events   []string
-	problem  string
+	blocked  *protocol.BlockedWrite
 }
 
 func (f *fixture) IsWatched(groupKind string) bool { return groupKind == "batch/Job" }
@@ -65,9 +65,9 @@ func newFixture(t *testing.T, controller string, objects ...*unstructured.Unstru
 			w.Changed = w.Verb == "delete"
 			f.events = append(f.events, w.Verb+" "+w.Kind)
 		},
-		SetError: func(reason string) { f.problem = reason },
-		Fail:     func(err error) { t.Error(err) },
-		IsOver:   func() bool { return len(f.requests) > 100 },
+		SetBlockedWrite: func(write *protocol.BlockedWrite) { f.blocked = write },
+		Fail:            func(err error) { t.Error(err) },
+		IsOver:          func() bool { return len(f.requests) > 100 },
 	})
 	return f
 }
@@ -87,11 +87,11 @@ func TestARejectedActionIsRetriedThreeTimesAndThenOnceForEachChange(t *testing.T
 	f := newFixture(t, "replicaset", replicaSet())
 	f.code, f.message = http.StatusForbidden, "over quota"
 	f.Drain()
-	if len(f.requests) != 1+retriesMax || f.Rejection("set") != "cannot create a Pod: over quota" {
-		t.Errorf("%d requests, %q", len(f.requests), f.Rejection("set"))
+	if len(f.requests) != 1+retriesMax {
+		t.Errorf("%d requests", len(f.requests))
 	}
-	if !strings.HasPrefix(f.problem, "the replicaset controller cannot create Pod shop/a-") {
-		t.Error(f.problem)
+	if w := f.blocked; w.GetKind() != "Pod" || w.Message != "over quota" || !slices.Equal(w.OwnerUids, []string{"set"}) {
+		t.Error(w)
 	}
 	f.Unblock()
 	f.Drain()
@@ -176,7 +176,7 @@ func TestThePodStubRunsOncePerActionAndItsEffectsBelongToThatWrite(t *testing.T)
 	if want := []string{"record external", "the stub", "observe external", "patch Pod"}; !slices.Equal(f.events, want) {
 		t.Error(f.events, f.requests)
 	}
-	if log, _ := f.store.Blob(f.state.Logs["pod"]); string(log) != "done" || !strings.Contains(f.problem, "has no effect") {
-		t.Errorf("%q, %q", log, f.problem)
+	if log, _ := f.store.Blob(f.state.Logs["pod"]); string(log) != "done" || !f.blocked.GetIsDiscarded() {
+		t.Errorf("%q, %v", log, f.blocked)
 	}
 }

@@ -1,18 +1,13 @@
 package builtin
 
 import (
-	"encoding/json"
-	"fmt"
 	"net/http"
-	"path"
 	"slices"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-
 	"stopgap.dev/sandbox/internal/apiserver"
 	"stopgap.dev/sandbox/internal/controllers"
+	"stopgap.dev/sandbox/internal/health"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/webhooks"
 )
@@ -36,10 +31,10 @@ type RunConfig struct {
 	External External
 	// Record completes a write, sets its Changed field and refreshes the Store.
 	Record func(*protocol.WriteRecord)
-	// SetError receives the reason why the last action failed, or "".
-	SetError func(reason string)
-	Fail     func(error) // ends the run
-	IsOver   func() bool
+	// SetBlockedWrite receives the last action if it has failed, or else nil.
+	SetBlockedWrite func(*protocol.BlockedWrite)
+	Fail            func(error) // ends the run
+	IsOver          func() bool
 }
 
 // Run is the state of the built-in controllers in one run.
@@ -47,9 +42,8 @@ type Run struct {
 	cluster *Cluster
 	config  RunConfig
 
-	isBlocked  bool                 // the next action keeps failing, and nothing has changed since
-	rejections map[types.UID]string // why it fails, by the owners of the object that it would create
-	outlook    outlook
+	isBlocked bool // the next action keeps failing, and nothing has changed since
+	outlook   outlook
 }
 
 // outlook is the result of IsPending. It holds for one version of the objects, until the deadline.
@@ -81,9 +75,6 @@ func (r *Run) DisableFaults() { r.config.State.ClusterFaults = slices.Clone(r.cl
 
 // Deadline returns the next timer as of the last IsPending or Step, or the zero time.
 func (r *Run) Deadline() time.Time { return r.outlook.deadline }
-
-// Rejection returns why an object of the given owner cannot be created, or "".
-func (r *Run) Rejection(owner types.UID) string { return r.rejections[owner] }
 
 // Unblock permits another attempt of a failing action. Call it after each relevant change.
 func (r *Run) Unblock() { r.isBlocked = false }
@@ -170,7 +161,7 @@ func (r *Run) step() *controllers.Act {
 	isAccepted := code < http.StatusBadRequest
 	if !isAccepted {
 		w.Message = apiserver.ErrorMessage(response)
-		r.reportRejected(act, w.Message)
+		r.config.SetBlockedWrite(health.RejectedWrite(act, w.Message))
 	} else if fault := c.faults.injecting; fault != "" {
 		r.config.State.ClusterFaults = append(r.config.State.ClusterFaults, fault)
 	}
@@ -183,7 +174,7 @@ func (r *Run) step() *controllers.Act {
 	r.config.Record(w)
 	isDiscarded := isAccepted && !act.HadEffect(c.config.Store.Objects())
 	if isDiscarded {
-		r.reportDiscarded(act)
+		r.config.SetBlockedWrite(health.DiscardedWrite(act))
 	}
 	hasFailed := !w.Changed || isDiscarded
 	// A webhook may deny a request because its own read has failed.
@@ -197,8 +188,7 @@ func (r *Run) next() *controllers.Act {
 	if r.isBlocked || r.config.IsOver() {
 		return nil
 	}
-	r.rejections = nil
-	r.config.SetError("")
+	r.config.SetBlockedWrite(nil)
 	if !r.IsPending() {
 		return nil
 	}
@@ -217,21 +207,4 @@ func recordOf(act *controllers.Act, code int) *protocol.WriteRecord {
 		By: protocol.WriteRecord_CLUSTER, Actor: act.Actor, Verb: act.Verb, Group: act.Resource.Group, Kind: act.Kind,
 		Namespace: act.Namespace, Name: act.Name, Subresource: act.Subresource, Code: int32(code),
 	}
-}
-
-func (r *Run) reportRejected(act *controllers.Act, message string) {
-	name := path.Join(act.Namespace, act.Name)
-	r.config.SetError(fmt.Sprintf("the %s cannot %s %s %s: %s", act.Actor, act.Verb, act.Kind, name, message))
-	var o metav1.PartialObjectMetadata
-	json.Unmarshal(act.Body, &o) // any other body has no owners
-	r.rejections = map[types.UID]string{}
-	for _, owner := range o.OwnerReferences {
-		r.rejections[owner.UID] = fmt.Sprintf("cannot %s a %s: %s", act.Verb, act.Kind, message)
-	}
-}
-
-func (r *Run) reportDiscarded(act *controllers.Act) {
-	r.config.SetError(fmt.Sprintf(
-		"the %s's request to %s %s %s has no effect, so the built-in controllers cannot proceed; the API server or a webhook discards the change",
-		act.Actor, act.Verb, act.Kind, path.Join(act.Namespace, act.Name, act.Subresource)))
 }

@@ -4,28 +4,41 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+
+	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// Obstacles returns a clause such as "cannot start: the Secret a does not exist" for each Pod that
-// is pending or has failed, and for each workload that cannot create one. A real cluster reports these in Events.
-func Obstacles(objects []*unstructured.Unstructured) map[types.UID]string {
-	w, all := newState(objects, Options{}), map[types.UID]string{}
+// Obstacles returns the obstacle of each Pod that cannot start or has failed, and of each workload
+// that cannot create a Pod.
+func Obstacles(objects []*unstructured.Unstructured) map[types.UID]*protocol.Obstacle {
+	w, all := newState(objects, Options{}), map[types.UID]*protocol.Obstacle{}
 	for _, o := range slices.Concat(w.kinds[replicaSetKind], w.kinds[statefulSetKind], w.kinds[daemonSetKind], w.kinds[jobKind]) {
 		if account := w.missingAccount(o.namespace, part(o.spec, "template", "spec")); account != "" {
-			all[types.UID(o.uid)] = fmt.Sprintf("cannot create a Pod: the ServiceAccount %s does not exist", account)
+			message := fmt.Sprintf("the ServiceAccount %s does not exist", account)
+			all[types.UID(o.uid)] = &protocol.Obstacle{Kind: protocol.Obstacle_POD_NOT_CREATED, Message: message}
 		}
 	}
 	for _, pod := range w.kinds[podKind] {
-		uid := types.UID(pod.uid)
-		if reason := cmp.Or(unboundClaim(w, pod), missingInput(w, pod)); reason != "" && phase(pod) == "Pending" {
-			all[uid] = "cannot start: " + reason
-		} else if end := part(firstStatus(pod), "state", "terminated"); phase(pod) == "Failed" {
-			all[uid] = strings.TrimSuffix(fmt.Sprintf("exited with code %d: %s", number(0, end, "exitCode"), text(end, "message")), ": ")
+		if obstacle := podObstacle(w, pod); obstacle != nil {
+			all[types.UID(pod.uid)] = obstacle
 		}
 	}
 	return all
+}
+
+// podObstacle returns nil if the Pod has none.
+func podObstacle(w *state, pod *object) *protocol.Obstacle {
+	switch phase(pod) {
+	case "Pending":
+		if message := cmp.Or(unboundClaim(w, pod), missingInput(w, pod)); message != "" {
+			return &protocol.Obstacle{Kind: protocol.Obstacle_POD_NOT_STARTED, Message: message}
+		}
+	case "Failed":
+		end := part(firstStatus(pod), "state", "terminated")
+		return &protocol.Obstacle{Kind: protocol.Obstacle_POD_FAILED, Message: text(end, "message"), ExitCode: int32(number(0, end, "exitCode"))}
+	}
+	return nil
 }

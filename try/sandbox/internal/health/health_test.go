@@ -6,114 +6,123 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/yaml"
 
+	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-func TestOnlyUnresolvedErrorsAreReported(t *testing.T) {
-	log := func(format string) func(*Errors) {
-		n := 0
-		return func(e *Errors) { n++; e.Logged(fmt.Sprintf(format, n)) }
+// expectMessage compares a message with one in text format.
+func expectMessage(t *testing.T, name string, got proto.Message, want string) {
+	t.Helper()
+	wanted := got.ProtoReflect().New().Interface()
+	if err := prototext.Unmarshal([]byte(want), wanted); err != nil {
+		t.Fatalf("%s: %v", name, err)
 	}
-	write := func(verb, kind string, code int32) func(*Errors) {
-		return func(e *Errors) { e.Wrote(&protocol.WriteRecord{Verb: verb, Kind: kind, Code: code}, code < 400) }
-	}
-	access := func(a Access) func(*Errors) { return func(e *Errors) { e.Accessed(a) } }
-	events := map[string]func(*Errors){
-		"panic": log("E0101 %d Observed a panic"), "error": log(`{"level":"error","id":"a%d"}`), "info": log("INFO %d no error, no panic"),
-		"conflict": log("%d\tERROR\tthe object has been modified"), "nokind": log("ERROR %d no matches for kind"),
-		"200": write("update", "Job", 200), "403": write("update", "Job", 403), "404": write("delete", "Job", 404), "409": write("create", "Pod", 409),
-		"badpod": write("create", "Pod", 422), "pod": write("create", "Pod", 201), "exit": (*Errors).Failed,
-		"probe": access(Access{}), "watch": access(Access{Needed: true}), "served": access(Access{Served: true}),
-		"resync": func(e *Errors) { e.Advance(time.Minute); e.Accessed(Access{}) }, "beat": (*Errors).Repeated,
-		"delete": func(e *Errors) { e.Wrote(&protocol.WriteRecord{By: protocol.WriteRecord_USER, Verb: "delete"}, true) },
-	}
-	for script, want := range map[string]string{
-		"panic 200":                         "panicked",
-		"info info info":                    "",
-		"error error":                       "",
-		"error error 200 error":             "keeps logging",
-		"error error error 200":             "",
-		"error error error delete 200":      "keeps logging",
-		"conflict conflict conflict":        "",
-		"403 403 403":                       "cannot update Job",
-		"403 403 403 200":                   "",
-		"404 404 404 409 409 409":           "",
-		"badpod 200":                        "cannot create Pod",
-		"badpod pod":                        "",
-		"probe probe probe 200 probe probe": "",
-		"probe probe probe probe probe":     "not served",
-		"watch 200":                         "not served",
-		"watch served":                      "",
-		"nokind":                            "",
-		"nokind exit":                       "not served",
-
-		"200 resync resync resync resync resync": "",
-		"resync resync resync resync resync":     "not served",
-		"200 probe probe probe probe probe":      "not served",
-		"error error error beat":                 "keeps logging",
-
-		"conflict conflict conflict conflict conflict":      "keeps logging",
-		"conflict conflict conflict beat conflict conflict": "",
-	} {
-		e := NewErrors()
-		for _, name := range strings.Fields(script) {
-			events[name](e)
-			e.Advance(100 * time.Millisecond)
-		}
-		if got := strings.Trim(fmt.Sprint(e.Problems()), "[]"); (got == "") != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("%s: got %q, want %q", script, got, want)
-		}
+	if !proto.Equal(got, wanted) {
+		t.Errorf("%s:\n got %v\nwant %v", name, got, wanted)
 	}
 }
 
-func TestTheCauseOfALongLineIsQuoted(t *testing.T) {
+// play executes the events that a script names, and returns the facts.
+func play(script string) *protocol.Observations {
+	e := NewErrors()
+	log := func(format string) func() {
+		return func() { e.Logged(fmt.Sprintf(format, e.now)) }
+	}
+	write := func(by protocol.WriteRecord_Writer, verb, kind string, code int32) func() {
+		return func() { e.Wrote(&protocol.WriteRecord{By: by, Verb: verb, Kind: kind, Code: code}, code < 400) }
+	}
+	access := func(version string, a Access) func() {
+		a.Resource = schema.GroupVersionResource{Group: "a.dev", Version: version, Resource: "things"}
+		return func() { e.Accessed(a) }
+	}
+	respond := func(code int, message string) func() {
+		return func() { e.Responded("get pods", code, fmt.Appendf(nil, `{"message": %q}`, message)) }
+	}
+	events := map[string]func(){
+		"tick":        func() { e.Advance(time.Nanosecond) },
+		"panic":       log("\x1b[31mpanic: at %d"),
+		"error":       log("ERROR %d"),
+		"conflict":    log("ERROR %d conflict"),
+		"no-watch":    log("%d if kind is a CRD, it should be installed"),
+		"own":         write(protocol.WriteRecord_CONTROLLER, "update", "Job", 200),
+		"failed":      write(protocol.WriteRecord_CONTROLLER, "create", "CustomResourceDefinition", 500),
+		"crd":         write(protocol.WriteRecord_CONTROLLER, "create", "CustomResourceDefinition", 201),
+		"apply":       write(protocol.WriteRecord_USER, "apply", "Job", 200),
+		"delete":      write(protocol.WriteRecord_USER, "delete", "Job", 200),
+		"periodic":    e.Repeated,
+		"list":        access("v1", Access{}),
+		"watch":       access("v1", Access{Needed: true}),
+		"served-beta": access("v1beta1", Access{Served: true}),
+		"denied":      respond(403, "cannot get resource"),
+		"quota":       respond(403, "exceeded quota"),
+		"invalid":     respond(422, "invalid"),
+		"allowed":     respond(200, ""),
+		"block":       func() { e.SetBlockedWrite(&protocol.BlockedWrite{Kind: "Pod"}) },
+		"unblock":     func() { e.SetBlockedWrite(nil) },
+	}
+	for name := range strings.FieldsSeq(script) {
+		events[name]()
+	}
+	return e.Observations()
+}
+
+func TestErrorsAreRecordedUntilTheyAreResolved(t *testing.T) {
+	const things = `resource: "things" group_version: "a.dev/v1"`
+	for script, want := range map[string]string{
+		"panic tick panic own": `panics: "panic: at 1"`,
+
+		"no-watch own failed": `failed_watch: "0 if kind is a CRD, it should be installed"`,
+		"no-watch crd":        ``,
+
+		"watch own":              `unserved_apis {` + things + `}`,
+		"list tick list":         `unserved_apis {` + things + ` plain_lists {count: 2 times_ns: [0, 1]}}`,
+		"watch list served-beta": ``,
+
+		"tick denied tick invalid tick quota": `refused_requests {request: "get pods" message: "cannot get resource" first_ns: 1 last_ns: 2}`,
+		"denied allowed quota":                ``,
+
+		"block":                `blocked_write {kind: "Pod"}`,
+		"block delete unblock": `blocked_write_at_deletion {kind: "Pod"}`,
+		"block unblock delete": ``,
+	} {
+		expectMessage(t, script, play(script), want)
+	}
+}
+
+func TestAChangeEndsAStreak(t *testing.T) {
+	for script, want := range map[string]string{
+		"error error tick failed error": `streaks {count: 3 times_ns: [0, 1]}`,
+		"error periodic error":          `streaks {count: 2 times_ns: 0}`,
+		"error delete":                  `streaks {count: 1 times_ns: 0 end: DELETION}`,
+		"error apply error":             `streaks {count: 1 times_ns: 0 end: CHANGE} streaks {count: 1 times_ns: 0}`,
+		"own error":                     `streaks {count: 1 times_ns: 0 controller_has_worked: true}`,
+		"conflict periodic":             `streaks {count: 1 times_ns: 0 end: CHANGE}`,
+	} {
+		expectMessage(t, script, &protocol.LoggedError{Streaks: play(script).LoggedErrors[0].Streaks}, want)
+	}
+}
+
+func TestTheFirstAndTheLastLineAreKept(t *testing.T) {
+	got := play("error tick error")
+	expectMessage(t, "first", got.LoggedErrors[0].First, `text: "ERROR 0"`)
+	expectMessage(t, "last", got.LastError, `text: "ERROR 1"`)
+}
+
+func TestTheCauseOfALongLineIsKept(t *testing.T) {
 	context := strings.Repeat("x", lineBytesMax)
-	for _, line := range []string{
+	for _, format := range []string{
 		`{"level":"error","object":"%s","error":"no \"db\"","stacktrace":"main"}`,
 		"ERROR\tReconciler error\t" + `{"object": "%s", "error": "no \"db\""}`,
 		`E0101 "Reconciler error" object="%s" err="no \"db\""`,
 	} {
-		e := NewErrors()
-		for range repeats {
-			e.Logged(fmt.Sprintf(line, context))
-		}
-		if text := e.Problems()[0].Text; !strings.Contains(text, `an error: no "db"; `) || strings.Contains(text, "\t") {
-			t.Errorf("%s: got %q", line, text)
-		}
-	}
-}
-
-// A script lists the conditions at each idle point. "-" marks a point that follows a deletion.
-func TestReadinessAcrossTheWorkload(t *testing.T) {
-	for script, isUnready := range map[string]bool{
-		"none": false, "Paused=False": false, "Ready=Unknown": true, "Failed=True": true, "Synced=False": true,
-		"Ready=True,Synced=False": false, "Ready=False,Complete=True": false,
-		"Ready=False Ready=True": false, "Ready=True Ready=False": true,
-		"Ready=False -gone": true, "Ready=True -Ready=False -gone": false,
-	} {
-		r := NewReadiness()
-		for _, point := range strings.Fields(script) {
-			point, afterDeletion := strings.CutPrefix(point, "-")
-			conditions := []any{}
-			for _, text := range strings.Split(point, ",") {
-				if kind, status, ok := strings.Cut(text, "="); ok {
-					conditions = append(conditions, map[string]any{"type": kind, "status": status})
-				}
-			}
-			objects := []*unstructured.Unstructured{{Object: map[string]any{
-				"apiVersion": "example.dev/v1", "kind": "App", "metadata": map[string]any{"name": "a", "namespace": "shop"},
-				"status": map[string]any{"conditions": conditions},
-			}}}
-			if point == "gone" {
-				objects = nil
-			}
-			r.Observe(objects, afterDeletion, noObstacle)
-		}
-		if _, unready := r.Report(); (len(unready) > 0) != isUnready {
-			t.Errorf("%s: %q", script, unready)
+		if got := parseErrorLine(fmt.Sprintf(format, context)); got.Cause != `no "db"` || len(got.Text) != lineBytesMax {
+			t.Errorf("%s: got %v", format, got)
 		}
 	}
 }
@@ -123,64 +132,54 @@ func TestTheFirstLogLevelDecides(t *testing.T) {
 		"ERRO[0000] no database": true, "3:04PM ERR no database": true, "CRITICAL:root:no database": true, "fail: Operator[0]": true,
 		`{"level":50}`: true, `{"levelname": "ERROR"}`: true, "ERROR cannot set level=info": true,
 		"INFO applied logLevel=error": false, `{"level":"info","severity":"error"}`: false, "I0101 no ERROR found": false,
+		"INFO no error, no panic": false,
 	} {
-		e := NewErrors()
-		for range repeats {
-			e.Logged(line)
-		}
-		if got := e.Problems(); (len(got) > 0) != want {
-			t.Errorf("%s: %q", line, got)
+		if got := NewErrors().Logged(line); got != want {
+			t.Errorf("%s: got %t", line, got)
 		}
 	}
 }
 
-// app returns one custom resource. The arguments are fields in JSON.
-func app(t *testing.T, metadata, status string) []*unstructured.Unstructured {
-	o := &unstructured.Unstructured{}
-	if err := o.UnmarshalJSON(fmt.Appendf(nil, `{"apiVersion":"example.dev/v1","kind":"App","metadata":{%s},"status":{%s}}`, metadata, status)); err != nil {
-		t.Fatal(err)
-	}
-	return []*unstructured.Unstructured{o}
-}
-
-func TestFailedPhasesAndOutdatedConditionsAreUnready(t *testing.T) {
-	const ready = `"conditions":[{"type":"Ready","status":"True","observedGeneration":%d}]`
-	for status, want := range map[string]bool{
-		`"phase":"Failed"`: true, `"phase":"Running"`: false,
-		fmt.Sprintf(ready, 0): false, fmt.Sprintf(ready, 1): true, fmt.Sprintf(ready, 2): false,
+func TestALineHasTheTopicOfTheAPIErrorThatItQuotes(t *testing.T) {
+	for line, want := range map[string]protocol.ErrorLine_Topic{
+		"NotFound: the server could not find the requested resource": protocol.ErrorLine_UNSERVED_API,
+		"the object has been modified":                               protocol.ErrorLine_CONFLICT,
+		`secrets "a" already exists`:                                 protocol.ErrorLine_EXISTENCE,
+		"connection refused":                                         protocol.ErrorLine_OTHER,
 	} {
-		if got := NewReadiness().Observe(app(t, `"generation":2`, status), false, noObstacle); got != want {
-			t.Errorf("%s: unready is %t", status, got)
+		if got := topicOf(line); got != want {
+			t.Errorf("%s: got %v", line, got)
 		}
 	}
 }
 
-func TestDeletionMustFinish(t *testing.T) {
-	terminating := app(t, `"deletionTimestamp":"2026-01-01T00:00:00Z"`, "")
-	r := NewReadiness()
-	for _, objects := range [][]*unstructured.Unstructured{terminating, nil} {
-		waits := r.Observe(objects, true, noObstacle)
-		if _, unready := r.Report(); len(unready) != len(objects) || waits != (objects != nil) {
-			t.Errorf("%d terminating: waits is %t, reasons are %q", len(objects), waits, unready)
+func TestViewsOfObjects(t *testing.T) {
+	const app = `apiVersion: example.dev/v1, kind: App`
+	for object, want := range map[string]string{
+		`apiVersion: v1, kind: Secret`:                                          ``,
+		`apiVersion: v1, kind: Secret, metadata: {ownerReferences: [{uid: o}]}`: `objects {kind: "Secret" owner_uids: "o"}`,
+
+		`apiVersion: v1, kind: Pod, metadata: {uid: p}, spec: {volumes: [{secret: {secretName: s}}]}, status: {phase: Pending}`: `objects {
+			uid: "p" kind: "Pod" phase: "Pending" obstacle {kind: POD_NOT_STARTED message: "the Secret s does not exist"}}`,
+
+		app + `, metadata: {uid: u, namespace: shop, name: a, generation: 2}`: `objects {
+			uid: "u" kind: "App" namespace: "shop" name: "a" generation: 2 is_custom: true}`,
+		app + `, metadata: {deletionTimestamp: "2026-01-01T00:00:00Z", finalizers: [f]}`: `objects {
+			kind: "App" is_custom: true is_terminating: true finalizers: "f"}`,
+		app + `, status: {phase: Up, conditions: [{type: Ready, status: true, reason: R, message: M, observedGeneration: 1}, {}, 1]}`: `objects {
+			kind: "App" is_custom: true phase: "Up" status: '{"phase":"Up"}'
+			conditions {type: "Ready" status: "true" reason: "R" message: "M" observed_generation: 1}}`,
+	} {
+		o := &unstructured.Unstructured{}
+		if err := yaml.Unmarshal([]byte("{"+object+"}"), o); err != nil {
+			t.Fatalf("%s: %v", object, err)
 		}
+		expectMessage(t, object, &protocol.ClusterView{Objects: ViewsOf([]*unstructured.Unstructured{o})}, want)
 	}
 }
 
-func TestOnlyALastingRefusalIsAProblem(t *testing.T) {
-	const denial = `{"message": "User \"u\" cannot update resource \"configmaps\""}`
-	for _, test := range []struct {
-		gap  time.Duration
-		code int
-		body string
-		want int
-	}{{time.Minute, 403, denial, 1}, {time.Minute, 422, "", 1}, {time.Second, 403, denial, 0}, {time.Minute, 403, "exceeded quota", 0}, {time.Minute, 200, "", 0}} {
-		e := NewErrors()
-		e.Responded("update configmaps", 403, []byte(denial))
-		e.Advance(test.gap)
-		if e.Responded("update configmaps", test.code, []byte(test.body)); len(e.Problems()) != test.want {
-			t.Errorf("%v: %v", test, e.Problems())
-		}
-	}
+func TestARejectedWriteNamesTheOwnersOfItsObject(t *testing.T) {
+	act := &controllers.Act{Kind: "Pod", Body: []byte(`{"metadata": {"ownerReferences": [{"uid": "o"}]}}`)}
+	expectMessage(t, "rejected", RejectedWrite(act, "no image"), `kind: "Pod" message: "no image" owner_uids: "o"`)
+	expectMessage(t, "discarded", DiscardedWrite(act), `kind: "Pod" is_discarded: true`)
 }
-
-func noObstacle(types.UID) string { return "" }

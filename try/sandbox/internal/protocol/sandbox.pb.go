@@ -5,6 +5,7 @@
 //
 //   open -> opened
 //   run  -> any number of write and converged, then ended; or with `record_at`, paused and recorded
+//           during a run, the client replies to each question with an answer
 //   control -> controlled
 //   pause -> paused; must be the last request
 //   interrupt -> nothing; the current run and all later ones end at once, as by their timeout
@@ -223,57 +224,158 @@ func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
 	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12, 0}
 }
 
-type Problem_Kind int32
+type Obstacle_Kind int32
 
 const (
-	Problem_ERROR Problem_Kind = 0 // A panic, a lasting error, an unserved API or a rejected Pod.
-	// A request that RBAC or validation has rejected for a minute, and that never succeeded.
-	Problem_REJECTION Problem_Kind = 1
-	Problem_UNREADY   Problem_Kind = 2 // A custom resource that is not ready, or still terminating.
-	Problem_UNMET     Problem_Kind = 3 // An expectation, a step or a comparison that the user asks for is impossible.
+	Obstacle_UNSPECIFIED     Obstacle_Kind = 0
+	Obstacle_POD_NOT_CREATED Obstacle_Kind = 1 // The object is a workload, such as a Job.
+	Obstacle_POD_NOT_STARTED Obstacle_Kind = 2
+	Obstacle_POD_FAILED      Obstacle_Kind = 3
 )
 
-// Enum value maps for Problem_Kind.
+// Enum value maps for Obstacle_Kind.
 var (
-	Problem_Kind_name = map[int32]string{
-		0: "ERROR",
-		1: "REJECTION",
-		2: "UNREADY",
-		3: "UNMET",
+	Obstacle_Kind_name = map[int32]string{
+		0: "UNSPECIFIED",
+		1: "POD_NOT_CREATED",
+		2: "POD_NOT_STARTED",
+		3: "POD_FAILED",
 	}
-	Problem_Kind_value = map[string]int32{
-		"ERROR":     0,
-		"REJECTION": 1,
-		"UNREADY":   2,
-		"UNMET":     3,
+	Obstacle_Kind_value = map[string]int32{
+		"UNSPECIFIED":     0,
+		"POD_NOT_CREATED": 1,
+		"POD_NOT_STARTED": 2,
+		"POD_FAILED":      3,
 	}
 )
 
-func (x Problem_Kind) Enum() *Problem_Kind {
-	p := new(Problem_Kind)
+func (x Obstacle_Kind) Enum() *Obstacle_Kind {
+	p := new(Obstacle_Kind)
 	*p = x
 	return p
 }
 
-func (x Problem_Kind) String() string {
+func (x Obstacle_Kind) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Problem_Kind) Descriptor() protoreflect.EnumDescriptor {
+func (Obstacle_Kind) Descriptor() protoreflect.EnumDescriptor {
 	return file_try_sandbox_sandbox_proto_enumTypes[2].Descriptor()
 }
 
-func (Problem_Kind) Type() protoreflect.EnumType {
+func (Obstacle_Kind) Type() protoreflect.EnumType {
 	return &file_try_sandbox_sandbox_proto_enumTypes[2]
 }
 
-func (x Problem_Kind) Number() protoreflect.EnumNumber {
+func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Problem_Kind.Descriptor instead.
-func (Problem_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 0}
+// Deprecated: Use Obstacle_Kind.Descriptor instead.
+func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21, 0}
+}
+
+// The API error that the line quotes. The first one that fits applies.
+type ErrorLine_Topic int32
+
+const (
+	ErrorLine_OTHER        ErrorLine_Topic = 0
+	ErrorLine_UNSERVED_API ErrorLine_Topic = 1
+	ErrorLine_CONFLICT     ErrorLine_Topic = 2
+	ErrorLine_EXISTENCE    ErrorLine_Topic = 3 // NotFound or AlreadyExists.
+)
+
+// Enum value maps for ErrorLine_Topic.
+var (
+	ErrorLine_Topic_name = map[int32]string{
+		0: "OTHER",
+		1: "UNSERVED_API",
+		2: "CONFLICT",
+		3: "EXISTENCE",
+	}
+	ErrorLine_Topic_value = map[string]int32{
+		"OTHER":        0,
+		"UNSERVED_API": 1,
+		"CONFLICT":     2,
+		"EXISTENCE":    3,
+	}
+)
+
+func (x ErrorLine_Topic) Enum() *ErrorLine_Topic {
+	p := new(ErrorLine_Topic)
+	*p = x
+	return p
+}
+
+func (x ErrorLine_Topic) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ErrorLine_Topic) Descriptor() protoreflect.EnumDescriptor {
+	return file_try_sandbox_sandbox_proto_enumTypes[3].Descriptor()
+}
+
+func (ErrorLine_Topic) Type() protoreflect.EnumType {
+	return &file_try_sandbox_sandbox_proto_enumTypes[3]
+}
+
+func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ErrorLine_Topic.Descriptor instead.
+func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22, 0}
+}
+
+type Streak_End int32
+
+const (
+	Streak_RUN_ENDED Streak_End = 0
+	Streak_CHANGE    Streak_End = 1
+	Streak_DELETION  Streak_End = 2 // The change is a deletion by the workload.
+)
+
+// Enum value maps for Streak_End.
+var (
+	Streak_End_name = map[int32]string{
+		0: "RUN_ENDED",
+		1: "CHANGE",
+		2: "DELETION",
+	}
+	Streak_End_value = map[string]int32{
+		"RUN_ENDED": 0,
+		"CHANGE":    1,
+		"DELETION":  2,
+	}
+)
+
+func (x Streak_End) Enum() *Streak_End {
+	p := new(Streak_End)
+	*p = x
+	return p
+}
+
+func (x Streak_End) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Streak_End) Descriptor() protoreflect.EnumDescriptor {
+	return file_try_sandbox_sandbox_proto_enumTypes[4].Descriptor()
+}
+
+func (Streak_End) Type() protoreflect.EnumType {
+	return &file_try_sandbox_sandbox_proto_enumTypes[4]
+}
+
+func (x Streak_End) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Streak_End.Descriptor instead.
+func (Streak_End) EnumDescriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
 }
 
 type Ended_Reason int32
@@ -315,11 +417,11 @@ func (x Ended_Reason) String() string {
 }
 
 func (Ended_Reason) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[3].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[5].Descriptor()
 }
 
 func (Ended_Reason) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[3]
+	return &file_try_sandbox_sandbox_proto_enumTypes[5]
 }
 
 func (x Ended_Reason) Number() protoreflect.EnumNumber {
@@ -328,7 +430,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type Failure_Source int32
@@ -367,11 +469,11 @@ func (x Failure_Source) String() string {
 }
 
 func (Failure_Source) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[4].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[6].Descriptor()
 }
 
 func (Failure_Source) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[4]
+	return &file_try_sandbox_sandbox_proto_enumTypes[6]
 }
 
 func (x Failure_Source) Number() protoreflect.EnumNumber {
@@ -380,7 +482,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
 }
 
 type Facts_Field_Type int32
@@ -416,11 +518,11 @@ func (x Facts_Field_Type) String() string {
 }
 
 func (Facts_Field_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_try_sandbox_sandbox_proto_enumTypes[5].Descriptor()
+	return file_try_sandbox_sandbox_proto_enumTypes[7].Descriptor()
 }
 
 func (Facts_Field_Type) Type() protoreflect.EnumType {
-	return &file_try_sandbox_sandbox_proto_enumTypes[5]
+	return &file_try_sandbox_sandbox_proto_enumTypes[7]
 }
 
 func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
@@ -429,7 +531,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0, 0}
 }
 
 type Request struct {
@@ -441,6 +543,7 @@ type Request struct {
 	//	*Request_Control
 	//	*Request_Pause
 	//	*Request_Interrupt
+	//	*Request_Answer
 	Request       isRequest_Request `protobuf_oneof:"request"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -528,6 +631,15 @@ func (x *Request) GetInterrupt() *InterruptRequest {
 	return nil
 }
 
+func (x *Request) GetAnswer() *Answer {
+	if x != nil {
+		if x, ok := x.Request.(*Request_Answer); ok {
+			return x.Answer
+		}
+	}
+	return nil
+}
+
 type isRequest_Request interface {
 	isRequest_Request()
 }
@@ -552,6 +664,10 @@ type Request_Interrupt struct {
 	Interrupt *InterruptRequest `protobuf:"bytes,3,opt,name=interrupt,proto3,oneof"`
 }
 
+type Request_Answer struct {
+	Answer *Answer `protobuf:"bytes,4,opt,name=answer,proto3,oneof"`
+}
+
 func (*Request_Open) isRequest_Request() {}
 
 func (*Request_Run) isRequest_Request() {}
@@ -561,6 +677,8 @@ func (*Request_Control) isRequest_Request() {}
 func (*Request_Pause) isRequest_Request() {}
 
 func (*Request_Interrupt) isRequest_Request() {}
+
+func (*Request_Answer) isRequest_Request() {}
 
 type InterruptRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -605,6 +723,7 @@ type Response struct {
 	//	*Response_Opened
 	//	*Response_Write
 	//	*Response_Converged
+	//	*Response_Question
 	//	*Response_Ended
 	//	*Response_Failed
 	//	*Response_Controlled
@@ -679,6 +798,15 @@ func (x *Response) GetConverged() *Converged {
 	return nil
 }
 
+func (x *Response) GetQuestion() *Question {
+	if x != nil {
+		if x, ok := x.Response.(*Response_Question); ok {
+			return x.Question
+		}
+	}
+	return nil
+}
+
 func (x *Response) GetEnded() *Ended {
 	if x != nil {
 		if x, ok := x.Response.(*Response_Ended); ok {
@@ -740,6 +868,10 @@ type Response_Converged struct {
 	Converged *Converged `protobuf:"bytes,3,opt,name=converged,proto3,oneof"`
 }
 
+type Response_Question struct {
+	Question *Question `protobuf:"bytes,4,opt,name=question,proto3,oneof"`
+}
+
 type Response_Ended struct {
 	Ended *Ended `protobuf:"bytes,5,opt,name=ended,proto3,oneof"`
 }
@@ -765,6 +897,8 @@ func (*Response_Opened) isResponse_Response() {}
 func (*Response_Write) isResponse_Response() {}
 
 func (*Response_Converged) isResponse_Response() {}
+
+func (*Response_Question) isResponse_Response() {}
 
 func (*Response_Ended) isResponse_Response() {}
 
@@ -2004,35 +2138,30 @@ func (x *PeriodicChange) GetPaths() []string {
 	return nil
 }
 
-// Evidence on whether the controller did its work in a run.
-type Health struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Conditions []string               `protobuf:"bytes,1,rep,name=conditions,proto3" json:"conditions,omitempty"` // A line for each last condition of a custom resource.
-	Problems   []*Problem             `protobuf:"bytes,2,rep,name=problems,proto3" json:"problems,omitempty"`
-	// A line with the status of each custom resource that has no condition for its readiness.
-	Unstated []string `protobuf:"bytes,3,rep,name=unstated,proto3" json:"unstated,omitempty"`
-	// The host names that did not resolve, and the ports of Pods and Services that refused a
-	// connection, such as "port 6379 of Pod default/cache-0". Sorted.
-	Unreachable   []string `protobuf:"bytes,4,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
-	Untouched     []string `protobuf:"bytes,5,rep,name=untouched,proto3" json:"untouched,omitempty"` // The sorted names of the custom resources without any status.
+// Asks whether the controller has work left. The system would have converged, but a field that
+// counts as periodic may be a counter that has yet to reach its limit. No virtual time passes until
+// the Answer arrives. One that arrives after the end of the run is ignored.
+type Question struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Views         []*ClusterView         `protobuf:"bytes,1,rep,name=views,proto3" json:"views,omitempty"` // As in Observations, up to now.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Health) Reset() {
-	*x = Health{}
+func (x *Question) Reset() {
+	*x = Question{}
 	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Health) String() string {
+func (x *Question) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Health) ProtoMessage() {}
+func (*Question) ProtoMessage() {}
 
-func (x *Health) ProtoReflect() protoreflect.Message {
+func (x *Question) ProtoReflect() protoreflect.Message {
 	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2044,72 +2173,234 @@ func (x *Health) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Health.ProtoReflect.Descriptor instead.
-func (*Health) Descriptor() ([]byte, []int) {
+// Deprecated: Use Question.ProtoReflect.Descriptor instead.
+func (*Question) Descriptor() ([]byte, []int) {
 	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *Health) GetConditions() []string {
+func (x *Question) GetViews() []*ClusterView {
 	if x != nil {
-		return x.Conditions
+		return x.Views
 	}
 	return nil
 }
 
-func (x *Health) GetProblems() []*Problem {
+type Answer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	HasWorkLeft   bool                   `protobuf:"varint,1,opt,name=has_work_left,json=hasWorkLeft,proto3" json:"has_work_left,omitempty"` // If set, the run goes on for another horizon.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Answer) Reset() {
+	*x = Answer{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Answer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Answer) ProtoMessage() {}
+
+func (x *Answer) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
-		return x.Problems
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Answer.ProtoReflect.Descriptor instead.
+func (*Answer) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Answer) GetHasWorkLeft() bool {
+	if x != nil {
+		return x.HasWorkLeft
+	}
+	return false
+}
+
+// The facts from which try/oracles/health.h decides whether the controller did its work in a run.
+// Lists are in a reproducible order.
+type Observations struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Oldest first. There is one each time that nothing relevant has changed for the horizon, so a
+	// workload step may have several.
+	Views []*ClusterView `protobuf:"bytes,1,rep,name=views,proto3" json:"views,omitempty"`
+	// The lines of the controller's output that report a panic; the last of those that differ only in
+	// times and IDs.
+	Panics       []string       `protobuf:"bytes,2,rep,name=panics,proto3" json:"panics,omitempty"`
+	LoggedErrors []*LoggedError `protobuf:"bytes,3,rep,name=logged_errors,json=loggedErrors,proto3" json:"logged_errors,omitempty"`
+	LastError    *ErrorLine     `protobuf:"bytes,4,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"` // The last line of all `logged_errors`.
+	// The last line in which controller-runtime reports a watch of a kind that is not served, unless
+	// the controller has written a CRD since.
+	FailedWatch     string            `protobuf:"bytes,5,opt,name=failed_watch,json=failedWatch,proto3" json:"failed_watch,omitempty"`
+	UnservedApis    []*UnservedApi    `protobuf:"bytes,6,rep,name=unserved_apis,json=unservedApis,proto3" json:"unserved_apis,omitempty"`
+	RefusedRequests []*RefusedRequest `protobuf:"bytes,7,rep,name=refused_requests,json=refusedRequests,proto3" json:"refused_requests,omitempty"`
+	BlockedWrite    *BlockedWrite     `protobuf:"bytes,8,opt,name=blocked_write,json=blockedWrite,proto3" json:"blocked_write,omitempty"` // At the end of the run.
+	// At the last of the workload's deletions during which there was one.
+	BlockedWriteAtDeletion *BlockedWrite `protobuf:"bytes,9,opt,name=blocked_write_at_deletion,json=blockedWriteAtDeletion,proto3" json:"blocked_write_at_deletion,omitempty"`
+	BlockedStep            *BlockedStep  `protobuf:"bytes,10,opt,name=blocked_step,json=blockedStep,proto3" json:"blocked_step,omitempty"` // Absent if the workload is complete.
+	// The host names that did not resolve, and the ports of Pods and Services that refused a
+	// connection, such as "port 6379 of Pod default/cache-0". Sorted.
+	Unreachable []string `protobuf:"bytes,11,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// Whether Campaign.app_stub has had a mutating call, but no file at any time in this run.
+	AppStubHasNoFiles bool `protobuf:"varint,12,opt,name=app_stub_has_no_files,json=appStubHasNoFiles,proto3" json:"app_stub_has_no_files,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *Observations) Reset() {
+	*x = Observations{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Observations) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Observations) ProtoMessage() {}
+
+func (x *Observations) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Observations.ProtoReflect.Descriptor instead.
+func (*Observations) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Observations) GetViews() []*ClusterView {
+	if x != nil {
+		return x.Views
 	}
 	return nil
 }
 
-func (x *Health) GetUnstated() []string {
+func (x *Observations) GetPanics() []string {
 	if x != nil {
-		return x.Unstated
+		return x.Panics
 	}
 	return nil
 }
 
-func (x *Health) GetUnreachable() []string {
+func (x *Observations) GetLoggedErrors() []*LoggedError {
+	if x != nil {
+		return x.LoggedErrors
+	}
+	return nil
+}
+
+func (x *Observations) GetLastError() *ErrorLine {
+	if x != nil {
+		return x.LastError
+	}
+	return nil
+}
+
+func (x *Observations) GetFailedWatch() string {
+	if x != nil {
+		return x.FailedWatch
+	}
+	return ""
+}
+
+func (x *Observations) GetUnservedApis() []*UnservedApi {
+	if x != nil {
+		return x.UnservedApis
+	}
+	return nil
+}
+
+func (x *Observations) GetRefusedRequests() []*RefusedRequest {
+	if x != nil {
+		return x.RefusedRequests
+	}
+	return nil
+}
+
+func (x *Observations) GetBlockedWrite() *BlockedWrite {
+	if x != nil {
+		return x.BlockedWrite
+	}
+	return nil
+}
+
+func (x *Observations) GetBlockedWriteAtDeletion() *BlockedWrite {
+	if x != nil {
+		return x.BlockedWriteAtDeletion
+	}
+	return nil
+}
+
+func (x *Observations) GetBlockedStep() *BlockedStep {
+	if x != nil {
+		return x.BlockedStep
+	}
+	return nil
+}
+
+func (x *Observations) GetUnreachable() []string {
 	if x != nil {
 		return x.Unreachable
 	}
 	return nil
 }
 
-func (x *Health) GetUntouched() []string {
+func (x *Observations) GetAppStubHasNoFiles() bool {
 	if x != nil {
-		return x.Untouched
+		return x.AppStubHasNoFiles
 	}
-	return nil
+	return false
 }
 
-type Problem struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Kind  Problem_Kind           `protobuf:"varint,1,opt,name=kind,proto3,enum=try_.protocol.Problem_Kind" json:"kind,omitempty"`
-	// For UNREADY, "KIND NAMESPACE/NAME". For REJECTION, "VERB RESOURCE[/SUBRESOURCE]".
-	Subject       string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
-	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`   // One line for the user.
-	Cause         string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"` // For UNREADY, the chain of owners down to an object that is stuck, if any.
+// The cluster at a time when it is idle.
+type ClusterView struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Step            int32                  `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`                                              // Workload steps applied so far.
+	FollowsDeletion bool                   `protobuf:"varint,2,opt,name=follows_deletion,json=followsDeletion,proto3" json:"follows_deletion,omitempty"` // Whether the last of them deletes an object.
+	// The custom resources, and all objects that have an owner, a condition or an obstacle.
+	Objects       []*ObjectView      `protobuf:"bytes,3,rep,name=objects,proto3" json:"objects,omitempty"`
+	Unmet         []*InvariantResult `protobuf:"bytes,4,rep,name=unmet,proto3" json:"unmet,omitempty"` // The expectations for this step that do not hold.
+	BlockedWrite  *BlockedWrite      `protobuf:"bytes,5,opt,name=blocked_write,json=blockedWrite,proto3" json:"blocked_write,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Problem) Reset() {
-	*x = Problem{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+func (x *ClusterView) Reset() {
+	*x = ClusterView{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Problem) String() string {
+func (x *ClusterView) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Problem) ProtoMessage() {}
+func (*ClusterView) ProtoMessage() {}
 
-func (x *Problem) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+func (x *ClusterView) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,52 +2411,816 @@ func (x *Problem) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Problem.ProtoReflect.Descriptor instead.
-func (*Problem) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+// Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
+func (*ClusterView) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *Problem) GetKind() Problem_Kind {
+func (x *ClusterView) GetStep() int32 {
 	if x != nil {
-		return x.Kind
+		return x.Step
 	}
-	return Problem_ERROR
+	return 0
 }
 
-func (x *Problem) GetSubject() string {
+func (x *ClusterView) GetFollowsDeletion() bool {
 	if x != nil {
-		return x.Subject
+		return x.FollowsDeletion
+	}
+	return false
+}
+
+func (x *ClusterView) GetObjects() []*ObjectView {
+	if x != nil {
+		return x.Objects
+	}
+	return nil
+}
+
+func (x *ClusterView) GetUnmet() []*InvariantResult {
+	if x != nil {
+		return x.Unmet
+	}
+	return nil
+}
+
+func (x *ClusterView) GetBlockedWrite() *BlockedWrite {
+	if x != nil {
+		return x.BlockedWrite
+	}
+	return nil
+}
+
+type ObjectView struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Uid           string                 `protobuf:"bytes,1,opt,name=uid,proto3" json:"uid,omitempty"`
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	Namespace     string                 `protobuf:"bytes,3,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	IsCustom      bool                   `protobuf:"varint,5,opt,name=is_custom,json=isCustom,proto3" json:"is_custom,omitempty"` // Whether its API group is not one of Kubernetes' own.
+	OwnerUids     []string               `protobuf:"bytes,6,rep,name=owner_uids,json=ownerUids,proto3" json:"owner_uids,omitempty"`
+	Generation    int64                  `protobuf:"varint,7,opt,name=generation,proto3" json:"generation,omitempty"`
+	IsTerminating bool                   `protobuf:"varint,8,opt,name=is_terminating,json=isTerminating,proto3" json:"is_terminating,omitempty"`
+	Finalizers    []string               `protobuf:"bytes,9,rep,name=finalizers,proto3" json:"finalizers,omitempty"`
+	Conditions    []*Condition           `protobuf:"bytes,10,rep,name=conditions,proto3" json:"conditions,omitempty"` // The items of status.conditions that have a type.
+	Phase         string                 `protobuf:"bytes,11,opt,name=phase,proto3" json:"phase,omitempty"`           // status.phase.
+	// Of a custom resource: its status without the conditions, in JSON. Empty if it has no status.
+	Status        string    `protobuf:"bytes,12,opt,name=status,proto3" json:"status,omitempty"`
+	Obstacle      *Obstacle `protobuf:"bytes,13,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObjectView) Reset() {
+	*x = ObjectView{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObjectView) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObjectView) ProtoMessage() {}
+
+func (x *ObjectView) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
+func (*ObjectView) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ObjectView) GetUid() string {
+	if x != nil {
+		return x.Uid
 	}
 	return ""
 }
 
-func (x *Problem) GetText() string {
+func (x *ObjectView) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ObjectView) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *ObjectView) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ObjectView) GetIsCustom() bool {
+	if x != nil {
+		return x.IsCustom
+	}
+	return false
+}
+
+func (x *ObjectView) GetOwnerUids() []string {
+	if x != nil {
+		return x.OwnerUids
+	}
+	return nil
+}
+
+func (x *ObjectView) GetGeneration() int64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *ObjectView) GetIsTerminating() bool {
+	if x != nil {
+		return x.IsTerminating
+	}
+	return false
+}
+
+func (x *ObjectView) GetFinalizers() []string {
+	if x != nil {
+		return x.Finalizers
+	}
+	return nil
+}
+
+func (x *ObjectView) GetConditions() []*Condition {
+	if x != nil {
+		return x.Conditions
+	}
+	return nil
+}
+
+func (x *ObjectView) GetPhase() string {
+	if x != nil {
+		return x.Phase
+	}
+	return ""
+}
+
+func (x *ObjectView) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *ObjectView) GetObstacle() *Obstacle {
+	if x != nil {
+		return x.Obstacle
+	}
+	return nil
+}
+
+// A field of the condition that is not a string is converted to one.
+type Condition struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Type               string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	Status             string                 `protobuf:"bytes,2,opt,name=status,proto3" json:"status,omitempty"`
+	Reason             string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Message            string                 `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	ObservedGeneration int64                  `protobuf:"varint,5,opt,name=observed_generation,json=observedGeneration,proto3" json:"observed_generation,omitempty"` // 0 if it has none.
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *Condition) Reset() {
+	*x = Condition{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Condition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Condition) ProtoMessage() {}
+
+func (x *Condition) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Condition.ProtoReflect.Descriptor instead.
+func (*Condition) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *Condition) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *Condition) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *Condition) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Condition) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *Condition) GetObservedGeneration() int64 {
+	if x != nil {
+		return x.ObservedGeneration
+	}
+	return 0
+}
+
+// Why a built-in object does not proceed. A real cluster reports this in an Event.
+type Obstacle struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          Obstacle_Kind          `protobuf:"varint,1,opt,name=kind,proto3,enum=try_.protocol.Obstacle_Kind" json:"kind,omitempty"`
+	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`                    // Such as "the Secret a does not exist", or the termination message.
+	ExitCode      int32                  `protobuf:"varint,3,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"` // For POD_FAILED.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Obstacle) Reset() {
+	*x = Obstacle{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Obstacle) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Obstacle) ProtoMessage() {}
+
+func (x *Obstacle) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
+func (*Obstacle) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *Obstacle) GetKind() Obstacle_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return Obstacle_UNSPECIFIED
+}
+
+func (x *Obstacle) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *Obstacle) GetExitCode() int32 {
+	if x != nil {
+		return x.ExitCode
+	}
+	return 0
+}
+
+// A line of the controller's output at the level of an error. Its texts end after 1000 bytes.
+type ErrorLine struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Cause         string                 `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"` // The value of the field "err" or "error" of a structured line.
+	Topic         ErrorLine_Topic        `protobuf:"varint,3,opt,name=topic,proto3,enum=try_.protocol.ErrorLine_Topic" json:"topic,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ErrorLine) Reset() {
+	*x = ErrorLine{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ErrorLine) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ErrorLine) ProtoMessage() {}
+
+func (x *ErrorLine) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
+func (*ErrorLine) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ErrorLine) GetText() string {
 	if x != nil {
 		return x.Text
 	}
 	return ""
 }
 
-func (x *Problem) GetCause() string {
+func (x *ErrorLine) GetCause() string {
 	if x != nil {
 		return x.Cause
 	}
 	return ""
 }
 
+func (x *ErrorLine) GetTopic() ErrorLine_Topic {
+	if x != nil {
+		return x.Topic
+	}
+	return ErrorLine_OTHER
+}
+
+// The lines that differ from `first` only in times and IDs.
+type LoggedError struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	First         *ErrorLine             `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	Streaks       []*Streak              `protobuf:"bytes,2,rep,name=streaks,proto3" json:"streaks,omitempty"` // Oldest first.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoggedError) Reset() {
+	*x = LoggedError{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoggedError) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoggedError) ProtoMessage() {}
+
+func (x *LoggedError) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
+func (*LoggedError) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *LoggedError) GetFirst() *ErrorLine {
+	if x != nil {
+		return x.First
+	}
+	return nil
+}
+
+func (x *LoggedError) GetStreaks() []*Streak {
+	if x != nil {
+		return x.Streaks
+	}
+	return nil
+}
+
+// The occurrences of an error between two relevant changes in the cluster. A streak of conflicts
+// also ends with a periodic change.
+type Streak struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	Count               uint32                 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`                           // At least 1.
+	TimesNs             []int64                `protobuf:"varint,2,rep,packed,name=times_ns,json=timesNs,proto3" json:"times_ns,omitempty"` // The distinct times since the start of the run, in order.
+	End                 Streak_End             `protobuf:"varint,3,opt,name=end,proto3,enum=try_.protocol.Streak_End" json:"end,omitempty"`
+	ControllerHasWorked bool                   `protobuf:"varint,4,opt,name=controller_has_worked,json=controllerHasWorked,proto3" json:"controller_has_worked,omitempty"` // Whether it had made any relevant change by the end.
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *Streak) Reset() {
+	*x = Streak{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Streak) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Streak) ProtoMessage() {}
+
+func (x *Streak) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Streak.ProtoReflect.Descriptor instead.
+func (*Streak) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *Streak) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *Streak) GetTimesNs() []int64 {
+	if x != nil {
+		return x.TimesNs
+	}
+	return nil
+}
+
+func (x *Streak) GetEnd() Streak_End {
+	if x != nil {
+		return x.End
+	}
+	return Streak_RUN_ENDED
+}
+
+func (x *Streak) GetControllerHasWorked() bool {
+	if x != nil {
+		return x.ControllerHasWorked
+	}
+	return false
+}
+
+// A resource that was not served when the controller last asked for any version of it.
+type UnservedApi struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Resource     string                 `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`                             // "things".
+	GroupVersion string                 `protobuf:"bytes,2,opt,name=group_version,json=groupVersion,proto3" json:"group_version,omitempty"` // "example.dev/v1".
+	// Its lists other than an informer's. If there are none, the request was an informer's list, a
+	// watch or a write.
+	PlainLists    []*Streak `protobuf:"bytes,3,rep,name=plain_lists,json=plainLists,proto3" json:"plain_lists,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnservedApi) Reset() {
+	*x = UnservedApi{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnservedApi) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnservedApi) ProtoMessage() {}
+
+func (x *UnservedApi) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
+func (*UnservedApi) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *UnservedApi) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
+func (x *UnservedApi) GetGroupVersion() string {
+	if x != nil {
+		return x.GroupVersion
+	}
+	return ""
+}
+
+func (x *UnservedApi) GetPlainLists() []*Streak {
+	if x != nil {
+		return x.PlainLists
+	}
+	return nil
+}
+
+// Requests that RBAC or validation has rejected, with no success since the first of them.
+type RefusedRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Request       string                 `protobuf:"bytes,1,opt,name=request,proto3" json:"request,omitempty"`                 // "VERB RESOURCE[/SUBRESOURCE]".
+	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`                 // The API server's first error message.
+	FirstNs       int64                  `protobuf:"varint,3,opt,name=first_ns,json=firstNs,proto3" json:"first_ns,omitempty"` // Since the start of the run.
+	LastNs        int64                  `protobuf:"varint,4,opt,name=last_ns,json=lastNs,proto3" json:"last_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RefusedRequest) Reset() {
+	*x = RefusedRequest{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RefusedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RefusedRequest) ProtoMessage() {}
+
+func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
+func (*RefusedRequest) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *RefusedRequest) GetRequest() string {
+	if x != nil {
+		return x.Request
+	}
+	return ""
+}
+
+func (x *RefusedRequest) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *RefusedRequest) GetFirstNs() int64 {
+	if x != nil {
+		return x.FirstNs
+	}
+	return 0
+}
+
+func (x *RefusedRequest) GetLastNs() int64 {
+	if x != nil {
+		return x.LastNs
+	}
+	return 0
+}
+
+// The next write of the built-in controllers, whose last attempt has failed.
+type BlockedWrite struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Actor         string                 `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"` // These are as in WriteRecord.
+	Verb          string                 `protobuf:"bytes,2,opt,name=verb,proto3" json:"verb,omitempty"`
+	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	Namespace     string                 `protobuf:"bytes,4,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name          string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
+	Subresource   string                 `protobuf:"bytes,6,opt,name=subresource,proto3" json:"subresource,omitempty"`
+	IsDiscarded   bool                   `protobuf:"varint,7,opt,name=is_discarded,json=isDiscarded,proto3" json:"is_discarded,omitempty"` // It succeeded but had no effect. Otherwise it was rejected.
+	Message       string                 `protobuf:"bytes,8,opt,name=message,proto3" json:"message,omitempty"`                             // The API server's error message.
+	OwnerUids     []string               `protobuf:"bytes,9,rep,name=owner_uids,json=ownerUids,proto3" json:"owner_uids,omitempty"`        // Of the object that was rejected.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockedWrite) Reset() {
+	*x = BlockedWrite{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockedWrite) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockedWrite) ProtoMessage() {}
+
+func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
+func (*BlockedWrite) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *BlockedWrite) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *BlockedWrite) GetVerb() string {
+	if x != nil {
+		return x.Verb
+	}
+	return ""
+}
+
+func (x *BlockedWrite) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *BlockedWrite) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *BlockedWrite) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *BlockedWrite) GetSubresource() string {
+	if x != nil {
+		return x.Subresource
+	}
+	return ""
+}
+
+func (x *BlockedWrite) GetIsDiscarded() bool {
+	if x != nil {
+		return x.IsDiscarded
+	}
+	return false
+}
+
+func (x *BlockedWrite) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *BlockedWrite) GetOwnerUids() []string {
+	if x != nil {
+		return x.OwnerUids
+	}
+	return nil
+}
+
+// The first workload step that was not applied.
+type BlockedStep struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        int32                  `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // From 1.
+	Error         string                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`    // Of the last attempt to apply it; empty if there was none.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockedStep) Reset() {
+	*x = BlockedStep{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockedStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockedStep) ProtoMessage() {}
+
+func (x *BlockedStep) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
+func (*BlockedStep) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *BlockedStep) GetNumber() int32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *BlockedStep) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 // The run is over and its processes are gone.
 type Ended struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Reason     Ended_Reason           `protobuf:"varint,1,opt,name=reason,proto3,enum=try_.protocol.Ended_Reason" json:"reason,omitempty"`
-	Code       int32                  `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"` // The exit code, or 128 plus the signal number.
-	Snapshot   string                 `protobuf:"bytes,3,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Ms         int64                  `protobuf:"varint,4,opt,name=ms,proto3" json:"ms,omitempty"`        // Duration of the run.
-	Output     []string               `protobuf:"bytes,5,rep,name=output,proto3" json:"output,omitempty"` // The controller's last lines of output.
-	Detail     string                 `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"` // After EXITED or TIMEOUT, what else was observed.
-	Health     *Health                `protobuf:"bytes,7,opt,name=health,proto3" json:"health,omitempty"`
-	Watched    []string               `protobuf:"bytes,8,rep,name=watched,proto3" json:"watched,omitempty"`                          // Kinds watched during this run, as in Fault.group_kind.
-	FaultFired bool                   `protobuf:"varint,9,opt,name=fault_fired,json=faultFired,proto3" json:"fault_fired,omitempty"` // Whether the requested fault was injected.
-	Restarts   uint32                 `protobuf:"varint,10,opt,name=restarts,proto3" json:"restarts,omitempty"`                      // How often the controller exited and was restarted.
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Reason       Ended_Reason           `protobuf:"varint,1,opt,name=reason,proto3,enum=try_.protocol.Ended_Reason" json:"reason,omitempty"`
+	Code         int32                  `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"` // The exit code, or 128 plus the signal number.
+	Snapshot     string                 `protobuf:"bytes,3,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Ms           int64                  `protobuf:"varint,4,opt,name=ms,proto3" json:"ms,omitempty"`        // Duration of the run.
+	Output       []string               `protobuf:"bytes,5,rep,name=output,proto3" json:"output,omitempty"` // The controller's last lines of output.
+	Detail       string                 `protobuf:"bytes,6,opt,name=detail,proto3" json:"detail,omitempty"` // After EXITED or TIMEOUT, what else was observed.
+	Observations *Observations          `protobuf:"bytes,7,opt,name=observations,proto3" json:"observations,omitempty"`
+	Watched      []string               `protobuf:"bytes,8,rep,name=watched,proto3" json:"watched,omitempty"`                          // Kinds watched during this run, as in Fault.group_kind.
+	FaultFired   bool                   `protobuf:"varint,9,opt,name=fault_fired,json=faultFired,proto3" json:"fault_fired,omitempty"` // Whether the requested fault was injected.
+	Restarts     uint32                 `protobuf:"varint,10,opt,name=restarts,proto3" json:"restarts,omitempty"`                      // How often the controller exited and was restarted.
 	// Kinds that the controller read with a request that permits a stale response.
 	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
 	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"`  // Kinds that were read other than by an informer.
@@ -2187,7 +3242,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2199,7 +3254,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2212,7 +3267,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -2257,9 +3312,9 @@ func (x *Ended) GetDetail() string {
 	return ""
 }
 
-func (x *Ended) GetHealth() *Health {
+func (x *Ended) GetObservations() *Observations {
 	if x != nil {
-		return x.Health
+		return x.Observations
 	}
 	return nil
 }
@@ -2346,7 +3401,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +3413,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +3426,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -2423,7 +3478,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2435,7 +3490,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2448,7 +3503,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -2585,7 +3640,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +3652,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +3665,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -2684,7 +3739,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +3751,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,7 +3764,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -2767,7 +3822,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2779,7 +3834,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2792,7 +3847,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -2852,7 +3907,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2864,7 +3919,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2877,7 +3932,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -2991,7 +4046,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3003,7 +4058,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3016,7 +4071,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -3078,7 +4133,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3090,7 +4145,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3103,7 +4158,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -3209,7 +4264,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3221,7 +4276,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3234,7 +4289,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -3263,7 +4318,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3275,7 +4330,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3288,7 +4343,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -3323,7 +4378,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3335,7 +4390,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3348,7 +4403,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -3376,19 +4431,21 @@ var File_try_sandbox_sandbox_proto protoreflect.FileDescriptor
 
 const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
-	"\x19try/sandbox/sandbox.proto\x12\rtry_.protocol\x1a\x19try/config/campaign.proto\"\xa7\x02\n" +
+	"\x19try/sandbox/sandbox.proto\x12\rtry_.protocol\x1a\x19try/config/campaign.proto\"\xd8\x02\n" +
 	"\aRequest\x120\n" +
 	"\x04open\x18\x01 \x01(\v2\x1a.try_.protocol.OpenRequestH\x00R\x04open\x12-\n" +
 	"\x03run\x18\x02 \x01(\v2\x19.try_.protocol.RunRequestH\x00R\x03run\x12:\n" +
 	"\acontrol\x18\x8c\x01 \x01(\v2\x1d.try_.protocol.ControlRequestH\x00R\acontrol\x123\n" +
 	"\x05pause\x18x \x01(\v2\x1b.try_.protocol.PauseRequestH\x00R\x05pause\x12?\n" +
-	"\tinterrupt\x18\x03 \x01(\v2\x1f.try_.protocol.InterruptRequestH\x00R\tinterruptB\t\n" +
+	"\tinterrupt\x18\x03 \x01(\v2\x1f.try_.protocol.InterruptRequestH\x00R\tinterrupt\x12/\n" +
+	"\x06answer\x18\x04 \x01(\v2\x15.try_.protocol.AnswerH\x00R\x06answerB\t\n" +
 	"\arequest\"\x12\n" +
-	"\x10InterruptRequest\"\xbb\x03\n" +
+	"\x10InterruptRequest\"\xf2\x03\n" +
 	"\bResponse\x12/\n" +
 	"\x06opened\x18\x01 \x01(\v2\x15.try_.protocol.OpenedH\x00R\x06opened\x122\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteRecordH\x00R\x05write\x128\n" +
-	"\tconverged\x18\x03 \x01(\v2\x18.try_.protocol.ConvergedH\x00R\tconverged\x12,\n" +
+	"\tconverged\x18\x03 \x01(\v2\x18.try_.protocol.ConvergedH\x00R\tconverged\x125\n" +
+	"\bquestion\x18\x04 \x01(\v2\x17.try_.protocol.QuestionH\x00R\bquestion\x12,\n" +
 	"\x05ended\x18\x05 \x01(\v2\x14.try_.protocol.EndedH\x00R\x05ended\x120\n" +
 	"\x06failed\x18\a \x01(\v2\x16.try_.protocol.FailureH\x00R\x06failed\x12<\n" +
 	"\n" +
@@ -3555,33 +4612,125 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
-	"\x05paths\x18\x04 \x03(\tR\x05paths\"\xb8\x01\n" +
-	"\x06Health\x12\x1e\n" +
+	"\x05paths\x18\x04 \x03(\tR\x05paths\"<\n" +
+	"\bQuestion\x120\n" +
+	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
+	"\x06Answer\x12\"\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xad\x05\n" +
+	"\fObservations\x120\n" +
+	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
+	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
+	"\rlogged_errors\x18\x03 \x03(\v2\x1a.try_.protocol.LoggedErrorR\floggedErrors\x127\n" +
 	"\n" +
-	"conditions\x18\x01 \x03(\tR\n" +
-	"conditions\x122\n" +
-	"\bproblems\x18\x02 \x03(\v2\x16.try_.protocol.ProblemR\bproblems\x12\x1a\n" +
-	"\bunstated\x18\x03 \x03(\tR\bunstated\x12 \n" +
-	"\vunreachable\x18\x04 \x03(\tR\vunreachable\x12\x1c\n" +
-	"\tuntouched\x18\x05 \x03(\tR\tuntouched\"\xb8\x01\n" +
-	"\aProblem\x12/\n" +
-	"\x04kind\x18\x01 \x01(\x0e2\x1b.try_.protocol.Problem.KindR\x04kind\x12\x18\n" +
-	"\asubject\x18\x02 \x01(\tR\asubject\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\x12\x14\n" +
-	"\x05cause\x18\x04 \x01(\tR\x05cause\"8\n" +
-	"\x04Kind\x12\t\n" +
-	"\x05ERROR\x10\x00\x12\r\n" +
-	"\tREJECTION\x10\x01\x12\v\n" +
-	"\aUNREADY\x10\x02\x12\t\n" +
-	"\x05UNMET\x10\x03\"\xf0\x04\n" +
+	"last_error\x18\x04 \x01(\v2\x18.try_.protocol.ErrorLineR\tlastError\x12!\n" +
+	"\ffailed_watch\x18\x05 \x01(\tR\vfailedWatch\x12?\n" +
+	"\runserved_apis\x18\x06 \x03(\v2\x1a.try_.protocol.UnservedApiR\funservedApis\x12H\n" +
+	"\x10refused_requests\x18\a \x03(\v2\x1d.try_.protocol.RefusedRequestR\x0frefusedRequests\x12@\n" +
+	"\rblocked_write\x18\b \x01(\v2\x1b.try_.protocol.BlockedWriteR\fblockedWrite\x12V\n" +
+	"\x19blocked_write_at_deletion\x18\t \x01(\v2\x1b.try_.protocol.BlockedWriteR\x16blockedWriteAtDeletion\x12=\n" +
+	"\fblocked_step\x18\n" +
+	" \x01(\v2\x1a.try_.protocol.BlockedStepR\vblockedStep\x12 \n" +
+	"\vunreachable\x18\v \x03(\tR\vunreachable\x120\n" +
+	"\x15app_stub_has_no_files\x18\f \x01(\bR\x11appStubHasNoFiles\"\xf9\x01\n" +
+	"\vClusterView\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\x05R\x04step\x12)\n" +
+	"\x10follows_deletion\x18\x02 \x01(\bR\x0ffollowsDeletion\x123\n" +
+	"\aobjects\x18\x03 \x03(\v2\x19.try_.protocol.ObjectViewR\aobjects\x124\n" +
+	"\x05unmet\x18\x04 \x03(\v2\x1e.try_.protocol.InvariantResultR\x05unmet\x12@\n" +
+	"\rblocked_write\x18\x05 \x01(\v2\x1b.try_.protocol.BlockedWriteR\fblockedWrite\"\xa4\x03\n" +
+	"\n" +
+	"ObjectView\x12\x10\n" +
+	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1c\n" +
+	"\tnamespace\x18\x03 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\x12\x1b\n" +
+	"\tis_custom\x18\x05 \x01(\bR\bisCustom\x12\x1d\n" +
+	"\n" +
+	"owner_uids\x18\x06 \x03(\tR\townerUids\x12\x1e\n" +
+	"\n" +
+	"generation\x18\a \x01(\x03R\n" +
+	"generation\x12%\n" +
+	"\x0eis_terminating\x18\b \x01(\bR\risTerminating\x12\x1e\n" +
+	"\n" +
+	"finalizers\x18\t \x03(\tR\n" +
+	"finalizers\x128\n" +
+	"\n" +
+	"conditions\x18\n" +
+	" \x03(\v2\x18.try_.protocol.ConditionR\n" +
+	"conditions\x12\x14\n" +
+	"\x05phase\x18\v \x01(\tR\x05phase\x12\x16\n" +
+	"\x06status\x18\f \x01(\tR\x06status\x123\n" +
+	"\bobstacle\x18\r \x01(\v2\x17.try_.protocol.ObstacleR\bobstacle\"\x9a\x01\n" +
+	"\tCondition\x12\x12\n" +
+	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
+	"\x06status\x18\x02 \x01(\tR\x06status\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\x12/\n" +
+	"\x13observed_generation\x18\x05 \x01(\x03R\x12observedGeneration\"\xc6\x01\n" +
+	"\bObstacle\x120\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1c.try_.protocol.Obstacle.KindR\x04kind\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1b\n" +
+	"\texit_code\x18\x03 \x01(\x05R\bexitCode\"Q\n" +
+	"\x04Kind\x12\x0f\n" +
+	"\vUNSPECIFIED\x10\x00\x12\x13\n" +
+	"\x0fPOD_NOT_CREATED\x10\x01\x12\x13\n" +
+	"\x0fPOD_NOT_STARTED\x10\x02\x12\x0e\n" +
+	"\n" +
+	"POD_FAILED\x10\x03\"\xae\x01\n" +
+	"\tErrorLine\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\x124\n" +
+	"\x05topic\x18\x03 \x01(\x0e2\x1e.try_.protocol.ErrorLine.TopicR\x05topic\"A\n" +
+	"\x05Topic\x12\t\n" +
+	"\x05OTHER\x10\x00\x12\x10\n" +
+	"\fUNSERVED_API\x10\x01\x12\f\n" +
+	"\bCONFLICT\x10\x02\x12\r\n" +
+	"\tEXISTENCE\x10\x03\"n\n" +
+	"\vLoggedError\x12.\n" +
+	"\x05first\x18\x01 \x01(\v2\x18.try_.protocol.ErrorLineR\x05first\x12/\n" +
+	"\astreaks\x18\x02 \x03(\v2\x15.try_.protocol.StreakR\astreaks\"\xca\x01\n" +
+	"\x06Streak\x12\x14\n" +
+	"\x05count\x18\x01 \x01(\rR\x05count\x12\x19\n" +
+	"\btimes_ns\x18\x02 \x03(\x03R\atimesNs\x12+\n" +
+	"\x03end\x18\x03 \x01(\x0e2\x19.try_.protocol.Streak.EndR\x03end\x122\n" +
+	"\x15controller_has_worked\x18\x04 \x01(\bR\x13controllerHasWorked\".\n" +
+	"\x03End\x12\r\n" +
+	"\tRUN_ENDED\x10\x00\x12\n" +
+	"\n" +
+	"\x06CHANGE\x10\x01\x12\f\n" +
+	"\bDELETION\x10\x02\"\x86\x01\n" +
+	"\vUnservedApi\x12\x1a\n" +
+	"\bresource\x18\x01 \x01(\tR\bresource\x12#\n" +
+	"\rgroup_version\x18\x02 \x01(\tR\fgroupVersion\x126\n" +
+	"\vplain_lists\x18\x03 \x03(\v2\x15.try_.protocol.StreakR\n" +
+	"plainLists\"x\n" +
+	"\x0eRefusedRequest\x12\x18\n" +
+	"\arequest\x18\x01 \x01(\tR\arequest\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x19\n" +
+	"\bfirst_ns\x18\x03 \x01(\x03R\afirstNs\x12\x17\n" +
+	"\alast_ns\x18\x04 \x01(\x03R\x06lastNs\"\xfc\x01\n" +
+	"\fBlockedWrite\x12\x14\n" +
+	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x12\n" +
+	"\x04verb\x18\x02 \x01(\tR\x04verb\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x1c\n" +
+	"\tnamespace\x18\x04 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x05 \x01(\tR\x04name\x12 \n" +
+	"\vsubresource\x18\x06 \x01(\tR\vsubresource\x12!\n" +
+	"\fis_discarded\x18\a \x01(\bR\visDiscarded\x12\x18\n" +
+	"\amessage\x18\b \x01(\tR\amessage\x12\x1d\n" +
+	"\n" +
+	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
+	"\vBlockedStep\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\x82\x05\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
 	"\bsnapshot\x18\x03 \x01(\tR\bsnapshot\x12\x0e\n" +
 	"\x02ms\x18\x04 \x01(\x03R\x02ms\x12\x16\n" +
 	"\x06output\x18\x05 \x03(\tR\x06output\x12\x16\n" +
-	"\x06detail\x18\x06 \x01(\tR\x06detail\x12-\n" +
-	"\x06health\x18\a \x01(\v2\x15.try_.protocol.HealthR\x06health\x12\x18\n" +
+	"\x06detail\x18\x06 \x01(\tR\x06detail\x12?\n" +
+	"\fobservations\x18\a \x01(\v2\x1b.try_.protocol.ObservationsR\fobservations\x12\x18\n" +
 	"\awatched\x18\b \x03(\tR\awatched\x12\x1f\n" +
 	"\vfault_fired\x18\t \x01(\bR\n" +
 	"faultFired\x12\x1a\n" +
@@ -3732,104 +4881,138 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 	return file_try_sandbox_sandbox_proto_rawDescData
 }
 
-var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
-	(Problem_Kind)(0),              // 2: try_.protocol.Problem.Kind
-	(Ended_Reason)(0),              // 3: try_.protocol.Ended.Reason
-	(Failure_Source)(0),            // 4: try_.protocol.Failure.Source
-	(Facts_Field_Type)(0),          // 5: try_.protocol.Facts.Field.Type
-	(*Request)(nil),                // 6: try_.protocol.Request
-	(*InterruptRequest)(nil),       // 7: try_.protocol.InterruptRequest
-	(*Response)(nil),               // 8: try_.protocol.Response
-	(*OpenRequest)(nil),            // 9: try_.protocol.OpenRequest
-	(*RunRequest)(nil),             // 10: try_.protocol.RunRequest
-	(*Recorded)(nil),               // 11: try_.protocol.Recorded
-	(*PauseRequest)(nil),           // 12: try_.protocol.PauseRequest
-	(*Paused)(nil),                 // 13: try_.protocol.Paused
-	(*WriteTarget)(nil),            // 14: try_.protocol.WriteTarget
-	(*Fault)(nil),                  // 15: try_.protocol.Fault
-	(*Opened)(nil),                 // 16: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 17: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 18: try_.protocol.WriteRecord
-	(*Converged)(nil),              // 19: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 20: try_.protocol.PeriodicChange
-	(*Health)(nil),                 // 21: try_.protocol.Health
-	(*Problem)(nil),                // 22: try_.protocol.Problem
-	(*Ended)(nil),                  // 23: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 24: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 25: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 26: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 27: try_.protocol.Controlled
-	(*Failure)(nil),                // 28: try_.protocol.Failure
-	(*Snapshot)(nil),               // 29: try_.protocol.Snapshot
-	(*ExecRecord)(nil),             // 30: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 31: try_.protocol.Facts
-	nil,                            // 32: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 33: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 34: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 35: try_.protocol.ControlRequest.Cluster
-	nil,                            // 36: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 37: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 38: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 39: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 40: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 41: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 42: try_.config.Campaign
-	(*Step)(nil),                   // 43: try_.config.Step
+	(Obstacle_Kind)(0),             // 2: try_.protocol.Obstacle.Kind
+	(ErrorLine_Topic)(0),           // 3: try_.protocol.ErrorLine.Topic
+	(Streak_End)(0),                // 4: try_.protocol.Streak.End
+	(Ended_Reason)(0),              // 5: try_.protocol.Ended.Reason
+	(Failure_Source)(0),            // 6: try_.protocol.Failure.Source
+	(Facts_Field_Type)(0),          // 7: try_.protocol.Facts.Field.Type
+	(*Request)(nil),                // 8: try_.protocol.Request
+	(*InterruptRequest)(nil),       // 9: try_.protocol.InterruptRequest
+	(*Response)(nil),               // 10: try_.protocol.Response
+	(*OpenRequest)(nil),            // 11: try_.protocol.OpenRequest
+	(*RunRequest)(nil),             // 12: try_.protocol.RunRequest
+	(*Recorded)(nil),               // 13: try_.protocol.Recorded
+	(*PauseRequest)(nil),           // 14: try_.protocol.PauseRequest
+	(*Paused)(nil),                 // 15: try_.protocol.Paused
+	(*WriteTarget)(nil),            // 16: try_.protocol.WriteTarget
+	(*Fault)(nil),                  // 17: try_.protocol.Fault
+	(*Opened)(nil),                 // 18: try_.protocol.Opened
+	(*SkippedInput)(nil),           // 19: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 20: try_.protocol.WriteRecord
+	(*Converged)(nil),              // 21: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 22: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 23: try_.protocol.Question
+	(*Answer)(nil),                 // 24: try_.protocol.Answer
+	(*Observations)(nil),           // 25: try_.protocol.Observations
+	(*ClusterView)(nil),            // 26: try_.protocol.ClusterView
+	(*ObjectView)(nil),             // 27: try_.protocol.ObjectView
+	(*Condition)(nil),              // 28: try_.protocol.Condition
+	(*Obstacle)(nil),               // 29: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 30: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 31: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 32: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 33: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 34: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 35: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 36: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 37: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 38: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 39: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 40: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 41: try_.protocol.Controlled
+	(*Failure)(nil),                // 42: try_.protocol.Failure
+	(*Snapshot)(nil),               // 43: try_.protocol.Snapshot
+	(*ExecRecord)(nil),             // 44: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 45: try_.protocol.Facts
+	nil,                            // 46: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 47: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 48: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 49: try_.protocol.ControlRequest.Cluster
+	nil,                            // 50: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 51: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 52: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 53: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 54: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 55: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 56: try_.config.Campaign
+	(*Step)(nil),                   // 57: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
-	9,  // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
-	10, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	25, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
-	12, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
-	7,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	16, // 5: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	18, // 6: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	19, // 7: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	23, // 8: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	28, // 9: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	27, // 10: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
-	13, // 11: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
-	11, // 12: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
-	42, // 13: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	32, // 14: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	33, // 15: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
-	15, // 16: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	43, // 17: try_.protocol.Recorded.step:type_name -> try_.config.Step
-	0,  // 18: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
-	14, // 19: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
-	17, // 20: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	1,  // 21: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	24, // 22: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	24, // 23: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	20, // 24: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	22, // 25: try_.protocol.Health.problems:type_name -> try_.protocol.Problem
-	2,  // 26: try_.protocol.Problem.kind:type_name -> try_.protocol.Problem.Kind
-	3,  // 27: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	21, // 28: try_.protocol.Ended.health:type_name -> try_.protocol.Health
-	34, // 29: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	26, // 30: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	26, // 31: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	35, // 32: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	26, // 33: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	26, // 34: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	36, // 35: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	37, // 36: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	4,  // 37: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	38, // 38: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	39, // 39: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	30, // 40: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	40, // 41: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	41, // 42: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	5,  // 43: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	44, // [44:44] is the sub-list for method output_type
-	44, // [44:44] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	11, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
+	12, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
+	39, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	14, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
+	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
+	24, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	18, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	20, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	21, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	23, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	37, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	42, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	41, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	15, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
+	13, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
+	56, // 15: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	46, // 16: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	47, // 17: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	17, // 18: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
+	57, // 19: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	0,  // 20: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
+	16, // 21: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
+	19, // 22: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	1,  // 23: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	38, // 24: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	38, // 25: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	22, // 26: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	26, // 27: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	26, // 28: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	31, // 29: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	30, // 30: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	33, // 31: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	34, // 32: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	35, // 33: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	35, // 34: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	36, // 35: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	27, // 36: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	38, // 37: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	35, // 38: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	28, // 39: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	29, // 40: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 41: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 42: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	30, // 43: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	32, // 44: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 45: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	32, // 46: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 47: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	25, // 48: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	48, // 49: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	40, // 50: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	40, // 51: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	49, // 52: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	40, // 53: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	40, // 54: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	50, // 55: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	51, // 56: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 57: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	52, // 58: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	53, // 59: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	44, // 60: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	54, // 61: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	55, // 62: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 63: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	64, // [64:64] is the sub-list for method output_type
+	64, // [64:64] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -3844,11 +5027,13 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Request_Control)(nil),
 		(*Request_Pause)(nil),
 		(*Request_Interrupt)(nil),
+		(*Request_Answer)(nil),
 	}
 	file_try_sandbox_sandbox_proto_msgTypes[2].OneofWrappers = []any{
 		(*Response_Opened)(nil),
 		(*Response_Write)(nil),
 		(*Response_Converged)(nil),
+		(*Response_Question)(nil),
 		(*Response_Ended)(nil),
 		(*Response_Failed)(nil),
 		(*Response_Controlled)(nil),
@@ -3859,7 +5044,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[19].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[31].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -3873,8 +5058,8 @@ func file_try_sandbox_sandbox_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
-			NumEnums:      6,
-			NumMessages:   36,
+			NumEnums:      8,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

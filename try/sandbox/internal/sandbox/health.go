@@ -1,15 +1,8 @@
 package sandbox
 
 import (
-	"cmp"
-	"fmt"
-	"maps"
 	"slices"
-	"sync"
 
-	"k8s.io/apimachinery/pkg/types"
-
-	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/health"
 	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -23,64 +16,65 @@ func (r *run) Responded(request string, code int, body []byte) {
 	r.errors.Responded(request, code, body)
 }
 
-// observeHealth examines a convergence point and reports whether the controller has work left.
-func (r *run) observeHealth() bool {
-	s, done := r.sandbox, int(r.state.StepsDone)
-	objects := s.snapshots.Objects()
-	obstacles := sync.OnceValue(func() map[types.UID]string { return controllers.Obstacles(objects) })
-	unfinished := r.readiness.Observe(objects, s.workload.IsDeletion(done), func(uid types.UID) string {
-		return cmp.Or(r.builtIn.Rejection(uid), obstacles()[uid])
-	})
-	last := len(s.workload) // expectations apply before the final deletions
-	for s.workload.IsDeletion(last) {
-		last--
+// addView records the state of the idle cluster.
+func (r *run) addView() {
+	s, step := r.sandbox, int(r.state.StepsDone)
+	view := &protocol.ClusterView{
+		Step:            r.state.StepsDone,
+		FollowsDeletion: s.workload.IsDeletion(step),
+		Objects:         health.ViewsOf(s.snapshots.Objects()),
+		BlockedWrite:    r.errors.BlockedWrite(),
 	}
-	expected := s.checks.StepExpectations[done]
-	if done == last {
-		expected = slices.Concat(expected, s.checks.Expectations)
+	if expected := s.expectationsAfter(step); len(expected) > 0 {
+		view.Unmet = unmetExpectations(expected, r.expressionState())
 	}
-	if len(expected) > 0 {
-		r.unmet[done] = unmetExpectations(expected, r.expressionState())
-	}
-	return unfinished || len(r.unmet[done]) > 0
+	r.views = append(r.views, view)
 }
 
-func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (unmet []string) {
-	for _, e := range expected {
-		result := e.Require(state)
-		if result.Holds {
-			continue
+// hasWorkLeft asks the client, because only its oracles decide what a status means.
+func (r *run) hasWorkLeft() bool {
+	r.sandbox.out.Send(&protocol.Question{Views: r.views})
+	select {
+	case q := <-r.sandbox.requests:
+		if answer := q.GetAnswer(); answer != nil {
+			return answer.HasWorkLeft
 		}
-		reason := "expect '" + e.Text + "' does not hold"
-		for _, detail := range []string{result.Object, result.Error} {
-			if detail != "" {
-				reason += ": " + detail
-			}
+		r.stop(protocol.InputErrorf("the request after a question must be an answer"))
+	case <-r.ctx.Done():
+	}
+	return true // the run is over, and must not report a convergence point
+}
+
+// expectationsAfter returns the expectations that apply after this many workload steps. Those of the
+// campaign apply before the final deletions.
+func (s *sandbox) expectationsAfter(step int) []*invariant.Invariant {
+	beforeFinalDeletions := len(s.workload)
+	for s.workload.IsDeletion(beforeFinalDeletions) {
+		beforeFinalDeletions--
+	}
+	if step == beforeFinalDeletions {
+		return slices.Concat(s.checks.StepExpectations[step], s.checks.Expectations)
+	}
+	return s.checks.StepExpectations[step]
+}
+
+func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (unmet []*protocol.InvariantResult) {
+	for _, expectation := range expected {
+		if result := expectation.Require(state); !result.Holds {
+			unmet = append(unmet, result)
 		}
-		unmet = append(unmet, reason)
 	}
 	return unmet
 }
 
-func (r *run) healthAt(reason protocol.Ended_Reason) *protocol.Health {
-	conditions, unready := r.readiness.Report()
-	h := &protocol.Health{Conditions: append(conditions, r.stubs.StatelessNote()...), Unstated: r.readiness.Unstated(), Untouched: r.readiness.Untouched(), Unreachable: r.unreachable}
-	if reason != protocol.Ended_FINISHED {
-		r.errors.Failed()
-		h.Problems = r.errors.Problems()
-		return h
-	}
-	h.Problems = append(r.errors.Problems(), unready...)
-	add := func(text string) {
-		h.Problems = append(h.Problems, &protocol.Problem{Kind: protocol.Problem_UNMET, Text: text})
-	}
-	for _, step := range slices.Sorted(maps.Keys(r.unmet)) {
-		for _, text := range r.unmet[step] {
-			add(text)
-		}
-	}
+// observations returns the value of Ended.observations.
+func (r *run) observations() *protocol.Observations {
+	all := r.errors.Observations()
+	all.Views = r.views
+	all.Unreachable = r.unreachable
+	all.AppStubHasNoFiles = r.stubs.AppHasNoFiles()
 	if r.steps.Left() > 0 {
-		add(fmt.Sprintf("workload step %d cannot be applied: %s", r.state.StepsDone+1, r.steps.Obstacle()))
+		all.BlockedStep = &protocol.BlockedStep{Number: r.state.StepsDone + 1, Error: r.steps.Obstacle()}
 	}
-	return h
+	return all
 }

@@ -178,7 +178,8 @@ func (r *run) converge() {
 	if r.faults.sendInterference() {
 		return
 	}
-	if hasWorkLeft := r.observeHealth(); hasWorkLeft && r.tracker.MayBeProgressing(now) {
+	r.addView()
+	if r.tracker.MayBeProgressing(now) && r.hasWorkLeft() {
 		r.tracker.Restart(now)
 		return
 	}

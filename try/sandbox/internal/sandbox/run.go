@@ -57,9 +57,8 @@ type run struct {
 	log        runLog
 
 	errors      *health.Errors
-	readiness   *health.Readiness
-	unmet       map[int][]string // expectations, by step
-	unreachable []string         // see Health
+	views       []*protocol.ClusterView
+	unreachable []string // see Observations
 }
 
 // ending is the cause of a run that ends without a failure of the sandbox.
@@ -125,7 +124,7 @@ func begin(s *sandbox, q *protocol.RunRequest, isCautious bool) (*run, error) {
 	s.world.Set(time.UnixMilli(state.TimeMs).Add(skipped)) // the stubs may have taken time to start
 	r := &run{
 		sandbox: s, request: q, began: s.world.Now(), state: state, name: q.Snapshot, activity: convergence.NewActivity(),
-		errors: health.NewErrors(), readiness: health.NewReadiness(), unmet: map[int][]string{},
+		errors: health.NewErrors(),
 	}
 	r.ctx, r.stop = context.WithCancelCause(context.Background())
 	r.startWatchdog()
@@ -236,13 +235,13 @@ func (r *run) connectActors(objects journal.Objects, staleVersion int64) {
 	})
 	r.stubs.Attach(r.session)
 	r.builtIn = s.cluster.NewRun(builtin.RunConfig{
-		State:    r.state,
-		Session:  r.session,
-		External: r.stubs,
-		Record:   r.Record,
-		SetError: r.errors.SetClusterError,
-		Fail:     r.stop,
-		IsOver:   r.isOver,
+		State:           r.state,
+		Session:         r.session,
+		External:        r.stubs,
+		Record:          r.Record,
+		SetBlockedWrite: r.errors.SetBlockedWrite,
+		Fail:            r.stop,
+		IsOver:          r.isOver,
 	})
 	r.steps = workload.NewProgress(s.workload, workload.RunConfig{
 		State:       r.state,
@@ -326,7 +325,7 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		Snapshot:      r.name,
 		Ms:            r.Now().Sub(r.began).Milliseconds(),
 		Output:        first.Output.Lines(outputLines),
-		Health:        r.healthAt(reason),
+		Observations:  r.observations(),
 		Watched:       session.Watched(),
 		Notified:      session.Notified(),
 		StaleReadable: session.StaleReadable(),

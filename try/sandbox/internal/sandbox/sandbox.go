@@ -51,7 +51,8 @@ const namespacesRemedy = "allow user namespaces (sysctl user.max_user_namespaces
 type sandbox struct {
 	dir         string // shared with other sandboxes
 	out         *protocol.Writer
-	interrupted context.Context // is done after an InterruptRequest
+	requests    <-chan *protocol.Request // during a run, only answers arrive
+	interrupted context.Context          // is done after an InterruptRequest
 	isolated    bool
 	environment *environment.Environment
 
@@ -95,7 +96,8 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 		return err
 	}
 	// Read only after isolate. If that fails, another child starts and needs the same input.
-	for q := range protocol.ReadRequests(in, out, interrupt, isolate.Exit) {
+	s.requests = protocol.ReadRequests(in, out, interrupt, isolate.Exit)
+	for q := range s.requests {
 		if err := s.checkRequest(q); err != nil {
 			out.Fail(err)
 			continue

@@ -243,14 +243,10 @@ func (r *Run) noteDump() {
 // NeedsAllDumps reports whether the dependency's state has changed although it did not run.
 func (r *Run) NeedsAllDumps() bool { return r.needsAllDumps }
 
-// StatelessNote returns a warning if the application stub keeps its state in memory, where no oracle
-// sees it.
-func (r *Run) StatelessNote() []string {
+// AppHasNoFiles returns the value of protocol.Observations.AppStubHasNoFiles.
+func (r *Run) AppHasNoFiles() bool {
 	isCall := func(e *protocol.ExecRecord) bool { return e.CalledKind != "" }
-	if r.hasAppFiles || !slices.ContainsFunc(r.config.State.Execs, isCall) {
-		return nil
-	}
-	return []string{"app-stub wrote no file in $" + directoryVariable + ", so its state is not compared"}
+	return !r.hasAppFiles && slices.ContainsFunc(r.config.State.Execs, isCall)
 }
 
 // External returns the text of a snapshot's external state, which is empty if it has none.

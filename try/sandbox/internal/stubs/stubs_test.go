@@ -168,11 +168,11 @@ func TestADependencyThatExitsIsAnInputError(t *testing.T) {
 func TestOnlyAnAcceptedCallIsAChangeAndNeedsFilesToBeCompared(t *testing.T) {
 	f := newFixture(t, "")
 	f.Called(&protocol.WriteRecord{Verb: "POST", Kind: "Service", Code: 409}, "/a")
-	if f.HasChanges() || f.StatelessNote() != nil {
+	if f.HasChanges() || f.AppHasNoFiles() {
 		t.Error(f.changes)
 	}
 	f.Called(&protocol.WriteRecord{Verb: "POST", Kind: "Service", Code: 201}, "/a?b")
-	if !f.HasChanges() || f.state.Execs[0].Command != "POST /a?b" || f.StatelessNote() == nil {
+	if !f.HasChanges() || f.state.Execs[0].Command != "POST /a?b" || !f.AppHasNoFiles() {
 		t.Error(f.state.Execs)
 	}
 }

@@ -1,0 +1,21 @@
+// Decides which errors of a run show that the controller cannot do its work. A working controller
+// meets errors too, so most count only if they last.
+// See: "Inconclusive results" in docs/try/debugging.md
+
+#ifndef TRY_ORACLES_ERRORS_H_
+#define TRY_ORACLES_ERRORS_H_
+
+#include "try/oracles/problem.h"
+#include "try/sandbox/run.h"
+
+namespace try_ {
+
+// Returns the problems of the kinds kError and kRefusal, sorted.
+Problems ErrorsIn(const RunRecord& run);
+
+// Returns the problems of the kind kRefusal, sorted.
+Problems LastingRefusals(const protocol::Observations& observed);
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_ERRORS_H_

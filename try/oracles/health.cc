@@ -1,0 +1,72 @@
+#include "try/oracles/health.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "try/oracles/errors.h"
+#include "try/oracles/readiness.h"
+
+namespace try_ {
+namespace {
+
+bool ConcernsTheOutcome(const Problem& problem) {
+  return problem.kind == Problem::Kind::kUnready || problem.kind == Problem::Kind::kUnmet;
+}
+
+}  // namespace
+
+Health HealthOf(const RunRecord& run) {
+  if (run.end == RunRecord::End::kError) return {};
+  const protocol::Observations& observed = run.observations;
+  Readiness readiness = ReadinessOf(observed.views());
+  Health health = {.problems = ErrorsIn(run),
+                   .conditions = std::move(readiness.conditions),
+                   .unstated = std::move(readiness.unstated),
+                   .untouched = std::move(readiness.untouched),
+                   .unreachable = {observed.unreachable().begin(), observed.unreachable().end()}};
+  if (observed.app_stub_has_no_files()) {
+    health.conditions.emplace_back(
+        "app-stub wrote no file in $STUB_DIR, so its state is not compared");
+  }
+  // A run that has ended early had no chance to reach its outcome.
+  if (run.end != RunRecord::End::kConverged) return health;
+  Append(readiness.unready, health.problems);
+  Append(UnmetExpectations(observed.views()), health.problems);
+  if (const std::optional<Problem> step = BlockedStepIn(observed)) health.problems.push_back(*step);
+  return health;
+}
+
+Health HealthWithClusterFaults(const RunRecord& run, const RunRecord& without_faults) {
+  Health health = HealthOf(run);
+  std::erase_if(health.problems, ConcernsTheOutcome);
+  for (const Problem& problem : HealthOf(without_faults).problems) {
+    if (ConcernsTheOutcome(problem)) health.problems.push_back(problem);
+  }
+  return health;
+}
+
+std::optional<Problem> BlockedStepIn(const protocol::Observations& observed) {
+  if (!observed.has_blocked_step()) return std::nullopt;
+  const protocol::BlockedStep& step = observed.blocked_step();
+  return Problem{
+      .kind = Problem::Kind::kUnmet,
+      .text = absl::StrCat("workload step ", step.number(), " cannot be applied: ", step.error())};
+}
+
+Problem OpaqueFileProblem(const std::string& path) {
+  return {.kind = Problem::Kind::kUnmet,
+          .text = absl::StrCat("the stub's binary file ", path,
+                               " differs in every run; keep its state as JSON or text, or ignore "
+                               "it with a rule that matches {object: [external], field: [",
+                               path, "]}")};
+}
+
+std::string WithCauseOrRemedy(const Problem& problem) {
+  if (!problem.cause.empty()) return absl::StrCat(problem.text, "; it ", problem.cause);
+  if (problem.kind != Problem::Kind::kUnready) return problem.text;
+  return absl::StrCat(problem.text,
+                      "; if that is intended, add a rule that matches {check: [unready], object: [",
+                      problem.subject, "]}");
+}
+
+}  // namespace try_

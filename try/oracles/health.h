@@ -1,0 +1,46 @@
+// Decides from a run's observations whether the controller did its work. If it did not, equal end
+// states would prove nothing. errors.h and readiness.h have the rules.
+// See: "Inconclusive results" in docs/try/debugging.md
+
+#ifndef TRY_ORACLES_HEALTH_H_
+#define TRY_ORACLES_HEALTH_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "try/oracles/problem.h"
+#include "try/sandbox/run.h"
+
+namespace try_ {
+
+struct Health {
+  // The errors, and if the run has converged, then the unready resources, the unmet expectations
+  // and the blocked step.
+  Problems problems = {};
+  // These are as in Readiness. `conditions` may end with a note on the application stub.
+  std::vector<std::string> conditions = {};
+  std::vector<std::string> unstated = {};
+  std::vector<std::string> untouched = {};
+  std::vector<std::string> unreachable = {};  // As in protocol::Observations.
+};
+
+// Returns an empty result if the sandbox has failed.
+Health HealthOf(const RunRecord& run);
+
+// Returns the health of a run with cluster faults. These may rightly leave a resource unready or an
+// expectation unmet, so such problems are taken from the run `without_faults` instead.
+Health HealthWithClusterFaults(const RunRecord& run, const RunRecord& without_faults);
+
+// Returns the problem of the first workload step that was not applied, if there is one.
+std::optional<Problem> BlockedStepIn(const protocol::Observations& observed);
+
+// Returns the problem of a stub's binary file that differs between the reference runs.
+Problem OpaqueFileProblem(const std::string& path);
+
+// Returns the text of a problem, followed by its cause or by the rule that would accept it.
+std::string WithCauseOrRemedy(const Problem& problem);
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_HEALTH_H_

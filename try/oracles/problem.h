@@ -1,0 +1,43 @@
+// A reason to doubt that the controller did its work in a run. See health.h.
+
+#ifndef TRY_ORACLES_PROBLEM_H_
+#define TRY_ORACLES_PROBLEM_H_
+
+#include <cstdint>
+#include <initializer_list>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+
+namespace try_ {
+
+struct Problem {
+  enum class Kind : uint8_t {
+    kError,    // A panic, a lasting error, an unserved API or a rejected Pod.
+    kRefusal,  // A request that RBAC or validation has rejected for a minute, and never accepted.
+    kUnready,  // A custom resource that is not ready, or still terminating.
+    kUnmet,    // An expectation, a step or a comparison that the user asks for is impossible.
+  };
+  Kind kind = Kind::kError;
+  // For kUnready, "KIND NAMESPACE/NAME". For kRefusal, "VERB RESOURCE[/SUBRESOURCE]".
+  std::string subject = {};
+  std::string text = {};   // One line for the user.
+  std::string cause = {};  // For kUnready, the chain of owners down to a stuck object, if any.
+};
+using Problems = std::vector<Problem>;
+
+void Append(const Problems& more, Problems& problems);
+
+// Sorts by text and subject, and keeps one of the problems that are equal in both.
+Problems Sorted(Problems problems);
+
+// Returns UTF-8 `text` without newlines and tabs, and cut off by "..." after 600 bytes.
+std::string OneLine(absl::string_view text);
+
+// Joins the parts of a path such as "shop/a/status", omitting empty ones.
+std::string JoinPath(std::initializer_list<absl::string_view> parts);
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_PROBLEM_H_
