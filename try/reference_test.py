@@ -59,6 +59,17 @@ kubectl patch task backup --subresource=status --type=merge -p '{"status": {"pha
 exec sleep infinity
 """.replace("PASSWORD", PASSWORD)
 
+# Counts for longer than a periodic change would be followed, and only then ends its Task.
+COUNTING = """
+report() { kubectl patch task backup --subresource=status --type=merge -p "{\\"status\\": $1}"; }
+for count in $(seq 40); do
+  report '{"phase": "Pending", "job": "'$count'"}'
+  sleep 60
+done
+report '{"phase": "Done"}'
+exec sleep infinity
+"""
+
 
 class ReferenceTestCase(unittest.TestCase):
     def setUp(self):
@@ -128,6 +139,10 @@ class CheckTest(ReferenceTestCase):
         page.get(f"file://{self.root}/schedules/3/reference.html")
         self.assertIn("create Deployment default/web", page.find_element("id", "cause").text)
         self.assertEqual(page.get_log("browser"), [])
+
+    def test_a_counter_of_an_unready_resource_reaches_its_limit(self):
+        self.configure("sh", "-c", COUNTING, apply=["task.yaml"], horizon="2m", timeout="10m")
+        self.assertIn("condition: Task/default/backup phase=Done", self.stopgap(0, "check"))
 
     def test_shows_a_status_that_no_condition_explains(self):
         self.configure("sh", "-c", WAITING.replace("Pending", "Broken"), apply=["task.yaml"],
