@@ -105,7 +105,7 @@ TEST(GateVerdictTest, AMissedGoalFailsWithoutClaimingAViolation) {
   reports::GateReport report = Good();
   report.mutable_scenarios(0)->set_verdict(reports::kUnreached);
   EXPECT_EQ(CodeOf(report, reports::kUnreached), base::kExitFailed);
-  EXPECT_EQ(reports::ResultOf(report).checks(0).status(), "failed");
+  EXPECT_EQ(reports::ResultOf(report).checks(0).status(), reports::Check::failed);
 }
 
 TEST(GateVerdictTest, ARecordInTheWrongFamilyFailsTheGate) {

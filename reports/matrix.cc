@@ -18,9 +18,8 @@ namespace {
 using Cells = std::map<std::string, std::map<std::string, Matrix::Cell>>;  // By write and fault.
 
 // Gives `cell` the outcome unless it has a graver one.
-void Worsen(Matrix::Cell& cell, const std::string& outcome) {
-  const std::vector<std::string> order = {"", "passed", "warning", "unknown", "untested", "failed"};
-  if (absl::c_find(order, outcome) > absl::c_find(order, cell.outcome())) cell.set_outcome(outcome);
+void Worsen(Matrix::Cell& cell, Matrix::Outcome outcome) {
+  cell.set_outcome(std::max(cell.outcome(), outcome));
 }
 
 template <class List, class Value>
@@ -52,10 +51,11 @@ Matrix Arranged(const Cells& cells, std::vector<std::string> writes,
   return matrix;
 }
 
-std::string OutcomeOf(const Check& check) {
-  if (check.status() == "failed") return "failed";
-  if (check.status() == "passed") return check.warning().empty() ? "passed" : "warning";
-  return check.message().starts_with(kUntestedPrefix) ? "untested" : "unknown";
+Matrix::Outcome OutcomeOf(const Check& check) {
+  if (check.status() == Check::failed) return Matrix::failed;
+  if (check.status() == Check::passed)
+    return check.warning().empty() ? Matrix::passed : Matrix::warning;
+  return check.untested() ? Matrix::untested : Matrix::unknown;
 }
 
 Matrix CampaignMatrix(const Result& result) {
@@ -63,13 +63,14 @@ Matrix CampaignMatrix(const Result& result) {
   for (const Check& check : result.checks()) {
     if (check.write().empty()) continue;
     Matrix::Cell& cell = cells[check.write()][check.fault()];
-    const std::string outcome = OutcomeOf(check);
+    const Matrix::Outcome outcome = OutcomeOf(check);
     Worsen(cell, outcome);
-    if (outcome != "untested") cell.set_runs(cell.runs() + 1);
+    if (outcome != Matrix::untested) cell.set_runs(cell.runs() + 1);
     for (const uint32_t number : check.cause()) AddOnce(number, *cell.mutable_cause());
     for (const uint32_t number : check.warning()) AddOnce(number, *cell.mutable_warning());
-    cell.add_details(
-        absl::StrCat(check.message().empty() ? outcome : check.message(), ": ", check.name()));
+    const std::string summary =
+        check.message().empty() ? Matrix::Outcome_Name(outcome) : check.message();
+    cell.add_details(absl::StrCat(summary, ": ", check.name()));
   }
   const auto& writes = result.campaign().writes();
   return Arranged(cells, {writes.begin(), writes.end()},
@@ -86,7 +87,7 @@ void MarkStops(const CauseReport& cause, Cells& cells) {
       const std::string names = schedule.substr(at, schedule.find(' ', at) - at);
       for (const absl::string_view write : absl::StrSplit(names, '+')) {
         Matrix::Cell& cell = cells[std::string(write)][fault];
-        Worsen(cell, "failed");
+        Worsen(cell, Matrix::failed);
         AddOnce(cause.number(), *cell.mutable_cause());
       }
     }
@@ -104,7 +105,7 @@ Matrix GateMatrix(const Result& result) {
       for (const FaultReport& fault : write.faults()) {
         Matrix::Cell& cell = cells[write.name()][fault.name()];
         cell.set_runs(cell.runs() + fault.passes());
-        Worsen(cell, holds ? "passed" : "unknown");
+        Worsen(cell, holds ? Matrix::passed : Matrix::unknown);
         if (!holds)
           AddOnce(absl::StrCat(scenario.scenario(), ": ", scenario.verdict()),
                   *cell.mutable_details());
@@ -113,7 +114,7 @@ Matrix GateMatrix(const Result& result) {
     for (const WindowReport& window : scenario.windows()) {
       Matrix::Cell& cell = cells[window.write()][window.after() ? "stop after" : "stop before"];
       cell.set_runs(cell.runs() + window.stops());
-      Worsen(cell, holds ? "passed" : "unknown");
+      Worsen(cell, holds ? Matrix::passed : Matrix::unknown);
       for (const Counted& next : window.next_of_all())
         verdicts[&cell][next.text()] += next.states();
     }

@@ -7,9 +7,6 @@
 
 namespace reports {
 
-// Starts the message of a check of `try` whose fault was not injected.
-inline constexpr char kUntestedPrefix[] = "untested";
-
 // For `try`, arranges the checks. For the gate, counts the stops before and after each durable
 // write, and its API faults. The gate keeps only the shortest trace of a cause, so all but that
 // trace's stops in a scenario with a violation are "unknown". Other results have an empty matrix.

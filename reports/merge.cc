@@ -55,20 +55,23 @@ std::string FirstDifference(const Shard& a, const Shard& b) {
   return "";
 }
 
-// Returns whether the shard lacks a part that its verdict rests on, or has a finding that `try`
-// would drop, or save outside its directory.
+// Returns whether `try` would drop the finding, or save it outside its directory.
+bool IsMalformedFinding(const CauseReport* finding) {
+  const auto is_path = [](const CauseReport::File& file) {
+    return absl::StrContains(file.suffix(), '/');
+  };
+  return finding->shard().roots().empty() || finding->seen_in().empty() ||
+         absl::c_any_of(finding->files(), is_path);
+}
+
+// Returns whether the shard lacks a part that its verdict rests on, or has a malformed finding.
 bool IsMalformed(Result& result) {
   if (result.command() == kGateCommand) return !result.has_gate() || !result.workloads().empty();
-  if (!result.has_campaign() || (result.verdict() == "failed") == result.causes().empty())
-    return true;
-  return result.workloads().empty() &&
-         absl::c_any_of(FindingsOf(result), [](const CauseReport* finding) {
-           const auto is_path = [](const auto& one) {
-             return absl::StrContains(one.suffix(), '/');
-           };
-           return finding->shard().roots().empty() || finding->seen_in().empty() ||
-                  absl::c_any_of(finding->files(), is_path);
-         });
+  const CampaignReport::Verdict verdict = result.campaign().verdict();
+  if (verdict == CampaignReport::unspecified) return true;
+  const bool has_bugs = !result.causes().empty();
+  if (has_bugs != (verdict == CampaignReport::failed)) return true;
+  return result.workloads().empty() && absl::c_any_of(FindingsOf(result), IsMalformedFinding);
 }
 
 absl::Status CheckShards(Shards& shards) {
@@ -130,9 +133,9 @@ void AddMissedFaults(Result& merged) {
     if (!listed.insert(label).second) continue;
     merged.mutable_campaign()->add_untested(label);
     Check& check = *merged.add_checks();
-    check.set_group("controller");
+    check.set_group(kControllerGroup);
     check.set_name(label);
-    check.set_status("incomplete");
+    check.set_status(Check::incomplete);
     check.set_message("the plan of the responsible shard lacks this run");
   }
   if (listed.size() > taken)
@@ -153,7 +156,7 @@ void RemoveRepetitions(Result& merged) {
   Fold(
       *merged.mutable_checks(), [](const Check& check) { return check.name(); },
       [](const Check& check, Check& first) {
-        if (first.status() == "passed") first = check;
+        if (first.status() == Check::passed) first = check;
       });
   AddUp(merged);
 }
@@ -172,8 +175,9 @@ Result PartOf(Result part) {
   if (shard.number() > 1 && part.has_campaign()) {
     part.mutable_campaign()->clear_writes();
     part.mutable_campaign()->clear_conditions();
-    erase(*part.mutable_figures(), [](const Figure& one) { return one.name() == "writes"; });
+    erase(*part.mutable_figures(), [](const Figure& one) { return one.name() == kWritesFigure; });
   }
+  if (part.has_campaign()) part.mutable_campaign()->clear_verdict();
   part.clear_verdict();
   part.clear_headline();
   return part;

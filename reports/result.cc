@@ -51,6 +51,12 @@ absl::StatusOr<Result> ReadResult(const std::string& file) {
       absl::StrCat(file, ": expected the output of --json: ", result.status().message()));
 }
 
+void SetVerdict(CampaignReport::Verdict verdict, const std::string& headline, Result& result) {
+  result.mutable_campaign()->set_verdict(verdict);
+  result.set_verdict(CampaignReport::Verdict_Name(verdict));
+  result.set_headline(headline);
+}
+
 std::vector<CauseReport*> FindingsOf(Result& result) {
   std::vector<CauseReport*> findings;
   for (auto* list : {result.mutable_causes(), result.mutable_warnings()}) {

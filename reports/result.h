@@ -33,6 +33,12 @@ inline constexpr char kDiverged[] = "diverged";  // The code no longer offers th
 inline constexpr char kGateCommand[] = "stopgap gate";
 inline constexpr char kTryCommand[] = "stopgap try";
 
+// The Check.group of a result of `try` for one workload.
+inline constexpr char kControllerGroup[] = "controller";
+
+// The name of the figure that counts the writes of the reference run of `try`.
+inline constexpr char kWritesFigure[] = "writes";
+
 // Returns an empty result of the current version for a command such as "stopgap try".
 Result NewResult(const std::string& command);
 
@@ -40,6 +46,9 @@ Result NewResult(const std::string& command);
 absl::StatusOr<Result> ParseResult(const std::string& json);
 // The same for a file. Errors: also those of base::ReadFile. All name the file.
 absl::StatusOr<Result> ReadResult(const std::string& file);
+
+// Sets the verdict of a result of `try`, its name, and the line that explains it.
+void SetVerdict(CampaignReport::Verdict verdict, const std::string& headline, Result& result);
 
 // Returns the bugs and warnings of `result`.
 std::vector<CauseReport*> FindingsOf(Result& result);

@@ -32,14 +32,14 @@ reports::Result ShowReference(Search& search, const Environment& environment,
   reports::Result result;
   result.set_workload(search.campaign().name());
   if (search.is_inconclusive()) {
-    result.set_verdict("inconclusive");
-    result.set_headline("inconclusive; " + search.health().problems[0].text);
+    reports::SetVerdict(reports::CampaignReport::inconclusive,
+                        "inconclusive; " + search.health().problems[0].text, result);
   } else if (search.has_begun()) {
-    const std::string plan = search.Preview();
-    absl::StrAppend(&text, "plan: ", plan, "\n");
-    result.set_verdict("passed");
-    result.set_headline(absl::StrCat("ready; ", reports::Plural(search.labels().size(), "write"),
-                                     "; ", plan.substr(0, plan.find(':'))));
+    const PlanSummary plan = search.Preview();
+    absl::StrAppend(&text, "plan: ", plan.Text(), "\n");
+    const std::string writes = reports::Plural(search.labels().size(), "write");
+    reports::SetVerdict(reports::CampaignReport::passed,
+                        absl::StrCat("ready; ", writes, "; ", plan.size), result);
   }
   const Environment redactor = WithSecretsOf(search, environment);
   redactor.RedactFields(result);
@@ -63,7 +63,8 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
                         const Environment& environment) -> absl::StatusOr<reports::Result> {
     const History history = {WholeRun({.snapshot = search.opened().snapshot()}, *search.attempt())};
     const reports::Result result = ShowReference(search, environment, history);
-    if (result.verdict() == "passed") tester.Save(search, environment, result.headline());
+    if (result.campaign().verdict() == reports::CampaignReport::passed)
+      tester.Save(search, environment, result.headline());
     const uint32_t last = StepsOf(history, search.snapshots()).size() - 1;
     if (options.pauses)
       RETURN_IF_ERROR(PauseAt(options.pause_at.value_or(last), history, environment, search));

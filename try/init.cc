@@ -145,8 +145,9 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
       attempt.changes = absl::c_count_if(run->writes, [](const WriteRecord& write) {
         return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
       });
-      for (const auto& [title, object] : search.snapshots().Get(run->snapshot).objects)
-        attempt.children += object->owner.starts_with(sample.kind + " ") ? 1 : 0;
+      for (const auto& [subject, object] : search.snapshots().Get(run->snapshot).objects) {
+        if (object->owner && object->owner->kind == sample.kind) ++attempt.children;
+      }
       attempt.is_final = run->end != RunRecord::End::kConverged && attempt.changes == 0;
     }
     return reports::Result();
@@ -196,7 +197,8 @@ Attempt BestAttempt(const Survey& survey, const InitOptions& options) {
       if (left-- == 0) return best;
       const Attempt attempt = RunAttempt(HeadText(survey), samples[i], options);
       if (*interrupted != 0) return best;
-      if (left + 1 == kAttemptsMax || attempt.Rank() > best.Rank()) best = attempt;
+      const bool is_first = left + 1 == kAttemptsMax;
+      if (is_first || attempt.Rank() > best.Rank()) best = attempt;
       if (attempt.is_final || (attempt.children > 0 && attempt.problem.empty())) return best;
     }
   }

@@ -87,10 +87,9 @@ std::vector<reports::RuleUse> Project::UnusedRules(
     const std::vector<reports::Result>& results) const {
   std::set<std::string> listed;
   for (const reports::Result& result : results) {
-    if (!tests_all_ || result.checks().empty() || !result.incomplete().empty() ||
-        !result.inconclusive().empty()) {
-      return {};
-    }
+    const bool is_complete =
+        !result.checks().empty() && result.incomplete().empty() && result.inconclusive().empty();
+    if (!tests_all_ || !is_complete) return {};
     for (const reports::RuleUse& rule : result.rules()) listed.insert(rule.match());
   }
   std::vector<reports::RuleUse> unused;

@@ -498,7 +498,7 @@ class RulesTest(ProjectTestCase):
 
     def test_another_fault_or_bug_fails(self):
         self.stopgap(1, "try", "--accept=later", "--workload=a")
-        self.edit("the response to", "no response to")
+        self.edit("lost-response", "lost-request")
         self.assertRegex(self.stopgap(1, "try", "--accept=also", "--workload=a"),
                          "faults +the response to")
         self.stopgap(0, "try", "--workload=a")

@@ -85,6 +85,20 @@ absl::StatusOr<WorkerPoolOptions> PoolOptionsFor(const TryOptions& options,
   return pool;
 }
 
+// Reports, and so the rules that they suggest, show inherited values as ${NAME}.
+void ExpandPatterns(const Environment& environment, config::FaultMatch& match) {
+  if (match.has_object()) match.set_object(environment.Expand(match.object()));
+  if (match.has_subresource()) match.set_subresource(environment.Expand(match.subresource()));
+  if (match.has_sets()) match.set_sets(environment.Expand(match.sets()));
+  if (match.has_then()) ExpandPatterns(environment, *match.mutable_then());
+}
+
+void ExpandPatterns(const Environment& environment, config::Match& match) {
+  for (std::string& object : *match.mutable_object()) object = environment.Expand(object);
+  for (std::string& field : *match.mutable_field()) field = environment.Expand(field);
+  for (config::FaultMatch& fault : *match.mutable_fault()) ExpandPatterns(environment, fault);
+}
+
 absl::Status NoDirectory() {
   return base::UsageError("cannot create a directory in /dev/shm or /tmp");
 }
@@ -143,8 +157,8 @@ absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
   Result untested = reports::NewResult(reports::kTryCommand);
   untested.set_workload(workload.campaign.name());
   if (absl::IsCancelled(status)) {
-    untested.set_verdict("undecided");
-    untested.set_headline("interrupted; nothing was checked");
+    reports::SetVerdict(reports::CampaignReport::undecided, "interrupted; nothing was checked",
+                        untested);
     untested.mutable_campaign()->set_interrupted(true);
     base::Warn(untested.headline());
     if (const RunRecord* run = search.attempt(); run != nullptr && !run->detail.empty())
@@ -203,13 +217,8 @@ SearchOptions Tester::SearchOptionsFor(const config::Campaign& campaign,
                                        const Environment& environment) const {
   SearchOptions settings = {.pool = pool_};
   *settings.pool.open.mutable_campaign() = campaign;
-  // Reports, and so the rules that they suggest, show inherited values as ${NAME}.
-  for (config::Rule& rule : *settings.pool.open.mutable_campaign()->mutable_rules()) {
-    config::Match& match = *rule.mutable_match();
-    for (auto* items : {match.mutable_object(), match.mutable_field(), match.mutable_fault()}) {
-      for (std::string& item : *items) item = environment.Expand(item);
-    }
-  }
+  for (config::Rule& rule : *settings.pool.open.mutable_campaign()->mutable_rules())
+    ExpandPatterns(environment, *rule.mutable_match());
   settings.pool.open.mutable_environment()->insert(environment.variables().begin(),
                                                    environment.variables().end());
   if (shard_) settings.shard = {shard_->number(), shard_->count()};

@@ -39,7 +39,7 @@ std::string ScheduleTextOf(Search& search, const Cause& cause, const Environment
   // A replay shows known bugs too.
   for (int at = campaign.rules_size(); at-- > 0;) {
     const config::Rule& rule = campaign.rules(at);
-    if (!rule.match().fault().empty() && rule.action() == "ignore")
+    if (NamesFault(rule) && ActionOf(rule) == Action::kIgnore)
       campaign.mutable_rules()->DeleteSubrange(at, 1);
   }
   return FormatSchedule(std::move(schedule), environment);
@@ -87,14 +87,15 @@ absl::StatusOr<Result> RepeatExactly(const ScheduleFile& file, Search& search,
   result.mutable_campaign()->set_virtual_clock(true);
   result.mutable_campaign()->add_limits("reproduced exactly");
   reports::Check& check = *result.add_checks();
-  check.set_group("controller");
+  check.set_group(reports::kControllerGroup);
   check.set_name(Describe(run.history));
-  check.set_status("passed");
+  check.set_status(reports::Check::passed);
   reports::CauseReport finding = file.schedule.finding();
   finding.set_number(1);
   finding.add_seen_in(check.name());
   *finding.mutable_timeline() = TimelineOf(run, search.snapshots());
-  *(finding.severity() == "warning" ? result.add_warnings() : result.add_causes()) = finding;
+  const bool is_warning = finding.severity() == reports::CauseReport::warning;
+  *(is_warning ? result.add_warnings() : result.add_causes()) = finding;
   WithSecretsOf(search, environment).RedactFields(result);
   return result;
 }

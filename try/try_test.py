@@ -31,7 +31,8 @@ DELETED = {"steps": [{"delete": "Task/default/backup"}]}
 TWICE = "Job default/backup-* was run more than once"
 CRASH = "crashes after"
 KOPF_BUG = {"rules": [{
-    "match": {"check": ["state"], "fault": ['the response to "patch Task default/backup" is lost']},
+    "match": {"check": ["state"], "fault": [
+        {"kind": ["lost-response"], "verb": "patch", "object": "Task default/backup"}]},
     "action": "ignore",
     "reason": "kopf 1.45 runs no handlers if it repeats a stored patch that adds its finalizer."}]}
 

@@ -47,7 +47,7 @@ rules:
   - match:
       check: [extra]
       object: [Job]
-      fault: &ttl-rejected ['"patch Job *" is temporarily rejected with HTTP *']
+      fault: &ttl-rejected [{kind: [rejected-write], verb: patch, object: Job}]
     action: warn
     reason: A rejected TTL does not delay the outcome, so the Job remains.
   - match: {field: [status.lastRun.jobName, status.lastRun.jobUID], fault: *ttl-rejected}

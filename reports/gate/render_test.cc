@@ -35,7 +35,8 @@ TEST(TerminalTest, SummarizesALongListOfMaskedFields) {
   Result result;
   for (int i = 0; i < 140; ++i) {
     MaskedField* masked = result.add_masked_fields();
-    masked->set_object(absl::StrCat(i < 100 ? "Job" : "Pod", " default/a"));
+    masked->set_kind(i < 100 ? "Job" : "Pod");
+    masked->set_object(masked->kind() + " default/a");
     masked->set_field(absl::StrCat("field", i));
     masked->set_reason(i == 0 ? "ignore" : "generated");
   }

@@ -14,7 +14,7 @@ namespace {
 
 constexpr char kGateGroup[] = "gate";
 
-Check& AddCheck(const std::string& group, const std::string& name, const char* status,
+Check& AddCheck(const std::string& group, const std::string& name, Check::Status status,
                 Result& into) {
   Check* check = into.add_checks();
   check->set_group(group);
@@ -25,14 +25,14 @@ Check& AddCheck(const std::string& group, const std::string& name, const char* s
 
 void AddScenario(const ScenarioReport& scenario, const GateReport& report, Result& result) {
   if (!scenario.error().empty()) {
-    AddCheck(scenario.family(), scenario.scenario(), "incomplete", result)
+    AddCheck(scenario.family(), scenario.scenario(), Check::incomplete, result)
         .set_message(scenario.error());
     result.add_incomplete(absl::StrCat(scenario.scenario(), ": ", scenario.error()));
     return;
   }
   const bool failed = scenario.verdict() == kUnreadable || scenario.verdict() == kUnreached;
-  Check& check =
-      AddCheck(scenario.family(), scenario.scenario(), failed ? "failed" : "passed", result);
+  Check& check = AddCheck(scenario.family(), scenario.scenario(),
+                          failed ? Check::failed : Check::passed, result);
   std::vector<std::string> messages;
   for (const ViolationReport& violation : scenario.violations()) {
     if (std::find(check.cause().begin(), check.cause().end(), violation.cause()) ==
@@ -50,7 +50,7 @@ void AddScenario(const ScenarioReport& scenario, const GateReport& report, Resul
   }
   check.set_message(failed ? absl::StrJoin(messages, "\n") : scenario.covers());
   if (IsIncomplete(scenario, report)) {
-    check.set_status("incomplete");
+    check.set_status(Check::incomplete);
     check.set_message(absl::StrCat("only partly checked: ", scenario.covers()));
     result.add_incomplete(absl::StrCat(scenario.scenario(), ": ", scenario.covers()));
   }
@@ -59,7 +59,8 @@ void AddScenario(const ScenarioReport& scenario, const GateReport& report, Resul
 // Adds a gate-wide check that fails if `problems` is not empty.
 template <class Problems>
 void AddProblems(const std::string& name, const Problems& problems, Result& result) {
-  Check& check = AddCheck(kGateGroup, name, problems.empty() ? "passed" : "failed", result);
+  Check& check =
+      AddCheck(kGateGroup, name, problems.empty() ? Check::passed : Check::failed, result);
   check.set_message(absl::StrJoin(problems, "\n"));
   for (const std::string& problem : problems) {
     result.add_problems(absl::StrCat(name, ": ", problem));
@@ -121,8 +122,8 @@ Result ResultOf(const GateReport& report) {
   AddFigure("states", states, result);
   if (report.has_canary()) {
     const CanaryReport& canary = report.canary();
-    Check& check =
-        AddCheck(kGateGroup, "the canary is caught", canary.caught() ? "passed" : "failed", result);
+    Check& check = AddCheck(kGateGroup, "the canary is caught",
+                            canary.caught() ? Check::passed : Check::failed, result);
     check.set_message(absl::StrCat(canary.mutant(), " in ", canary.scenario()));
     if (!canary.caught()) result.add_problems("the canary (a deliberate bug) was not caught");
   }

@@ -66,12 +66,12 @@ std::string Xml(const std::string& text) {
 std::string TestCase(const Result& result, const Check& check) {
   std::string text = absl::StrCat("    <testcase classname=\"stopgap.", Xml(check.group()),
                                   "\" name=\"", Xml(check.name()), "\" time=\"0\"");
-  if (check.status() == "passed") return absl::StrCat(text, "/>\n");
-  if (check.status() == "skipped") {
+  if (check.status() == Check::passed) return absl::StrCat(text, "/>\n");
+  if (check.status() == Check::skipped) {
     return absl::StrCat(text, ">\n      <skipped message=\"", Xml(check.message()),
                         "\"/>\n    </testcase>\n");
   }
-  if (check.status() == "incomplete") {
+  if (check.status() == Check::incomplete) {
     return absl::StrCat(text, ">\n      <error type=\"incomplete\" message=\"",
                         Xml(check.message()), "\"/>\n    </testcase>\n");
   }
@@ -91,9 +91,9 @@ struct Counts {
   int tests = 0, failures = 0, errors = 0, skipped = 0;
   void Add(const Check& check) {
     ++tests;
-    failures += check.status() == "failed" ? 1 : 0;
-    errors += check.status() == "incomplete" ? 1 : 0;
-    skipped += check.status() == "skipped" ? 1 : 0;
+    failures += check.status() == Check::failed ? 1 : 0;
+    errors += check.status() == Check::incomplete ? 1 : 0;
+    skipped += check.status() == Check::skipped ? 1 : 0;
   }
   std::string Text() const {
     return absl::StrCat("tests=\"", tests, "\" failures=\"", failures, "\" errors=\"", errors,
@@ -128,6 +128,14 @@ void AddFlow(const engine::Timeline& timeline, sarif::Result& result) {
   if (!flow.locations().empty()) *result.add_code_flows()->add_thread_flows() = std::move(flow);
 }
 
+// Identifies a cause across revisions. It omits line numbers, which change with unrelated edits.
+std::string FingerprintOf(const CauseReport& cause) {
+  if (!cause.id().empty()) return cause.id();
+  const PlaceReport first = FirstPlaceOf(cause);
+  return absl::StrCat(cause.property(), "@", FileAndLine(first.source()).first, ":",
+                      first.source().empty() ? cause.title() : first.function());
+}
+
 sarif::Result SarifResult(const CauseReport& cause) {
   sarif::Result result;
   result.set_rule_id(cause.property());
@@ -141,10 +149,7 @@ sarif::Result SarifResult(const CauseReport& cause) {
     *result.add_related_locations() = LocationOf(place.source(), place.what());
   }
   AddFlow(cause.timeline(), result);
-  // Omit the line number, which changes with unrelated edits.
-  (*result.mutable_partial_fingerprints())["stopgapCause/v1"] =
-      absl::StrCat(cause.property(), "@", FileAndLine(first.source()).first, ":",
-                   first.source().empty() ? cause.title() : first.function());
+  (*result.mutable_partial_fingerprints())["stopgapCause/v1"] = FingerprintOf(cause);
   return result;
 }
 

@@ -27,16 +27,14 @@ constexpr char kWholeList[] = "; --json and --html list them all";
 // In a long list, counts the fields that are masked for the same reason by their objects' kind.
 void AddMasked(const Result& result, std::vector<std::string>& lines) {
   std::map<std::string, std::vector<const MaskedField*>> by_reason;
-  for (const MaskedField& masked : result.masked_fields()) {
-    // A difference between the reference runs follows the colon.
-    by_reason[masked.reason().substr(0, masked.reason().find(':'))].push_back(&masked);
-  }
+  for (const MaskedField& masked : result.masked_fields())
+    by_reason[masked.reason()].push_back(&masked);
   constexpr size_t kFew = 3;
   for (const auto& [reason, fields] : by_reason) {
     std::map<std::string, int> kinds;
     for (const MaskedField* masked : fields) {
       if (result.masked_fields_size() > kListedMax && fields.size() > kFew) {
-        ++kinds[masked->object().substr(0, masked->object().find(' '))];
+        ++kinds[masked->kind()];
         continue;
       }
       lines.push_back(absl::StrCat("masked: ", masked->object(), masked->field().empty() ? "" : " ",
@@ -88,7 +86,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   return details;
 }
 
-std::vector<std::string> NoticesOf(const Result& result) {
+std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) {
   std::vector<std::string> lines;
   if (const CampaignReport& campaign = result.campaign(); !campaign.writes().empty()) {
     const std::string& account = campaign.service_account();
@@ -107,6 +105,7 @@ std::vector<std::string> NoticesOf(const Result& result) {
     lines.push_back(absl::StrCat("untested: ", untested.size() - kListedMax, " more", kWholeList));
   }
   for (const CauseReport& cause : result.warnings()) {
+    if (!options.warnings) break;
     lines.push_back("warning: " +
                     (cause.differences().empty() ? cause.title() : cause.differences(0).text()));
   }
@@ -118,6 +117,7 @@ std::vector<std::string> NoticesOf(const Result& result) {
   }
   for (const std::string& note : result.notes()) lines.push_back("note: " + note);
   for (const AssumptionReport& one : result.assumptions()) {
+    if (!options.assumptions) break;
     lines.push_back(absl::StrCat("assumption ", one.name(), one.dropped() ? " (DROPPED): " : ": ",
                                  one.statement()));
   }

@@ -20,9 +20,14 @@ struct Detail {
 // Returns the non-empty facts about `cause` in display order, without its title and timeline.
 std::vector<Detail> DetailsOf(const CauseReport& cause);
 
-// Returns the lines that qualify a verdict. Each starts with "sandbox: ", "condition: ",
-// "masked: ", "untested: ", "warning: " or "note: ".
-std::vector<std::string> NoticesOf(const Result& result);
+// The notices that a format can leave out, because it shows them in another way.
+struct NoticeOptions {
+  bool warnings = true;
+  bool assumptions = true;
+};
+
+// Returns the lines that qualify a verdict, such as "untested: ..." or "note: ...".
+std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options = {});
 
 // Returns the figures as a list: "7 crashes, 2 lost responses".
 std::string FiguresText(const google::protobuf::RepeatedPtrField<Figure>& figures);

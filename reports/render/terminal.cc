@@ -244,10 +244,8 @@ std::string RenderTerminal(const Result& result) {
                     campaign.faults().empty() ? "none" : FiguresText(campaign.faults()), ".\n");
   }
   for (const ScenarioReport& scenario : result.gate().scenarios()) text += UnreachedGoals(scenario);
-  for (const std::string& notice : NoticesOf(result)) {
-    if (!notice.starts_with("warning: ") && !notice.starts_with("assumption "))
-      absl::StrAppend(&text, notice, "\n");
-  }
+  for (const std::string& notice : NoticesOf(result, {.warnings = false, .assumptions = false}))
+    absl::StrAppend(&text, notice, "\n");
   for (const CauseReport& cause : result.warnings()) {
     text += CauseText(absl::StrCat("WARNING ", cause.number()), cause);
   }

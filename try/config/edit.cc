@@ -8,7 +8,6 @@
 #include "absl/strings/str_split.h"
 #include "base/command.h"
 #include "base/status_macros.h"
-#include "google/protobuf/reflection.h"
 #include "try/config/keys.h"
 #include "try/config/yaml.h"
 
@@ -21,8 +20,9 @@ std::string WithEntries(const std::string& text, const File& file, const std::st
                         const std::string& first, const std::vector<std::string>& added) {
   std::vector<std::string> lines = absl::StrSplit(text, '\n');
   if (lines.back().empty()) lines.pop_back();
-  if (!file.lines.contains(key)) lines.insert(lines.end(), {"", key + ":"});
-  std::string& out = lines[(file.lines.contains(key) ? file.lines.at(key) : lines.size()) - 1];
+  const bool has_key = file.lines.contains(key);
+  if (!has_key) lines.insert(lines.end(), {"", key + ":"});
+  std::string& out = has_key ? lines[file.lines.at(key) - 1] : lines.back();
   std::string indent = "  ";
   if (file.lines.contains(first)) {
     const std::string& line = lines[file.lines.at(first) - 1];
@@ -45,20 +45,41 @@ std::string StepText(const Step& step) {
       patch.has_file() ? ", file: " + YamlScalar(patch.file()) : ", merge: " + patch.merge(), "}");
 }
 
+std::string FlowMapping(const google::protobuf::Message& message);
+
+// Returns the items of a list of strings or messages.
+std::vector<std::string> FlowItems(const google::protobuf::Message& message, const Field& field) {
+  const auto& access = *message.GetReflection();
+  std::vector<std::string> items;
+  for (int at = 0; at < access.FieldSize(message, &field); ++at) {
+    items.push_back(field.message_type() != nullptr
+                        ? FlowMapping(access.GetRepeatedMessage(message, &field, at))
+                        : YamlScalar(access.GetRepeatedString(message, &field, at)));
+  }
+  return items;
+}
+
+std::string FlowValue(const google::protobuf::Message& message, const Field& field) {
+  const auto& access = *message.GetReflection();
+  if (field.is_repeated())
+    return absl::StrCat("[", absl::StrJoin(FlowItems(message, field), ", "), "]");
+  if (field.message_type() != nullptr) return FlowMapping(access.GetMessage(message, &field));
+  if (field.type() == Field::TYPE_UINT32) return absl::StrCat(access.GetUInt32(message, &field));
+  return YamlScalar(access.GetString(message, &field));
+}
+
+std::string FlowMapping(const google::protobuf::Message& message) {
+  std::vector<const Field*> present;
+  message.GetReflection()->ListFields(message, &present);
+  std::vector<std::string> entries;
+  for (const Field* field : present)
+    entries.push_back(absl::StrCat(KeyOf(*field), ": ", FlowValue(message, *field)));
+  return absl::StrCat("{", absl::StrJoin(entries, ", "), "}");
+}
+
 }  // namespace
 
-std::string MatchText(const Match& match) {
-  std::vector<std::string> keys;
-  for (const Field* field : FieldsOf(*match.GetDescriptor())) {
-    std::vector<std::string> items;
-    for (const std::string& item :
-         match.GetReflection()->GetRepeatedFieldRef<std::string>(match, field))
-      items.push_back(YamlScalar(item));
-    if (!items.empty())
-      keys.push_back(absl::StrCat(KeyOf(*field), ": [", absl::StrJoin(items, ", "), "]"));
-  }
-  return absl::StrCat("{", absl::StrJoin(keys, ", "), "}");
-}
+std::string MatchText(const Match& match) { return FlowMapping(match); }
 
 absl::StatusOr<std::string> WithRules(const std::string& text, const std::string& name,
                                       const std::vector<std::string>& matches,

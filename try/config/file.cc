@@ -297,10 +297,9 @@ std::string File::Locate(const std::string& workload, const std::string& message
     const bool is_elsewhere = value.path.starts_with("workloads.") &&
                               !value.path.starts_with(KeyPath("workloads", workload) + ".");
     // Messages about any object mention these.
-    if (is_elsewhere || value.path == "namespace" ||
-        (absl::StrContains(value.path, ".match.") &&
-         !absl::StrContains(value.path, ".match.state")))
-      continue;
+    const bool is_pattern =
+        absl::StrContains(value.path, ".match.") && !absl::StrContains(value.path, ".match.state");
+    if (is_elsewhere || is_pattern || value.path == "namespace") continue;
     const bool is_quoted = absl::StrContains(line, " " + value.text + " ") ||
                            absl::StrContains(line, " " + value.text + ": ") ||
                            absl::StrContains(line, CompactJson(value.text));

@@ -53,10 +53,15 @@ std::string DescriptionOf(const Type& type) {
 
 Yaml ObjectSchema(const Type& type, bool is_top_level);
 
+// FaultMatch contains itself, so the schema defines it once and refers to it.
+constexpr char kFaultMatchReference[] = "#/$defs/FaultMatch";
+
 // Returns the schema of one value, or of one item of a list.
 Yaml ValueSchema(const Field& field) {
   const Setting& setting = SettingOf(field);
-  if (field.message_type() != nullptr) return ObjectSchema(*field.message_type(), false);
+  if (field.message_type() == FaultMatch::descriptor()) return {{"$ref", kFaultMatchReference}};
+  if (field.message_type() != nullptr)
+    return ObjectSchema(*field.message_type(), /*is_top_level=*/false);
   if (field.type() == Field::TYPE_BOOL) return {{"type", "boolean"}};
   if (field.type() == Field::TYPE_UINT32) {
     return {{"type", "integer"},
@@ -92,7 +97,8 @@ Yaml ObjectSchema(const Type& type, bool is_top_level) {
   for (const Field* field : FieldsOf(type)) {
     if (SettingOf(*field).top_level() && !is_top_level) continue;
     const std::string key = KeyOf(*field);
-    (schema["properties"][key] = FieldSchema(*field))["description"] = DescriptionOf(*field);
+    schema["properties"][key] = FieldSchema(*field);
+    schema["properties"][key]["description"] = DescriptionOf(*field);
     if (SettingOf(*field).required()) schema["required"].push_back(key);
     if (field->containing_oneof() != nullptr)
       schema["oneOf"].push_back({{"required", Yaml::array({key})}});
@@ -172,6 +178,7 @@ std::string JsonSchema() {
                  {"title", "stopgap.yaml"},
                  {"description", DescriptionOf(*Campaign::descriptor())}};
   schema.update(ObjectSchema(*Campaign::descriptor(), /*is_top_level=*/true));
+  schema["$defs"]["FaultMatch"] = ObjectSchema(*FaultMatch::descriptor(), /*is_top_level=*/false);
   return schema.dump(2) + "\n";
 }
 

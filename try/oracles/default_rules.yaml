@@ -17,7 +17,10 @@ rules:
     reason: The same, for a value. A race must not change which objects exist, or repeat a Job.
 
   # Unfinished work, which a controller may redo.
-  - match: {check: [effects], when: [unfinished], fault: [early-step, missed-steps, upgrade]}
+  - match:
+      check: [effects]
+      when: [unfinished]
+      fault: [{kind: [early-step, missed-steps, upgrade]}]
     action: ignore
     reason: A later step or version has superseded it.
   - match: {check: [deleted], when: [unfinished], owner: [Deployment, StatefulSet, DaemonSet, Job]}
@@ -53,7 +56,7 @@ rules:
       object: [Deployment, StatefulSet]
       field: [spec.replicas]
       when: [established]
-      fault: [early-step, missed-steps]
+      fault: [{kind: [early-step, missed-steps]}]
     action: fail
     reason: A level-triggered controller derives a size from the current spec.
   - match:
@@ -64,7 +67,7 @@ rules:
     reason: It depends on the path to this state.
   - match:
       check: [extra]
-      fault: [upgrade]
+      fault: [{kind: [upgrade]}]
       object: &stateless
         [ConfigMap, ServiceAccount, Role, RoleBinding, ClusterRole, ClusterRoleBinding, Ingress,
          NetworkPolicy, PodDisruptionBudget, HorizontalPodAutoscaler]
@@ -75,13 +78,17 @@ rules:
   - match: {check: [extra, field], when: [resurrected]}
     action: warn
     reason: The cache showed a deleted parent, and no finalizer remains to remove its new child.
-  - match: {check: [deleted], fault: [stale-state], object: *stateless}
+  - match: {check: [deleted], fault: [{kind: [stale-state]}], object: *stateless}
     action: warn
     reason: A stateless object briefly follows a previous spec.
-  - match: {check: [rolled], fault: [stale-state], when: [no-claims], object: [Deployment, DaemonSet]}
+  - match:
+      check: [rolled]
+      fault: [{kind: [stale-state]}]
+      when: [no-claims]
+      object: [Deployment, DaemonSet]
     action: warn
     reason: A stateless workload briefly gets a previous template.
-  - match: {check: [deleted], fault: [stale-state], when: [no-claims], object: [Pod]}
+  - match: {check: [deleted], fault: [{kind: [stale-state]}], when: [no-claims], object: [Pod]}
     action: warn
     reason: A stateless workload briefly gets a previous size or template.
 

@@ -1,45 +1,64 @@
 #include "try/oracles/difference.h"
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "try/oracles/mask.h"
 #include "try/oracles/text.h"
 
 namespace try_ {
 
+const char* NameOf(Qualifier qualifier) {
+  static constexpr const char* kNames[] = {
+      "varies",     "longer-run",  "skipped-steps",   "upgraded",  "never-repaired",
+      "unfinished", "established", "early-deletion",  "no-claims", "resurrected",
+      "exchanged",  "timestamp",   "false-condition", "command"};
+  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kCommand) + 1);
+  return kNames[static_cast<size_t>(qualifier)];
+}
+
+const char* NameOf(OracleKind oracle) {
+  static constexpr const char* kNames[] = {"invariant", "state", "effects", "progress", "health"};
+  static_assert(std::size(kNames) == static_cast<size_t>(OracleKind::kHealth) + 1);
+  return kNames[static_cast<size_t>(oracle)];
+}
+
 const Check& CheckOf(Difference::Kind kind) {
   static constexpr Check kChecks[] = {
-      {"invariant", "invariant", "violates the invariant $field$detail"},
-      {"repeated", "effects", "was run more than once$counts"},
-      {"deleted", "effects", "is deleted needlessly$counts"},
-      {"replaced", "effects", "$field loses its generated value"},
-      {"deposed", "progress", "writes after losing its leader election lock$detail"},
-      {"crash-loop", "progress", "is in a crash loop$detail"},
-      {"rejected", "progress", "cannot $field$detail"},
-      {"no-convergence", "progress", "never converges$detail"},
-      {"terminating", "state", "is stuck in deletion$detail"},
-      {"missing", "state", "is missing"},
-      {"extra", "state", "is extra"},
-      {"rolled", "effects", "has its Pods rolled needlessly$counts"},
-      {"copy", "state", "$field does not match $expected"},
-      {"kept", "effects", "$field is not replaced"},
-      {"omitted", "effects", "was never run"},
-      {"field", "state", "$field is $value"},
-      {"order", "state", "$field is $value"},
-      {"blocked", "progress", "cannot proceed$detail"},
-      {"keeps-changing", "progress", "$field keeps changing"},
-      {"stops-changing", "progress", "$field no longer changes periodically"},
-      {"late", "progress", "heals late$detail"},
-      {"unready", "", ""},
-      {"error", "", ""},
+      {"invariant", OracleKind::kInvariant, "violates the invariant $field$detail"},
+      {"repeated", OracleKind::kEffects, "was run more than once$counts"},
+      {"deleted", OracleKind::kEffects, "is deleted needlessly$counts"},
+      {"replaced", OracleKind::kEffects, "$field loses its generated value"},
+      {"deposed", OracleKind::kProgress, "writes after losing its leader election lock$detail"},
+      {"crash-loop", OracleKind::kProgress, "is in a crash loop$detail"},
+      {"rejected", OracleKind::kProgress, "cannot $field$detail"},
+      {"no-convergence", OracleKind::kProgress, "never converges$detail"},
+      {"terminating", OracleKind::kState, "is stuck in deletion$detail"},
+      {"missing", OracleKind::kState, "is missing"},
+      {"extra", OracleKind::kState, "is extra"},
+      {"rolled", OracleKind::kEffects, "has its Pods rolled needlessly$counts"},
+      {"copy", OracleKind::kState, "$field does not match $expected"},
+      {"kept", OracleKind::kEffects, "$field is not replaced"},
+      {"omitted", OracleKind::kEffects, "was never run"},
+      {"field", OracleKind::kState, "$field is $value"},
+      {"order", OracleKind::kState, "$field is $value"},
+      {"blocked", OracleKind::kProgress, "cannot proceed$detail"},
+      {"keeps-changing", OracleKind::kProgress, "$field keeps changing"},
+      {"stops-changing", OracleKind::kProgress, "$field no longer changes periodically"},
+      {"late", OracleKind::kProgress, "heals late$detail"},
+      {"unready", OracleKind::kHealth, ""},
+      {"error", OracleKind::kHealth, ""},
   };
   static_assert(std::size(kChecks) == static_cast<size_t>(Difference::Kind::kError) + 1);
   return kChecks[static_cast<size_t>(kind)];
 }
 
+bool IsInStatus(const Difference& difference) { return IsWithin(difference.field, "status"); }
+
 bool HasError(const Differences& differences) {
-  return std::any_of(differences.begin(), differences.end(),
-                     [](const Difference& one) { return one.severity == Severity::kError; });
+  return absl::c_any_of(differences,
+                        [](const Difference& one) { return one.severity == Severity::kError; });
 }
 
 void Append(const Differences& more, Differences& differences) {
@@ -54,16 +73,14 @@ const Difference* FindAlike(const Differences& differences, const Difference& wa
   return nullptr;
 }
 
-std::string KindInTitle(const std::string& title) { return title.substr(0, title.find(' ')); }
-
-bool HoldsSecretValues(const std::string& title, const std::string& field) {
-  return KindInTitle(title) == "Secret" &&
+bool HoldsSecretValues(const std::string& kind, const std::string& field) {
+  return kind == "Secret" &&
          (field.starts_with("data.") || field.ends_with("/last-applied-configuration"));
 }
 
 Difference Redacted(Difference difference) {
   if (difference.kind != Difference::Kind::kField ||
-      !HoldsSecretValues(difference.object, difference.field))
+      !HoldsSecretValues(difference.object.kind, difference.field))
     return difference;
   const auto is_value = [](const std::string& text) {
     return !IsOneOf(text, {"", "\"\"", "\"<random>\""});

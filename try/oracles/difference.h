@@ -4,14 +4,47 @@
 #define TRY_ORACLES_DIFFERENCE_H_
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
+
+#include "try/oracles/subject.h"
 
 namespace try_ {
 
 // Only errors fail a campaign.
 enum class Severity : uint8_t { kError, kWarning };
+
+inline bool IsAtLeast(Severity severity, Severity threshold) {
+  return severity == Severity::kError || threshold == Severity::kWarning;
+}
+
+// A fact about a difference that an oracle has established. docs/internals/try-oracles.md defines
+// them.
+enum class Qualifier : uint8_t {
+  kVaries,
+  kLongerRun,
+  kSkippedSteps,
+  kUpgraded,
+  kNeverRepaired,
+  kUnfinished,
+  kEstablished,
+  kEarlyDeletion,
+  kNoClaims,
+  kResurrected,
+  kExchanged,
+  kTimestamp,
+  kFalseCondition,
+  kCommand,
+};
+
+// A group of checks. kHealth examines the reference run itself.
+enum class OracleKind : uint8_t { kInvariant, kState, kEffects, kProgress, kHealth };
+
+// These return the names in config::Match::when and config::Match::check.
+const char* NameOf(Qualifier qualifier);
+const char* NameOf(OracleKind oracle);
 
 // One deviation of a history from the reference run.
 struct Difference {
@@ -44,24 +77,29 @@ struct Difference {
   };
 
   Kind kind = Kind::kField;
-  std::string object = {};  // "Task default/a", or the command.
-  std::string field = {};   // "status.phase", the invariant, or the rejected request.
+  Subject object = {};
+  std::string field = {};  // "status.phase", the invariant, or the rejected request.
   std::string expected = {};
   std::string found = {};
-  std::string owner = {};           // The title of the object's owner.
-  std::string stem = {};            // See Object::stem; empty if it is `object`.
-  std::set<std::string> when = {};  // The values of config::Match::when that hold.
+  std::optional<Subject> owner = {};
+  std::optional<Subject> stem = {};  // See Object::stem. Set if a compared state has the object.
+  std::set<Qualifier> when = {};
   Severity severity = Severity::kError;
   int64_t step = 0;  // Workload steps applied when the difference first appeared.
 };
 using Differences = std::vector<Difference>;
 
 struct Check {
-  const char* name;    // In config::Match::check.
-  const char* oracle;  // The same.
-  const char* text;    // A template for Describe.
+  const char* name;  // In config::Match::check.
+  OracleKind oracle;
+  const char* text;  // A template for Describe.
 };
 const Check& CheckOf(Difference::Kind kind);
+
+inline OracleKind OracleOf(const Difference& difference) { return CheckOf(difference.kind).oracle; }
+
+// Returns whether the difference is in the object's status.
+bool IsInStatus(const Difference& difference);
 
 bool HasError(const Differences& differences);
 
@@ -70,11 +108,8 @@ void Append(const Differences& more, Differences& differences);
 // Returns the element with the kind, object and field of `wanted`, or null if there is none.
 const Difference* FindAlike(const Differences& differences, const Difference& wanted);
 
-// Returns the Kubernetes kind in a title such as "Task default/a".
-std::string KindInTitle(const std::string& title);
-
-// Returns whether a field of the object with this title holds the values of a Secret.
-bool HoldsSecretValues(const std::string& title, const std::string& field);
+// Returns whether a field of an object of this kind holds the values of a Secret.
+bool HoldsSecretValues(const std::string& kind, const std::string& field);
 
 // Returns `difference` with placeholders for the values of a Secret.
 Difference Redacted(Difference difference);

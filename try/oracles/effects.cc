@@ -11,6 +11,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 
 namespace try_ {
 namespace {
@@ -21,33 +22,39 @@ using enum Effect::Type;
 // Different calls can lead to the same state, so they count only if there is no state to compare.
 bool HasApplicationState(const Stage& stage) {
   return absl::c_any_of(std::vector{stage.before, stage.state}, [](const Snapshot* snapshot) {
-    const Object* state = snapshot->Find(kExternalState);
+    const Object* state = snapshot->Find(ExternalState());
     return state != nullptr && absl::c_any_of(state->fields, [](const auto& field) {
              return field.first.starts_with("app/");
            });
   });
 }
 
-std::optional<Difference> CompareRuns(const Effect& effect, const Stage& expected,
-                                      const Stage& stage, const Trace& history) {
-  const Tally found = stage.Count(effect), usual = expected.Count(effect);
-  if (found.all == 0) {
-    const bool counts = effect.type == kJob || effect.type == kCommand ||
-                        (effect.type == kCall && !HasApplicationState(expected));
-    if (!counts || stage.converged == nullptr) return std::nullopt;
-    return Difference{.kind = kOmitted, .object = usual.title};
-  }
-  // No controller can run a command exactly once. An early step may cancel a Job and start it
-  // again.
-  if (effect.type == kCommand || effect.type == kCall) return std::nullopt;
+// Checks that a Job, command or call of the reference run has run at all.
+std::optional<Difference> CheckNotOmitted(const Effect& effect, const Stage& expected,
+                                          const Stage& stage) {
+  const bool is_required = effect.type == kJob || effect.type == kCommand ||
+                           (effect.type == kCall && !HasApplicationState(expected));
+  const bool may_still_run = stage.converged == nullptr;
+  if (!is_required || may_still_run || stage.Count(effect).all > 0) return std::nullopt;
+  return Difference{.kind = kOmitted, .object = expected.Count(effect).last};
+}
+
+// Checks that a Job or a text of `at-most-once` has not run more often than in the reference run.
+std::optional<Difference> CheckNotRepeated(const Effect& effect, const Stage& expected,
+                                           const Stage& stage, const Trace& history) {
+  // No controller can run a command exactly once.
+  if (effect.is_command_or_call()) return std::nullopt;
   const bool ran_earlier = absl::c_any_of(history, [&](const Stage& one) {
     return one.last < stage.first && one.effects.contains(effect);
   });
-  const int64_t allowed = std::max<int64_t>(usual.all, ran_earlier ? 0 : 1) +
-                          (effect.type == kJob ? stage.last - stage.first : 0);
+  // Each early step may cancel a Job and start it again.
+  const int64_t restarts = effect.type == kJob ? stage.last - stage.first : 0;
+  const int64_t allowed =
+      std::max<int64_t>(expected.Count(effect).all, ran_earlier ? 0 : 1) + restarts;
+  const Tally found = stage.Count(effect);
   if (found.all <= allowed) return std::nullopt;
   return Difference{.kind = kRepeated,
-                    .object = found.title,
+                    .object = found.last,
                     .expected = absl::StrCat(allowed),
                     .found = absl::StrCat(found.all)};
 }
@@ -64,41 +71,59 @@ bool Survives(const Effect& effect, const Stage& stage) {
   });
 }
 
-std::optional<Difference> CompareLosses(const Effect& effect, const Stage& expected,
-                                        const Stage& stage) {
-  const Tally found = stage.Count(effect), usual = expected.Count(effect);
-  Difference difference = {.kind = effect.type == kDeletion  ? kDeleted
-                                   : effect.type == kRollout ? kRolled
-                                                             : kReplaced,
-                           .object = effect.subject,
-                           .field = effect.path,
+// Returns whether the object or value exists at the end of the reference run's stage. Temporary
+// ones may be replaced freely.
+bool Lasts(const Effect& loss, const Stage& expected) {
+  const Object* object = expected.state->Find(loss.subject);
+  return object != nullptr && (loss.path.empty() || object->symbols.contains(loss.path));
+}
+
+Difference::Kind NeedlessKindOf(const Effect& loss) {
+  STOPGAP_CHECK(loss.is_loss(), "the effect is no loss");
+  if (loss.type == kDeletion) return kDeleted;
+  return loss.type == kRollout ? kRolled : kReplaced;
+}
+
+// Checks that no more objects are deleted, Pods rolled or values replaced than in the reference
+// run.
+std::optional<Difference> CheckNoNeedlessLoss(const Effect& loss, const Stage& expected,
+                                              const Stage& stage) {
+  const Tally found = stage.Count(loss), usual = expected.Count(loss);
+  const bool lasts = Lasts(loss, expected);
+  const bool loses_established =
+      found.established > usual.established && (lasts || loss.type == kDeletion);
+  // An unfinished object with a generated name may be a duplicate that the controller cleans up.
+  const bool is_generated =
+      absl::StrContains(loss.subject.name, '*') || absl::StrContains(loss.subject.name_space, '*');
+  const bool loses_unfinished = found.all > usual.all && lasts && !is_generated;
+  if (!loses_established && !loses_unfinished) return std::nullopt;
+  Difference difference = {.kind = NeedlessKindOf(loss),
+                           .object = loss.subject,
+                           .field = loss.path,
                            .expected = absl::StrCat(usual.all),
                            .found = absl::StrCat(found.all)};
-  // Temporary objects and values may be replaced freely, and so may unfinished duplicates.
-  const Object* object = expected.state->Find(effect.subject);
-  const bool lasts =
-      object != nullptr && (effect.path.empty() || object->symbols.contains(effect.path));
-  if (found.established > usual.established && (lasts || effect.type == kDeletion))
-    return difference;
-  if (found.all > usual.all && lasts && !absl::StrContains(effect.subject, '*')) {
-    difference.when = {"unfinished"};
-    return difference;
-  }
-  if (stage.converged == nullptr || found.all >= usual.established || !lasts ||
-      !Survives(effect, stage))
-    return std::nullopt;
+  if (!loses_established) difference.when = {Qualifier::kUnfinished};
+  return difference;
+}
+
+// Checks that nothing remains that the reference run replaces.
+std::optional<Difference> CheckNotKept(const Effect& loss, const Stage& expected,
+                                       const Stage& stage) {
+  const bool is_too_rare = stage.Count(loss).all < expected.Count(loss).established;
+  const bool is_kept = is_too_rare && Lasts(loss, expected) && Survives(loss, stage);
+  if (!is_kept || stage.converged == nullptr) return std::nullopt;
   return Difference{.kind = kKept,
-                    .object = effect.subject,
-                    .field = effect.type == kRollout ? "spec.template" : effect.path};
+                    .object = loss.subject,
+                    .field = loss.type == kRollout ? "spec.template" : loss.path};
 }
 
 // Counts the creations within `window_ms` of `center`, which must itself be one.
 int64_t CreationsAround(const WriteRecord& center, int64_t window_ms, const RunRecord& run,
-                        const std::string& glob) {
+                        const Subject& glob) {
   const auto is_near = [&](const WriteRecord& write) {
     return write.by() == WriteRecord::CONTROLLER && write.verb() == "create" && write.changed() &&
            std::abs(write.ms() - center.ms()) <= window_ms &&
-           MatchesGlob(glob, Title(write.kind(), write.namespace_(), write.name()));
+           Covers(glob, ObjectNamed(write.kind(), write.namespace_(), write.name()));
   };
   return is_near(center) ? absl::c_count_if(run.writes, is_near) : 0;
 }
@@ -110,11 +135,18 @@ Differences CompareEffects(const Stage& expected, const Stage& stage, const Trac
   std::map<Effect, Tally> all = stage.effects;
   all.insert(expected.effects.begin(), expected.effects.end());
   Differences differences;
+  const auto add = [&](const std::optional<Difference>& difference) {
+    if (difference) differences.push_back(*difference);
+  };
   for (const auto& [effect, unused] : all) {
     if (effect.type == kContainers && !is_upgrade) continue;
-    const auto difference = effect.type < kJob ? CompareLosses(effect, expected, stage)
-                                               : CompareRuns(effect, expected, stage, history);
-    if (difference) differences.push_back(*difference);
+    if (effect.is_loss()) {
+      add(CheckNoNeedlessLoss(effect, expected, stage));
+      add(CheckNotKept(effect, expected, stage));
+    } else {
+      add(CheckNotOmitted(effect, expected, stage));
+      add(CheckNotRepeated(effect, expected, stage, history));
+    }
   }
   return differences;
 }
@@ -125,10 +157,11 @@ Differences CheckTicks(const History& history, const RunRecord& reference, const
   const RunRecord& run = *history[0].record;
   const auto lost =
       absl::c_find_if(run.writes, [](const WriteRecord& one) { return one.faulted(); });
-  if (history.size() > 1 || history[0].request.fault.kind != Fault::Kind::kLostResponse ||
-      lost == run.writes.end() || run.restarts > 0)
-    return {};
-  for (const std::string& glob : mask.periodic_objects) {
+  const bool loses_response =
+      history[0].request.fault.kind == Fault::Kind::kLostResponse && lost != run.writes.end();
+  const bool restarts = history.size() > 1 || run.restarts > 0;
+  if (!loses_response || restarts) return {};
+  for (const Subject& glob : mask.periodic_objects) {
     int64_t usual = 1;
     for (const WriteRecord& write : reference.writes)
       usual = std::max(usual, CreationsAround(write, 2 * kRetryMs, reference, glob));

@@ -223,7 +223,7 @@ Problems LastingRefusals(const Observations& observed) {
   for (const protocol::RefusedRequest& refused : observed.refused_requests()) {
     if (absl::Nanoseconds(refused.last_ns() - refused.first_ns()) < kLastingRefusal) continue;
     problems.push_back({.kind = Problem::Kind::kRefusal,
-                        .subject = refused.request(),
+                        .request = refused.request(),
                         .text = OneLine(refused.message())});
   }
   return Sorted(std::move(problems));

@@ -66,7 +66,7 @@ std::string WithCauseOrRemedy(const Problem& problem) {
   if (problem.kind != Problem::Kind::kUnready) return problem.text;
   return absl::StrCat(problem.text,
                       "; if that is intended, add a rule that matches {check: [unready], object: [",
-                      problem.subject, "]}");
+                      SelectorOf(problem.object), "]}");
 }
 
 }  // namespace try_

@@ -192,7 +192,7 @@ TEST(HealthTest, OnlyALastingRefusalIsAProblem) {
   const Problems problems = HealthOf(Observed(refused + "60000000000}")).problems;
   ASSERT_THAT(problems, SizeIs(1));
   EXPECT_EQ(problems[0].kind, Problem::Kind::kRefusal);
-  EXPECT_EQ(problems[0].subject, "get pods");
+  EXPECT_EQ(problems[0].request, "get pods");
 }
 
 TEST(ReadinessTest, TheFirstConditionThatStatesReadinessDecides) {

@@ -26,22 +26,22 @@ RunRequest Variation(const std::string& start, Source source, uint32_t number) {
 // Each layer needs the previous one to match objects and fields across runs.
 enum class Layer { kNames, kKeys, kValues };
 
-// The texts of a run by their place: a kind, a family, or a family and a path.
-using Sample = std::map<std::pair<std::string, std::string>, Texts>;
+// The texts of a run by their place: a kind, a family, a family and a path, or all commands.
+using Sample = std::map<Place, Texts>;
 
-Patterns& PatternsAt(Layer layer, const Sample::key_type& place, Mask& mask) {
-  if (layer == Layer::kNames) return mask.names[place.first];
-  if (place.first.empty()) return mask.commands;
-  ObjectMask& object = mask.objects[place.first];
-  return layer == Layer::kKeys ? object.keys : object.lines[place.second];
+Patterns& PatternsAt(Layer layer, const Place& place, Mask& mask) {
+  if (layer == Layer::kNames) return mask.names[place.subject.kind];
+  if (place.subject.type == Subject::Type::kCommand) return mask.commands;
+  ObjectMask& object = mask.objects[place.subject];
+  return layer == Layer::kKeys ? object.keys : object.lines[place.path];
 }
 
 Texts LinesOf(const std::string& text) { return absl::StrSplit(text, '\n', absl::SkipEmpty()); }
 
 void AddTexts(const Object& object, Layer layer, Sample& sample) {
   if (layer == Layer::kNames) {
-    if (!object.name.empty() && object.family.ends_with(object.name))
-      sample[{object.kind, ""}].insert(object.name);
+    const bool has_literal_name = !object.name.empty() && object.family.name == object.name;
+    if (has_literal_name) sample[Place{.subject = {.kind = object.kind}}].insert(object.name);
     return;
   }
   for (const auto& [path, value] : object.fields) {
@@ -60,12 +60,13 @@ Sample SampleOf(const RunRecord& run, Layer layer, SnapshotStore& snapshots) {
   std::set<const Object*> seen;  // Never iterated. NOLINT(address)
   for (const WriteRecord& write : run.writes) {
     if (write.snapshot().empty()) continue;
-    for (const auto& [title, object] : snapshots.Get(write.snapshot()).objects) {
+    for (const auto& [subject, object] : snapshots.Get(write.snapshot()).objects) {
       if (seen.insert(object).second) AddTexts(*object, layer, sample);
     }
   }
-  for (const Command& command : snapshots.Get(run.snapshot).commands) {
-    if (layer == Layer::kValues) sample[{"", ""}].insert(command.text);
+  const Place all_commands = {.subject = {.type = Subject::Type::kCommand}};
+  for (const Subject& command : snapshots.Get(run.snapshot).commands) {
+    if (layer == Layer::kValues) sample[all_commands].insert(command.name);
   }
   return sample;
 }
@@ -97,32 +98,39 @@ void LearnPeriodicObjects(const RunRecord& run, const RunRecord& later, Snapshot
     for (const protocol::PeriodicChange& change : point.periodic()) {
       if (change.paths().empty() && change.group_kind() != "external")
         mask.periodic_objects.insert(
-            Title(snapshots.KindOf(change.group_kind()), change.namespace_(), change.name()));
+            ObjectNamed(snapshots.KindOf(change.group_kind()), change.namespace_(), change.name()));
     }
   }
   // The glob for "backup-1700000000" also matches "backup-setup". Such a name has no generated
-  // part, is created once at any time of day, and no periodic write removes it.
-  std::map<std::string, int> creations;
+  // part, is created once at any time of day, and no periodic write creates or removes it.
+  struct Lifetime {
+    int creations = 0;  // In both runs.
+    bool is_periodic = false;
+  };
+  std::map<Subject, Lifetime> lifetimes;
   for (const RunRecord* one : {&run, &later}) {
     for (const WriteRecord& write : one->writes) {
-      if (!write.changed() || (write.verb() != "create" && write.verb() != "delete")) continue;
-      const std::string title =
-          Title(snapshots.KindOf(try_::KindOf(write)), write.namespace_(), write.name());
-      creations[title] +=
-          write.periodic()
-              ? 3
-              : snapshots.Get(write.snapshot()).Find(title) != nullptr && write.verb() == "create";
+      const bool creates = write.verb() == "create", deletes = write.verb() == "delete";
+      if (!write.changed() || !(creates || deletes)) continue;
+      const Subject object =
+          ObjectNamed(snapshots.KindOf(try_::KindOf(write)), write.namespace_(), write.name());
+      if (write.periodic()) {
+        lifetimes[object].is_periodic = true;
+        continue;
+      }
+      const bool has_literal_name = snapshots.Get(write.snapshot()).Find(object) != nullptr;
+      if (creates && has_literal_name) ++lifetimes[object].creations;
     }
   }
-  for (const auto& [title, count] : creations) {
-    if (count == 2) mask.lasting_objects.insert(title);
+  for (const auto& [object, lifetime] : lifetimes) {
+    if (lifetime.creations == 2 && !lifetime.is_periodic) mask.lasting_objects.insert(object);
   }
 }
 
 // Masks only what a periodic write changes, and in a text only the lines that it replaces.
 void LearnPeriodicFields(const Snapshot& before, const Snapshot& after, Mask& mask) {
-  for (const auto& [title, object] : after.objects) {
-    const Object* old = before.Find(title);
+  for (const auto& [subject, object] : after.objects) {
+    const Object* old = before.Find(subject);
     if (old == nullptr || old->uid != object->uid) continue;
     ObjectMask& masked = mask.objects[object->family];
     for (const std::string& path : ChangedPaths(old->fields, object->fields)) {

@@ -22,13 +22,15 @@ size_t FindItem(const std::string& path, size_t from = 0) {
 
 Fields Numbered(const Fields& fields) {
   Fields numbered;
-  std::map<std::string, std::map<std::string, Fields>> lists;
+  using ItemsById = std::map<std::string, Fields>;
+  std::map<std::string, ItemsById> lists;  // By path.
   for (const auto& [path, value] : fields) {
     const size_t at = FindItem(path), end = path.find(']', at);
     if (end == path.npos) {
       numbered[path] = value;
     } else {
-      lists[path.substr(0, at)][path.substr(at + 2, end - at - 2)][path.substr(end + 1)] = value;
+      const std::string list = path.substr(0, at), id = path.substr(at + 2, end - at - 2);
+      lists[list][id][path.substr(end + 1)] = value;
     }
   }
   for (const auto& [list, items] : lists) {
@@ -79,9 +81,13 @@ std::string MaskedPath(const std::string& path, const Patterns& keys, Content& c
     const std::string key = path.substr(at, end - at);
     const std::string text =
         key.starts_with('#') ? key : MaskedText(key, GenericPath(masked) + "*", keys, content);
-    masked += text == key             ? key
-              : masked.ends_with('[') ? "#" + key
-                                      : absl::StrCat(text, "[#", key, "]");
+    if (text == key) {
+      masked += key;
+    } else if (masked.ends_with('[')) {
+      masked += "#" + key;
+    } else {
+      absl::StrAppend(&masked, text, "[#", key, "]");
+    }
     masked += path.substr(end, 1);
   }
   return masked;

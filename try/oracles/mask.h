@@ -5,10 +5,12 @@
 #define TRY_ORACLES_MASK_H_
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "try/oracles/pattern.h"
+#include "try/oracles/subject.h"
 #include "try/oracles/text.h"
 #include "try/sandbox/run.h"
 
@@ -38,11 +40,11 @@ struct ObjectMask {
 };
 
 struct Mask {
-  std::map<std::string, Patterns> names;      // By kind.
-  std::map<std::string, ObjectMask> objects;  // By family; see Object::family.
+  std::map<std::string, Patterns> names;  // By kind.
+  std::map<Subject, ObjectMask> objects;  // By family; see Object::family.
   Patterns commands;
-  Texts periodic_objects;  // Globs of titles. These objects are not compared.
-  Texts lasting_objects;   // Titles that are exempt from `periodic_objects`.
+  std::set<Subject> periodic_objects;  // Globs; see Covers. These objects are not compared.
+  std::set<Subject> lasting_objects;   // Exempt from `periodic_objects`.
 };
 
 // `rename` is applied first. UUIDs and PEM blocks are always fresh values. Items without a constant

@@ -6,7 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
+#include "base/check.h"
 #include "try/oracles/effects.h"
 #include "try/oracles/json.h"
 #include "try/oracles/learn.h"
@@ -28,48 +28,70 @@ bool HasInterference(const History& history) {
   return HasFault(history, {Fault::Kind::kDeletedChild, Fault::Kind::kUndoneWrite});
 }
 
-// Returns whether `effect` is in an object or status that Kubernetes derives from that of `cause`.
+// The next three functions return whether Kubernetes derives the object or field of `effect` from
+// that of `cause`.
+
+bool EndpointsFollow(const Difference& cause) {
+  const std::string& kind = cause.object.kind;
+  return cause.field.empty() && (IsOneOf(kind, {"Pod", "Service"}) || ManagesPods(kind));
+}
+
+bool VolumeFollows(const Difference& effect, const Difference& cause) {
+  return cause.object.kind == "PersistentVolumeClaim" &&
+         (cause.field.empty() || IsNamedAfter(effect.object, cause.object));
+}
+
+bool PodsOrStatusFollow(const Difference& effect, const Difference& cause) {
+  const bool is_in_spec =
+      (cause.kind == kField || cause.kind == kKept) && IsWithin(cause.field, "spec");
+  if (!ManagesPods(cause.object.kind) || !(cause.field.empty() || is_in_spec)) return false;
+  const Subject workload = FamilyOf(cause.object);
+  const bool is_its_child = effect.owner && FamilyOf(*effect.owner) == workload &&
+                            IsOneOf(effect.object.kind, {"Pod", "ReplicaSet"});
+  const bool is_its_status = FamilyOf(effect.object) == workload && IsInStatus(effect);
+  return is_its_child || is_its_status;
+}
+
+// Returns whether `effect` is merely a consequence of `cause`.
 bool Follows(const Difference& effect, const Difference& cause) {
-  const std::string kind = KindInTitle(effect.object), from = KindInTitle(cause.object);
-  if (cause.step > effect.step || cause.kind == kInvariant || effect.kind == kInvariant)
-    return false;
-  if (IsOneOf(kind, {"Endpoints", "EndpointSlice"}))
-    return cause.field.empty() && (IsOneOf(from, {"Pod", "Service"}) || ManagesPods(from));
-  if (kind == "PersistentVolume")
-    return from == "PersistentVolumeClaim" &&
-           (cause.field.empty() || absl::StrContains(effect.object, "<" + cause.object + ">"));
-  if (!ManagesPods(from) ||
-      (!cause.field.empty() && (cause.kind != kField && cause.kind != kKept)) ||
-      (!cause.field.empty() && !IsWithin(cause.field, "spec")))
-    return false;
-  const std::string workload = FamilyOf(cause.object);
-  return (FamilyOf(effect.owner) == workload && IsOneOf(kind, {"Pod", "ReplicaSet"})) ||
-         (FamilyOf(effect.object) == workload && IsWithin(effect.field, "status"));
+  if (cause.step > effect.step) return false;
+  if (cause.kind == kInvariant || effect.kind == kInvariant) return false;
+  if (IsOneOf(effect.object.kind, {"Endpoints", "EndpointSlice"})) return EndpointsFollow(cause);
+  if (effect.object.kind == "PersistentVolume") return VolumeFollows(effect, cause);
+  return PodsOrStatusFollow(effect, cause);
+}
+
+bool MountsClaim(const Object& object) {
+  return absl::c_any_of(object.fields, [](const auto& field) {
+    return field.first.ends_with(".persistentVolumeClaim.claimName");
+  });
 }
 
 // Adds the step, the owners and the stems.
 Differences Completed(Differences all, const Stage& expected, const Stage& stage) {
   for (Difference& one : all) {
     one.step = stage.last;
-    if (stage.before->Find(one.object) != nullptr) one.when.insert("established");
-    if (stage.after_early_deletion) one.when.insert("early-deletion");
+    if (stage.before->Find(one.object) != nullptr) one.when.insert(Qualifier::kEstablished);
+    if (stage.after_early_deletion) one.when.insert(Qualifier::kEarlyDeletion);
     bool has_claims = false;
     for (const Snapshot* snapshot : {stage.before, expected.state, stage.state}) {
       const Object* object = snapshot->Find(one.object);
-      if (object != nullptr) one.stem = object->stem;
-      has_claims |= object != nullptr && absl::c_any_of(object->fields, [](const auto& field) {
-                      return field.first.ends_with(".persistentVolumeClaim.claimName");
-                    });
-      if (object != nullptr && !object->owner.empty()) one.owner = object->owner;
+      if (object == nullptr) continue;
+      one.stem = object->stem;
+      if (object->owner) one.owner = object->owner;
+      has_claims |= MountsClaim(*object);
     }
-    if (!has_claims) one.when.insert("no-claims");
+    if (!has_claims) one.when.insert(Qualifier::kNoClaims);
   }
   return all;
 }
 
 // Marks the fields in which objects of one kind have only exchanged values that are new.
 void MarkExchanged(const Stage& reference, const Stage& stage, Differences& differences) {
-  std::map<std::pair<std::string, std::string>, std::multiset<std::string>> expected, found;
+  const auto field_of_kind = [](const Difference& one) {
+    return Place{{.type = one.object.type, .kind = one.object.kind}, one.field};
+  };
+  std::map<Place, std::multiset<std::string>> expected, found;
   for (const Difference& one : differences) {
     const auto value_in = [&](const Snapshot* state) {
       return state->Find(one.object) == nullptr ? "" : ValueAt(*state->Find(one.object), one.field);
@@ -79,74 +101,111 @@ void MarkExchanged(const Stage& reference, const Stage& stage, Differences& diff
     const bool is_new =
         one.kind == kField &&
         (was.empty() || (was == one.found && value_in(reference.before) == one.expected));
-    expected[{KindInTitle(one.object), one.field}].insert(one.expected);
-    if (is_new) found[{KindInTitle(one.object), one.field}].insert(one.found);
+    expected[field_of_kind(one)].insert(one.expected);
+    if (is_new) found[field_of_kind(one)].insert(one.found);
   }
   for (Difference& one : differences) {
-    const std::pair place(KindInTitle(one.object), one.field);
-    if (expected[place] == found[place]) one.when.insert("exchanged");
+    const Place place = field_of_kind(one);
+    if (expected[place] == found[place]) one.when.insert(Qualifier::kExchanged);
   }
+}
+
+// Returns whether the segment starts with a stale state that shows one of the `deleted` objects.
+bool SeesDeleted(const Segment& segment, const std::set<Subject>& deleted,
+                 SnapshotStore& snapshots) {
+  const Fault& fault = segment.request.fault;
+  if (fault.kind != Fault::Kind::kStaleState) return false;
+  return absl::c_any_of(deleted, [&](const Subject& object) {
+    const Object* stale = snapshots.Get(fault.snapshot).Find(object);
+    const bool is_gone = snapshots.Get(segment.request.snapshot).Find(object) == nullptr;
+    return is_gone && stale != nullptr && !stale->is_deleting;
+  });
 }
 
 // Marks the objects that a stale restart has created while it saw one that the user had deleted.
 void MarkResurrected(const History& history, SnapshotStore& snapshots, Differences& differences) {
-  Texts deleted, created;
+  std::set<Subject> deleted, created;
   for (const Segment& segment : history) {
-    const Fault& fault = segment.request.fault;
     const Snapshot& start = snapshots.Get(segment.request.snapshot);
-    bool sees_deleted =
-        fault.kind == Fault::Kind::kStaleState &&
-        absl::c_any_of(deleted, [&](const std::string& title) {
-          const Object* stale = snapshots.Get(fault.snapshot).Find(title);
-          return stale != nullptr && !stale->is_deleting && start.Find(title) == nullptr;
-        });
+    bool sees_deleted = SeesDeleted(segment, deleted, snapshots);
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
       if (write.by() == WriteRecord::USER) {
         sees_deleted = false;
-        if (write.verb() == "delete") deleted.insert(snapshots.TitleOf(write));
-      } else if (sees_deleted && write.changed() &&
-                 start.Find(snapshots.TitleOf(write)) == nullptr) {
-        created.insert(snapshots.TitleOf(write));
+        if (write.verb() == "delete") deleted.insert(snapshots.SubjectOf(write));
+      } else if (sees_deleted && write.changed()) {
+        const Subject object = snapshots.SubjectOf(write);
+        if (start.Find(object) == nullptr) created.insert(object);
       }
     }
   }
   for (Difference& one : differences) {
-    // A provisioned volume is named after its claim.
-    for (const std::string& title : created) {
-      if (FamilyOf(one.object) == title || absl::StrContains(one.object, "<" + title + ">"))
-        one.when.insert("resurrected");
+    for (const Subject& object : created) {
+      if (FamilyOf(one.object) == object || IsNamedAfter(one.object, object))
+        one.when.insert(Qualifier::kResurrected);
     }
   }
 }
 
+// The part of a run without faults that corresponds to a stage, and how the stage differs from it.
+struct Outcome {
+  Stage stage;
+  Differences differences;
+};
+
 int64_t CountOfKind(const Snapshot& state, const std::string& kind) {
-  return absl::c_count_if(state.objects,
-                          [&](const auto& entry) { return entry.second->kind == kind; });
+  return absl::c_count_if(state.objects, [&](const auto& entry) {
+    return entry.first.type == Subject::Type::kObject && entry.first.kind == kind;
+  });
 }
 
-// Returns whether the reference run and an anchor, from which `stage` has `others` as differences,
-// agree on what `one` is about: on its value, or on the number of objects of its kind.
-bool Agree(const Difference& one, const Stage& stage, const Stage& reference, const Stage& anchor,
-           const Differences& others) {
-  if (CheckOf(one.kind).oracle != std::string("state")) return false;
+// Returns whether the reference run and an anchor agree on the subject of `one`, a difference of
+// `stage`: on its value, or on the number of objects of its kind.
+bool Agree(const Difference& one, const Stage& stage, const Stage& reference,
+           const Outcome& anchor) {
+  if (OracleOf(one) != OracleKind::kState) return false;
   // What a deletion leaves behind has whichever version the controller saw last.
-  const Object *usual = reference.state->Find(one.object), *other = anchor.state->Find(one.object);
+  const Object* usual = reference.state->Find(one.object);
+  const Object* other = anchor.stage.state->Find(one.object);
   const bool is_clean = usual != nullptr && other != nullptr && usual->fields == other->fields;
-  if (const Difference* same = FindAlike(others, one);
-      same != nullptr && (!stage.after_early_deletion || is_clean))
+  const Difference* same = FindAlike(anchor.differences, one);
+  if (same != nullptr && (!stage.after_early_deletion || is_clean))
     return same->expected == one.expected;
-  const std::string kind = KindInTitle(one.object);
-  const int64_t a = CountOfKind(*reference.state, kind), b = CountOfKind(*anchor.state, kind);
-  const int64_t count = CountOfKind(*stage.state, kind);
-  return (one.kind == kExtra && count > std::max(a, b)) ||
-         (one.kind == kMissing && count < std::min(a, b));
+  const int64_t in_reference = CountOfKind(*reference.state, one.object.kind);
+  const int64_t in_anchor = CountOfKind(*anchor.stage.state, one.object.kind);
+  const int64_t count = CountOfKind(*stage.state, one.object.kind);
+  return (one.kind == kExtra && count > std::max(in_reference, in_anchor)) ||
+         (one.kind == kMissing && count < std::min(in_reference, in_anchor));
+}
+
+// A run without the object says nothing about its fields, unless the work was abandoned.
+bool IsSilentOn(const Outcome& outcome, const Difference& one, const Stage& stage) {
+  const bool needs_object = OracleOf(one) == OracleKind::kState && one.kind != kMissing;
+  return needs_object && outcome.stage.state->Find(one.object) == nullptr &&
+         !stage.after_early_deletion;
 }
 
 auto OrderOf(const Difference& one) {
   const bool is_number = !one.found.empty() && absl::c_all_of(one.found, absl::ascii_isdigit);
-  return std::tuple(one.severity, one.step, one.kind, IsWithin(one.field, "status"),
+  return std::tuple(one.severity, one.step, one.kind, IsInStatus(one),
                     one.kind == kField && is_number);
+}
+
+// Returns `reported` in the order of Verdict, without repetitions, and without the consequences of
+// a difference that is at least as severe or that the user has `accepted`.
+Differences WithoutConsequences(Differences reported, const Differences& accepted) {
+  absl::c_stable_sort(reported,
+                      [](const auto& a, const auto& b) { return OrderOf(a) < OrderOf(b); });
+  Differences kept;
+  for (const Difference& one : reported) {
+    const auto causes = [&](const Difference& cause) { return Follows(one, cause); };
+    const auto hides = [&](const Difference& cause) {
+      return IsAtLeast(cause.severity, one.severity) && causes(cause);
+    };
+    const bool is_consequence = absl::c_any_of(reported, hides) || absl::c_any_of(accepted, causes);
+    if (!is_consequence && FindAlike(kept, one) == nullptr) kept.push_back(one);
+  }
+  return kept;
 }
 
 }  // namespace
@@ -158,6 +217,7 @@ Oracle::Oracle(const RunRecord& reference, Runner& runner, SnapshotStore& snapsh
       rules_(options.rules),
       alternatives_(runner, options.start),
       tracer_(snapshots, options.start, options.at_most_once) {
+  STOPGAP_CHECK(reference.end == RunRecord::End::kConverged, "the reference run has not converged");
   LearnMask(reference, options.start, runner, snapshots);
   usual_ = tracer_.TraceOf({WholeRun({.snapshot = options.start}, reference)});
 }
@@ -176,84 +236,88 @@ Differences Oracle::Compare(const Stage& expected, const Stage& stage, const His
 // Adds `permitted.when` to each difference from the reference run that one of its runs lacks.
 void Oracle::Qualify(const Permitted& permitted, const Stage& stage, const History& history,
                      const Trace& trace, Differences& differences) {
-  const auto outcome_of = [&](const History& run) -> std::optional<std::pair<Stage, Differences>> {
+  const auto outcome_of = [&](const History& run) -> std::optional<Outcome> {
     std::optional<Stage> part = PartOf(tracer_.TraceOf(run), stage);
     if (!part) return std::nullopt;
     // A longer run omits the convergence point that would have established its work.
     for (auto& [effect, tally] : part->effects) {
-      if (permitted.when == "longer-run") tally.established = tally.all;
+      if (permitted.when == Qualifier::kLongerRun) tally.established = tally.all;
     }
-    return std::pair(*part, Compare(*part, stage, history, trace));
+    return Outcome{*part, Compare(*part, stage, history, trace)};
   };
   const auto anchor = permitted.anchor ? outcome_of(*permitted.anchor) : std::nullopt;
-  const Stage reference = *PartOf(usual_, stage);
+  const Stage reference = PartOf(usual_, stage).value();
   std::vector<Texts> values(differences.size());
   for (const History& run : permitted.histories) {
     const auto outcome = outcome_of(run);
     for (size_t i = 0; outcome && i < differences.size(); ++i) {
       Difference& one = differences[i];
-      if (anchor && Agree(one, stage, reference, anchor->first, anchor->second)) continue;
-      const Difference* same = FindAlike(outcome->second, one);
+      if (anchor && Agree(one, stage, reference, *anchor)) continue;
+      const Difference* same = FindAlike(outcome->differences, one);
       // A field with three values in runs without faults can take others too.
       if (same != nullptr && !same->expected.empty())
         values[i].insert({one.expected, same->expected});
       const bool is_free =
-          permitted.when == "varies" && values[i].size() >= 3 && !one.found.empty();
-      // A run without the object says nothing about its fields, unless the work was abandoned.
-      const bool is_silent =
-          one.kind != kMissing && CheckOf(one.kind).oracle == std::string("state") &&
-          outcome->first.state->Find(one.object) == nullptr && !stage.after_early_deletion;
-      if (is_free || (same == nullptr && !is_silent)) one.when.insert(permitted.when);
+          permitted.when == Qualifier::kVaries && values[i].size() >= 3 && !one.found.empty();
+      const bool lacks_it = same == nullptr && !IsSilentOn(*outcome, one, stage);
+      if (is_free || lacks_it) one.when.insert(permitted.when);
     }
   }
+}
+
+// Returns whether the run of `last` also stores `value` when all of its inputs are different.
+bool Oracle::RecursWithOtherInputs(const Place& place, const std::string& value,
+                                   const Segment& last) {
+  RunRequest request = last.request;
+  request.seed ^= 0x80;
+  request.skipped_seconds = kSkippedSeconds;
+  request.skipped_versions = kSkippedVersions;
+  History again;
+  if (!alternatives_.Extend(request, again)) return false;
+  return absl::c_any_of(again[0].record->converged, [&](const protocol::Converged& point) {
+    return snapshots_.Get(point.snapshot()).SymbolsAt(place.subject, place.path).contains(value);
+  });
 }
 
 // Any text fits a random field. One of an unusual length is a constant, such as a default password,
 // if the run also stores it when all inputs are different.
 Differences Oracle::Constants(const Stage& expected, const Stage& stage, const Segment& last) {
   Differences differences;
-  for (const auto& [title, object] : stage.state->objects) {
+  for (const auto& [subject, object] : stage.state->objects) {
     for (const auto& [path, values] : object->symbols) {
       const auto& lines = snapshots_.mask().objects.at(object->family).lines;
+      const bool is_random = lines.contains(path) && lines.at(path).Has(Source::kEntropy);
       const Texts usual = expected.state->SymbolsAt(object->family, path);
-      if (usual.empty() || !lines.contains(path) || !lines.at(path).Has(Source::kEntropy)) continue;
+      if (!is_random || usual.empty()) continue;
+      const Texts inherited = snapshots_.Get(last.request.snapshot).SymbolsAt(object->family, path);
       for (const std::string& value : values) {
-        const auto is_as_long = [&](const std::string& other) {
-          return other.size() == value.size();
-        };
-        if (absl::c_any_of(usual, is_as_long) ||
-            snapshots_.Get(last.request.snapshot).SymbolsAt(object->family, path).contains(value))
-          continue;
-        RunRequest request = last.request;
-        request.seed ^= 0x80;
-        request.skipped_seconds = kSkippedSeconds;
-        request.skipped_versions = kSkippedVersions;
-        History again;
-        if (!alternatives_.Extend(request, again)) continue;
-        for (const auto& point : again[0].record->converged) {
-          if (!snapshots_.Get(point.snapshot()).SymbolsAt(object->family, path).contains(value))
-            continue;
-          differences.push_back({.object = title,
-                                 .field = path,
-                                 .expected = PrintJson(kRandom),
-                                 .found = PrintJson(value)});
-          break;
-        }
+        const bool has_usual_length = absl::c_any_of(
+            usual, [&](const std::string& other) { return other.size() == value.size(); });
+        if (has_usual_length || inherited.contains(value)) continue;
+        if (!RecursWithOtherInputs({object->family, path}, value, last)) continue;
+        differences.push_back({.object = subject,
+                               .field = path,
+                               .expected = PrintJson(kRandom),
+                               .found = PrintJson(value)});
       }
     }
   }
   return differences;
 }
 
+void Oracle::NoteRepeatedCommands(const Stage& expected, const Stage& stage) {
+  for (const auto& [effect, tally] : stage.effects) {
+    const bool is_repeated = tally.all > std::max<int64_t>(1, expected.Count(effect).all);
+    if (effect.is_command_or_call() && is_repeated)
+      repeated_[effect.subject] = std::max(repeated_[effect.subject], tally.all);
+  }
+}
+
 Differences Oracle::CheckStage(const Stage& stage, const History& history, const Trace& trace,
                                const Circumstances& around) {
   const std::optional<Stage> expected = PartOf(usual_, stage);
   if (!expected) return {};  // The reference run did not get this far, so there is no verdict.
-  for (const auto& [effect, tally] : stage.effects) {
-    if ((effect.type == Effect::Type::kCommand || effect.type == Effect::Type::kCall) &&
-        tally.all > std::max<int64_t>(1, expected->Count(effect).all))
-      repeated_[effect.subject] = std::max(repeated_[effect.subject], tally.all);
-  }
+  NoteRepeatedCommands(*expected, stage);
   Differences differences = Completed(Compare(*expected, stage, history, trace), *expected, stage);
   MarkExchanged(*expected, stage, differences);
   MarkResurrected(history, snapshots_, differences);
@@ -261,7 +325,7 @@ Differences Oracle::CheckStage(const Stage& stage, const History& history, const
   const auto is_open = [&](Severity severity) {
     return absl::c_any_of(differences, [&](Difference one) {
       std::set<size_t> unused;
-      return rules_.Apply(one, around, unused) && one.severity <= severity;
+      return rules_.Apply(one, around, unused) && IsAtLeast(one.severity, severity);
     });
   };
   const auto qualify = [&](const Permitted& permitted) {
@@ -286,101 +350,104 @@ bool Oracle::HasDifference(const History& history) {
   return HasError(CheckRuns(history, reference_, snapshots_));
 }
 
-Verdict Oracle::Check(const History& history, std::vector<std::string> faults) {
-  for (const Segment& segment : history) {
-    const Fault::Kind kind = segment.request.fault.kind;
-    if (kind != Fault::Kind::kNone) faults.push_back(DefinitionOf(kind).key);
-    if (segment.crashed) faults.push_back(segment.request.old_version ? "upgrade" : "crash");
-  }
+// Returns whether the history starts with another actor's write that the controller does not repair
+// even if it is made at convergence.
+bool Oracle::IsNeverRepaired(const History& history) {
+  if (!HasInterference({history[0]})) return false;
+  RunRequest later = history[0].request;
+  later.fault.at_convergence = true;
+  History baseline;
+  return !alternatives_.Extend(later, baseline) || HasDifference(baseline);
+}
+
+Verdict Oracle::Check(const History& history, const InjectedFaults& faults) {
+  STOPGAP_CHECK(!history.empty(), "a history has no run");
   const Trace trace = tracer_.TraceOf(history);  // Also loads the generated names.
   std::vector<std::pair<Difference, Circumstances>> all;
   Differences events = CheckRuns(history, reference_, snapshots_);
   Append(CheckTicks(history, reference_, snapshots_.mask()), events);
   for (const Difference& one : events) all.push_back({one, {faults}});
   // A paused leader's requests are rejected or held for a long time, which distorts the state.
-  for (const Stage& stage : HasFault(history, {Fault::Kind::kPausedLeader}) ? Trace() : trace) {
+  const bool compares_stages = !HasFault(history, {Fault::Kind::kPausedLeader});
+  for (const Stage& stage : compares_stages ? trace : Trace()) {
     const Circumstances around = {faults, stage.converged};
     for (const Difference& one : CheckStage(stage, history, trace, around))
       all.push_back({one, around});
   }
-  bool is_never_repaired = false;
-  if (!all.empty() && HasInterference({history[0]})) {
-    RunRequest later = history[0].request;
-    later.fault.at_convergence = true;
-    History baseline;
-    is_never_repaired = !alternatives_.Extend(later, baseline) || HasDifference(baseline);
-  }
+  const bool is_never_repaired = !all.empty() && IsNeverRepaired(history);
   Verdict verdict;
   Differences reported, accepted;  // The latter by the user.
   for (auto& [one, around] : all) {
-    if (is_never_repaired) one.when.insert("never-repaired");
+    if (is_never_repaired) one.when.insert(Qualifier::kNeverRepaired);
     std::set<size_t> used;
     if (rules_.Apply(one, around, used)) reported.push_back(one);
     if (!used.empty()) accepted.push_back(one);
     verdict.rules.merge(used);
   }
-  absl::c_stable_sort(reported,
-                      [](const auto& a, const auto& b) { return OrderOf(a) < OrderOf(b); });
-  for (const Difference& one : reported) {
-    const auto causes = [&](const Difference& cause) { return Follows(one, cause); };
-    const auto hides = [&](const Difference& cause) {
-      return cause.severity <= one.severity && causes(cause);
-    };
-    if (FindAlike(verdict.differences, one) == nullptr && absl::c_none_of(reported, hides) &&
-        absl::c_none_of(accepted, causes))
-      verdict.differences.push_back(one);
-  }
+  verdict.differences = WithoutConsequences(std::move(reported), accepted);
   return verdict;
+}
+
+// A controller may act on a counter or a log that the rules accept, so its first values are
+// distinct states. Later ones are merged, or the search would never end.
+void Oracle::HashState(const History& history, const Snapshot& state, base::Hasher& hasher) const {
+  constexpr size_t kDistinctRuns = 3;
+  if (history.size() <= kDistinctRuns) {
+    hasher.Hash({state.key.hi, state.key.lo});
+    return;
+  }
+  for (const auto& [subject, object] : state.objects) {
+    for (const auto& [path, value] : object->fields) {
+      const Difference::Kind kind = path.ends_with(kOrderField) ? Difference::Kind::kOrder : kField;
+      if (!rules_.Accepts({.kind = kind, .object = subject, .field = path}))
+        hasher.Text(TitleOf(subject)).Text(path).Text(value.text);
+    }
+  }
+}
+
+void Oracle::HashEffects(const Stage& stage, base::Hasher& hasher) const {
+  for (const auto& [effect, tally] : stage.effects) {
+    const bool lasts = absl::c_any_of(usual_, [&subject = effect.subject](const Stage& one) {
+      return one.state->Find(subject) != nullptr;
+    });
+    if (effect.is_loss() && !lasts) continue;
+    // Occurrences beyond `most` cannot change a verdict.
+    int64_t most = 2;
+    for (const Stage& one : usual_) most += one.Count(effect).all;
+    if (effect.is_command_or_call()) most = 1;
+    hasher.Int(static_cast<uint64_t>(effect.type)).Text(TitleOf(effect.subject));
+    hasher.Text(effect.path).Text(effect.text);
+    hasher.Int(base::Bits(std::min(tally.all, most)));
+    hasher.Int(base::Bits(std::min(tally.established, most)));
+  }
 }
 
 engine::Key128 Oracle::KeyOf(const History& history) {
   const Trace trace = tracer_.TraceOf(history);
   const Stage& stage = trace.back();
   base::Hasher hasher;
-  // A controller may act on a counter or a log that the rules accept, so its first values are
-  // distinct states. Later ones are merged, or the search would never end.
-  constexpr size_t kDistinctRuns = 3;
-  if (history.size() <= kDistinctRuns) hasher.Hash({stage.state->key.hi, stage.state->key.lo});
-  for (const auto& [title, object] : stage.state->objects) {
-    for (const auto& [path, value] : history.size() > kDistinctRuns ? object->fields : Fields()) {
-      if (!rules_.Accepts({.kind = path.ends_with(kOrderField) ? Difference::Kind::kOrder : kField,
-                           .object = title,
-                           .field = path}))
-        hasher.Text(title).Text(path).Text(value.text);
-    }
-  }
-  const auto any = [&](const auto& predicate) { return absl::c_any_of(trace, predicate); };
-  hasher.Int(base::Bits(stage.first))
-      .Int(base::Bits(stage.last))
-      .Bool(
-          any([&](const Stage& one) { return one.converged != nullptr && one.last == stage.last; }))
-      .Bool(any([](const Stage& one) { return one.is_coalesced(); }));
-  for (const auto& [effect, tally] : stage.effects) {
-    // Occurrences beyond `most` cannot change a verdict.
-    int64_t most = 2;
-    for (const Stage& one : usual_) most += one.Count(effect).all;
-    if (effect.type == Effect::Type::kCommand || effect.type == Effect::Type::kCall) most = 1;
-    const bool lasts = absl::c_any_of(usual_, [&, &subject = effect.subject](const Stage& one) {
-      return one.state->Find(subject) != nullptr;
-    });
-    if (effect.type < Effect::Type::kJob && !lasts) continue;
-    hasher.Int(static_cast<uint64_t>(effect.type)).Text(effect.subject).Text(effect.path);
-    hasher.Int(base::Bits(std::min(tally.all, most)))
-        .Int(base::Bits(std::min(tally.established, most)));
-  }
-  for (const auto& [slots, count] : CopiesIn(*stage.state)) {
-    for (const Slot& slot : {slots.first, slots.second}) hasher.Text(slot.first).Text(slot.second);
+  HashState(history, *stage.state, hasher);
+  const bool has_converged_in_step = absl::c_any_of(
+      trace, [&](const Stage& one) { return one.converged != nullptr && one.last == stage.last; });
+  const bool has_early_step =
+      absl::c_any_of(trace, [](const Stage& one) { return one.is_coalesced(); });
+  hasher.Int(base::Bits(stage.first)).Int(base::Bits(stage.last));
+  hasher.Bool(has_converged_in_step).Bool(has_early_step);
+  HashEffects(stage, hasher);
+  for (const auto& [copy, count] : CopiesIn(*stage.state)) {
+    for (const Place& place : {copy.source, copy.holder.value_or(Place())})
+      hasher.Text(TitleOf(place.subject)).Text(place.path);
     hasher.Int(count);
   }
   const base::Hash128 hash = hasher.Finish();
   return {hash.hi, hash.lo};
 }
 
-std::map<std::pair<std::string, std::string>, std::string> Oracle::Exemptions() const {
+std::map<Place, std::string> Oracle::Exemptions() const {
   const std::string periodic = "changes periodically";
-  std::map<std::pair<std::string, std::string>, std::string> reasons;
+  std::map<Place, std::string> reasons;
   for (const Stage& stage : usual_) {
-    for (const auto& [title, object] : stage.state->objects) {
+    for (const auto& [subject, object] : stage.state->objects) {
       for (const auto& [path, values] : object->versions)
         reasons[{object->family, path}] = "follows a resourceVersion";
       for (const auto& [path, values] : object->symbols)

@@ -9,7 +9,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "try/oracles/permitted.h"
@@ -35,28 +34,33 @@ class Oracle {
   Oracle(const RunRecord& reference, Runner& runner, SnapshotStore& snapshots,
          OracleOptions options);
 
-  // `faults` are descriptions for config::Match::fault. May execute other runs.
-  Verdict Check(const History& history, std::vector<std::string> faults = {});
+  // `faults` are those of `history`. May execute other runs.
+  Verdict Check(const History& history, const InjectedFaults& faults);
 
   // Returns a hash of the history's last state and of the parts of its past that can turn a
   // continuation into an error.
   engine::Key128 KeyOf(const History& history);
 
   // Returns the reason for each object and field whose value is not compared literally.
-  std::map<std::pair<std::string, std::string>, std::string> Exemptions() const;
+  std::map<Place, std::string> Exemptions() const;
 
   // Commands that ran more often in a step than in the reference run, with the highest count.
-  const std::map<std::string, int64_t>& repeated() const { return repeated_; }
+  const std::map<Subject, int64_t>& repeated() const { return repeated_; }
 
  private:
   Differences Compare(const Stage& expected, const Stage& stage, const History& history,
                       const Trace& trace);
   void Qualify(const Permitted& permitted, const Stage& stage, const History& history,
                const Trace& trace, Differences& differences);
+  bool RecursWithOtherInputs(const Place& place, const std::string& value, const Segment& last);
+  void NoteRepeatedCommands(const Stage& expected, const Stage& stage);
   Differences Constants(const Stage& expected, const Stage& stage, const Segment& last);
   Differences CheckStage(const Stage& stage, const History& history, const Trace& trace,
                          const Circumstances& around);
   bool HasDifference(const History& history);
+  bool IsNeverRepaired(const History& history);
+  void HashState(const History& history, const Snapshot& state, base::Hasher& hasher) const;
+  void HashEffects(const Stage& stage, base::Hasher& hasher) const;
 
   const RunRecord& reference_;
   SnapshotStore& snapshots_;
@@ -64,7 +68,7 @@ class Oracle {
   Alternatives alternatives_;
   Tracer tracer_;
   Trace usual_;  // Of the reference run.
-  std::map<std::string, int64_t> repeated_;
+  std::map<Subject, int64_t> repeated_;
 };
 
 }  // namespace try_

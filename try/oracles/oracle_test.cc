@@ -137,7 +137,13 @@ class OracleTest : public testing::Test, public Runner {
   Kinds ErrorsIn(const History& history) {
     Kinds errors;
     warnings_.clear();
-    for (const Difference& one : oracle_->Check(history, {"a fault at a write"}).differences) {
+    InjectedFaults faults;
+    for (const Segment& segment : history) {
+      const Fault::Kind kind = segment.request.fault.kind;
+      if (kind != Fault::Kind::kNone) faults.push_back({.kind = kind});
+      if (segment.crashed) faults.push_back({.is_upgrade = segment.request.old_version});
+    }
+    for (const Difference& one : oracle_->Check(history, faults).differences) {
       if (one.severity == Severity::kWarning)
         warnings_.push_back(one);
       else
@@ -202,6 +208,7 @@ TEST_F(OracleTest, NoVerdictDependsOnTheNameOfAField) {
 }
 
 TEST_F(OracleTest, TheFirstMatchingRuleDecides) {
+  fault_.kind = Fault::Kind::kLostRequest;
   const auto errors = [&](const std::string& rules) {
     const config::Campaign campaign =
         config::ParseFile("rules: [" + rules + "]", "").value().campaign;
@@ -213,11 +220,11 @@ TEST_F(OracleTest, TheFirstMatchingRuleDecides) {
     return absl::StrCat("{match: {", match, "}, action: ", action, ", reason: r},");
   };
   for (const char* match : {"field: [spec.a]", "field: ['*.b']", "check: [state], object: [App]",
-                            "object: ['App *'], value: [c]", "fault: ['a fault at *']"})
+                            "object: ['App *'], value: [c]", "fault: [{kind: [lost-request]}]"})
     EXPECT_EQ(errors(rule(match)), 0u) << match;
   for (const char* match :
        {"field: [spec.a.c]", "field: [spe]", "check: [effects]", "object: [Ap]", "value: [d]",
-        "fault: [crash]", "when: [varies]", "state: ['true']", "owner: [App]"})
+        "fault: [{kind: [crash]}]", "when: [varies]", "state: ['true']", "owner: [App]"})
     EXPECT_EQ(errors(rule(match)), 1u) << match;
   EXPECT_EQ(errors(rule("field: [spec.a]", "fail") + rule("field: [spec]")), 1u);
   EXPECT_EQ(errors(rule("field: [spec]", "warn")) + warnings_.size(), 1u);

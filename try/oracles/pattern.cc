@@ -18,8 +18,9 @@ using Tokens = std::vector<std::string>;
 Tokens TokensOf(const std::string& text) {
   Tokens tokens;
   for (const char c : text) {
-    if (tokens.empty() || !absl::ascii_isalnum(c) || !absl::ascii_isalnum(tokens.back()[0]))
-      tokens.emplace_back();
+    const bool continues_word =
+        !tokens.empty() && absl::ascii_isalnum(c) && absl::ascii_isalnum(tokens.back()[0]);
+    if (!continues_word) tokens.emplace_back();
     tokens.back() += c;
   }
   return tokens;

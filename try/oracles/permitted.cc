@@ -74,9 +74,8 @@ Permitted Alternatives::SkippedSteps(const Trace& trace, int64_t step) {
   std::set<StepRanges> ways;
   StepRanges all;
   for (const Stage& stage : trace) {
-    if (stage.last > step || !stage.is_coalesced() ||
-        (!all.empty() && all.back().first == stage.first))
-      continue;
+    const bool repeats_previous = !all.empty() && all.back().first == stage.first;
+    if (stage.last > step || !stage.is_coalesced() || repeats_previous) continue;
     all.emplace_back(stage.first, stage.last);
     ways.insert(all);
     for (int64_t first = stage.first; first < stage.last; ++first) {
@@ -84,7 +83,7 @@ Permitted Alternatives::SkippedSteps(const Trace& trace, int64_t step) {
         ways.insert(StepRanges{{first, last}});
     }
   }
-  Permitted permitted = {"skipped-steps"};
+  Permitted permitted = {Qualifier::kSkippedSteps};
   for (const StepRanges& ranges : ways) {
     if (const auto history = Coalesce(ranges)) permitted.histories.push_back(*history);
   }
@@ -95,8 +94,8 @@ Permitted Alternatives::SkippedSteps(const Trace& trace, int64_t step) {
 Permitted Alternatives::Upgrades(const History& history) {
   History old;
   if (!history[0].request.old_version || !Extend({.snapshot = start_, .old_version = true}, old))
-    return {};
-  Permitted permitted = {"upgraded", {old}, old};
+    return {Qualifier::kUpgraded};
+  Permitted permitted = {Qualifier::kUpgraded, {old}, old};
   const auto next = static_cast<int64_t>(history[0].converged);
   for (const int64_t step : {next - 1, next}) {
     History clean = old;
@@ -115,8 +114,8 @@ Permitted Alternatives::LongerRun(const History& history, int64_t step,
       .seconds = static_cast<uint32_t>((ms / 1000 / kGridSeconds + 1) * kGridSeconds)};
   History longer;
   if (ms <= EndOfStepMs(reference, step) || !Extend({.snapshot = start_, .fault = wait}, longer))
-    return {};
-  return {"longer-run", {longer}};
+    return {Qualifier::kLongerRun};
+  return {Qualifier::kLongerRun, {longer}};
 }
 
 Permitted Alternatives::Orders(const RunRecord& reference) {
@@ -127,7 +126,7 @@ Permitted Alternatives::Orders(const RunRecord& reference) {
     runner_.Prefetch(requests.back(), 0);
   }
   const size_t usual_problems = HealthOf(reference).problems.size();
-  Permitted permitted = {"varies"};
+  Permitted permitted = {Qualifier::kVaries};
   for (const RunRequest& request : requests) {
     History run;
     if (Extend(request, run) && HealthOf(*run[0].record).problems.size() <= usual_problems)

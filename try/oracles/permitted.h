@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "try/oracles/difference.h"
 #include "try/oracles/trace.h"
 #include "try/sandbox/runner.h"
 
@@ -17,7 +18,7 @@ namespace try_ {
 
 // Histories that show how else a stage may end.
 struct Permitted {
-  std::string when;  // Its value of config::Match::when.
+  Qualifier when;  // For a difference that one of them lacks.
   std::vector<History> histories = {};
   // A run without the transition that `histories` make. They execute the controller under test, so
   // they prove nothing where it agrees with the reference run.

@@ -1,6 +1,7 @@
 #include "try/oracles/problem.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_join.h"
@@ -14,7 +15,9 @@ void Append(const Problems& more, Problems& problems) {
 }
 
 Problems Sorted(Problems problems) {
-  const auto key = [](const Problem& problem) { return problem.text + problem.subject; };
+  const auto key = [](const Problem& problem) {
+    return std::tie(problem.text, problem.object, problem.request);
+  };
   absl::c_stable_sort(problems,
                       [&](const Problem& a, const Problem& b) { return key(a) < key(b); });
   const auto is_same = [&](const Problem& a, const Problem& b) { return key(a) == key(b); };

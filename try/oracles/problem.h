@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "try/oracles/subject.h"
 
 namespace try_ {
 
@@ -20,16 +21,16 @@ struct Problem {
     kUnmet,    // An expectation, a step or a comparison that the user asks for is impossible.
   };
   Kind kind = Kind::kError;
-  // For kUnready, "KIND NAMESPACE/NAME". For kRefusal, "VERB RESOURCE[/SUBRESOURCE]".
-  std::string subject = {};
-  std::string text = {};   // One line for the user.
-  std::string cause = {};  // For kUnready, the chain of owners down to a stuck object, if any.
+  Subject object = {};       // For kUnready.
+  std::string request = {};  // For kRefusal: "VERB RESOURCE[/SUBRESOURCE]".
+  std::string text = {};     // One line for the user.
+  std::string cause = {};    // For kUnready, the chain of owners down to a stuck object, if any.
 };
 using Problems = std::vector<Problem>;
 
 void Append(const Problems& more, Problems& problems);
 
-// Sorts by text and subject, and keeps one of the problems that are equal in both.
+// Sorts by text, object and request, and keeps one of the problems that are equal in these.
 Problems Sorted(Problems problems);
 
 // Returns UTF-8 `text` without newlines and tabs, and cut off by "..." after 600 bytes.

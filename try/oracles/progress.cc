@@ -1,14 +1,15 @@
 #include "try/oracles/progress.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "try/oracles/errors.h"
 #include "try/oracles/health.h"
 #include "try/oracles/state.h"
@@ -18,19 +19,19 @@ namespace {
 
 using enum Difference::Kind;
 
-constexpr char kController[] = "the controller";
+// Returns the first object that violates an invariant, or else the cluster.
+Subject ViolatorOf(const protocol::InvariantResult& violation, const SnapshotStore& snapshots) {
+  const std::vector<std::string> parts = absl::StrSplit(violation.object(), '/');
+  if (parts.size() < 2) return {.type = Subject::Type::kCluster};
+  return snapshots.SubjectOf(parts[0], parts.size() > 2 ? parts[1] : "", parts.back());
+}
 
 // `Point` is a WriteRecord or a Converged.
 template <class Point>
 void AddViolations(const Point& point, SnapshotStore& snapshots, Differences& differences) {
   for (const protocol::InvariantResult& violation : point.violations()) {
-    const std::vector<std::string> parts = absl::StrSplit(violation.object(), '/');
-    const std::string object =
-        parts.size() < 2
-            ? "the cluster"
-            : snapshots.TitleOf(parts[0], parts.size() > 2 ? parts[1] : "", parts.back());
     differences.push_back({.kind = kInvariant,
-                           .object = object,
+                           .object = ViolatorOf(violation, snapshots),
                            .field = violation.invariant(),
                            .found = violation.error(),
                            .step = point.step()});
@@ -40,10 +41,9 @@ void AddViolations(const Point& point, SnapshotStore& snapshots, Differences& di
 Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_steps_left) {
   Differences differences;
   const auto add = [&](Difference::Kind kind, const std::string& field, const std::string& text) {
-    differences.push_back({.kind = kind,
-                           .object = kind == kBlocked ? "the workload" : kController,
-                           .field = field,
-                           .found = text});
+    const Subject::Type type =
+        kind == kBlocked ? Subject::Type::kWorkload : Subject::Type::kController;
+    differences.push_back({.kind = kind, .object = {type}, .field = field, .found = text});
   };
   if (run.end == RunRecord::End::kExited)
     add(kCrashLoop, "", run.output.empty() ? run.detail : run.output.back());
@@ -54,18 +54,56 @@ Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_
   }
   const Problems usual = LastingRefusals(reference.observations);
   for (const Problem& refusal : LastingRefusals(run.observations)) {
-    const auto is_same = [&](const Problem& other) { return other.subject == refusal.subject; };
-    if (absl::c_none_of(usual, is_same)) add(kRejected, refusal.subject, refusal.text);
+    const auto is_same = [&](const Problem& other) { return other.request == refusal.request; };
+    if (absl::c_none_of(usual, is_same)) add(kRejected, refusal.request, refusal.text);
   }
   return differences;
 }
 
 // The globs of two runs may be of different precision.
 bool Overlap(const Difference& one, const Difference& other) {
-  const auto overlap = [](const std::string& a, const std::string& b) {
-    return MatchesGlob(a, b) || MatchesGlob(b, a) || IsWithin(a, b) || IsWithin(b, a);
-  };
-  return overlap(one.object, other.object) && overlap(one.field, other.field);
+  const std::string &a = one.field, &b = other.field;
+  const bool objects_overlap = Covers(one.object, other.object) || Covers(other.object, one.object);
+  const bool fields_overlap =
+      MatchesGlob(a, b) || MatchesGlob(b, a) || IsWithin(a, b) || IsWithin(b, a);
+  return objects_overlap && fields_overlap;
+}
+
+// Checks that a process changes nothing after it has lost its leader election lock.
+void CheckNotDeposed(const WriteRecord& write, SnapshotStore& snapshots, Differences& differences) {
+  if (!write.deposed() || !write.changed()) return;
+  differences.push_back(
+      {.kind = kDeposed,
+       .object = {Subject::Type::kController},
+       .found = absl::StrCat(write.verb(), " ", TitleOf(snapshots.SubjectOf(write))),
+       .step = write.step()});
+}
+
+// Returns the elements of `changes` that overlap with none of `others`.
+Differences WithoutCounterpart(Differences changes, const Differences& others) {
+  std::erase_if(changes, [&](const Difference& change) {
+    return absl::c_any_of(others, [&](const Difference& other) { return Overlap(change, other); });
+  });
+  return changes;
+}
+
+// Checks that a wrong state does not last much longer than the reference run takes to converge.
+std::optional<Difference> CheckNotLate(const Stage& expected, const Stage& stage,
+                                       const Rules& rules) {
+  constexpr int64_t kSlackMs = 59'000;  // Just below a common retry period.
+  const bool is_late = stage.delay_ms > 2 * expected.delay_ms + kSlackMs;
+  if (!is_late || stage.stalled == nullptr) return std::nullopt;
+  for (const Difference& wrong : CompareStates(*stage.state, *stage.stalled)) {
+    if (rules.Accepts(wrong)) continue;
+    return Difference{
+        .kind = kLate,
+        .object = wrong.object,
+        .field = wrong.field,
+        .found = absl::StrCat("after ", (stage.delay_ms + 500) / 1000, " s instead of ",
+                              (expected.delay_ms + 500) / 1000, " s; until then ",
+                              wrong.field.empty() ? "it " : "", Describe(wrong))};
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -83,11 +121,7 @@ Differences CheckRuns(const History& history, const RunRecord& reference,
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
       AddViolations(write, snapshots, differences);
-      if (!write.deposed() || !write.changed()) continue;
-      differences.push_back({.kind = kDeposed,
-                             .object = kController,
-                             .found = absl::StrCat(write.verb(), " ", snapshots.TitleOf(write)),
-                             .step = write.step()});
+      CheckNotDeposed(write, snapshots, differences);
     }
     for (size_t i = 0; i < segment.converged; ++i)
       AddViolations(segment.record->converged[i], snapshots, differences);
@@ -96,20 +130,22 @@ Differences CheckRuns(const History& history, const RunRecord& reference,
 }
 
 Differences RecurringIn(const Stage& stage, Difference::Kind kind, const SnapshotStore& snapshots) {
+  STOPGAP_CHECK(stage.converged != nullptr, "only a converged stage has periodic changes");
   Differences all;
   for (const protocol::PeriodicChange& change : stage.converged->periodic()) {
     const std::string& type = change.group_kind();
-    const std::string title =
+    const Subject subject =
         type == "external"
-            ? kExternalState
-            : snapshots.TitleOf(snapshots.KindOf(type), change.namespace_(), change.name());
-    const Object* object = stage.state->Find(title);
-    if (change.paths().empty()) all.push_back({.kind = kind, .object = title});
+            ? ExternalState()
+            : snapshots.SubjectOf(snapshots.KindOf(type), change.namespace_(), change.name());
+    const Object* object = stage.state->Find(subject);
+    if (change.paths().empty()) all.push_back({.kind = kind, .object = subject});
     for (const std::string& path : change.paths()) {
-      all.push_back({.kind = kind, .object = title, .field = path});
+      all.push_back({.kind = kind, .object = subject, .field = path});
       if (object != nullptr && absl::StrContains(ValueAt(*object, path), kTime))
-        all.back().when = {"timestamp"};
-      if (path.starts_with("exec:") || path.starts_with("call:")) all.back().when = {"command"};
+        all.back().when = {Qualifier::kTimestamp};
+      if (path.starts_with("exec:") || path.starts_with("call:"))
+        all.back().when = {Qualifier::kCommand};
     }
   }
   return all;
@@ -117,29 +153,11 @@ Differences RecurringIn(const Stage& stage, Difference::Kind kind, const Snapsho
 
 Differences CompareTiming(const Stage& expected, const Stage& stage, const Rules& rules,
                           const SnapshotStore& snapshots) {
-  Differences differences;
   const Differences found = RecurringIn(stage, kKeepsChanging, snapshots);
   const Differences usual = RecurringIn(expected, kStopsChanging, snapshots);
-  for (const auto& [own, others] : {std::pair(&found, &usual), std::pair(&usual, &found)}) {
-    for (const Difference& change : *own) {
-      const auto overlaps = [&](const Difference& other) { return Overlap(change, other); };
-      if (absl::c_none_of(*others, overlaps)) differences.push_back(change);
-    }
-  }
-  constexpr int64_t kSlackMs = 59'000;  // Just below a common retry period.
-  if (stage.delay_ms <= 2 * expected.delay_ms + kSlackMs || stage.stalled == nullptr)
-    return differences;
-  for (const Difference& wrong : CompareStates(*stage.state, *stage.stalled)) {
-    if (rules.Accepts(wrong)) continue;
-    differences.push_back(
-        {.kind = kLate,
-         .object = wrong.object,
-         .field = wrong.field,
-         .found = absl::StrCat("after ", (stage.delay_ms + 500) / 1000, " s instead of ",
-                               (expected.delay_ms + 500) / 1000, " s; until then ",
-                               wrong.field.empty() ? "it " : "", Describe(wrong))});
-    break;
-  }
+  Differences differences = WithoutCounterpart(found, usual);
+  Append(WithoutCounterpart(usual, found), differences);
+  if (const auto late = CheckNotLate(expected, stage, rules)) differences.push_back(*late);
   return differences;
 }
 

@@ -171,10 +171,9 @@ std::optional<std::string> StuckDependent(const ObjectView& owner, const Cluster
 }
 
 Problem UnreadyProblem(const ObjectView& object, const std::string& text) {
-  return {
-      .kind = Problem::Kind::kUnready,
-      .subject = absl::StrCat(object.kind(), " ", JoinPath({object.namespace_(), object.name()})),
-      .text = OneLine(text)};
+  return {.kind = Problem::Kind::kUnready,
+          .object = ObjectNamed(object.kind(), object.namespace_(), object.name()),
+          .text = OneLine(text)};
 }
 
 Problem NeverReadyProblem(const TrackedResource& resource, const std::string& name) {

@@ -1,11 +1,9 @@
 #include "try/oracles/renamer.h"
 
-#include <cstdint>
 #include <set>
 #include <tuple>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
@@ -40,37 +38,36 @@ std::multiset<std::string> Mentions(const StoredObject& object, const StoredObje
   return mentions;
 }
 
+// Orders objects with alike generated names, without regard to those names.
+struct Structure {
+  bool is_history;  // See protocol::Facts.
+  std::multiset<std::string> mentions;
+  const Fields& fields;
+
+  bool operator<(const Structure& other) const {
+    if (is_history != other.is_history) return other.is_history;
+    if (mentions.size() != other.mentions.size()) return mentions.size() > other.mentions.size();
+    return std::tie(mentions, fields) < std::tie(other.mentions, other.fields);
+  }
+};
+
 // The most referenced object comes first, so that an unreferenced duplicate is the extra one.
 void SortByStructure(StoredObjects& alike, const StoredObjects& all, const Renames& families,
                      Renamer::FieldsOf fields_of) {
   if (alike.size() < 2) return;
-  std::multimap<std::tuple<bool, int64_t, std::multiset<std::string>, const Fields&>,
-                const StoredObject*>
-      sorted;
+  std::multimap<Structure, const StoredObject*> sorted;
   for (const StoredObject* object : alike) {
-    const std::multiset<std::string> mentions = Mentions(*object, all, families);
     Renames renames = Within(object->text, families);
     if (!object->facts.address().empty()) renames.emplace_back(object->facts.address(), "");
-    sorted.insert(
-        {{object->facts.is_history(), -std::ssize(mentions), mentions, fields_of(*object, renames)},
-         object});
+    const Structure structure = {.is_history = object->facts.is_history(),
+                                 .mentions = Mentions(*object, all, families),
+                                 .fields = fields_of(*object, renames)};
+    sorted.emplace(structure, object);
   }
   absl::c_transform(sorted, alike.begin(), [](const auto& entry) { return entry.second; });
 }
 
 }  // namespace
-
-std::string Title(const std::string& kind, const std::string& name_space, const std::string& name) {
-  return absl::StrCat(kind, " ", name_space, name_space.empty() ? "" : "/", name);
-}
-
-std::string FamilyOf(const std::string& title) {
-  std::string family;
-  for (const char c : title) {
-    if (!family.ends_with('*') || !absl::ascii_isdigit(c)) family += c;
-  }
-  return family;
-}
 
 std::string Renamed(std::string text, const Renames& renames) {
   for (const auto& [name, symbol] : renames) {
@@ -79,20 +76,25 @@ std::string Renamed(std::string text, const Renames& renames) {
   return text;
 }
 
+Subject Renamed(const Subject& object, const Renames& renames) {
+  return ObjectNamed(object.kind, Renamed(object.name_space, renames),
+                     Renamed(object.name, renames));
+}
+
 Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of,
                  std::map<std::string, std::string>& known) {
-  std::map<std::string, StoredObjects> groups;
+  std::map<Subject, StoredObjects> groups;
   std::map<std::string, std::string> symbols;
   for (const StoredObject* object : objects) {
     const protocol::Facts& facts = object->facts;
     if (const auto owner = known.find(facts.owner_name()); owner != known.end())
       symbols.insert(*owner);
     if (facts.generated().empty()) continue;
-    groups[Title(facts.kind(), facts.namespace_(), facts.generated())].push_back(object);
+    groups[ObjectNamed(facts.kind(), facts.namespace_(), facts.generated())].push_back(object);
     symbols[facts.name()] = facts.generated();
   }
   const Renames families = LongestFirst(symbols);
-  for (auto& [title, alike] : groups) {
+  for (auto& [family, alike] : groups) {
     SortByStructure(alike, objects, families, fields_of);
     for (size_t i = 0; i < alike.size(); ++i) {
       const std::string& name = alike[i]->facts.name();
@@ -102,31 +104,34 @@ Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of,
     }
   }
   renames_ = LongestFirst(symbols);
+  for (const StoredObject* object : objects)
+    subjects_[object->facts.uid()] = Renamed(StoredNameOf(object->facts), renames_);
+  // A name may contain a UID, as a provisioned volume's does, or any other UUID.
+  const auto symbol_of = [&](const std::string& uid) -> std::string {
+    return subjects_.contains(uid) ? UidSymbolOf(subjects_.at(uid)) : "<UUID>";
+  };
+  for (auto& [uid, subject] : subjects_) {
+    subject = ObjectNamed(subject.kind, WithUids(subject.name_space, symbol_of),
+                          WithUids(subject.name, symbol_of));
+  }
   for (const StoredObject* object : objects) {
     const protocol::Facts& facts = object->facts;
-    titles_[facts.uid()] = Renamed(Title(facts.kind(), facts.namespace_(), facts.name()), renames_);
-  }
-  // A name may contain a UID, as a provisioned volume's does, or any other UUID.
-  for (auto& [uid, title] : titles_) {
-    title = WithUids(title, [&](const std::string& other) {
-      return titles_.contains(other) ? absl::StrCat("<", titles_.at(other), ">") : "<UUID>";
-    });
-  }
-  for (const StoredObject* object : objects) {
-    if (const protocol::Facts& facts = object->facts; !facts.address().empty())
-      renames_.emplace_back(facts.address(), "<address of " + TitleOf(facts.uid()) + ">");
+    if (facts.address().empty()) continue;
+    renames_.emplace_back(facts.address(),
+                          absl::StrCat("<address of ", TitleOf(subjects_.at(facts.uid())), ">"));
   }
 }
 
-std::string Renamer::TitleOf(const std::string& uid) const {
-  const auto title = titles_.find(uid);
-  return title == titles_.end() ? "" : title->second;
+std::optional<Subject> Renamer::SubjectOf(const std::string& uid) const {
+  const auto subject = subjects_.find(uid);
+  if (subject == subjects_.end()) return std::nullopt;
+  return subject->second;
 }
 
 Renames Renamer::For(const std::string& text, const Texts& uids) const {
   Renames renames = Within(text, renames_);
   for (const std::string& uid : uids) {
-    if (titles_.contains(uid)) renames.emplace_back(uid, absl::StrCat("<", TitleOf(uid), ">"));
+    if (subjects_.contains(uid)) renames.emplace_back(uid, UidSymbolOf(subjects_.at(uid)));
   }
   return renames;
 }

@@ -8,20 +8,16 @@
 #define TRY_ORACLES_RENAMER_H_
 
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "try/oracles/mask.h"
+#include "try/oracles/subject.h"
 
 namespace try_ {
-
-// Returns "Task default/a", or "Node a" if there is no namespace.
-std::string Title(const std::string& kind, const std::string& name_space, const std::string& name);
-
-// Turns "Job default/a-*3" into "Job default/a-*".
-std::string FamilyOf(const std::string& title);
 
 // One version of an object, independent of the snapshots that contain it.
 struct StoredObject {
@@ -31,9 +27,15 @@ struct StoredObject {
   Texts uids;             // The UUIDs in `text`.
 };
 
+// Returns the object's own kind, namespace and name, without any symbols.
+inline Subject StoredNameOf(const protocol::Facts& facts) {
+  return ObjectNamed(facts.kind(), facts.namespace_(), facts.name());
+}
+
 using Renames = std::vector<std::pair<std::string, std::string>>;  // Word and symbol, in order.
 
 std::string Renamed(std::string text, const Renames& renames);
+Subject Renamed(const Subject& object, const Renames& renames);
 
 class Renamer {
  public:
@@ -44,15 +46,15 @@ class Renamer {
   Renamer(const std::vector<const StoredObject*>& objects, FieldsOf fields_of,
           std::map<std::string, std::string>& known);
 
-  // Returns the title of an object in the snapshot, or "" if no object has the UID.
-  std::string TitleOf(const std::string& uid) const;
+  // Returns the canonical name of the snapshot's object with this UID, if there is one.
+  std::optional<Subject> SubjectOf(const std::string& uid) const;
 
   // Returns the renames that apply to a text with these UUIDs.
   Renames For(const std::string& text, const Texts& uids) const;
 
  private:
   Renames renames_;
-  std::map<std::string, std::string> titles_;  // By UID.
+  std::map<std::string, Subject> subjects_;  // By UID.
 };
 
 }  // namespace try_

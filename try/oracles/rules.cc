@@ -11,41 +11,53 @@
 namespace try_ {
 namespace {
 
+// A key without items matches everything.
+bool AnyFits(const auto& items, const auto& fits) {
+  return items.empty() || absl::c_any_of(items, fits);
+}
+
+// A path also selects the fields and items within it.
+bool SelectsField(const std::string& pattern, const std::string& field) {
+  if (field.empty()) return false;
+  return MatchesGlob(pattern, field) || MatchesGlob(pattern + ".*", field) ||
+         MatchesGlob(pattern + "[*", field);
+}
+
 bool Matches(const config::Match& match, const Difference& one, const Circumstances& around) {
-  const auto any = [](const auto& items, const auto& fits) {
-    return items.empty() || absl::c_any_of(items, fits);
+  const auto fits_check = [&](const std::string& name) {
+    return name == CheckOf(one.kind).name || name == NameOf(OracleOf(one));
   };
-  const auto names = [](const std::string& title) {
-    return [&title](const std::string& item) {
-      return item == KindInTitle(title) || MatchesGlob(item, title);
-    };
+  const auto fits_when = [&](const std::string& name) {
+    return absl::c_any_of(one.when, [&](Qualifier qualifier) { return name == NameOf(qualifier); });
   };
-  const Check& check = CheckOf(one.kind);
-  return any(match.check(),
-             [&](const auto& item) { return IsOneOf(item, {check.name, check.oracle}); }) &&
-         any(match.when(), [&](const auto& item) { return one.when.contains(item); }) &&
-         any(match.object(), names(one.object)) && any(match.owner(), names(one.owner)) &&
-         any(match.field(),
-             [&](const auto& item) {
-               return !one.field.empty() &&
-                      (MatchesGlob(item, one.field) || MatchesGlob(item + ".*", one.field) ||
-                       MatchesGlob(item + "[*", one.field));
-             }) &&
-         any(match.value(),
-             [&](const auto& item) {
-               return MatchesGlob(item, one.found) || MatchesGlob("\"" + item + "\"", one.found);
-             }) &&
-         any(match.fault(),
-             [&](const auto& item) {
-               return absl::c_any_of(around.faults,
-                                     [&](const auto& text) { return MatchesGlob(item, text); });
-             }) &&
-         any(match.state(), [&](const auto& item) {
-           return around.point != nullptr && absl::c_linear_search(around.point->states(), item);
-         });
+  const auto fits_object = [&](const std::string& item) { return Selects(item, one.object); };
+  const auto fits_owner = [&](const std::string& item) {
+    return one.owner && Selects(item, *one.owner);
+  };
+  const auto fits_field = [&](const std::string& item) { return SelectsField(item, one.field); };
+  const auto fits_value = [&](const std::string& pattern) {
+    return MatchesGlob(pattern, one.found) || MatchesGlob("\"" + pattern + "\"", one.found);
+  };
+  const auto fits_fault = [&](const config::FaultMatch& fault) {
+    return HasMatch(fault, around.faults);
+  };
+  const auto fits_state = [&](const std::string& expression) {
+    return around.point != nullptr && absl::c_linear_search(around.point->states(), expression);
+  };
+  return AnyFits(match.check(), fits_check) && AnyFits(match.when(), fits_when) &&
+         AnyFits(match.object(), fits_object) && AnyFits(match.owner(), fits_owner) &&
+         AnyFits(match.field(), fits_field) && AnyFits(match.value(), fits_value) &&
+         AnyFits(match.fault(), fits_fault) && AnyFits(match.state(), fits_state);
 }
 
 }  // namespace
+
+Action ActionOf(const config::Rule& rule) {
+  if (rule.action() == "ignore") return Action::kIgnore;
+  if (rule.action() == "warn") return Action::kWarn;
+  STOPGAP_CHECK(rule.action() == "fail", "a rule has the unknown action " + rule.action());
+  return Action::kFail;
+}
 
 Rules::Rules(std::vector<config::Rule> own) : rules_(std::move(own)), own_(rules_.size()) {
   const absl::StatusOr<config::File> defaults =
@@ -60,8 +72,9 @@ bool Rules::Apply(Difference& difference, const Circumstances& circumstances,
   for (size_t i = 0; i < rules_.size(); ++i) {
     if (!Matches(rules_[i].match(), difference, circumstances)) continue;
     if (i < own_) used.insert(i);
-    if (rules_[i].action() == "warn") difference.severity = Severity::kWarning;
-    return rules_[i].action() != "ignore";
+    const Action action = ActionOf(rules_[i]);
+    if (action == Action::kWarn) difference.severity = Severity::kWarning;
+    return action != Action::kIgnore;
   }
   return true;
 }

@@ -4,20 +4,30 @@
 #ifndef TRY_ORACLES_RULES_H_
 #define TRY_ORACLES_RULES_H_
 
+#include <cstdint>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "try/oracles/difference.h"
+#include "try/oracles/injected_fault.h"
 #include "try/sandbox/run.h"
 
 namespace try_ {
 
 // What rules can match, apart from the difference itself.
 struct Circumstances {
-  std::vector<std::string> faults = {};  // Names and descriptions; see config::Match::fault.
+  InjectedFaults faults = {};
   const protocol::Converged* point = nullptr;
 };
+
+enum class Action : uint8_t { kIgnore, kWarn, kFail };
+
+// Returns the action of a rule that has been validated.
+Action ActionOf(const config::Rule& rule);
+
+// Returns whether the rule is about a known bug, as opposed to a difference that is always correct.
+inline bool NamesFault(const config::Rule& rule) { return !rule.match().fault().empty(); }
 
 class Rules {
  public:

@@ -26,15 +26,28 @@ std::vector<const protocol::Facts*> OwnerChain(const StoredObject& object, const
   return chain;
 }
 
+bool IsCreatedPeriodically(const Subject& object, const Mask& mask) {
+  const auto covers = [&](const Subject& glob) { return Covers(glob, object); };
+  return absl::c_any_of(mask.periodic_objects, covers) && !mask.lasting_objects.contains(object);
+}
+
 bool IsCompared(const std::vector<const protocol::Facts*>& chain, const Mask& mask) {
   if (chain[0]->is_history() || chain[0]->name() == "kube-root-ca.crt") return false;
-  for (const std::string& glob : mask.periodic_objects) {
-    for (const protocol::Facts* one : chain) {
-      const std::string title = Title(one->kind(), one->namespace_(), one->name());
-      if (!mask.lasting_objects.contains(title) && MatchesGlob(glob, title)) return false;
-    }
-  }
-  return true;
+  return mask.periodic_objects.empty() || absl::c_none_of(chain, [&](const protocol::Facts* one) {
+           return IsCreatedPeriodically(StoredNameOf(*one), mask);
+         });
+}
+
+// Returns the UID of the owner that Object::owner names.
+const std::string& OwnerUid(const std::vector<const protocol::Facts*>& chain) {
+  const bool is_in_deployment = chain.size() > 2 && chain[2]->kind() == "Deployment";
+  return is_in_deployment ? chain[2]->uid() : chain[0]->owner_uid();
+}
+
+bool IsScaledDown(const Object& before, const Object& after) {
+  int64_t from = 0, to = 0;
+  return absl::SimpleAtoi(before.Text("spec.replicas"), &from) &&
+         absl::SimpleAtoi(after.Text("spec.replicas"), &to) && to < from;
 }
 
 Texts UidsIn(const std::string& text) {
@@ -50,9 +63,10 @@ std::map<std::string, std::string> DigestsIn(const protocol::Snapshot& stored) {
 
 engine::Key128 KeyOfContent(const Snapshot& snapshot, const protocol::Snapshot& stored) {
   base::Hasher hasher;
-  for (const auto& [title, object] : snapshot.objects) hasher.Text(title).Hash(object->hash);
+  for (const auto& [subject, object] : snapshot.objects)
+    hasher.Text(TitleOf(subject)).Hash(object->hash);
   Texts events(stored.cluster_faults().begin(), stored.cluster_faults().end());
-  for (const Command& command : snapshot.commands) events.insert(command.title);
+  for (const Subject& command : snapshot.commands) events.insert(TitleOf(command));
   for (const std::string& event : events) hasher.Text(event);
   const base::Hash128 hash = hasher.Int(base::Bits(snapshot.steps_done)).Finish();
   return {hash.hi, hash.lo};
@@ -65,21 +79,21 @@ std::string Object::Text(const std::string& path) const {
   return field == fields.end() ? "" : field->second.text;
 }
 
-const Object* Snapshot::Find(const std::string& title) const {
-  const auto object = objects.find(title);
+const Object* Snapshot::Find(const Subject& subject) const {
+  const auto object = objects.find(subject);
   return object == objects.end() ? nullptr : object->second;
 }
 
 const Object* Snapshot::FindUid(const std::string& uid) const {
-  for (const auto& [title, object] : objects) {
+  for (const auto& [subject, object] : objects) {
     if (object->uid == uid) return object;
   }
   return nullptr;
 }
 
-Texts Snapshot::SymbolsAt(const std::string& family, const std::string& path) const {
+Texts Snapshot::SymbolsAt(const Subject& family, const std::string& path) const {
   Texts all;
-  for (const auto& [title, object] : objects) {
+  for (const auto& [subject, object] : objects) {
     if (object->family != family || !object->symbols.contains(path)) continue;
     all.insert(object->symbols.at(path).begin(), object->symbols.at(path).end());
   }
@@ -114,10 +128,11 @@ const StoredObject& SnapshotStore::Read(const std::string& digest) {
 }
 
 // `context` has the inputs of the members that the caller sets.
-Object& SnapshotStore::Convert(const StoredObject& stored, const std::string& family,
+Object& SnapshotStore::Convert(const StoredObject& stored, const Subject& family,
                                const Renames& renames, const std::string& context) {
-  const auto [entry, is_new] = objects_.try_emplace(absl::StrCat(
-      stored.digest, family, context, absl::StrJoin(renames, "\n", absl::PairFormatter(" "))));
+  const auto [entry, is_new] =
+      objects_.try_emplace(absl::StrCat(stored.digest, TitleOf(family), context,
+                                        absl::StrJoin(renames, "\n", absl::PairFormatter(" "))));
   Object& object = entry->second;
   if (!is_new) return object;
   const protocol::Facts& facts = stored.facts;
@@ -128,9 +143,9 @@ Object& SnapshotStore::Convert(const StoredObject& stored, const std::string& fa
   object.name = facts.name();
   object.uid = facts.uid();
   object.family = family;
-  object.stem = facts.name().empty() || !family.ends_with(facts.name())
-                    ? family
-                    : family.substr(0, family.size() - facts.name().size()) + facts.stem();
+  object.stem = family;
+  const bool has_literal_name = !facts.name().empty() && family.name == facts.name();
+  if (has_literal_name) object.stem.name = facts.stem();
   object.is_deleting = object.fields.contains("metadata.deletionTimestamp");
   object.is_one_off = facts.is_one_off();
   base::Hasher content, pod_template;
@@ -143,21 +158,20 @@ Object& SnapshotStore::Convert(const StoredObject& stored, const std::string& fa
   return object;
 }
 
-Command SnapshotStore::CommandOf(const protocol::ExecRecord& exec, const Renamer& renamer) const {
+Subject SnapshotStore::CommandOf(const protocol::ExecRecord& exec, const Renamer& renamer) const {
   const auto fresh = [](const auto&...) -> std::string { return kRandom; };
   // A command keeps its text when the objects that it names are gone.
   std::string text = WithUids(exec.command(), fresh);
   text = WithTokens(Renamed(text, renamer.For(text, {})), " /.:=,\"'",
                     [&](const std::string& word) { return StableName("", word); });
   text = absl::StrJoin(absl::StrSplit(text, absl::ByAnyChar(" \t\n"), absl::SkipEmpty()), " ");
-  text = mask_.commands.Apply(WithoutTimes(FamilyOf(text), exec.times()), fresh);
+  text = mask_.commands.Apply(WithoutTimes(WithoutNumbers(text), exec.times()), fresh);
   const std::pair<std::string, std::string> pod = absl::StrSplit(exec.pod(), '/');
-  if (exec.called_kind().empty())
-    return {absl::StrCat("\"", text, "\" in ", TitleOf("Pod", pod.first, pod.second)), text};
-  std::string title = text;
-  title.insert(std::min(text.find(' '), text.size()),
-               " " + TitleOf(exec.called_kind(), pod.first, pod.second));
-  return {title, text, true};
+  const bool is_call = !exec.called_kind().empty();
+  const Subject receiver = SubjectOf(is_call ? exec.called_kind() : "Pod", pod.first, pod.second);
+  return {.type = is_call ? Subject::Type::kCall : Subject::Type::kCommand,
+          .name = text,
+          .receiver = TitleOf(receiver)};
 }
 
 Snapshot SnapshotStore::Load(const std::string& id) {
@@ -170,8 +184,7 @@ Snapshot SnapshotStore::Load(const std::string& id) {
     by_uid[objects.back()->facts.uid()] = objects.back();
   }
   const auto fields_of = [&](const StoredObject& one, const Renames& renames) -> const Fields& {
-    const std::string title = Title(one.facts.kind(), one.facts.namespace_(), one.facts.name());
-    return Convert(one, Renamed(title, renames), renames, "").fields;
+    return Convert(one, Renamed(StoredNameOf(one.facts), renames), renames, "").fields;
   };
   const Renamer renamer(objects, fields_of, generated_names_);
   Snapshot snapshot;
@@ -179,23 +192,21 @@ Snapshot SnapshotStore::Load(const std::string& id) {
     const std::vector<const protocol::Facts*> chain = OwnerChain(*one, by_uid);
     if (!IsCompared(chain, mask_)) continue;
     const bool is_garbage = !chain.back()->owner_uid().empty();
-    const std::string owner = renamer.TitleOf(chain.size() > 2 && chain[2]->kind() == "Deployment"
-                                                  ? chain[2]->uid()
-                                                  : chain[0]->owner_uid());
-    std::string title = renamer.TitleOf(one->facts.uid());
-    Object& object = Convert(*one, FamilyOf(title), renamer.For(one->text, one->uids),
-                             absl::StrCat(is_garbage, owner));
+    const std::optional<Subject> owner = renamer.SubjectOf(OwnerUid(chain));
+    Subject subject = renamer.SubjectOf(one->facts.uid()).value();
+    Object& object = Convert(*one, FamilyOf(subject), renamer.For(one->text, one->uids),
+                             absl::StrCat(is_garbage, owner ? TitleOf(*owner) : ""));
     object.owner = owner;
     object.is_garbage = is_garbage;
     // Two kinds of different groups may have one name.
-    while (!snapshot.objects.emplace(title, &object).second) title += "'";
+    while (!snapshot.objects.emplace(subject, &object).second) subject.name += "'";
   }
   for (const auto& [key, version] : stored.versions()) snapshot.versions.push_back(version);
   if (!stored.external().empty()) {
     const StoredObject& dump = Read(stored.external());
-    Object& object = Convert(dump, kExternalState, renamer.For(dump.text, dump.uids), "");
-    object.uid = kExternalState;
-    snapshot.objects[kExternalState] = &object;
+    Object& object = Convert(dump, ExternalState(), renamer.For(dump.text, dump.uids), "");
+    object.uid = KindNameOf(ExternalState());
+    snapshot.objects[ExternalState()] = &object;
   }
   for (const protocol::ExecRecord& exec : stored.execs())
     snapshot.commands.emplace_back(*commands_.insert(CommandOf(exec, renamer)).first);
@@ -211,15 +222,11 @@ const Snapshot& SnapshotStore::Get(const std::string& id) {
 
 bool SnapshotStore::Removes(const std::string& before_id, const std::string& after_id) {
   const Snapshot &before = Get(before_id), &after = Get(after_id);
-  for (const auto& [title, object] : before.objects) {
-    if (after.Find(title) == object) continue;
+  for (const auto& [subject, object] : before.objects) {
+    if (after.Find(subject) == object) continue;
     const Object* next = after.FindUid(object->uid);
     if (next == nullptr || next->is_deleting != object->is_deleting) return true;
-    int64_t from = 0, to = 0;
-    if (absl::SimpleAtoi(object->Text("spec.replicas"), &from) &&
-        absl::SimpleAtoi(next->Text("spec.replicas"), &to) && to < from) {
-      return true;
-    }
+    if (IsScaledDown(*object, *next)) return true;
   }
   return false;
 }
@@ -241,9 +248,9 @@ Texts SnapshotStore::SecretValues(const std::string& id) {
       if (facts.kind() != "Secret" || !IsWithin(field.path(), "data")) continue;
       absl::StrAppend(&names, field.path(), " ");
       // A number that looks like a Unix time may be a credential.
-      if (!absl::StrContains(field.text(), ':') ||
-          !absl::c_linear_search(facts.times(), field.text()))
-        values.insert(field.text());
+      const bool is_date_with_time = absl::StrContains(field.text(), ':') &&
+                                     absl::c_linear_search(facts.times(), field.text());
+      if (!is_date_with_time) values.insert(field.text());
     }
   }
   std::erase_if(values, [&](const std::string& value) { return absl::StrContains(names, value); });
@@ -308,22 +315,17 @@ std::string SnapshotStore::KindOf(const std::string& group_kind) const {
   return kinds_.contains(qualified) ? qualified : parts.second;
 }
 
-std::string SnapshotStore::NameOf(const WriteRecord& write) {
+Subject SnapshotStore::SubjectOf(const WriteRecord& write) {
   // Loading the snapshot records its generated names.
   if (!write.snapshot().empty()) Get(write.snapshot());
   const bool is_unnamed = write.name().empty() && !write.generate_name().empty();
-  return StableName(KindOf(try_::KindOf(write)),
-                    is_unnamed ? write.generate_name() + "*" : write.name());
+  return SubjectOf(KindOf(try_::KindOf(write)), write.namespace_(),
+                   is_unnamed ? write.generate_name() + "*" : write.name());
 }
 
-std::string SnapshotStore::TitleOf(const WriteRecord& write) {
-  const std::string name = NameOf(write);
-  return Title(KindOf(try_::KindOf(write)), StableName("Namespace", write.namespace_()), name);
-}
-
-std::string SnapshotStore::TitleOf(const std::string& kind, const std::string& name_space,
-                                   const std::string& name) const {
-  return Title(kind, StableName("Namespace", name_space), StableName(kind, name));
+Subject SnapshotStore::SubjectOf(const std::string& kind, const std::string& name_space,
+                                 const std::string& name) const {
+  return ObjectNamed(kind, StableName("Namespace", name_space), StableName(kind, name));
 }
 
 }  // namespace try_

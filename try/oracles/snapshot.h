@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -21,46 +22,34 @@
 
 namespace try_ {
 
-// The title of the object that represents the dependency's dump and the stubs' files.
-inline constexpr char kExternalState[] = "external state";
-
 struct Object : Content {
   std::string kind, name, uid;
-  std::string family;  // The title without numbers, shared by objects with alike generated names.
-  std::string stem;    // The same, also without the parts that merely look numbered or random.
-  std::string owner;   // The first owner's title; a ReplicaSet stands for its Deployment.
-  bool is_garbage = false;     // An owner, direct or not, no longer exists.
-  bool is_deleting = false;    // It has a deletionTimestamp.
-  bool is_one_off = false;     // See protocol::Facts.
-  base::Hash128 pod_template;  // Including timestamps and random values.
-  base::Hash128 hash;          // Of `fields`.
+  Subject family;  // See FamilyOf.
+  Subject stem;    // The same, also without the parts that merely look numbered or random.
+  std::optional<Subject> owner;  // The first one. A ReplicaSet stands for its Deployment.
+  bool is_garbage = false;       // An owner, direct or not, no longer exists.
+  bool is_deleting = false;      // It has a deletionTimestamp.
+  bool is_one_off = false;       // See protocol::Facts.
+  base::Hash128 pod_template;    // Including timestamps and random values.
+  base::Hash128 hash;            // Of `fields`.
 
   // Returns the field's text, or "" if it is not set.
   std::string Text(const std::string& path) const;
 };
 
-// A command that was executed in a Pod, or a call to the application.
-struct Command {
-  std::string title;  // `"rabbitmqctl ..." in Pod default/a-0` or `POST Service default/a /users`.
-  std::string text;   // `rabbitmqctl ...` or `POST /users`.
-  bool is_call = false;
-  friend auto operator<=>(const Command&, const Command&) = default;
-};
-
 struct Snapshot {
-  engine::Key128 key;  // Hash of the canonical content.
-  // By title, such as "Task default/a". The store owns the objects.
-  std::map<std::string, const Object*> objects;
-  std::vector<std::reference_wrapper<const Command>> commands;  // In order.
+  engine::Key128 key;                        // Hash of the canonical content.
+  std::map<Subject, const Object*> objects;  // With the external state. The store owns them.
+  std::vector<std::reference_wrapper<const Subject>> commands;  // With the calls, in order.
   int64_t steps_done = 0;                                       // Workload steps already applied.
   std::vector<uint64_t> versions;  // The objects' resourceVersions. Not part of `key`.
 
   // These return null if there is no such object.
-  const Object* Find(const std::string& title) const;
+  const Object* Find(const Subject& subject) const;
   const Object* FindUid(const std::string& uid) const;
 
   // Returns the fresh values that the objects of `family` hold at a generic path.
-  Texts SymbolsAt(const std::string& family, const std::string& path) const;
+  Texts SymbolsAt(const Subject& family, const std::string& path) const;
 };
 
 class SnapshotStore {
@@ -93,15 +82,14 @@ class SnapshotStore {
   void SetMask(Mask mask);
   const Mask& mask() const { return mask_; }
 
-  // Returns the kind in titles for "GROUP/KIND"; see protocol::Facts::kind.
+  // Returns the Subject::kind for "GROUP/KIND"; see protocol::Facts::kind.
   std::string KindOf(const std::string& group_kind) const;
 
-  // These return the written object's name or title, with "*" for each random part.
-  std::string NameOf(const WriteRecord& write);
-  std::string TitleOf(const WriteRecord& write);
+  // Returns the written object, with "*" for each random part of its name.
+  Subject SubjectOf(const WriteRecord& write);
   // The same for any object of a snapshot that has been loaded.
-  std::string TitleOf(const std::string& kind, const std::string& name_space,
-                      const std::string& name) const;
+  Subject SubjectOf(const std::string& kind, const std::string& name_space,
+                    const std::string& name) const;
 
  private:
   std::string ReadFile(const std::string& path) const;
@@ -109,9 +97,9 @@ class SnapshotStore {
   protocol::Snapshot ReadSnapshot(const std::string& id) const;
   const StoredObject& Read(const std::string& digest);
   Snapshot Load(const std::string& id);
-  Object& Convert(const StoredObject& stored, const std::string& family, const Renames& renames,
+  Object& Convert(const StoredObject& stored, const Subject& family, const Renames& renames,
                   const std::string& context);
-  Command CommandOf(const protocol::ExecRecord& exec, const Renamer& renamer) const;
+  Subject CommandOf(const protocol::ExecRecord& exec, const Renamer& renamer) const;
   std::string GeneratedName(const std::string& kind, const std::string& name) const;
   std::string StableName(const std::string& kind, const std::string& name) const;
 
@@ -120,7 +108,7 @@ class SnapshotStore {
   Texts kinds_;                                 // Of all objects so far.
   std::map<std::string, StoredObject> stored_;  // By digest.
   std::map<std::string, Object> objects_;       // By all inputs of the conversion.
-  std::set<Command> commands_;  // Each snapshot has all earlier ones of its history.
+  std::set<Subject> commands_;  // Each snapshot has all earlier ones of its history.
   std::map<std::string, Snapshot> snapshots_;
   std::map<std::string, std::string> generated_names_;  // See Renamer.
 };

@@ -51,7 +51,7 @@ class SnapshotStoreTest : public testing::Test {
                                               const std::string& b) {
     std::vector<std::string> lines;
     for (const Difference& difference : CompareStates(snapshots.Get(a), snapshots.Get(b))) {
-      lines.push_back(absl::StrCat(difference.object, " ", Describe(difference)));
+      lines.push_back(absl::StrCat(TitleOf(difference.object), " ", Describe(difference)));
     }
     return lines;
   }

@@ -62,33 +62,36 @@ bool HasCopy(const Texts& forms, const Texts& texts) {
   });
 }
 
-std::map<Slot, Texts> SlotsIn(const Snapshot& state, std::map<std::string, Texts> Content::* part) {
-  std::map<Slot, Texts> slots;
-  for (const auto& [title, object] : state.objects) {
+using ValuesByPlace = std::map<Place, Texts>;
+
+// `part` is Content::symbols or Content::versions.
+ValuesByPlace ValuesIn(const Snapshot& state, std::map<std::string, Texts> Content::* part) {
+  ValuesByPlace places;
+  for (const auto& [subject, object] : state.objects) {
     for (const auto& [path, values] : object->*part)
-      slots[{object->family, path}].insert(values.begin(), values.end());
+      places[{object->family, path}].insert(values.begin(), values.end());
   }
-  return slots;
+  return places;
 }
 
+// Checks that each fresh value still equals its copies. A field that is absent is another check's
+// difference, and two fields that should hold each other's value are reported once.
 void CompareCopies(const Snapshot& expected, const Snapshot& found, Differences& differences) {
-  auto copies = CopiesIn(found);
-  auto present = SlotsIn(found, &Content::symbols);
-  present.merge(SlotsIn(found, &Content::versions));
-  present[{}];
-  std::set<std::pair<Slot, Slot>> reported;
-  for (const auto& [slots, count] : CopiesIn(expected)) {
-    const auto& [source, copy] = slots;
-    if (copies[slots] >= count || !present.contains(source) || !present.contains(copy) ||
-        reported.contains({copy, source}))
-      continue;
-    reported.insert(slots);
+  std::map<Copy, size_t> counts = CopiesIn(found);
+  ValuesByPlace present = ValuesIn(found, &Content::symbols);
+  present.merge(ValuesIn(found, &Content::versions));
+  std::set<Copy> reported;
+  for (const auto& [copy, count] : CopiesIn(expected)) {
+    const auto& [source, holder] = copy;
+    const bool are_present = present.contains(source) && (!holder || present.contains(*holder));
+    const bool is_reported = holder && reported.contains({*holder, source});
+    if (counts[copy] >= count || !are_present || is_reported) continue;
+    reported.insert(copy);
     differences.push_back({.kind = kCopy,
-                           .object = source.first,
-                           .field = source.second,
-                           .expected = copy == Slot()
-                                           ? "a current resourceVersion"
-                                           : absl::StrCat(copy.first, " ", copy.second)});
+                           .object = source.subject,
+                           .field = source.path,
+                           .expected = holder ? TitleOf(holder->subject) + " " + holder->path
+                                              : "a current resourceVersion"});
   }
 }
 
@@ -115,7 +118,13 @@ std::string ItemOrField(const std::string& path, const Object& one, const Object
   return path;
 }
 
-void CompareFields(const std::string& title, const Object& expected, const Object& found,
+// Returns whether `path` is a condition that is false in one object and absent from the other.
+bool IsFalseOrAbsent(const std::string& path, const Object& one, const Object& other) {
+  const Texts statuses = {one.Text(path + ".status"), other.Text(path + ".status")};
+  return MatchesGlob("*.conditions[*]", path) && statuses == Texts{"", "False"};
+}
+
+void CompareFields(const Subject& subject, const Object& expected, const Object& found,
                    Differences& differences) {
   Texts paths;
   for (const std::string& path : ChangedPaths(expected.fields, found.fields))
@@ -123,14 +132,19 @@ void CompareFields(const std::string& title, const Object& expected, const Objec
   for (const std::string& path : paths) {
     const std::string wanted = ValueAt(expected, path), value = ValueAt(found, path);
     differences.push_back({.kind = path.ends_with(kOrderField) ? Difference::Kind::kOrder : kField,
-                           .object = title,
+                           .object = subject,
                            .field = path,
                            .expected = Shortened(wanted, value),
                            .found = Shortened(value, wanted)});
-    if (MatchesGlob("*.conditions[*]", path) &&
-        expected.Text(path + ".status") + found.Text(path + ".status") == "False")
-      differences.back().when.insert("false-condition");
+    if (IsFalseOrAbsent(path, expected, found))
+      differences.back().when.insert(Qualifier::kFalseCondition);
   }
+}
+
+std::string PrintedValue(const Value& value) {
+  if (value.type == protocol::Facts::Field::LIST)
+    return "[" + absl::StrReplaceAll(value.text, {{"\n", ", "}}) + "]";
+  return value.type == protocol::Facts::Field::STRING ? PrintJson(value.text) : value.text;
 }
 
 }  // namespace
@@ -139,11 +153,7 @@ std::string ValueAt(const Object& object, const std::string& path) {
   std::vector<std::string> parts;
   for (auto at = object.fields.lower_bound(path);
        at != object.fields.end() && at->first.starts_with(path); ++at) {
-    const auto& [text, type] = at->second;
-    const std::string value = type == protocol::Facts::Field::LIST
-                                  ? "[" + absl::StrReplaceAll(text, {{"\n", ", "}}) + "]"
-                              : type == protocol::Facts::Field::STRING ? PrintJson(text)
-                                                                       : text;
+    const std::string value = PrintedValue(at->second);
     if (at->first == path) return value;
     if (IsWithin(at->first, path))
       parts.push_back(
@@ -152,22 +162,22 @@ std::string ValueAt(const Object& object, const std::string& path) {
   return parts.empty() ? "" : "{" + absl::StrJoin(parts, ", ") + "}";
 }
 
-std::map<std::pair<Slot, Slot>, size_t> CopiesIn(const Snapshot& state) {
-  std::map<std::pair<Slot, Slot>, size_t> copies;
-  const std::map<Slot, Texts> slots = SlotsIn(state, &Content::symbols);
-  std::map<Slot, Texts> decoded;
-  for (const auto& [slot, values] : slots) decoded[slot] = DecodingsOf(values);
-  for (const auto& [source, values] : slots) {
+std::map<Copy, size_t> CopiesIn(const Snapshot& state) {
+  std::map<Copy, size_t> copies;
+  const ValuesByPlace fresh = ValuesIn(state, &Content::symbols);
+  ValuesByPlace decoded;
+  for (const auto& [place, values] : fresh) decoded[place] = DecodingsOf(values);
+  for (const auto& [source, values] : fresh) {
     for (const std::string& value : values) {
       const Texts forms = FormsOf(value);
-      for (const auto& [copy, texts] : decoded) {
-        if (source != copy && HasCopy(forms, texts)) ++copies[{source, copy}];
+      for (const auto& [holder, texts] : decoded) {
+        if (source != holder && HasCopy(forms, texts)) ++copies[{source, holder}];
       }
     }
   }
-  for (const auto& [slot, texts] : SlotsIn(state, &Content::versions)) {
+  for (const auto& [place, texts] : ValuesIn(state, &Content::versions)) {
     for (const uint64_t version : state.versions) {
-      if (HasCopy(FormsOf(absl::StrCat(version)), texts)) ++copies[{slot, {}}];
+      if (HasCopy(FormsOf(absl::StrCat(version)), texts)) ++copies[{place, std::nullopt}];
     }
   }
   return copies;
@@ -175,20 +185,22 @@ std::map<std::pair<Slot, Slot>, size_t> CopiesIn(const Snapshot& state) {
 
 Differences CompareStates(const Snapshot& expected, const Snapshot& found) {
   Differences differences;
-  for (const auto& [title, object] : expected.objects) {
-    if (found.Find(title) == nullptr) differences.push_back({.kind = kMissing, .object = title});
+  for (const auto& [subject, object] : expected.objects) {
+    if (found.Find(subject) == nullptr)
+      differences.push_back({.kind = kMissing, .object = subject});
   }
-  for (const auto& [title, object] : found.objects) {
-    const Object* wanted = expected.Find(title);
-    if (object->is_deleting && (wanted == nullptr || !wanted->is_deleting)) {
+  for (const auto& [subject, object] : found.objects) {
+    const Object* wanted = expected.Find(subject);
+    const bool may_be_deleting = wanted != nullptr && wanted->is_deleting;
+    if (object->is_deleting && !may_be_deleting) {
       const std::string finalizers = ValueAt(*object, "metadata.finalizers");
       differences.push_back({.kind = kTerminating,
-                             .object = title,
+                             .object = subject,
                              .found = finalizers.empty() ? "" : "finalizers " + finalizers});
     } else if (wanted == nullptr) {
-      differences.push_back({.kind = kExtra, .object = title});
+      differences.push_back({.kind = kExtra, .object = subject});
     } else {
-      CompareFields(title, *wanted, *object, differences);
+      CompareFields(subject, *wanted, *object, differences);
     }
   }
   CompareCopies(expected, found, differences);

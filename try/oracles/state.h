@@ -5,8 +5,8 @@
 #define TRY_ORACLES_STATE_H_
 
 #include <map>
+#include <optional>
 #include <string>
-#include <utility>
 
 #include "try/oracles/difference.h"
 #include "try/oracles/snapshot.h"
@@ -17,13 +17,16 @@ namespace try_ {
 // copies that only `expected` has.
 Differences CompareStates(const Snapshot& expected, const Snapshot& found);
 
-// A field that holds fresh values: a family and a generic path. Both are empty for the objects'
-// current resourceVersions.
-using Slot = std::pair<std::string, std::string>;
+// Two fields that hold fresh values. Each is a family and a generic path.
+struct Copy {
+  Place source;
+  std::optional<Place> holder;  // If unset, `source` holds the objects' current resourceVersions.
+  friend auto operator<=>(const Copy&, const Copy&) = default;
+};
 
-// For each slot and each other one: how many values of the first the second contains, whether
-// plain, in base64 or as an unsalted MD5 or SHA digest.
-std::map<std::pair<Slot, Slot>, size_t> CopiesIn(const Snapshot& state);
+// Returns how many values of each source each other field contains, whether plain, in base64 or as
+// an unsalted MD5 or SHA digest.
+std::map<Copy, size_t> CopiesIn(const Snapshot& state);
 
 // Returns the values of the fields within `path` on one line, or "" if there is none.
 std::string ValueAt(const Object& object, const std::string& path);

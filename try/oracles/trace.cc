@@ -16,7 +16,8 @@ void AddLosses(const Object& object, const Snapshot& after, Changes& changes) {
   const auto add = [&](Effect::Type type, const std::string& path, const std::string& id) {
     changes.push_back({{type, object.family, path}, object.family, id});
   };
-  if (!object.is_deleting && (next == nullptr || next->is_deleting)) add(kDeletion, "", object.uid);
+  const bool remains = next != nullptr && !next->is_deleting;
+  if (!object.is_deleting && !remains) add(kDeletion, "", object.uid);
   for (const auto& [path, values] : object.symbols) {
     const Texts kept = after.SymbolsAt(object.family, path);
     for (const std::string& value : values) {
@@ -35,25 +36,26 @@ void AddCreation(const Object& object, Changes& changes) {
     if (absl::StrContains(path, "spec.containers[")) absl::StrAppend(&containers, path, value.text);
   }
   changes.push_back({{kJob, object.family}, object.family});
-  changes.push_back({{kContainers, containers}, object.family});
+  changes.push_back({{.type = kContainers, .text = containers}, object.family});
 }
 
 Changes ChangesBetween(const Snapshot& before, const Snapshot& after,
                        const std::vector<std::string>& at_most_once) {
   Changes changes;
-  for (const auto& [title, object] : before.objects) {
-    if (after.Find(title) != object) AddLosses(*object, after, changes);
+  for (const auto& [subject, object] : before.objects) {
+    if (after.Find(subject) != object) AddLosses(*object, after, changes);
   }
-  for (const auto& [title, object] : after.objects) {
-    if (before.Find(title) != object && before.FindUid(object->uid) == nullptr)
+  for (const auto& [subject, object] : after.objects) {
+    if (before.Find(subject) != object && before.FindUid(object->uid) == nullptr)
       AddCreation(*object, changes);
   }
   for (size_t i = before.commands.size(); i < after.commands.size(); ++i) {
-    const Command& command = after.commands[i];
-    changes.push_back({{command.is_call ? kCall : kCommand, command.title}, command.title});
+    const Subject& command = after.commands[i];
+    changes.push_back(
+        {{command.type == Subject::Type::kCall ? kCall : kCommand, command}, command});
     for (const std::string& text : at_most_once) {
-      if (absl::StrContains(command.title, text) || absl::StrContains(command.text, text))
-        changes.push_back({{kAtMostOnce, text}, command.title});
+      if (absl::StrContains(TitleOf(command), text) || absl::StrContains(command.name, text))
+        changes.push_back({{.type = kAtMostOnce, .text = text}, command});
     }
   }
   return changes;
@@ -69,10 +71,13 @@ void CountChange(const Tracer::Change& change, const Snapshot& established, Stag
     is_established = object != nullptr;
     if (is_established) effect.subject = object->family;
   }
-  if (!change.id.empty() && !is_established && holder != nullptr && holder->is_garbage) return;
+  const bool is_unfinished_garbage =
+      effect.is_loss() && !is_established && holder != nullptr && holder->is_garbage;
+  if (is_unfinished_garbage) return;
   Tally& tally = stage.effects[effect];
-  tally = {tally.all + 1, tally.established + (is_established ? 1 : 0),
-           change.id.empty() ? change.title : effect.subject};
+  ++tally.all;
+  if (is_established) ++tally.established;
+  tally.last = effect.is_loss() ? effect.subject : change.subject;
 }
 
 // Returns the unconverged stage at the end of `trace`, extended to `step`.
@@ -83,14 +88,18 @@ Stage& OpenStage(int64_t step, Trace& trace) {
     trace.back().stalled = nullptr;
   }
   Stage& stage = trace.back();
-  if (step > stage.last && trace.size() > 1 && trace[trace.size() - 2].last == stage.last) {
+  const Stage* previous = trace.size() > 1 ? &trace[trace.size() - 2] : nullptr;
+  const bool repeats_previous = previous != nullptr && previous->last == stage.last;
+  if (step > stage.last && repeats_previous) {
     // Effects of a restart since that convergence point count towards the new step.
-    for (const auto& [effect, tally] : trace[trace.size() - 2].effects) {
-      stage.effects[effect].established -= tally.established;
-      if ((stage.effects[effect].all -= tally.all) == 0) stage.effects.erase(effect);
+    for (const auto& [effect, earlier] : previous->effects) {
+      Tally& tally = stage.effects[effect];
+      tally.established -= earlier.established;
+      tally.all -= earlier.all;
+      if (tally.all == 0) stage.effects.erase(effect);
     }
     stage.first = stage.last + 1;
-    stage.before = trace[trace.size() - 2].state;
+    stage.before = previous->state;
   }
   stage.last = std::max(stage.last, step);
   return stage;
@@ -115,7 +124,7 @@ std::optional<Stage> PartOf(const Trace& trace, const Stage& stage) {
     sum.delay_ms += part->delay_ms;
     for (const auto& [effect, tally] : part->effects) {
       Tally& total = sum.effects[effect];
-      total = {total.all + tally.all, total.established + tally.established, tally.title};
+      total = {total.all + tally.all, total.established + tally.established, tally.last};
     }
   }
   return sum;

@@ -29,14 +29,22 @@ struct Effect {
     kAtMostOnce,  // A command or call contains a text of `at-most-once`.
   };
   Type type;
-  std::string subject;    // The family, the containers, the command's title, or that text.
+  Subject subject = {};   // The family, command or call. Empty if `text` is set.
   std::string path = {};  // The generic path for kValueLoss.
+  std::string text = {};  // The containers for kContainers, and the text for kAtMostOnce.
+
+  // Whether it takes something away, as opposed to running something.
+  bool is_loss() const {
+    return type == Type::kDeletion || type == Type::kRollout || type == Type::kValueLoss;
+  }
+  bool is_command_or_call() const { return type == Type::kCommand || type == Type::kCall; }
+
   friend auto operator<=>(const Effect&, const Effect&) = default;
 };
 
 struct Tally {
   int64_t all = 0, established = 0;
-  std::string title = {};  // Of the last object or command.
+  Subject last = {};  // The last object or command.
 };
 
 // The part of a history from a workload step to a convergence point. It covers several steps if
@@ -76,7 +84,8 @@ class Tracer {
 
   struct Change {
     Effect effect;
-    std::string title, id = {};  // The UID or value that it concerns.
+    Subject subject;
+    std::string id = {};  // The UID or value that it concerns.
   };
 
  private:
@@ -85,7 +94,8 @@ class Tracer {
   SnapshotStore& snapshots_;
   const std::string start_;
   const std::vector<std::string> at_most_once_;
-  std::map<std::pair<const Snapshot*, const Snapshot*>, std::vector<Change>> changes_;  // A cache.
+  using Transition = std::pair<const Snapshot*, const Snapshot*>;  // Before and after.
+  std::map<Transition, std::vector<Change>> changes_;              // A cache.
 };
 
 }  // namespace try_

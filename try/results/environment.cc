@@ -106,8 +106,8 @@ void Environment::RedactFields(google::protobuf::Message& message) const {
   access.ListFields(message, &fields);
   for (const Field* field : fields) {
     const std::string& name = field->name();
-    const bool is_word = IsOneOf(
-        name, {"verdict", "status", "severity", "group", "actor", "change", "fault", "property"});
+    const bool is_word =
+        IsOneOf(name, {"verdict", "group", "actor", "change", "fault", "property"});
     if (is_word || name == "schedule" || name == "files" || name.ends_with("_file")) continue;
     const bool is_text = field->cpp_type() == Field::CPPTYPE_STRING;
     const bool is_message = field->cpp_type() == Field::CPPTYPE_MESSAGE;

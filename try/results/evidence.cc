@@ -41,7 +41,7 @@ class Differ {
     for (const auto& entry : before.objects) {
       if (after.Find(entry.first) == entry.second || find(after, entry) != nullptr) continue;
       reports::ObjectDiff& diff = *diffs.Add();
-      diff.set_object(entry.first);
+      diff.set_object(TitleOf(entry.first));
       diff.set_change("removed");
     }
     const Fields none;
@@ -50,7 +50,7 @@ class Differ {
       const Object* old = find(before, entry);
       const Fields &from = old == nullptr ? none : old->fields, &to = entry.second->fields;
       reports::ObjectDiff diff;
-      diff.set_object(entry.first);
+      diff.set_object(TitleOf(entry.first));
       diff.set_change(old == nullptr ? "added" : "changed");
       // Objects with alike generated names are numbered again in each snapshot.
       const bool is_renumbered =
@@ -58,7 +58,7 @@ class Differ {
           (before.Find(entry.first) != old || old->owner != entry.second->owner);
       for (const std::string& path : ChangedPaths(from, to)) {
         if (is_renumbered && from.contains(path) && to.contains(path) &&
-            FamilyOf(from.at(path).text) == FamilyOf(to.at(path).text))
+            WithoutNumbers(from.at(path).text) == WithoutNumbers(to.at(path).text))
           continue;
         reports::ObjectDiff::Field& field = *diff.add_fields();
         field.set_path(path);
@@ -71,11 +71,11 @@ class Differ {
   }
 
  private:
-  std::string Text(const std::string& title, const Fields& fields, const std::string& path) {
+  std::string Text(const Subject& object, const Fields& fields, const std::string& path) {
     const auto field = fields.find(path);
     if (field == fields.end()) return "";
     const auto& [text, type] = field->second;
-    if (HoldsSecretValues(title, path) && !text.empty() && text != kRandom) {
+    if (HoldsSecretValues(object.kind, path) && !text.empty() && text != kRandom) {
       return absl::StrCat("<redacted ", secrets_.emplace(text, secrets_.size() + 1).first->second,
                           ">");
     }
@@ -87,13 +87,16 @@ class Differ {
   std::map<std::string, size_t> secrets_;
 };
 
-// Fills `steps` and returns the whole log, in which a line marks each step.
-std::string AddRunSteps(const History& history, SnapshotStore& snapshots, Differ& differ,
-                        RunSteps& steps) {
+using HistorySteps = std::vector<HistoryStep>;
+
+// Fills `steps` from `all`, the steps of `history`. Returns the whole log, in which a line marks
+// each step.
+std::string AddRunSteps(const History& history, const HistorySteps& all, SnapshotStore& snapshots,
+                        Differ& differ, RunSteps& steps) {
   std::string text, before = history[0].request.snapshot;
   std::vector<std::string> log;
   size_t line = 0, segment = history.size();
-  for (const HistoryStep& step : StepsOf(history, snapshots)) {
+  for (const HistoryStep& step : all) {
     if (std::exchange(segment, step.segment) != step.segment) {
       log = snapshots.LogOf(*history[segment].record);
       line = 0;
@@ -122,34 +125,19 @@ std::string AddRunSteps(const History& history, SnapshotStore& snapshots, Differ
   return text;
 }
 
-// Steps with equal keys correspond. Occurrences are counted from each start of the controller, and
-// the built-in controllers' writes are grouped by timing, so the key omits both.
-std::string AlignmentKey(const reports::RunStep& step) {
-  if (step.actor() == "cluster" && !step.label().starts_with("converges")) return step.actor();
-  std::string label = step.label();
-  if (const size_t end = label.find(" time"); end != std::string::npos) {
-    const size_t begin = label.rfind(", ", end);
-    if (begin != std::string::npos) label.erase(begin, end + 5 - begin);
-  }
-  return absl::StrCat(step.actor(), " ", label, " ", step.response());
-}
-
-// Aligns the runs on a longest common subsequence.
-void Align(reports::Comparison& comparison) {
-  std::vector<std::string> left, right;
-  for (const reports::RunStep& step : comparison.reference()) left.push_back(AlignmentKey(step));
-  for (const reports::RunStep& step : comparison.failing()) right.push_back(AlignmentKey(step));
+// Aligns the steps of the reference run and a failing one on a longest common subsequence.
+void Align(const HistorySteps& left, const HistorySteps& right, reports::Comparison& comparison) {
   // By the two positions from which the suffixes start.
   std::vector common(left.size() + 1, std::vector<uint32_t>(right.size() + 1));
   for (size_t i = left.size(); i-- > 0;) {
     for (size_t j = right.size(); j-- > 0;) {
-      common[i][j] = left[i] == right[j] ? common[i + 1][j + 1] + 1
-                                         : std::max(common[i + 1][j], common[i][j + 1]);
+      common[i][j] = left[i].key == right[j].key ? common[i + 1][j + 1] + 1
+                                                 : std::max(common[i + 1][j], common[i][j + 1]);
     }
   }
   for (size_t i = 0, j = 0; i < left.size() || j < right.size();) {
     const bool both = i < left.size() && j < right.size();
-    const bool same = both && left[i] == right[j];
+    const bool same = both && left[i].key == right[j].key;
     const bool only_right = both ? !same && common[i][j + 1] >= common[i + 1][j] : i == left.size();
     reports::Comparison::Row& row = *comparison.add_rows();
     row.set_reference(only_right ? -1 : static_cast<int32_t>(i++));
@@ -169,17 +157,17 @@ std::string StateAfterStep(const History& history, int64_t step) {
   return snapshot;
 }
 
-void RedactJson(const Environment& redactor, const std::string& title, const std::string& path,
+void RedactJson(const Environment& redactor, const std::string& kind, const std::string& path,
                 Json& value) {
   if (value.is_string()) {
     std::string& text = value.get_ref<std::string&>();
-    text = HoldsSecretValues(title, path) && !text.empty() ? "<redacted>" : redactor.Redact(text);
+    text = HoldsSecretValues(kind, path) && !text.empty() ? "<redacted>" : redactor.Redact(text);
   } else if (value.is_array()) {
-    for (Json& item : value) RedactJson(redactor, title, path, item);
+    for (Json& item : value) RedactJson(redactor, kind, path, item);
   } else if (value.is_object()) {
     Json redacted = Json::object();
     for (auto& [key, member] : value.get_ref<Json::object_t&>()) {
-      RedactJson(redactor, title, path.empty() ? key : absl::StrCat(path, ".", key), member);
+      RedactJson(redactor, kind, path.empty() ? key : absl::StrCat(path, ".", key), member);
       redacted[redactor.Redact(key)] = std::move(member);
     }
     value = std::move(redacted);
@@ -240,16 +228,18 @@ void AddEvidence(Search& search, const Cause& cause, const Environment& redactor
   reports::Comparison& comparison = *report.mutable_comparison();
   Differ differ;
   const auto add = [&](const std::string& name, const History& history, RunSteps& steps) {
+    const HistorySteps all = StepsOf(history, snapshots);
     reports::CauseReport::File& log = *report.add_files();
     log.set_suffix(name + ".log");
-    log.set_content(redactor.Redact(AddRunSteps(history, snapshots, differ, steps)));
+    log.set_content(redactor.Redact(AddRunSteps(history, all, snapshots, differ, steps)));
     reports::CauseReport::File& objects = *report.add_files();
     objects.set_suffix(name + ".objects.json");
     objects.set_content(ObjectsFile(snapshots.StoredObjects(history.back().snapshot), redactor));
+    return all;
   };
-  add("", failing.history, *comparison.mutable_failing());
-  add(".reference", reference, *comparison.mutable_reference());
-  Align(comparison);
+  const HistorySteps right = add("", failing.history, *comparison.mutable_failing());
+  const HistorySteps left = add(".reference", reference, *comparison.mutable_reference());
+  Align(left, right, comparison);
 
   const int64_t step = failing.differences[0].step;
   comparison.set_workload_step(static_cast<uint32_t>(step));
@@ -278,9 +268,10 @@ std::string SaveReference(const std::string& schedule_dir, Search& search,
   trace.set_title(title);
   reports::Comparison& steps = *trace.mutable_comparison();
   Differ differ;
-  const std::string log = AddRunSteps({WholeRun({.snapshot = search.opened().snapshot()}, run)},
-                                      snapshots, differ, *steps.mutable_reference());
-  Align(steps);
+  const History history = {WholeRun({.snapshot = search.opened().snapshot()}, run)};
+  const HistorySteps all = StepsOf(history, snapshots);
+  const std::string log = AddRunSteps(history, all, snapshots, differ, *steps.mutable_reference());
+  Align(all, {}, steps);
   redactor.RedactFields(page);
   const std::string path = directory.Save("reference.html", reports::RenderHtml(page));
   if (path.empty()) return "";

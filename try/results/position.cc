@@ -8,13 +8,6 @@
 namespace try_ {
 namespace {
 
-std::string NameOfFault(Fault::Kind kind) {
-  for (const FaultDefinition& definition : FaultDefinitions()) {
-    if (definition.kind == kind) return definition.name;
-  }
-  return "";
-}
-
 std::string RowOfCrash(Search& search, const Segment& crash) {
   if (EndsConverged(crash)) {
     const int32_t step = crash.record->converged[crash.converged - 1].step();
@@ -36,15 +29,16 @@ void SetPosition(Search& search, const History& before, const RunRequest& reques
   if (first.fault.kind != Kind::kNone) {
     const std::string write = LabelOf(first.fault.write);
     check.set_write(write.empty() ? "at no particular write" : write);
-    if (before.empty() || (before.size() == 1 && is_restart && !before[0].crashed))
-      check.set_fault(NameOfFault(first.fault.kind));
+    const bool restarts_after_shutdown = before.size() == 1 && is_restart && !before[0].crashed;
+    if (before.empty() || restarts_after_shutdown)
+      check.set_fault(DefinitionOf(first.fault.kind).name);
     return;
   }
   check.set_write(RowOfCrash(search, before[0]));
   if (first.old_version) {
     check.set_fault("upgrade");
   } else if (before.size() == 1) {
-    check.set_fault(NameOfFault(request.fault.kind));
+    check.set_fault(DefinitionOf(request.fault.kind).name);
   } else if (before.size() == 2 && is_restart && before[1].request.fault.kind == Kind::kNone) {
     check.set_fault("second crash");
   }

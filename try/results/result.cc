@@ -10,8 +10,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
+#include "base/check.h"
 #include "base/command.h"
-#include "reports/matrix.h"
 #include "reports/result.h"
 #include "try/config/edit.h"
 #include "try/results/evidence.h"
@@ -25,25 +25,46 @@ namespace {
 
 using reports::Plural;
 
-const char* RequirementOf(const std::string& oracle) {
-  if (oracle == "state") return "The state at each convergence point matches the reference run.";
-  if (oracle == "effects")
-    return "Jobs and commands run, and objects and values are replaced, as often as in the "
-           "reference run.";
-  return oracle == "progress" ? "The controller makes progress as in the reference run."
-                              : "All invariants hold.";
+const char* RequirementOf(OracleKind oracle) {
+  switch (oracle) {
+    case OracleKind::kState:
+      return "The state at each convergence point matches the reference run.";
+    case OracleKind::kEffects:
+      return "Jobs and commands run, and objects and values are replaced, as often as in the "
+             "reference run.";
+    case OracleKind::kProgress:
+      return "The controller makes progress as in the reference run.";
+    case OracleKind::kInvariant:
+      return "All invariants hold.";
+    case OracleKind::kHealth:
+      break;
+  }
+  STOPGAP_UNREACHABLE("a problem of the reference run is no finding");
+}
+
+// Returns the description of the history's fault, unless it has several or none.
+std::optional<Clause> OnlyFaultOf(const History& history, SnapshotStore& snapshots) {
+  if (FaultsIn(history).size() != 1) return std::nullopt;
+  const Segment& first = history[0];
+  if (!first.crashed) {
+    Fault fault = first.request.fault;
+    fault.code = 0;  // The list of schedules has the status codes.
+    return ClauseOf(fault);
+  }
+  if (EndsConverged(first)) return Clause{first.crash_text};
+  return ClauseOf({.write = TargetAt(*first.record, first.writes - 1, snapshots)});
 }
 
 reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
   reports::CauseReport report;
   const Differences& differences = search.results()[cause.results[0]].differences;
   report.set_title(TitleOf(differences[0]));
-  report.set_severity(cause.IsBug() ? "error" : "warning");
-  report.set_property(CheckOf(differences[0].kind).oracle);
-  report.set_expected(RequirementOf(report.property()));
+  report.set_severity(cause.IsBug() ? reports::CauseReport::error : reports::CauseReport::warning);
+  report.set_property(NameOf(OracleOf(differences[0])));
+  report.set_expected(RequirementOf(OracleOf(differences[0])));
   for (const Difference& difference : differences) {
     reports::StateDifference* added = report.add_differences();
-    added->set_object(difference.object);
+    added->set_object(TitleOf(difference.object));
     added->set_field(difference.field);
     added->set_expected(Redacted(difference).expected);
     added->set_actual(Redacted(difference).found);
@@ -52,7 +73,6 @@ reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
   for (const std::string& fault : FaultsIn(search.results()[cause.results[0]].history))
     report.add_injected_faults(fault);
   report.set_faults(report.injected_faults_size());
-  AddRoots(search, cause, report);
   return report;
 }
 
@@ -72,14 +92,32 @@ void AddChecks(Search& search, reports::Result& result) {
     const std::string name = Describe(run.history);
     if (!names.insert(name).second) continue;
     reports::Check* check = result.add_checks();
-    check->set_group("controller");
+    check->set_group(reports::kControllerGroup);
     check->set_name(name);
     SetPosition(search, {run.history.begin(), run.history.end() - 1}, run.history.back().request,
                 *check);
     check->mutable_position()->Assign(run.position.begin(), run.position.end());
     for (const uint32_t part : ComplexityOf(run)) check->add_complexity(part);
-    check->set_status("passed");
+    check->set_status(reports::Check::passed);
+    if (run.differences.empty()) continue;
+    if (const std::optional<Clause> clause = OnlyFaultOf(run.history, search.snapshots())) {
+      check->mutable_only_fault()->set_before(clause->before);
+      check->mutable_only_fault()->set_detail(clause->detail);
+      check->mutable_only_fault()->set_after(clause->after);
+    }
   }
+}
+
+const char* ExplanationOf(UntestedFault::Reason reason) {
+  switch (reason) {
+    case UntestedFault::Reason::kOutOfTime:
+      return "the time budget ran out";
+    case UntestedFault::Reason::kNeverFired:
+      return "the fault never fired";
+    case UntestedFault::Reason::kImpossible:
+      return "the situation cannot arise";
+  }
+  STOPGAP_UNREACHABLE("a fault is untested for an unknown reason");
 }
 
 void AddUntested(Search& search, reports::Result& result) {
@@ -89,13 +127,12 @@ void AddUntested(Search& search, reports::Result& result) {
     if (fault.reason != kImpossible) result.mutable_campaign()->add_untested(text);
     if (fault.reason == kNeverFired) result.add_incomplete("a fault never fired: " + text);
     reports::Check* check = result.add_checks();
-    check->set_group("controller");
+    check->set_group(reports::kControllerGroup);
     check->set_name(text);
-    check->set_status(fault.reason == kImpossible ? "skipped" : "incomplete");
-    check->set_message(absl::StrCat(reports::kUntestedPrefix, ", because ",
-                                    fault.reason == kOutOfTime    ? "the time budget ran out"
-                                    : fault.reason == kNeverFired ? "the fault never fired"
-                                                                  : "the situation cannot arise"));
+    check->set_status(fault.reason == kImpossible ? reports::Check::skipped
+                                                  : reports::Check::incomplete);
+    check->set_untested(true);
+    check->set_message(absl::StrCat("untested, because ", ExplanationOf(fault.reason)));
     check->mutable_position()->Assign(fault.position.begin(), fault.position.end());
     SetPosition(search, fault.run.before, fault.run.request, *check);
   }
@@ -115,8 +152,11 @@ void AddCounts(const Search& search, reports::Result& result) {
     // A plain restart tests the upgrade, crash or graceful shutdown that ended the previous
     // process.
     const Segment& before = run.history[run.history.size() - 2];
-    ++(before.request.old_version ? upgrades
-                                  : counts[before.crashed ? kind : before.request.fault.kind]);
+    if (before.request.old_version) {
+      ++upgrades;
+    } else {
+      ++counts[before.crashed ? Fault::Kind::kNone : before.request.fault.kind];
+    }
   }
   const auto add = [&](size_t count, const char* name, const char* plural) {
     if (count == 0) return;
@@ -129,14 +169,15 @@ void AddCounts(const Search& search, reports::Result& result) {
     add(counts[definition.kind], definition.name, definition.plural);
   }
   add(upgrades, "upgrade", "upgrades");
-  reports::AddFigure("writes", report.writes_size(), result);
+  reports::AddFigure(reports::kWritesFigure, report.writes_size(), result);
   reports::AddFigure("runs", search.results().size() - 1, result);  // Those with a fault.
 }
 
 void AddNotes(Search& search, reports::Result& result) {
   const auto& kinds = search.campaign().faults();
-  if (search.reference().stale_readable.empty() && search.plan_size() > 0 &&
-      (kinds.empty() || absl::c_linear_search(kinds, DefinitionOf(Fault::Kind::kStaleState).key))) {
+  const bool selects_stale_state =
+      kinds.empty() || absl::c_linear_search(kinds, DefinitionOf(Fault::Kind::kStaleState).key);
+  if (selects_stale_state && search.reference().stale_readable.empty() && search.plan_size() > 0) {
     result.add_notes(
         "restarts with stale state were not tested, because no read permits a stale response");
   }
@@ -152,15 +193,16 @@ void AddNotes(Search& search, reports::Result& result) {
     result.add_notes("cluster-fault changes the end state: " + LineOf(difference));
   }
   for (const auto& [command, times] : search.oracle().repeated()) {
-    result.add_notes(absl::StrCat("command ran up to ", times, " times: ", command));
+    result.add_notes(absl::StrCat("command ran up to ", times, " times: ", TitleOf(command)));
   }
 }
 
 void AddMaskedFields(Search& search, reports::Result& result) {
-  for (const auto& [field, reason] : search.oracle().Exemptions()) {
+  for (const auto& [place, reason] : search.oracle().Exemptions()) {
     reports::MaskedField* masked = result.add_masked_fields();
-    masked->set_object(field.first);
-    masked->set_field(field.second);
+    masked->set_object(TitleOf(place.subject));
+    masked->set_kind(KindNameOf(place.subject));
+    masked->set_field(place.path);
     masked->set_reason(reason);
   }
 }
@@ -172,9 +214,9 @@ void AddHealth(const Search& search, reports::Result& result) {
   if (!search.is_inconclusive()) return;
   for (const Problem& problem : search.health().problems) result.add_inconclusive(problem.text);
   reports::Check* check = result.add_checks();
-  check->set_group("controller");
+  check->set_group(reports::kControllerGroup);
   check->set_name("the reference run does its work");
-  check->set_status("failed");
+  check->set_status(reports::Check::failed);
   check->set_message("inconclusive: " + absl::StrJoin(result.inconclusive(), "\n"));
 }
 
@@ -266,6 +308,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
     reports::CauseReport report = CauseOf(search, cause);
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);
+    AddRoots(search, cause, redactor, report);
     AddEvidence(search, cause, redactor, report);
     if (at < schedules.size()) report.set_schedule(schedules[at]);
     list.Add(std::move(report));

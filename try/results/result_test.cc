@@ -14,6 +14,7 @@
 #include "reports/matrix.h"
 #include "reports/render/ci.h"
 #include "reports/render/terminal.h"
+#include "try/config/file.h"
 #include "try/results/evidence.h"
 #include "try/results/verdict.h"
 #include "try/search/test_util.h"
@@ -48,7 +49,8 @@ class SearchResultTest : public testing::Test {
     const reports::Matrix matrix = reports::MatrixOf(result_);
     for (const reports::Matrix::Row& row : matrix.rows()) {
       for (const reports::Matrix::Cell& cell : row.cells()) {
-        if (row.write() == write && cell.fault() == fault) return cell.outcome();
+        if (row.write() == write && cell.fault() == fault)
+          return reports::Matrix::Outcome_Name(cell.outcome());
       }
     }
     return "";
@@ -84,8 +86,8 @@ TEST_F(SearchResultTest, ReportsABugWithItsFault) {
   EXPECT_EQ(result_.verdict(), "failed");
   EXPECT_THAT(result_.causes(0).injected_faults(),
               testing::ElementsAre("the controller crashes after \"create Job default/a-*\""));
-  EXPECT_THAT(result_.checks(),
-              testing::Contains(testing::Property(&reports::Check::status, "failed")));
+  EXPECT_THAT(result_.checks(), testing::Contains(testing::Property(&reports::Check::status,
+                                                                    reports::Check::failed)));
   EXPECT_THAT(text_, HasSubstr("BUG 1  Job default/a-* was run more than once\n"));
   EXPECT_THAT(text_,
               HasSubstr("{match: {check: [extra, repeated], object: [Job default/a-*], fault: ["));
@@ -99,7 +101,29 @@ TEST_F(SearchResultTest, ARuleNamesOnlyTheFaultsOfItsOwnSymptom) {
   std::vector<std::string> rules;
   for (const auto& bug : result_.causes())
     rules.insert(rules.end(), bug.matches().begin(), bug.matches().end());
-  EXPECT_THAT(rules, testing::ElementsAre(HasSubstr("=Copying]']}"), HasSubstr("=Copied]']}")));
+  EXPECT_THAT(rules, testing::ElementsAre(HasSubstr("sets: status.phase=Copying}]}"),
+                                          HasSubstr("sets: status.phase=Copied}]}")));
+}
+
+TEST_F(SearchResultTest, AnAcceptedRuleSurvivesANewStep) {
+  AddStep(options_);
+  Run("random-name");
+  ASSERT_EQ(result_.verdict(), "failed");
+  std::string file = "rules:\n";
+  for (const reports::CauseReport& bug : result_.causes()) {
+    for (const std::string& match : bug.matches())
+      absl::StrAppend(&file, "- {match: ", match, ", action: ignore, reason: Known.}\n");
+  }
+  CampaignIn(options_).MergeFrom(config::ParseFile(file, "").value().campaign);
+  AddStep(options_);
+  Run("random-name");
+  EXPECT_EQ(result_.verdict(), "passed") << file << text_;
+}
+
+TEST_F(SearchResultTest, SummarizesTheOtherFaultsOfABug) {
+  Run("random-name");
+  EXPECT_THAT(result_.causes(0).other_triggers(),
+              testing::Contains("the response to \"create Job default/a-*\" is lost"));
 }
 
 TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {

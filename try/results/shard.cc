@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/sha256.h"
@@ -20,6 +21,7 @@
 #include "try/config/edit.h"
 #include "try/config/file.h"
 #include "try/oracles/text.h"
+#include "try/results/acceptance.h"
 #include "try/results/result.h"
 
 namespace try_ {
@@ -64,17 +66,23 @@ std::string ManifestIdentity(const std::string& path) {
   return digests;
 }
 
+Texts RootIdsOf(const CauseReport& finding) {
+  Texts ids;
+  for (const reports::ShardFinding::Root& root : finding.shard().roots()) ids.insert(root.id());
+  return ids;
+}
+
 void Regroup(Findings& findings) {
   std::vector<CauseReport> all(findings.begin(), findings.end());
   absl::c_stable_sort(all, [](const CauseReport& a, const CauseReport& b) {
     return absl::c_lexicographical_compare(a.shard().complexity(), b.shard().complexity());
   });
   std::vector<Texts> sets;
-  for (const CauseReport& one : all)
-    sets.emplace_back(one.shard().roots().begin(), one.shard().roots().end());
+  for (const CauseReport& one : all) sets.push_back(RootIdsOf(one));
   findings.Clear();
   for (const std::vector<size_t>& component : Components(sets)) {
-    CauseReport& finding = *findings.Add() = all[component[0]];
+    CauseReport& finding = *findings.Add();
+    finding = all[component[0]];
     finding.set_number(static_cast<uint32_t>(findings.size()));
     for (const size_t i : absl::MakeSpan(component).subspan(1)) {
       finding.mutable_seen_in()->MergeFrom(all[i].seen_in());
@@ -83,91 +91,54 @@ void Regroup(Findings& findings) {
   }
 }
 
-// Omits the triggers that contain another one.
-Texts Shortest(const Texts& triggers) {
-  Texts shortest = triggers;
-  std::erase_if(shortest, [&](const std::string& trigger) {
-    return absl::c_any_of(triggers, [&](const std::string& other) {
-      return other != trigger && absl::StrContains(kThen + trigger + kThen, kThen + other + kThen);
-    });
-  });
-  return shortest;
+Root RedactedRoot(Root root, const Environment& redactor) {
+  Subject& subject = root.subject;
+  for (std::string* text : {&subject.name_space, &subject.name, &subject.receiver, &root.path,
+                            &root.value, &root.write})
+    *text = redactor.Redact(*text);
+  return root;
 }
 
 }  // namespace
 
-void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& report) {
+void AddRoots(const Search& search, const Cause& cause, const Environment& redactor,
+              reports::CauseReport& report) {
   reports::ShardFinding& finding = *report.mutable_shard();
-  Texts titles;
-  std::set<std::array<std::string, 5>> symptoms;
-  for (const size_t at : cause.results) {
-    const RunResult& run = search.results()[at];
-    titles.insert(TitleOf(run.differences[0]));
-    for (const Difference& one : run.differences) {
-      if (one.severity != cause.severity) continue;
-      symptoms.insert({CheckOf(one.kind).name, FamilyOf(one.object),
-                       absl::StrReplaceAll(GenericPath(one.field), {{"[]", "[*]"}}), one.stem,
-                       run.trigger});
-    }
+  for (const Root& root : cause.roots) {
+    reports::ShardFinding::Root& added = *finding.add_roots();
+    added.set_rank(static_cast<uint32_t>(root.type));
+    added.set_id(IdOf(RedactedRoot(root, redactor)));
   }
-  finding.mutable_roots()->Assign(cause.roots.begin(), cause.roots.end());
+  Texts titles;
+  for (const size_t at : cause.results) titles.insert(TitleOf(search.results()[at].differences[0]));
   finding.mutable_titles()->Assign(titles.begin(), titles.end());
   for (const uint32_t part : ComplexityOf(search.results()[cause.results[0]]))
     finding.add_complexity(part);
-  for (const auto& [check, object, field, stem, trigger] : symptoms) {
-    reports::ShardFinding::Symptom& symptom = *finding.add_symptoms();
-    symptom.set_check(check);
-    symptom.set_object(object);
-    symptom.set_field(field);
-    symptom.set_stem(stem);
-    symptom.set_trigger(trigger);
-  }
+  AddSymptoms(search.results(), cause, finding);
 }
 
 void Summarize(reports::CauseReport& report) {
   if (!report.has_shard()) return;
   const reports::ShardFinding& finding = report.shard();
-  report.set_id(IdOf({finding.roots().begin(), finding.roots().end()}));
+  STOPGAP_CHECK(!finding.roots().empty(), "a finding has no root");
+  const auto lead = absl::c_min_element(finding.roots(), [](const auto& a, const auto& b) {
+    return std::pair(a.rank(), a.id()) < std::pair(b.rank(), b.id());
+  });
+  report.set_id(lead->id());
   Texts titles(finding.titles().begin(), finding.titles().end());
   titles.erase(report.title());
   report.mutable_also_violates()->Assign(titles.begin(), titles.end());
   report.clear_matches();
-  // No run without faults shows the name of an extra object. As there, three values make it random.
-  std::map<std::string, Texts> names;
-  for (const auto& symptom : finding.symptoms()) {
-    if (symptom.check() == "extra") names[symptom.stem()].insert(symptom.object());
-  }
-  std::map<std::array<std::string, 3>, Texts> triggers;
-  for (const auto& one : finding.symptoms()) {
-    const std::string& object = names[one.stem()].size() >= 3 ? one.stem() : one.object();
-    triggers[{one.check(), object, one.field()}].insert(one.trigger());
-  }
-  // Symptoms share a rule only if the same faults cause them.
-  std::map<std::pair<bool, Texts>, std::array<Texts, 3>> rules;
-  for (const auto& [symptom, faults] : triggers) {
-    std::array<Texts, 3>& lists = rules[{!symptom[2].empty(), Shortest(faults)}];
-    for (size_t i = 0; i < lists.size(); ++i) {
-      if (!symptom[i].empty()) lists[i].insert(symptom[i]);
-    }
-  }
-  for (const auto& [key, lists] : rules) {
-    config::Match match;
-    match.mutable_check()->Assign(lists[0].begin(), lists[0].end());
-    match.mutable_object()->Assign(lists[1].begin(), lists[1].end());
-    match.mutable_field()->Assign(lists[2].begin(), lists[2].end());
-    match.mutable_fault()->Assign(key.second.begin(), key.second.end());
+  for (const config::Match& match : MatchesFor(finding))
     report.add_matches(config::MatchText(match));
-  }
 }
 
 void DropWeakerFindings(reports::Result& result) {
-  Texts roots;
-  for (const CauseReport& bug : result.causes())
-    roots.insert(bug.shard().roots().begin(), bug.shard().roots().end());
+  Texts of_bugs;
+  for (const CauseReport& bug : result.causes()) of_bugs.merge(RootIdsOf(bug));
+  const auto is_of_bug = [&](const std::string& id) { return of_bugs.contains(id); };
   for (CauseReport& warning : std::exchange(*result.mutable_warnings(), {})) {
-    if (absl::c_any_of(warning.shard().roots(),
-                       [&](const auto& root) { return roots.contains(root); }))
-      continue;
+    if (absl::c_any_of(RootIdsOf(warning), is_of_bug)) continue;
     warning.set_number(static_cast<uint32_t>(result.warnings_size() + 1));
     *result.add_warnings() = std::move(warning);
   }

@@ -10,8 +10,10 @@
 
 namespace try_ {
 
-// Fills `report.shard` for a cause of the search.
-void AddRoots(const Search& search, const Cause& cause, reports::CauseReport& report);
+// Fills `report.shard` for a cause of the search. Ids do not depend on the values that `redactor`
+// hides; the caller must apply it to the other fields.
+void AddRoots(const Search& search, const Cause& cause, const Environment& redactor,
+              reports::CauseReport& report);
 
 // Derives a finding's id, its other effects and the rules that accept it from `report.shard`.
 void Summarize(reports::CauseReport& report);

@@ -67,7 +67,7 @@ class TryShardsTest : public testing::Test {
   static std::set<std::string> Outcomes(const reports::Result& result) {
     std::set<std::string> lines;
     for (const reports::Check& check : result.checks())
-      lines.insert(check.name() + ": " + check.status());
+      lines.insert(check.name() + ": " + reports::Check::Status_Name(check.status()));
     return lines;
   }
 
@@ -168,8 +168,7 @@ TEST_F(TryShardsTest, NoTimeBudgetPassesUnlessEveryRunFits) {
     EXPECT_EQ(result.verdict(), "undecided");
     EXPECT_THAT(result.headline(), testing::HasSubstr("time budget"));
     EXPECT_EQ(result.campaign().untested_size(), -runs_left);
-    EXPECT_THAT(reports::MatrixOf(result).DebugString(),
-                testing::HasSubstr("outcome: \"untested\""));
+    EXPECT_THAT(reports::MatrixOf(result).DebugString(), testing::HasSubstr("outcome: untested"));
   }
 }
 

@@ -1,11 +1,9 @@
 #include "try/results/verdict.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -19,6 +17,7 @@
 namespace try_ {
 namespace {
 
+using reports::CampaignReport;
 using reports::Plural;
 using reports::Result;
 
@@ -42,47 +41,54 @@ void Sort(Result& result) {
                    [&](const auto* a, const auto* b) { return rank(a) < rank(b); });
 }
 
+// Faults whose descriptions differ only in a detail.
+struct AlikeFaults {
+  std::string before, after;
+  std::vector<std::string> details = {};
+};
+
+void AddFault(const reports::Check::Clause& fault, std::vector<AlikeFaults>& groups) {
+  auto group = absl::c_find_if(groups, [&](const AlikeFaults& one) {
+    return one.before == fault.before() && one.after == fault.after();
+  });
+  if (group == groups.end()) group = groups.insert(group, {fault.before(), fault.after()});
+  if (!absl::c_linear_search(group->details, fault.detail()))
+    group->details.push_back(fault.detail());
+}
+
+std::string TextOf(const AlikeFaults& group) {
+  constexpr size_t kDetailsMax = 4;
+  const auto listed = absl::MakeSpan(group.details).subspan(0, kDetailsMax);
+  const size_t more = group.details.size() - listed.size();
+  return absl::StrCat(group.before, absl::StrJoin(listed, ", or "), group.after,
+                      more == 0 ? "" : absl::StrCat(", or ", more, " more"));
+}
+
 // Sorts a finding's histories, and summarizes all but the first with one line per kind of fault.
 void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
   if (finding.seen_in().empty()) return;
-  std::multimap<std::vector<uint32_t>, std::string> others;
+  std::vector<const reports::Check*> others;
   for (const reports::Check& check : result.checks()) {
-    if (check.name() != finding.seen_in(0) &&
-        absl::c_linear_search(finding.seen_in(), check.name()))
-      others.emplace(std::vector(check.complexity().begin(), check.complexity().end()),
-                     check.name());
+    const bool is_shown = check.name() == finding.seen_in(0);
+    if (!is_shown && absl::c_linear_search(finding.seen_in(), check.name()))
+      others.push_back(&check);
   }
+  absl::c_stable_sort(others, [](const reports::Check* a, const reports::Check* b) {
+    return absl::c_lexicographical_compare(a->complexity(), b->complexity());
+  });
   finding.mutable_seen_in()->DeleteSubrange(1, finding.seen_in_size() - 1);
-  // A text may quote a write, or end with an order.
-  using Form = std::pair<std::string, std::string>;
-  std::vector<std::pair<Form, std::vector<std::string>>> groups;
+  std::vector<AlikeFaults> groups;
   size_t combined = 0;
-  for (auto [complexity, text] : others) {
-    finding.add_seen_in(text);
-    // The list of schedules has the status codes.
-    if (MatchesGlob("*\" is temporarily rejected with HTTP *", text))
-      text.erase(text.rfind(" with "));
-    if (absl::StrContains(text, "; then ")) {
+  for (const reports::Check* check : others) {
+    finding.add_seen_in(check->name());
+    if (check->has_only_fault()) {
+      AddFault(check->only_fault(), groups);
+    } else {
       ++combined;
-      continue;
     }
-    const bool is_order = text.find('"') == text.npos && text.ends_with(')');
-    const size_t begin = std::min(is_order ? text.rfind(' ') + 1 : text.find('"'), text.size());
-    const size_t end = std::max(begin, is_order ? text.size() - 1 : text.rfind('"') + 1);
-    const Form form(text.substr(0, begin), text.substr(end));
-    auto group = absl::c_find_if(groups, [&](const auto& one) { return one.first == form; });
-    if (group == groups.end()) group = groups.insert(group, {form, {}});
-    const std::string part = text.substr(begin, end - begin);
-    if (!absl::c_linear_search(group->second, part)) group->second.push_back(part);
   }
   finding.clear_other_triggers();
-  for (auto& [form, parts] : groups) {
-    constexpr size_t kPartsMax = 4;
-    const size_t more = parts.size() - std::min(parts.size(), kPartsMax);
-    parts.resize(parts.size() - more);
-    finding.add_other_triggers(absl::StrCat(form.first, absl::StrJoin(parts, ", or "), form.second,
-                                            more == 0 ? "" : absl::StrCat(", or ", more, " more")));
-  }
+  for (const AlikeFaults& group : groups) finding.add_other_triggers(TextOf(group));
   if (combined > 0) {
     finding.add_other_triggers(
         absl::StrCat("several faults are combined (", Plural(combined, "schedule"), ")"));
@@ -106,18 +112,91 @@ void LinkChecks(Result& result) {
         check.add_warning(warning.number());
     }
     if (check.cause().empty()) continue;
-    check.set_status("failed");
+    check.set_status(reports::Check::failed);
     check.clear_message();
   }
 }
 
-// Adds the numbers of used and unused rules to the headline.
-void CountRules(Result& result) {
+using Remarks = std::vector<std::string>;
+
+void AddRuleCounts(const Result& result, Remarks& remarks) {
   const size_t unused =
       absl::c_count_if(result.rules(), [](const auto& one) { return one.runs() == 0; });
   const size_t used = result.rules_size() - unused;
-  if (used > 0) absl::StrAppend(result.mutable_headline(), "; ", Plural(used, "rule"), " used");
-  if (unused > 0) absl::StrAppend(result.mutable_headline(), "; ", Plural(unused, "unused rule"));
+  if (used > 0) remarks.push_back(Plural(used, "rule") + " used");
+  if (unused > 0) remarks.push_back(Plural(unused, "unused rule"));
+}
+
+// Returns the limits of a workload's verdict, and its warnings and rules.
+Remarks RemarksOn(const Result& result) {
+  const CampaignReport& campaign = result.campaign();
+  Remarks remarks;
+  if (campaign.planned_runs() > 0) remarks.push_back(SampleText(campaign));
+  remarks.insert(remarks.end(), campaign.limits().begin(), campaign.limits().end());
+  if (!result.warnings().empty()) remarks.push_back(Plural(result.warnings_size(), "warning"));
+  if (!campaign.untested().empty())
+    remarks.push_back(Plural(campaign.untested_size(), "untested fault"));
+  const bool has_reference_run = !campaign.writes().empty();
+  if (has_reference_run && !campaign.virtual_clock())
+    remarks.push_back("in real time, so long timers were not tested");
+  AddRuleCounts(result, remarks);
+  return remarks;
+}
+
+// A verdict and the start of its headline.
+struct Conclusion {
+  CampaignReport::Verdict verdict;
+  std::string summary;
+};
+
+Conclusion ConclusionOf(const Result& result) {
+  if (!result.causes().empty()) {
+    const char* when = result.campaign().interrupted() ? " before the run was interrupted" : "";
+    return {CampaignReport::failed, Plural(result.causes_size(), "bug") + when};
+  }
+  if (!result.inconclusive().empty()) {
+    return {CampaignReport::inconclusive,
+            "inconclusive; in the reference run, " + result.inconclusive(0)};
+  }
+  if (!result.incomplete().empty()) return {CampaignReport::undecided, result.incomplete(0)};
+  return {CampaignReport::passed, "no bugs"};
+}
+
+// `all` is the sum of `workloads`.
+Conclusion ConclusionOf(const std::vector<Result>& workloads, const Result& all) {
+  size_t failed = 0, undecided = 0, with_remarks = 0;
+  for (const Result& workload : workloads) {
+    if (!workload.causes().empty()) {
+      ++failed;
+    } else if (workload.campaign().verdict() != CampaignReport::passed) {
+      ++undecided;
+    } else if (!RemarksOn(workload).empty()) {
+      ++with_remarks;
+    }
+  }
+  const std::string total = Plural(workloads.size(), "workload");
+  if (failed > 0) {
+    std::set<std::string> bugs;
+    for (const reports::CauseReport& cause : all.causes()) bugs.insert(cause.id());
+    return {CampaignReport::failed,
+            absl::StrCat(Plural(bugs.size(), "bug"), " in ", failed, " of ", total,
+                         undecided > 0 ? absl::StrCat("; ", undecided, " without a verdict") : "")};
+  }
+  if (undecided > 0) {
+    const CampaignReport::Verdict verdict =
+        all.inconclusive().empty() ? CampaignReport::undecided : CampaignReport::inconclusive;
+    return {verdict,
+            absl::StrCat(CampaignReport::Verdict_Name(verdict), " in ", undecided, " of ", total)};
+  }
+  return {CampaignReport::passed,
+          absl::StrCat("no bugs in ", total,
+                       with_remarks > 0 ? absl::StrCat("; ", with_remarks, " with remarks") : "")};
+}
+
+void SetConclusion(const Conclusion& conclusion, const Remarks& remarks, Result& result) {
+  std::string headline = conclusion.summary;
+  for (const std::string& remark : remarks) absl::StrAppend(&headline, "; ", remark);
+  reports::SetVerdict(conclusion.verdict, headline, result);
 }
 
 // Returns a workload's result with its name in all texts, and numbers that follow those of `all`.
@@ -127,7 +206,7 @@ Result Labelled(Result result, const Result& all) {
     result.add_incomplete(result.headline());
     reports::Check& check = *result.add_checks();
     check.set_name("the workload is tested");
-    check.set_status("incomplete");
+    check.set_status(reports::Check::incomplete);
     check.set_message(result.headline());
   }
   reports::CampaignReport& campaign = *result.mutable_campaign();
@@ -168,87 +247,52 @@ void Conclude(Result& result) {
     SummarizeTriggers(result, *finding);
     Summarize(*finding);
   }
+  Remarks remarks = RemarksOn(result);
   if (result.has_shard()) {  // Its reports must not look like a pass.
+    const bool has_other_summary = ConclusionOf(result).verdict != CampaignReport::passed;
+    if (has_other_summary) remarks.push_back(reports::kOnlyAShard);
     result.add_incomplete(reports::kOnlyAShard);
     reports::Check& check = *result.add_checks();
-    check.set_group("controller");
+    check.set_group(reports::kControllerGroup);
     check.set_name(reports::kOnlyAShard);
-    check.set_status("incomplete");
+    check.set_status(reports::Check::incomplete);
   }
-  const reports::CampaignReport& campaign = result.campaign();
-  const auto set = [&](const char* verdict, const std::string& headline) {
-    result.set_verdict(verdict);
-    result.set_headline(headline);
-  };
-  if (!result.causes().empty()) {
-    set("failed", Plural(result.causes_size(), "bug") +
-                      (campaign.interrupted() ? " before the run was interrupted" : ""));
-  } else if (!result.inconclusive().empty()) {
-    set("inconclusive", "inconclusive; in the reference run, " + result.inconclusive(0));
-  } else if (!result.incomplete().empty()) {
-    set("undecided", result.incomplete(0));
-  } else {
-    set("passed", "no bugs");
-  }
-  const auto qualify = [&](const std::string& text) {
-    absl::StrAppend(result.mutable_headline(), "; ", text);
-  };
-  if (campaign.planned_runs() > 0) qualify(SampleText(campaign));
-  for (const std::string& limit : campaign.limits()) qualify(limit);
-  if (!result.warnings().empty()) qualify(Plural(result.warnings_size(), "warning"));
-  if (!campaign.untested().empty()) qualify(Plural(campaign.untested_size(), "untested fault"));
-  if (!campaign.virtual_clock() && !campaign.writes().empty())
-    qualify("in real time, so long timers were not tested");
-  CountRules(result);
-  if (result.has_shard() && !result.headline().starts_with(reports::kOnlyAShard))
-    qualify(reports::kOnlyAShard);
+  SetConclusion(ConclusionOf(result), remarks, result);
 }
 
 Result CombineWorkloads(const std::vector<Result>& workloads,
                         const std::vector<reports::RuleUse>& unused) {
   Result all = reports::NewResult(reports::kTryCommand);
-  size_t failed = 0, undecided = 0, qualified = 0, sampled = 0, planned = 0;
+  size_t sampled = 0, planned = 0;
   for (const Result& workload : workloads) {
     sampled += workload.campaign().sampled_runs();
     planned += workload.campaign().planned_runs();
     all.MergeFrom(Labelled(workload, all));
-    const bool passed = workload.verdict() == "passed";
-    failed += workload.causes().empty() ? 0 : 1;
-    undecided += workload.causes().empty() && !passed ? 1 : 0;
-    qualified += passed && workload.headline() != "no bugs" ? 1 : 0;
   }
   all.mutable_rules()->Add(unused.begin(), unused.end());
   reports::AddUp(all);
-  std::set<std::string> bugs;
-  for (const reports::CauseReport& cause : all.causes()) bugs.insert(cause.id());
-  const std::string total = Plural(workloads.size(), "workload");
-  std::string headline = absl::StrCat("no bugs in ", total);
-  all.set_verdict("passed");
-  if (failed > 0) {
-    all.set_verdict("failed");
-    headline = absl::StrCat(Plural(bugs.size(), "bug"), " in ", failed, " of ", total);
-    if (undecided > 0) absl::StrAppend(&headline, "; ", undecided, " without a verdict");
-  } else if (undecided > 0) {
-    all.set_verdict(all.inconclusive().empty() ? "undecided" : "inconclusive");
-    headline = absl::StrCat(all.verdict(), " in ", undecided, " of ", total);
-  } else if (qualified > 0) {
-    absl::StrAppend(&headline, "; ", qualified, " with remarks");
-  }
   all.mutable_campaign()->set_sampled_runs(sampled);
   all.mutable_campaign()->set_planned_runs(planned);
-  if (planned > 0) absl::StrAppend(&headline, "; ", SampleText(all.campaign()));
-  all.set_headline(headline);
-  CountRules(all);
+  Remarks remarks;
+  if (planned > 0) remarks.push_back(SampleText(all.campaign()));
+  AddRuleCounts(all, remarks);
+  SetConclusion(ConclusionOf(workloads, all), remarks, all);
   return all;
 }
 
 int ExitCodeOf(const std::vector<Result>& workloads) {
-  const auto any = [&](const auto& predicate) { return absl::c_any_of(workloads, predicate); };
-  if (any([](const Result& one) { return !one.causes().empty() && !one.campaign().interrupted(); }))
-    return base::kExitFailed;
-  if (any([](const Result& one) { return one.verdict().empty(); })) return base::kExitUsage;
-  if (any([](const Result& one) { return one.verdict() != "passed"; }))
-    return base::kExitIncomplete;
+  const auto has_bug = [](const Result& one) {
+    return !one.causes().empty() && !one.campaign().interrupted();
+  };
+  const auto has_invalid_input = [](const Result& one) {
+    return one.campaign().verdict() == CampaignReport::unspecified;
+  };
+  const auto has_passed = [](const Result& one) {
+    return one.campaign().verdict() == CampaignReport::passed;
+  };
+  if (absl::c_any_of(workloads, has_bug)) return base::kExitFailed;
+  if (absl::c_any_of(workloads, has_invalid_input)) return base::kExitUsage;
+  if (!absl::c_all_of(workloads, has_passed)) return base::kExitIncomplete;
   return base::kExitOk;
 }
 

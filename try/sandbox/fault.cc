@@ -1,10 +1,10 @@
 #include "try/sandbox/fault.h"
 
-#include <cstdlib>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "base/check.h"
 
@@ -19,13 +19,13 @@ constexpr uint32_t kRejectionsMax = 10;
 
 constexpr FaultDefinition kDefinitions[] = {
     {Kind::kNone, protocol::Fault::NONE, "crash", "crash", "crashes",
-     "the controller crashes after $writes"},
+     "the controller crashes after $write"},
     {Kind::kStaleState, protocol::Fault::STALE_STATE, "stale-state", "restart with stale state",
-     "restarts with stale state", "the controller restarts with stale $state from before $writes"},
+     "restarts with stale state", "the controller restarts with stale $state from before $write"},
     {Kind::kLostResponse, protocol::Fault::LOST_RESPONSE, "lost-response", "lost response",
-     "lost responses", "the response to $writes is lost"},
+     "lost responses", "the response to $write is lost"},
     {Kind::kLostRequest, protocol::Fault::LOST_REQUEST, "lost-request", "lost request",
-     "lost requests", "the request $writes is lost"},
+     "lost requests", "the request $write is lost"},
     {Kind::kEarlyStep, protocol::Fault::EARLY_STEP, "early-step", "workload step during downtime",
      "workload steps during downtime", "the user applies $target while the controller is down"},
     {Kind::kDowntime, protocol::Fault::DOWNTIME, "downtime", "delayed restart", "delayed restarts",
@@ -38,23 +38,23 @@ constexpr FaultDefinition kDefinitions[] = {
      "delayed watches", "watch events for $kind are delayed by up to $duration"},
     {Kind::kDisconnectedWatch, protocol::Fault::DISCONNECTED_WATCH, "disconnected-watch",
      "disconnected watch", "disconnected watches",
-     "the watch on $kind is disconnected before $writes and misses events"},
+     "the watch on $kind is disconnected before $write and misses events"},
     {Kind::kMissedSteps, protocol::Fault::MISSED_STEPS, "missed-steps", "missed intermediate state",
      "missed intermediate states", "the watches are disconnected during $target"},
     {Kind::kTermination, protocol::Fault::TERMINATION, "shutdown", "graceful shutdown",
-     "graceful shutdowns", "the controller receives SIGTERM after $writes"},
+     "graceful shutdowns", "the controller receives SIGTERM after $write"},
     {Kind::kPausedLeader, protocol::Fault::PAUSED_LEADER, "paused-leader", "paused leader",
      "paused leaders", "the leader is paused until it has lost its lock"},
     {Kind::kLostLease, protocol::Fault::LOST_LEASE, "lost-lease", "lost Lease", "lost Leases",
      "the leader cannot renew its lock after $point"},
     {Kind::kConflict, protocol::Fault::CONFLICT, "conflict", "conflict", "conflicts",
-     "another writer touches the object just before $writes"},
+     "another writer touches the object just before $write"},
     {Kind::kRejectedWrite, protocol::Fault::REJECTED_WRITE, "rejected-write", "rejected write",
-     "rejected writes", "$writes is temporarily rejected with HTTP $code"},
+     "rejected writes", "$write is temporarily rejected$code"},
     {Kind::kDeletedChild, protocol::Fault::DELETED_CHILD, "deleted-child", "deleted child",
-     "deleted children", "another actor deletes the object just after $writes"},
+     "deleted children", "another actor deletes the object just after $write"},
     {Kind::kUndoneWrite, protocol::Fault::UNDONE_WRITE, "undone-write", "undone write",
-     "undone writes", "another actor at once undoes $writes"},
+     "undone writes", "another actor at once undoes $write"},
     {Kind::kSecondProcess, protocol::Fault::SECOND_PROCESS, "second-process",
      "run with two processes", "runs with two processes", "two controller processes run at once"},
     {Kind::kBusyCluster, protocol::Fault::BUSY_CLUSTER, "busy-cluster", "busy cluster",
@@ -70,23 +70,32 @@ std::string Ordinal(uint32_t number) {
 }
 
 std::string ActionOf(const WriteTarget& write) {
-  using protocol::WriteRecord;
-  if (write.by == WriteRecord::EXTERNAL) return "a change to external state";
-  const char* by = write.by == WriteRecord::CLUSTER ? "the cluster: "
-                   : write.by == WriteRecord::USER  ? "the user: "
-                                                    : "";
+  if (write.by == protocol::WriteRecord::EXTERNAL) return "a change to external state";
   const std::string object = absl::StrCat(write.kind, " ", write.name_space,
                                           write.name_space.empty() ? "" : "/", write.name);
-  if (write.verb == "exec") return absl::StrCat(by, "run a command in ", object);
+  if (write.verb == "exec") return absl::StrCat("run a command in ", object);
   if (write.group == "application")
     return absl::StrCat(write.verb, " ", object, " ", write.subresource);
-  return absl::StrCat(by, write.verb, " ", object,
+  return absl::StrCat(write.verb, " ", object,
                       write.subresource.empty() ? "" : absl::StrCat(" (", write.subresource, ")"));
+}
+
+// Replaces the variables of a part of FaultDefinition::description, other than $write.
+std::string Expanded(absl::string_view text, const Fault& fault) {
+  const std::string kind = TargetKindOf(fault);
+  return absl::StrReplaceAll(
+      text, {{"$target", fault.target},
+             {"$kind", kind},
+             {"$point", fault.write.step == 0 ? "the first convergence"
+                                              : absl::StrCat("step ", fault.write.step)},
+             {"$state", kind.empty() ? "state" : kind + " objects"},
+             {"$code", fault.code == 0 ? "" : absl::StrCat(" with HTTP ", fault.code)},
+             {"$duration", absl::FormatDuration(absl::Seconds(fault.seconds))}});
 }
 
 }  // namespace
 
-std::string LabelOf(const WriteTarget& write) {
+std::string LabelWithoutWriter(const WriteTarget& write) {
   if (write.verb.empty()) return "";
   std::string label = ActionOf(write);
   if (write.occurrence > 1) absl::StrAppend(&label, ", ", Ordinal(write.occurrence), " time");
@@ -94,16 +103,11 @@ std::string LabelOf(const WriteTarget& write) {
   return label;
 }
 
-std::string WithoutOccurrences(std::string text) {
-  for (size_t at = 0; (at = text.find(", ", at)) != std::string::npos;) {
-    const std::string part = absl::StrCat(", ", Ordinal(std::atoi(&text[at + 2])), " time");
-    if (text.compare(at, part.size(), part) == 0) {
-      text.erase(at, part.size());
-    } else {
-      ++at;
-    }
-  }
-  return text;
+std::string LabelOf(const WriteTarget& write) {
+  const std::string label = LabelWithoutWriter(write);
+  if (write.by == protocol::WriteRecord::CLUSTER) return "the cluster: " + label;
+  if (write.by == protocol::WriteRecord::USER) return "the user: " + label;
+  return label;
 }
 
 absl::Span<const FaultDefinition> FaultDefinitions() { return kDefinitions; }
@@ -115,20 +119,28 @@ const FaultDefinition& DefinitionOf(Kind kind) {
   STOPGAP_UNREACHABLE("a fault kind has no definition");
 }
 
-std::string Describe(const Fault& fault, const std::vector<std::string>& writes) {
-  const std::string kind = fault.target.substr(fault.target.find('/') + 1);
+std::string TargetKindOf(const Fault& fault) {
+  return fault.target.substr(fault.target.find('/') + 1);
+}
+
+Clause ClauseOf(const Fault& fault) {
   std::string text = DefinitionOf(fault.kind).description;
   if (fault.refuses_streaming) text += " (on a cluster without streaming lists)";
-  if (fault.order != 0) absl::StrAppend(&text, " (order ", fault.order, ")");
-  return absl::StrReplaceAll(
-      text, {{"$writes", absl::StrCat("\"", absl::StrJoin(writes, "\", or \""), "\"")},
-             {"$target", fault.target},
-             {"$kind", kind},
-             {"$point", fault.write.step == 0 ? "the first convergence"
-                                              : absl::StrCat("step ", fault.write.step)},
-             {"$state", kind.empty() ? "state" : kind + " objects"},
-             {"$code", absl::StrCat(fault.code)},
-             {"$duration", absl::FormatDuration(absl::Seconds(fault.seconds))}});
+  const std::vector<std::string> parts = absl::StrSplit(text, "$write");
+  const std::string before = Expanded(parts[0], fault);
+  const bool names_write = parts.size() > 1;
+  if (!names_write) {
+    if (fault.order == 0) return {before};
+    return {before + " (order ", absl::StrCat(fault.order), ")"};
+  }
+  Clause clause = {before, "\"" + LabelOf(fault.write) + "\"", Expanded(parts[1], fault)};
+  if (fault.order != 0) absl::StrAppend(&clause.after, " (order ", fault.order, ")");
+  return clause;
+}
+
+std::string Describe(const Fault& fault) {
+  const Clause clause = ClauseOf(fault);
+  return absl::StrCat(clause.before, clause.detail, clause.after);
 }
 
 protocol::Fault ToProto(const Fault& fault) {

@@ -10,7 +10,6 @@
 #include <compare>
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "absl/types/span.h"
 #include "try/sandbox/sandbox.pb.h"
@@ -81,16 +80,26 @@ absl::Span<const FaultDefinition> FaultDefinitions();
 
 const FaultDefinition& DefinitionOf(Fault::Kind kind);
 
-// Returns a clause for reports, such as `the request "create Job default/a" is
-// lost`. `writes` are the labels of the targeted writes. kNone is described as a crash.
-std::string Describe(const Fault& fault, const std::vector<std::string>& writes);
+// The description of a fault. Those that differ only in `detail` can share a line of a report.
+struct Clause {
+  std::string before;
+  std::string detail = {};  // The quoted write, or else the number of the order, if there is one.
+  std::string after = {};
+};
+
+// These return a clause for reports, such as `the request "create Job default/a" is
+// lost`. kNone is described as a crash after `fault.write`.
+Clause ClauseOf(const Fault& fault);
+std::string Describe(const Fault& fault);
+
+// Returns the kind in a fault's `target`: "StatefulSet" for "apps/StatefulSet".
+std::string TargetKindOf(const Fault& fault);
 
 // Returns a label such as "patch Job default/a (status), 2nd time, after step 1", or "" if there is
 // no target.
 std::string LabelOf(const WriteTarget& write);
-
-// Removes the parts such as ", 2nd time" from a text that contains labels.
-std::string WithoutOccurrences(std::string text);
+// The same without "the user: " or "the cluster: ".
+std::string LabelWithoutWriter(const WriteTarget& write);
 
 // Returns the message that makes a sandbox inject `fault`.
 protocol::Fault ToProto(const Fault& fault);

@@ -8,10 +8,16 @@
 namespace try_ {
 namespace {
 
-RunResult After(uint32_t writes, const Texts& roots, Difference first = {}) {
+Roots RootsAt(const Texts& paths) {
+  Roots roots;
+  for (const std::string& path : paths) roots.insert({.path = path});
+  return roots;
+}
+
+RunResult After(uint32_t writes, const Texts& paths, Difference first = {}) {
   return {.history = {{.request = {}, .writes = writes, .crashed = true}, {}},
-          .differences = roots.empty() ? Differences() : Differences{first},
-          .roots = roots};
+          .differences = paths.empty() ? Differences() : Differences{first},
+          .roots = RootsAt(paths)};
 }
 
 TEST(CauseTest, JoinsTheRunsThatCommonRootsConnect) {
@@ -19,7 +25,7 @@ TEST(CauseTest, JoinsTheRunsThatCommonRootsConnect) {
       {After(1, {}), After(5, {"a"}), After(3, {"x"}), After(4, {"b"}), After(2, {"a", "b"})});
   ASSERT_EQ(causes.size(), 2u);
   EXPECT_EQ(causes[0].results, (std::vector<size_t>{4, 3, 1}));
-  EXPECT_EQ(causes[0].roots, (Texts{"a", "b"}));
+  EXPECT_EQ(causes[0].roots, RootsAt({"a", "b"}));
   EXPECT_EQ(causes[1].results, std::vector<size_t>{2});
 }
 

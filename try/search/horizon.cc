@@ -36,9 +36,11 @@ std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::st
     if (write.by() == WriteRecord::USER) break;
     if (!write.changed() || write.election()) continue;
     const int64_t delay_ms = write.ms() - std::exchange(changed_ms, write.ms());
-    if (write.by() != WriteRecord::CLUSTER && delay_ms > horizon_ms &&
-        write.ms() > FirstConvergenceMs(reference)) {
-      return LateWrite{absl::StrCat(write.verb(), " ", snapshots.TitleOf(write)), delay_ms};
+    const bool is_beyond_horizon =
+        delay_ms > horizon_ms && write.ms() > FirstConvergenceMs(reference);
+    if (is_beyond_horizon && write.by() != WriteRecord::CLUSTER) {
+      return LateWrite{absl::StrCat(write.verb(), " ", TitleOf(snapshots.SubjectOf(write))),
+                       delay_ms};
     }
   }
   return std::nullopt;

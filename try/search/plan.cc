@@ -37,12 +37,13 @@ void Plan::Continue(const History& history, std::vector<PlannedRun>& runs) const
 
 std::vector<PlannedRun> Plan::After(const History& history) {
   std::vector<PlannedRun> runs;
+  const bool is_restart_after_one_crash = history.size() == 2 && history[0].crashed &&
+                                          history[1].request.fault.kind == Fault::Kind::kNone;
   if (history.back().record->end == RunRecord::End::kTerminated) {
     Continue(history, runs);  // A crash may lead to the same state, but need not be selected.
   } else if (planner_.options().thorough) {
     AddCrashes(history, runs);
-  } else if (history.size() == 2 && history[0].crashed &&
-             history[1].request.fault.kind == Fault::Kind::kNone) {
+  } else if (is_restart_after_one_crash) {
     AddSecondCrashes(history, runs);
   }
   return runs;
@@ -58,8 +59,9 @@ void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
   const size_t before_fault = hit == writes.end() ? 0 : static_cast<size_t>(hit - writes.begin());
   for (const Segment& crash : CrashesOf(whole, snapshots_)) {
     history.back() = crash;
-    if (crash.writes >= before_fault && states_.insert(KeyOf(history)).second)
-      Continue(history, runs);
+    if (crash.writes < before_fault) continue;
+    const bool is_new_state = states_.insert(KeyOf(history)).second;
+    if (is_new_state) Continue(history, runs);
   }
 }
 
@@ -73,8 +75,8 @@ void Plan::AddSecondCrashes(History history, std::vector<PlannedRun>& runs) {
     const WriteRecord& write = whole.record->writes[crash.writes - 1];
     if (write.by() == WriteRecord::CLUSTER || write.by() == WriteRecord::USER) continue;
     history.back() = crash;
-    if (groups.insert(GroupOf(write)).second && !states_.contains(KeyOf(history)))
-      Continue(history, runs);
+    const bool is_new_group = groups.insert(GroupOf(write)).second;
+    if (is_new_group && !states_.contains(KeyOf(history))) Continue(history, runs);
   }
 }
 

@@ -84,7 +84,7 @@ void AddFailedReads(const RunRecord& reference, std::vector<Fault>& faults) {
 }
 
 std::string FaultTextOf(const Fault& fault) {
-  return fault.kind == Fault::Kind::kNone ? "" : Describe(fault, {LabelOf(fault.write)});
+  return fault.kind == Fault::Kind::kNone ? "" : Describe(fault);
 }
 
 }  // namespace
@@ -142,10 +142,17 @@ std::vector<PlannedRun> Interleave(std::vector<PlannedRun> runs, std::optional<u
   std::multimap<uint64_t, PlannedRun> shuffled;
   for (PlannedRun& run : runs) shuffled.emplace(seed ? draw(run) : 0, std::move(run));
   std::map<Fault::Kind, size_t> counts;
-  std::map<std::pair<size_t, const FaultDefinition*>, PlannedRun> ordered;  // An array's elements.
+  struct Turn {
+    size_t round;
+    std::ptrdiff_t kind;  // Its index in FaultDefinitions.
+    auto operator<=>(const Turn&) const = default;
+  };
+  std::map<Turn, PlannedRun> ordered;
   for (auto& [unused, run] : shuffled) {
     const Fault::Kind kind = KindOf(run);
-    ordered[{counts[kind]++, &DefinitionOf(kind)}] = std::move(run);
+    const Turn turn = {.round = counts[kind]++,
+                       .kind = &DefinitionOf(kind) - FaultDefinitions().data()};
+    ordered[turn] = std::move(run);
   }
   runs.clear();
   for (auto& [position, run] : ordered) runs.push_back(std::move(run));
@@ -173,7 +180,9 @@ std::vector<RunRequest> Planner::RunsAfter(const History& history,
   }
   const std::string& snapshot = history.empty() ? options_.start : history.back().snapshot;
   std::vector<RunRequest> runs;
-  if (!history.empty() && (!history.back().crashed || Selects(Fault::Kind::kNone)))
+  const bool follows_crash = !history.empty() && history.back().crashed;
+  const bool follows_shutdown = !history.empty() && !follows_crash;
+  if (follows_shutdown || (follows_crash && Selects(Fault::Kind::kNone)))
     runs.push_back({.snapshot = snapshot});
   for (const Fault& fault : faults) {
     // Each order has other random numbers too, which decide the order of a loop over a map.
@@ -209,8 +218,8 @@ void Planner::AddWriteFaults(const RunRecord& reference, std::vector<Fault>& fau
   }
   std::set<std::string> groups;
   for (const size_t i : changes) {
-    if (groups.insert(GroupOf(reference.writes[i])).second || options_.thorough)
-      AddGroupFaults(reference, i, targets[i], faults);
+    const bool is_first_of_group = groups.insert(GroupOf(reference.writes[i])).second;
+    if (is_first_of_group || options_.thorough) AddGroupFaults(reference, i, targets[i], faults);
   }
   // SIGTERM usually leaves the same state as a crash, so a sample is enough.
   for (const size_t i : options_.thorough ? changes : Spread(changes, kTerminationsMax)) {
@@ -227,27 +236,32 @@ void Planner::AddGroupFaults(const RunRecord& reference, size_t index, const Wri
     if (write.verb() != "exec" || code == 500)
       faults.push_back({.kind = Fault::Kind::kRejectedWrite, .write = target, .code = code});
   }
-  // A child is an object that only the controller creates, and that lasts until convergence.
-  const auto point = absl::c_find_if(
-      reference.converged, [&](const protocol::Converged& one) { return one.writes() > index; });
-  const std::string title = snapshots_.TitleOf(write);
-  const Object* object = snapshots_.Get(write.snapshot()).Find(title);
-  if (!write.subresource().empty() || object == nullptr || object->is_deleting ||
-      point == reference.converged.end() ||
-      snapshots_.Get(point->snapshot()).FindUid(object->uid) == nullptr ||
-      snapshots_.Get(options_.start).Find(title) != nullptr) {
-    return;
-  }
-  for (const WriteRecord& other : reference.writes) {
-    if (other.kind() == write.kind() && other.name() == write.name() &&
-        (other.by() == WriteRecord::USER ||
-         (other.by() == WriteRecord::CLUSTER && other.verb() == "create")))
-      return;
-  }
+  const Object* child = ChildWrittenBy(reference, index);
+  if (child == nullptr) return;
   faults.push_back({.kind = Fault::Kind::kDeletedChild, .write = target});
   const Segment whole = WholeRun({.snapshot = options_.start}, reference);
-  if (snapshots_.Get(StateBefore(whole, index)).FindUid(object->uid) != nullptr)
-    faults.push_back({.kind = Fault::Kind::kUndoneWrite, .write = target});
+  const bool is_update = snapshots_.Get(StateBefore(whole, index)).FindUid(child->uid) != nullptr;
+  if (is_update) faults.push_back({.kind = Fault::Kind::kUndoneWrite, .write = target});
+}
+
+// A child is an object that only the controller creates, and that lasts until convergence. Returns
+// null if the write is to another object or to a subresource.
+const Object* Planner::ChildWrittenBy(const RunRecord& reference, size_t index) const {
+  const WriteRecord& write = reference.writes[index];
+  const Subject subject = snapshots_.SubjectOf(write);
+  const Object* object = snapshots_.Get(write.snapshot()).Find(subject);
+  if (!write.subresource().empty() || object == nullptr || object->is_deleting) return nullptr;
+  const auto point = absl::c_find_if(
+      reference.converged, [&](const protocol::Converged& one) { return one.writes() > index; });
+  const bool lasts = point != reference.converged.end() &&
+                     snapshots_.Get(point->snapshot()).FindUid(object->uid) != nullptr;
+  const bool is_initial = snapshots_.Get(options_.start).Find(subject) != nullptr;
+  const bool has_other_author = absl::c_any_of(reference.writes, [&](const WriteRecord& other) {
+    const bool is_same_object = other.kind() == write.kind() && other.name() == write.name();
+    const bool cluster_creates = other.by() == WriteRecord::CLUSTER && other.verb() == "create";
+    return is_same_object && (other.by() == WriteRecord::USER || cluster_creates);
+  });
+  return lasts && !is_initial && !has_other_author ? object : nullptr;
 }
 
 // Delays the watch on each kind that changes. Disconnects it in each workload step in which an
@@ -268,7 +282,8 @@ void Planner::AddWatchFaults(const RunRecord& reference, std::vector<Fault>& fau
     if (write.by() == WriteRecord::USER || !first.contains(write.step())) continue;
     const std::string object =
         absl::StrCat(write.step(), " ", kind, " ", write.namespace_(), "/", write.name());
-    if (changed_objects.insert(object).second && !options_.thorough) continue;
+    const bool is_first_change = changed_objects.insert(object).second;
+    if (is_first_change && !options_.thorough) continue;
     found.insert(
         {.kind = Fault::Kind::kDisconnectedWatch, .write = first[write.step()], .target = kind});
   }
@@ -287,26 +302,27 @@ void Planner::AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault
     faults.push_back({.kind = Fault::Kind::kPausedLeader});
     faults.push_back({.kind = Fault::Kind::kSecondProcess});
   }
-  // The Lease is lost before the first step, if there is one.
-  const size_t steps = std::max<size_t>(options_.thorough ? options_.workload.size() : 0, 1);
-  for (int32_t step = 0;
-       std::cmp_less(step, steps) && WorksAsLeader(reference) && !IsFocused(reference); ++step)
-    faults.push_back({.kind = Fault::Kind::kLostLease, .write = {.step = step}});
-  if (absl::c_any_of(reference.writes, [](const WriteRecord& write) {
-        return write.by() == WriteRecord::CONTROLLER && IsSignificant(write) &&
-               write.cluster_pending();
-      })) {
-    faults.push_back({.kind = Fault::Kind::kBusyCluster});
+  if (WorksAsLeader(reference) && !IsFocused(reference)) {
+    // The Lease is lost before the first step, if there is one.
+    const size_t steps = options_.thorough ? std::max<size_t>(options_.workload.size(), 1) : 1;
+    for (int32_t step = 0; std::cmp_less(step, steps); ++step)
+      faults.push_back({.kind = Fault::Kind::kLostLease, .write = {.step = step}});
   }
+  const bool leaves_work_to_cluster = absl::c_any_of(reference.writes, [](const WriteRecord& one) {
+    return one.by() == WriteRecord::CONTROLLER && IsSignificant(one) && one.cluster_pending();
+  });
+  if (leaves_work_to_cluster) faults.push_back({.kind = Fault::Kind::kBusyCluster});
 }
 
 void Planner::AddRestartFaults(const History& history, std::vector<Fault>& faults) const {
   const Segment& last = history.back();
   const bool converged = EndsConverged(last);
-  if (!options_.thorough && (history.size() > 1 || !last.crashed)) return;
-  if (!options_.thorough && !converged &&
-      !absl::c_binary_search(TargetsIn(*last.record), last.writes - 1)) {
-    return;
+  if (!options_.thorough) {
+    const bool is_first_crash = history.size() == 1 && last.crashed;
+    if (!is_first_crash) return;
+    const bool is_at_target =
+        converged || absl::c_binary_search(TargetsIn(*last.record), last.writes - 1);
+    if (!is_at_target) return;
   }
   if (!converged && last.writes > 0) {
     // After one of its own writes, the cluster would reach the same state as after the write that

@@ -54,6 +54,7 @@ class Planner {
   void AddWriteFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddGroupFaults(const RunRecord& reference, size_t index, const WriteTarget& target,
                       std::vector<Fault>& faults) const;
+  const Object* ChildWrittenBy(const RunRecord& reference, size_t index) const;
   void AddWatchFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddRestartFaults(const History& history, std::vector<Fault>& faults) const;

@@ -145,7 +145,7 @@ Fault FaultOf(const schedule::Run& run, const std::vector<std::string>& workload
 
 std::string Describe(const schedule::CrashPoint& crash) {
   if (!crash.has_after_write()) return DescribeIdleCrash(crash.idle_after_step());
-  return Describe(Fault{}, {LabelOf(WriteTargetOf(crash.after_write()))});
+  return Describe(Fault{.write = WriteTargetOf(crash.after_write())});
 }
 
 }  // namespace try_

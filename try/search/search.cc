@@ -10,10 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
 #include "try/oracles/learn.h"
 #include "try/oracles/state.h"
+#include "try/search/injected.h"
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
 #include "try/search/targets.h"
@@ -59,7 +61,7 @@ absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
       });
   if (missing != record.writes.end()) {
     return absl::InvalidArgumentError(absl::StrCat("workload step failed: there is no ",
-                                                   snapshots.TitleOf(*missing), " to ",
+                                                   TitleOf(snapshots.SubjectOf(*missing)), " to ",
                                                    missing->verb()));
   }
   for (const protocol::Converged& point : record.converged) {
@@ -78,7 +80,7 @@ absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
     return InvariantError(
         write.violations(0),
         absl::StrCat(
-            "\n  It does not hold after \"", write.verb(), " ", snapshots.TitleOf(write),
+            "\n  It does not hold after \"", write.verb(), " ", TitleOf(snapshots.SubjectOf(write)),
             "\". If it must hold only after convergence, move it to converged-invariant."));
   }
   return absl::OkStatus();
@@ -115,17 +117,25 @@ void AddOpaqueFiles(const RunRecord& reference, const Rules& rules, SnapshotStor
                     std::set<size_t>& used, Health& health) {
   std::set<std::string> paths;
   for (const protocol::Converged& point : reference.converged) {
-    const Object* state = snapshots.Get(point.snapshot()).Find(kExternalState);
+    const Object* state = snapshots.Get(point.snapshot()).Find(ExternalState());
     if (state == nullptr) continue;
     for (const auto& [path, values] : state->symbols) {
       if (state->Text(path).starts_with("binary sha256:")) paths.insert(path);
     }
   }
   for (const std::string& path : paths) {
-    Difference difference = {.object = kExternalState, .field = path};
+    Difference difference = {.object = ExternalState(), .field = path};
     if (!rules.Apply(difference, {}, used) || difference.severity == Severity::kWarning) continue;
     health.problems.push_back(OpaqueFileProblem(path));
   }
+}
+
+// Returns whether a fault that did not fire in a converged run cannot occur at all.
+bool MayBeImpossible(const PlannedRun& run) {
+  using enum Fault::Kind;
+  const Fault::Kind kind = run.request.fault.kind;
+  const bool reads_after_restart = kind == kFailedRead && !run.before.empty();
+  return kind == kEarlyStep || kind == kMissedSteps || kind == kLostLease || reads_after_restart;
 }
 
 std::vector<config::Rule> RulesOf(const config::Campaign& campaign) {
@@ -161,7 +171,7 @@ void Search::SetHealth(Health health) {
     if (problem.kind == Problem::Kind::kUnmet) return false;
     const bool is_unready = problem.kind == Problem::Kind::kUnready;
     Difference one = {.kind = is_unready ? Difference::Kind::kUnready : Difference::Kind::kError,
-                      .object = problem.subject,
+                      .object = problem.object,
                       .found = problem.text};
     return !rules.Apply(one, {}, reference_rules_) || one.severity == Severity::kWarning;
   };
@@ -224,6 +234,7 @@ absl::Status Search::Begin() {
   RETURN_IF_ERROR(CheckHealth(health_));
   if (campaign().has_upgrade_from()) RETURN_IF_ERROR(CheckOldVersion());
   reference_ = reference;
+  targets_ = TargetsOf(*reference, snapshots_);
   labels_ = LabelsOf(*reference, snapshots_);
   return absl::OkStatus();
 }
@@ -265,8 +276,8 @@ void Search::CheckDeterminism() {
   }
 }
 
-// Queues this shard's part of the plan or of its sample, and describes it unless it is empty.
-std::string Search::Select(const Plan& plan) {
+// Queues this shard's part of the plan or of its sample.
+PlanSummary Search::Select(const Plan& plan) {
   plan_size_ = plan.first().size();
   const uint32_t seed = campaign().seed() + options_.sample_offset;
   std::vector<PlannedRun> runs =
@@ -291,18 +302,19 @@ std::string Search::Select(const Plan& plan) {
     if (const size_t count = counts[kind.kind]; count > 0)
       parts.push_back(absl::StrCat(count, " ", count == 1 ? kind.name : kind.plural));
   }
-  if (parts.empty()) return "";
-  return absl::StrCat(pending_.size(), pending_.size() == 1 ? " run" : " runs", ", about ",
-                      Approximately(pool_.EstimateMs(pending_.size())), ": ",
-                      absl::StrJoin(parts, ", "));
+  if (parts.empty()) return {};
+  return {.size = absl::StrCat(pending_.size(), pending_.size() == 1 ? " run" : " runs", ", about ",
+                               Approximately(pool_.EstimateMs(pending_.size()))),
+          .kinds = absl::StrJoin(parts, ", ")};
 }
 
-std::string Search::Preview() {
+PlanSummary Search::Preview() {
   const Planner planner(snapshots_, PlannerOptionsOf());
-  const std::string text = Select(Plan(planner, *oracle_, snapshots_, *reference_, old_version_));
+  const PlanSummary summary =
+      Select(Plan(planner, *oracle_, snapshots_, *reference_, old_version_));
   pending_.clear();
   pool_.DropQueued();
-  return text.empty() ? "no runs" : text;
+  return summary;
 }
 
 void Search::Enqueue(PlannedRun run, std::vector<uint32_t> position) {
@@ -310,12 +322,24 @@ void Search::Enqueue(PlannedRun run, std::vector<uint32_t> position) {
   pending_.push_back({std::move(run), std::move(position)});
 }
 
+// Returns whether to inject further faults into a history. In one with a new or known bug, they
+// would only find that bug again. A sample has only first faults.
+bool Search::MayExtend(const RunResult& result) const {
+  const bool is_sample = planned_.size() != plan_size_;
+  const bool has_known_bug = absl::c_any_of(result.rules, [&](size_t rule) {
+    return NamesFault(campaign().rules(static_cast<int>(rule)));
+  });
+  return !is_sample && !HasError(result.differences) && !has_known_bug;
+}
+
 void Search::Explore() {
+  STOPGAP_CHECK(has_begun(), "a search is explored before it has begun");
   CheckDeterminism();
   const Planner planner(snapshots_, PlannerOptionsOf());
   Plan plan(planner, *oracle_, snapshots_, *reference_, old_version_);
   Check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)}, {});
-  if (const std::string text = Select(plan); !text.empty()) options_.announce("plan: " + text);
+  const PlanSummary summary = Select(plan);
+  if (!pending_.empty()) options_.announce("plan: " + summary.Text());
   if (plan_size_ == 0)
     incomplete_.push_back("none of the selected faults applies to this workload");
   for (; !pending_.empty() && !was_interrupted(); pending_.pop_front(), ++done_) {
@@ -333,22 +357,17 @@ void Search::Explore() {
       nondeterminism_ = "a thread that computed for ten seconds was preempted";
     const bool is_shut_down = record.end == RunRecord::End::kTerminated;
     const bool differs = !is_shut_down && Check(*history, next.position);
-    // Further faults in a failed history would only find the same bug again.
-    const auto is_known_bug = [&](size_t rule) {
-      return !campaign().rules(static_cast<int>(rule)).match().fault().empty();
-    };
-    const bool goes_on =
-        is_shut_down || (planned_.size() == plan_size_ && !HasError(results_.back().differences) &&
-                         absl::c_none_of(results_.back().rules, is_known_bug));
-    std::vector<uint32_t> position = next.position;
-    position.push_back(0);
-    for (PlannedRun& run : goes_on ? plan.After(*history) : std::vector<PlannedRun>()) {
-      Enqueue(std::move(run), position);
-      ++position.back();
+    std::vector<PlannedRun> further;
+    if (is_shut_down || MayExtend(results_.back())) further = plan.After(*history);
+    for (uint32_t i = 0; i < further.size(); ++i) {
+      std::vector<uint32_t> position = next.position;
+      position.push_back(i);
+      Enqueue(std::move(further[i]), std::move(position));
     }
-    // No report will show this run. A plain restart from a snapshot may serve another history too.
-    if (!differs && position.back() == 0 && next.run.request.fault.kind != Fault::Kind::kNone)
-      snapshots_.DiscardLog(record);
+    // A plain restart from a snapshot may serve another history too.
+    const bool is_plain_restart = next.run.request.fault.kind == Fault::Kind::kNone;
+    const bool may_be_reported = differs || !further.empty() || is_plain_restart;
+    if (!may_be_reported) snapshots_.DiscardLog(record);
   }
   pending_.clear();
   pool_.DropQueued();
@@ -388,23 +407,20 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
       history.push_back(*segment);
       return history;
     }
-    if (kind == kEarlyStep || kind == kMissedSteps || kind == kLostLease ||
-        (kind == kFailedRead && !next.run.before.empty())) {
-      return skip(UntestedFault::Reason::kImpossible);
-    }
+    if (MayBeImpossible(next.run)) return skip(UntestedFault::Reason::kImpossible);
   }
   return skip(UntestedFault::Reason::kNeverFired);
 }
 
 RunResult Search::ResultOf(const History& history) {
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
-  const std::vector<std::string> faults = FaultTexts(history, reference, labels_, snapshots_);
-  std::vector<std::string> spellings = FaultsIn(history);  // As reports print them.
-  spellings.insert(spellings.end(), faults.begin(), faults.end());
-  Verdict verdict = oracle_->Check(history, spellings);
-  return {history, verdict.differences, verdict.rules,
-          RootsOf(history, verdict.differences, {reference}, snapshots_),
-          faults.empty() ? "" : faults.back()};
+  const InjectedFaults faults = InjectedFaultsOf(history, reference, targets_, snapshots_);
+  const Verdict verdict = oracle_->Check(history, faults);
+  return {.history = history,
+          .differences = verdict.differences,
+          .rules = verdict.rules,
+          .roots = RootsOf(history, verdict.differences, {reference}, snapshots_),
+          .faults = faults};
 }
 
 // Adds the result of a history, and returns whether it has any difference.

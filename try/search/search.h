@@ -55,6 +55,14 @@ struct UntestedFault {
   std::vector<uint32_t> position;  // As in RunResult.
 };
 
+// A shard's part of the plan, in words.
+struct PlanSummary {
+  std::string size = "no runs";  // "12 runs, about 5s".
+  std::string kinds = {};        // "3 crashes, 9 races".
+
+  std::string Text() const { return kinds.empty() ? size : size + ": " + kinds; }
+};
+
 class Search {
  public:
   explicit Search(SearchOptions options);
@@ -70,8 +78,8 @@ class Search {
   // run; Cancelled if interrupted.
   absl::Status Begin();
 
-  // Returns the plan of Explore in one line, without executing it.
-  std::string Preview();
+  // Returns the plan of Explore, without executing it.
+  PlanSummary Preview();
 
   // Injects faults, and groups the failing runs by cause.
   void Explore();
@@ -83,6 +91,10 @@ class Search {
   // to show. Returns the number of seeds, or FailedPrecondition if the controller always
   // diverges.
   absl::StatusOr<uint32_t> Replay(const schedule::Schedule& schedule);
+
+  // Returns the oracles' verdict about a history of this search. It may execute other runs, and
+  // requires a successful Begin.
+  RunResult ResultOf(const History& history);
 
   // Returns a one-line progress message.
   std::string Progress() const;
@@ -135,12 +147,12 @@ class Search {
   absl::Status CheckOldVersion();
   void CheckDeterminism();
   absl::Status CheckReference(const RunRecord* reference);
-  std::string Select(const Plan& plan);
+  PlanSummary Select(const Plan& plan);
   void Enqueue(PlannedRun run, std::vector<uint32_t> position);
   std::optional<History> RunUntilFired(const Pending& next);
   void SetHealth(Health health);
-  RunResult ResultOf(const History& history);
   bool Check(const History& history, const std::vector<uint32_t>& position);
+  bool MayExtend(const RunResult& result) const;
   void LookBeyondHorizon();
 
   SearchOptions options_;
@@ -150,6 +162,7 @@ class Search {
   std::unique_ptr<Oracle> oracle_;
   const RunRecord* attempt_ = nullptr;
   const RunRecord* reference_ = nullptr;
+  std::vector<WriteTarget> targets_;  // Of the reference run.
   std::vector<std::string> labels_;
   const RunRecord* old_version_ = nullptr;
   std::string nondeterminism_;
@@ -160,7 +173,7 @@ class Search {
   std::vector<RunResult> results_;  // By the length of the position, and then by position.
   std::vector<UntestedFault> untested_;
   std::vector<std::string> incomplete_;
-  Texts announced_;  // The roots of the bugs so far.
+  Roots announced_;  // The roots of the bugs so far.
   std::vector<Cause> causes_;
   Differences cluster_fault_effects_;
   std::optional<LateWrite> late_write_;

@@ -143,7 +143,9 @@ TEST_F(SearchTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
   ASSERT_TRUE(Begin(search).ok());
   search.Explore();
   ASSERT_EQ(search.causes().size(), 1u);
-  EXPECT_EQ(search.causes()[0].roots, Texts{"the controller no-convergence"});
+  const Root root = {.subject = {Subject::Type::kController},
+                     .check = Difference::Kind::kNoConvergence};
+  EXPECT_EQ(search.causes()[0].roots, Roots{root});
 }
 
 TEST_F(SearchTest, FindsABugThatNeedsACrashDuringRecovery) {
@@ -157,7 +159,7 @@ TEST_F(SearchTest, GivesOneFindingForEachCauseAndIdsThatSurviveAnotherSeed) {
     SearchOptions options = Options(controller);
     CampaignIn(options).set_seed(seed);
     std::vector<std::string> all;
-    for (const Cause& cause : Explore(options).causes()) all.push_back(IdOf(cause.roots));
+    for (const Cause& cause : Explore(options).causes()) all.push_back(IdOf(*cause.roots.begin()));
     return all;
   };
   EXPECT_EQ(ids("two-leaks", 1).size(), 1u);
@@ -173,23 +175,43 @@ TEST_F(SearchTest, ARuleForAKnownBugHidesNoOtherOne) {
   config::Rule& rule = *CampaignIn(options).add_rules();
   rule.set_action("ignore");
   rule.mutable_match()->add_check("missing");
-  rule.mutable_match()->add_fault(search.results()[search.causes().at(0).results[0]].trigger);
-  EXPECT_THAT(rule.match().fault(0), HasSubstr("[status.phase=Copying]"));
+  const RunResult& known = search.results()[search.causes().at(0).results[0]];
+  *rule.mutable_match()->add_fault() = MatchFor(known.faults.at(0));
+  EXPECT_EQ(rule.match().fault(0).sets(), "status.phase=Copying");
   EXPECT_THAT(Explore(options).causes(), IsEmpty());
   CampaignIn(options).mutable_processes(0)->set_command(0, "phases-worse");
   EXPECT_EQ(Explore(options).causes().size(), 1u);
 }
 
-TEST_F(SearchTest, ARuleMatchesAFaultAsTheReportPrintsIt) {
-  SearchOptions options = Options("phases");
-  CampaignIn(options).add_faults("crash");
-  const Search& search = Explore(options);
+TEST_F(SearchTest, RewordingAFaultChangesNoIdAndNoEffectOfARule) {
+  SearchOptions options = Options("random-name", 2);
   config::Rule& rule = *CampaignIn(options).add_rules();
   rule.set_action("ignore");
-  rule.mutable_match()->add_check("missing");
-  for (const size_t result : search.causes().at(0).results)
-    rule.mutable_match()->add_fault(FaultsIn(search.results()[result].history).at(0));
-  EXPECT_THAT(Explore(options).causes(), IsEmpty());
+  rule.mutable_match()->add_check("state");
+  rule.mutable_match()->add_check("effects");
+  config::FaultMatch& lost = *rule.mutable_match()->add_fault();
+  lost.add_kind("lost-response");
+  lost.set_verb("create");
+  lost.set_object("Job default/a-*");
+  Search& search = Explore(options);
+  size_t accepted = 0;
+  for (const RunResult& result : search.results()) {
+    History reworded = result.history;
+    for (Segment& segment : reworded) {
+      segment.fault_text = segment.crash_text = "other words";
+      Fault& fault = segment.request.fault;
+      if (fault.kind == Fault::Kind::kEarlyStep || fault.kind == Fault::Kind::kMissedSteps)
+        fault.target = "other steps";
+    }
+    const RunResult again = search.ResultOf(reworded);
+    EXPECT_EQ(again.faults, result.faults);
+    EXPECT_EQ(again.rules, result.rules);
+    EXPECT_EQ(again.roots, result.roots);
+    accepted += result.rules.size();
+  }
+  EXPECT_EQ(accepted, 1u);
+  // Users record ids, so no change of any text may change this one.
+  EXPECT_EQ(IdOf(*search.causes().at(0).roots.begin()), "job-c244f5d3");
 }
 
 TEST_F(SearchTest, RulesAcceptProblemsOfTheReferenceRun) {

@@ -77,28 +77,28 @@ const std::string& StateBefore(const Segment& segment, size_t index) {
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots) {
   if (write.by() == WriteRecord::EXTERNAL)
     return {.by = write.by(), .verb = write.verb(), .step = write.step()};
-  // The title is "KIND NAMESPACE/NAME", with wildcards for the generated parts.
-  const std::string title = snapshots.TitleOf(write);
-  const size_t start = title.find(' ') + 1;
+  const Subject object = snapshots.SubjectOf(write);
   return {.by = write.by(),
           .verb = write.verb(),
           .group = write.group(),
           .kind = write.kind(),
-          .name_space =
-              write.namespace_().empty() ? "" : title.substr(start, title.find('/', start) - start),
-          .name = snapshots.NameOf(write),
+          .name_space = write.namespace_().empty() ? "" : object.name_space,
+          .name = object.name,
           .subresource = write.subresource(),
           .step = write.step()};
 }
 
+WriteTarget TargetAt(const RunRecord& record, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = record.writes.at(index);
+  WriteTarget target = TargetOf(write, snapshots);
+  if (write.changed()) target.occurrence = 1 + CountMatches(target, {record.writes.data(), index});
+  return target;
+}
+
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots) {
   std::vector<WriteTarget> targets;
-  for (const WriteRecord& write : record.writes) {
-    WriteTarget& target = targets.emplace_back(TargetOf(write, snapshots));
-    if (write.changed()) {
-      target.occurrence = 1 + CountMatches(target, {record.writes.data(), targets.size() - 1});
-    }
-  }
+  for (size_t i = 0; i < record.writes.size(); ++i)
+    targets.push_back(TargetAt(record, i, snapshots));
   return targets;
 }
 
@@ -126,15 +126,16 @@ std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record
 
 std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots) {
   const RunRecord& record = *run.record;
-  const std::vector<std::string> labels = LabelsOf(record, snapshots);
+  const std::vector<WriteTarget> targets = TargetsOf(record, snapshots);
   const std::set<std::string> observed = ObservedKinds(record);
   std::vector<Segment> crashes;
   Segment crash = run;
   crash.crashed = true;
   crash.writes = crash.converged = 0;
   while (crash.writes < run.writes || crash.converged < run.converged) {
-    if (crash.converged < run.converged &&
-        record.converged[crash.converged].writes() <= crash.writes) {
+    const bool converges_next = crash.converged < run.converged &&
+                                record.converged[crash.converged].writes() <= crash.writes;
+    if (converges_next) {
       const protocol::Converged& point = record.converged[crash.converged++];
       crash.snapshot = point.snapshot();
       crash.crash_text = DescribeIdleCrash(point.step());
@@ -144,7 +145,7 @@ std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots) {
                           !observed.contains(KindOf(write));
       if (hidden || !IsCrashPoint(write, snapshots)) continue;
       crash.snapshot = write.snapshot();
-      crash.crash_text = Describe(Fault{}, {labels[crash.writes - 1]});
+      crash.crash_text = Describe(Fault{.write = targets[crash.writes - 1]});
     }
     crashes.push_back(crash);
   }

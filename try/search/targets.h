@@ -33,8 +33,9 @@ const std::string& StateBefore(const Segment& segment, size_t index);
 // Returns the target of a write, without its occurrence.
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots);
 
-// Returns the target of each write, as protocol::WriteTarget defines it. The occurrence is 0 for a
-// write that changed nothing.
+// These return the target of one or each write, as protocol::WriteTarget defines it. The occurrence
+// is 0 for a write that changed nothing.
+WriteTarget TargetAt(const RunRecord& record, size_t index, SnapshotStore& snapshots);
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots);
 
 // Returns the label of each write's target, such as "create Job default/a-*". Labels are unique

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
+#include "absl/types/span.h"
 #include "try/search/targets.h"
 
 namespace try_ {
@@ -51,86 +51,120 @@ Event EventOf(const HistoryStep& step) {
 
 // Summarizes consecutive writes by a writer other than the controller. Lists the first few
 // creations, deletions and user writes, and counts the rest.
-class Others {
- public:
-  void Add(const WriteRecord& write, const std::string& label) {
-    const bool notable =
-        write.by() == WriteRecord::USER || write.verb() == "create" || write.verb() == "delete";
-    if (notable && write.subresource().empty() && listed_.size() < kListedMax) {
-      listed_.push_back(label);
-    } else {
-      ++more_;
-    }
+std::string SummaryOfWrites(absl::Span<const WriteTarget> writes) {
+  constexpr size_t kListedMax = 4;
+  std::vector<std::string> listed;
+  for (const WriteTarget& write : writes) {
+    const bool is_notable =
+        write.by == WriteRecord::USER || write.verb == "create" || write.verb == "delete";
+    if (is_notable && write.subresource.empty() && listed.size() < kListedMax)
+      listed.push_back(LabelWithoutWriter(write));
   }
-  std::string Text() const {
-    const std::string more =
-        more_ == 0 ? "" : absl::StrCat(more_, more_ == 1 ? " more write" : " more writes");
-    if (listed_.empty()) return more_ == 1 ? "1 write" : absl::StrCat(more_, " writes");
-    return absl::StrCat(absl::StrJoin(listed_, ", "), more.empty() ? "" : ", ", more);
+  if (const size_t more = writes.size() - listed.size(); more > 0) {
+    listed.push_back(
+        absl::StrCat(more, listed.empty() ? "" : " more", more == 1 ? " write" : " writes"));
+  }
+  return absl::StrJoin(listed, ", ");
+}
+
+// Appends the steps of one run, up to its crash point.
+class RunSteps {
+ public:
+  RunSteps(size_t index, std::vector<HistoryStep>& steps) : index_(index), steps_(steps) {}
+
+  void AddStart(const std::string& snapshot) {
+    const bool is_first = index_ == 0;
+    Add({is_first ? Type::kStart : Type::kRestart}, "controller", is_first ? "starts" : "restarts",
+        snapshot, /*log_lines=*/0);
+  }
+
+  void AddConvergence(const protocol::Converged& point) {
+    Add({.type = Type::kConvergence, .step = point.step()}, "cluster",
+        point.step() == 0 ? "converges" : absl::StrCat("converges after step ", point.step()),
+        point.snapshot(), point.log_lines());
+  }
+
+  void AddOwnWrite(const WriteRecord& write, const WriteTarget& target) {
+    const std::string response = ResponseTo(write);
+    Add({.type = Type::kWrites, .writes = WithoutOccurrence({target}), .response = response},
+        WhoOf(write), LabelWithoutWriter(target), write.snapshot(), write.log_lines());
+    steps_.back().is_own_write = true;
+    steps_.back().response = response;
+  }
+
+  // Extends the last step if it has writes of the same writer.
+  void AddOtherWrite(const WriteRecord& write, const WriteTarget& target) {
+    const bool extends_last =
+        !others_.empty() && others_.back().by == write.by() && !write.snapshot().empty();
+    std::vector<WriteTarget> writes;
+    if (extends_last) {
+      writes = std::move(others_);
+      steps_.pop_back();
+    }
+    writes.push_back(target);
+    HistoryStep::Key key = {Type::kWrites};
+    if (write.by() != WriteRecord::CLUSTER) key.writes = WithoutOccurrence(writes);
+    Add(key, WhoOf(write), SummaryOfWrites(writes), write.snapshot(), write.log_lines());
+    others_ = std::move(writes);
+  }
+
+  void AddEnd(const RunRecord& record) {
+    if (record.end != RunRecord::End::kConverged) {
+      const bool times_out = record.end == RunRecord::End::kTimeout;
+      Add({Type::kEnd}, "controller", times_out ? "does not converge" : "exits", record.snapshot,
+          /*log_lines=*/0);
+    }
+    steps_.back().log_lines = std::numeric_limits<size_t>::max();
   }
 
  private:
-  static constexpr size_t kListedMax = 4;
-  std::vector<std::string> listed_;
-  size_t more_ = 0;
+  using Type = HistoryStep::Key::Type;
+
+  static std::vector<WriteTarget> WithoutOccurrence(std::vector<WriteTarget> writes) {
+    for (WriteTarget& write : writes) write.occurrence = 0;
+    return writes;
+  }
+
+  void Add(const HistoryStep::Key& key, const std::string& actor, const std::string& label,
+           const std::string& snapshot, size_t log_lines) {
+    others_.clear();
+    steps_.push_back({.key = key,
+                      .segment = index_,
+                      .actor = actor,
+                      .label = label,
+                      .snapshot = snapshot.empty() ? steps_.back().snapshot : snapshot,
+                      .log_lines = log_lines});
+  }
+
+  const size_t index_;
+  std::vector<HistoryStep>& steps_;
+  std::vector<WriteTarget> others_;  // The last step's writes, unless they are the controller's.
 };
 
-// Appends one run up to its crash point.
 void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
             std::vector<HistoryStep>& steps) {
   const Segment& segment = history[index];
   const RunRecord& record = *segment.record;
-  const std::vector<std::string> labels = LabelsOf(record, snapshots);
-  const auto add = [&](const std::string& actor, const std::string& label,
-                       const std::string& snapshot, size_t log_lines) {
-    steps.push_back({.segment = index,
-                     .actor = actor,
-                     .label = label,
-                     .snapshot = snapshot.empty() ? steps.back().snapshot : snapshot,
-                     .log_lines = log_lines});
-  };
-  add("controller", index == 0 ? "starts" : "restarts", segment.request.snapshot, 0);
-  size_t faulted = steps.size() - 1, points = 0;
-  Others others;
-  bool is_hit = false, others_go_on = false;
-  for (size_t at = 0; at <= segment.writes; ++at) {
-    for (; points < segment.converged && record.converged[points].writes() <= at; ++points) {
-      const protocol::Converged& point = record.converged[points];
-      add("cluster",
-          point.step() == 0 ? "converges" : absl::StrCat("converges after step ", point.step()),
-          point.snapshot(), point.log_lines());
-      others_go_on = false;
-    }
+  const std::vector<WriteTarget> targets = TargetsOf(record, snapshots);
+  RunSteps run(index, steps);
+  run.AddStart(segment.request.snapshot);
+  const size_t start = steps.size() - 1;
+  std::optional<size_t> faulted;  // The step of the first write with a fault.
+  for (size_t at = 0, points = 0; at <= segment.writes; ++at) {
+    for (; points < segment.converged && record.converged[points].writes() <= at; ++points)
+      run.AddConvergence(record.converged[points]);
     if (at == segment.writes || record.writes[at].periodic()) continue;
     const WriteRecord& write = record.writes[at];
-    std::string label = labels[at];
-    for (const char* prefix : {"the user: ", "the cluster: "}) {
-      label = std::string(absl::StripPrefix(label, prefix));
+    if (write.by() == WriteRecord::CONTROLLER) {
+      run.AddOwnWrite(write, targets[at]);
+    } else {
+      run.AddOtherWrite(write, targets[at]);
     }
-    const bool own = write.by() == WriteRecord::CONTROLLER;
-    if (!own) {
-      if (others_go_on && steps.back().actor == WhoOf(write) && !write.snapshot().empty()) {
-        steps.pop_back();
-      } else {
-        others = {};
-      }
-      others.Add(write, label);
-      label = others.Text();
-    }
-    others_go_on = !own;
-    add(WhoOf(write), label, write.snapshot(), write.log_lines());
-    steps.back().is_own_write = own;
-    if (own) steps.back().response = ResponseTo(write);
-    if (write.faulted() && !std::exchange(is_hit, true)) faulted = steps.size() - 1;
+    if (write.faulted() && !faulted) faulted = steps.size() - 1;
   }
-  if (!segment.crashed) {
-    using enum RunRecord::End;
-    if (record.end != kConverged) {
-      add("controller", record.end == kTimeout ? "does not converge" : "exits", record.snapshot, 0);
-    }
-    steps.back().log_lines = std::numeric_limits<size_t>::max();
-  }
-  if (!segment.fault_text.empty()) steps[faulted].faults.push_back(segment.fault_text);
+  if (!segment.crashed) run.AddEnd(record);
+  if (!segment.fault_text.empty())
+    steps[faulted.value_or(start)].faults.push_back(segment.fault_text);
   if (!segment.crash_text.empty()) steps.back().faults.push_back(segment.crash_text);
 }
 
@@ -159,7 +193,7 @@ engine::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
   TimelineStep& last = *timeline.mutable_steps(timeline.steps_size() - 1);
   for (const Difference& difference : result.differences) {
     engine::PropertyViolation* violation = last.add_violations();
-    violation->set_text(absl::StrCat(difference.object, " ", Describe(difference)));
+    violation->set_text(absl::StrCat(TitleOf(difference.object), " ", Describe(difference)));
     violation->set_event(-1);
   }
   return timeline;

@@ -15,6 +15,18 @@ namespace try_ {
 // A start of the controller, one of its writes, consecutive writes of another actor, a convergence
 // point, or the end of a run that did not converge. Periodic writes are not steps.
 struct HistoryStep {
+  // Equal for the steps of two histories that correspond. Occurrences are counted from each start
+  // of the controller, and the built-in controllers' writes are grouped by timing, so it omits
+  // both.
+  struct Key {
+    enum class Type : uint8_t { kStart, kRestart, kWrites, kConvergence, kEnd };
+    Type type;
+    int32_t step = 0;  // Of kConvergence.
+    std::vector<WriteTarget> writes = {};
+    std::string response = {};
+    friend bool operator==(const Key&, const Key&) = default;
+  };
+  Key key;
   size_t segment = 0;  // Index into the history.
   std::string actor;   // "controller", "person", "cluster" or "external".
   std::string label;

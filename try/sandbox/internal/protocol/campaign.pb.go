@@ -1262,6 +1262,8 @@ type Match struct {
 	// The checks that found it, or the oracle `state`, `effects` or `progress` for all of its checks.
 	Check []string `protobuf:"bytes,1,rep,name=check" json:"check,omitempty"`
 	// Kinds, or patterns for objects and commands as reports print them: `Job shop/backup-*`.
+	//
+	// `external`, `command`, `call`, `controller`, `workload` and `cluster` count as kinds.
 	Object []string `protobuf:"bytes,2,rep,name=object" json:"object,omitempty"`
 	// The same for the object's owner. A Deployment counts as the owner of its Pods.
 	Owner []string `protobuf:"bytes,3,rep,name=owner" json:"owner,omitempty"`
@@ -1269,8 +1271,8 @@ type Match struct {
 	Field []string `protobuf:"bytes,4,rep,name=field" json:"field,omitempty"`
 	// Patterns for the value that was found, or for the text of an error.
 	Value []string `protobuf:"bytes,5,rep,name=value" json:"value,omitempty"`
-	// Names as in `faults`, `upgrade`, or patterns for a fault and its write as a finding has them.
-	Fault []string `protobuf:"bytes,6,rep,name=fault" json:"fault,omitempty"`
+	// Faults of the run, such as `{kind: [crash], verb: create, object: Job}`.
+	Fault []*FaultMatch `protobuf:"bytes,6,rep,name=fault" json:"fault,omitempty"`
 	// Circumstances that the oracles have established.
 	When []string `protobuf:"bytes,7,rep,name=when" json:"when,omitempty"`
 	// CEL expressions for the converged state, as in `expect`. None may hold in the reference run.
@@ -1344,7 +1346,7 @@ func (x *Match) GetValue() []string {
 	return nil
 }
 
-func (x *Match) GetFault() []string {
+func (x *Match) GetFault() []*FaultMatch {
 	if x != nil {
 		return x.Fault
 	}
@@ -1361,6 +1363,144 @@ func (x *Match) GetWhen() []string {
 func (x *Match) GetState() []string {
 	if x != nil {
 		return x.State
+	}
+	return nil
+}
+
+// A fault matches if it fits each given key. In patterns, `*` stands for any text.
+type FaultMatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Names as in `faults`, or `upgrade`. A shutdown also counts as a crash.
+	Kind []string `protobuf:"bytes,1,rep,name=kind" json:"kind,omitempty"`
+	// For a crash or an upgrade that follows no write: before the first one, or at convergence.
+	At *string `protobuf:"bytes,2,opt,name=at" json:"at,omitempty"`
+	// The verb of the fault's write, such as `create`, `exec` or `POST`.
+	//
+	// For a crash, a shutdown or an upgrade, that is the last write that no built-in controller made.
+	Verb *string `protobuf:"bytes,3,opt,name=verb" json:"verb,omitempty"`
+	// Who made that write. With `verb`, the default is `controller`.
+	By *string `protobuf:"bytes,4,opt,name=by" json:"by,omitempty"`
+	// A kind or a pattern for the written object. For a fault of reads or watches, their kind.
+	Object *string `protobuf:"bytes,5,opt,name=object" json:"object,omitempty"`
+	// A pattern for the write's subresource, or the path of a call. With `verb`, the default is none.
+	Subresource *string `protobuf:"bytes,6,opt,name=subresource" json:"subresource,omitempty"`
+	// A pattern for the first word that a write to a status sets: `status.phase=Copying`.
+	Sets *string `protobuf:"bytes,7,opt,name=sets" json:"sets,omitempty"`
+	// The number of workload steps that precede the fault.
+	Step *uint32 `protobuf:"varint,8,opt,name=step" json:"step,omitempty"`
+	// Which of the writes with the same verb, object and step it is.
+	Occurrence *uint32 `protobuf:"varint,9,opt,name=occurrence" json:"occurrence,omitempty"`
+	// The HTTP status of a rejected write.
+	Code *uint32 `protobuf:"varint,10,opt,name=code" json:"code,omitempty"`
+	// The next fault of the same run.
+	Then          *FaultMatch `protobuf:"bytes,11,opt,name=then" json:"then,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FaultMatch) Reset() {
+	*x = FaultMatch{}
+	mi := &file_try_config_campaign_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FaultMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FaultMatch) ProtoMessage() {}
+
+func (x *FaultMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_try_config_campaign_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FaultMatch.ProtoReflect.Descriptor instead.
+func (*FaultMatch) Descriptor() ([]byte, []int) {
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *FaultMatch) GetKind() []string {
+	if x != nil {
+		return x.Kind
+	}
+	return nil
+}
+
+func (x *FaultMatch) GetAt() string {
+	if x != nil && x.At != nil {
+		return *x.At
+	}
+	return ""
+}
+
+func (x *FaultMatch) GetVerb() string {
+	if x != nil && x.Verb != nil {
+		return *x.Verb
+	}
+	return ""
+}
+
+func (x *FaultMatch) GetBy() string {
+	if x != nil && x.By != nil {
+		return *x.By
+	}
+	return ""
+}
+
+func (x *FaultMatch) GetObject() string {
+	if x != nil && x.Object != nil {
+		return *x.Object
+	}
+	return ""
+}
+
+func (x *FaultMatch) GetSubresource() string {
+	if x != nil && x.Subresource != nil {
+		return *x.Subresource
+	}
+	return ""
+}
+
+func (x *FaultMatch) GetSets() string {
+	if x != nil && x.Sets != nil {
+		return *x.Sets
+	}
+	return ""
+}
+
+func (x *FaultMatch) GetStep() uint32 {
+	if x != nil && x.Step != nil {
+		return *x.Step
+	}
+	return 0
+}
+
+func (x *FaultMatch) GetOccurrence() uint32 {
+	if x != nil && x.Occurrence != nil {
+		return *x.Occurrence
+	}
+	return 0
+}
+
+func (x *FaultMatch) GetCode() uint32 {
+	if x != nil && x.Code != nil {
+		return *x.Code
+	}
+	return 0
+}
+
+func (x *FaultMatch) GetThen() *FaultMatch {
+	if x != nil {
+		return x.Then
 	}
 	return nil
 }
@@ -1505,7 +1645,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x122\n" +
 	"\x06action\x18\x02 \x01(\tB\x1a\x82\xb5\x18\x16\x18\x01R\x06ignoreR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xa1\x05\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xba\x05\n" +
 	"\x05Match\x12\x94\x02\n" +
 	"\x05check\x18\x01 \x03(\tB\xfd\x01\x82\xb5\x18\xf8\x01R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\bprogressR\n" +
 	"crash-loopR\x0eno-convergenceR\ablockedR\adeposedR\brejectedR\x04lateR\x0ekeeps-changingR\x0estops-changingR\tinvariantR\aunreadyR\x05errorR\x05check\x12)\n" +
@@ -1513,12 +1653,32 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x05owner\x18\x03 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x05owner\x12 \n" +
 	"\x05field\x18\x04 \x03(\tB\n" +
 	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
-	"\x05value\x18\x05 \x03(\tR\x05value\x12\x14\n" +
-	"\x05fault\x18\x06 \x03(\tR\x05fault\x12\xc8\x01\n" +
+	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
+	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xc8\x01\n" +
 	"\x04when\x18\a \x03(\tB\xb3\x01\x82\xb5\x18\xae\x01R\x06variesR\n" +
 	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
 	"unfinishedR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\x04when\x12\x14\n" +
-	"\x05state\x18\b \x03(\tR\x05state:O\n" +
+	"\x05state\x18\b \x03(\tR\x05state\"\xac\x05\n" +
+	"\n" +
+	"FaultMatch\x12\xaa\x02\n" +
+	"\x04kind\x18\x01 \x03(\tB\x95\x02\x82\xb5\x18\x90\x02\x18\x01R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
+	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +
+	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x0esecond-processR\fbusy-clusterR\aupgradeR\x04kind\x12!\n" +
+	"\x02at\x18\x02 \x01(\tB\x11\x82\xb5\x18\rR\x05startR\x04idleR\x02at\x12\x12\n" +
+	"\x04verb\x18\x03 \x01(\tR\x04verb\x120\n" +
+	"\x02by\x18\x04 \x01(\tB \x82\xb5\x18\x1cR\n" +
+	"controllerR\x04userR\bexternalR\x02by\x12)\n" +
+	"\x06object\x18\x05 \x01(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12 \n" +
+	"\vsubresource\x18\x06 \x01(\tR\vsubresource\x12\x12\n" +
+	"\x04sets\x18\a \x01(\tR\x04sets\x12$\n" +
+	"\x04step\x18\b \x01(\rB\x10\x82\xb5\x18\fZ\x010b\a1000000R\x04step\x120\n" +
+	"\n" +
+	"occurrence\x18\t \x01(\rB\x10\x82\xb5\x18\fZ\x011b\a1000000R\n" +
+	"occurrence\x12\"\n" +
+	"\x04code\x18\n" +
+	" \x01(\rB\x0e\x82\xb5\x18\n" +
+	"Z\x03400b\x03599R\x04code\x12+\n" +
+	"\x04then\x18\v \x01(\v2\x17.try_.config.FaultMatchR\x04then:O\n" +
 	"\asetting\x12\x1d.google.protobuf.FieldOptions\x18І\x03 \x01(\v2\x14.try_.config.SettingR\asettingB'Z%stopgap.dev/sandbox/internal/protocol"
 
 var (
@@ -1533,7 +1693,7 @@ func file_try_config_campaign_proto_rawDescGZIP() []byte {
 	return file_try_config_campaign_proto_rawDescData
 }
 
-var file_try_config_campaign_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_try_config_campaign_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_try_config_campaign_proto_goTypes = []any{
 	(*Setting)(nil),                   // 0: try_.config.Setting
 	(*Campaign)(nil),                  // 1: try_.config.Campaign
@@ -1545,7 +1705,8 @@ var file_try_config_campaign_proto_goTypes = []any{
 	(*Patch)(nil),                     // 7: try_.config.Patch
 	(*Rule)(nil),                      // 8: try_.config.Rule
 	(*Match)(nil),                     // 9: try_.config.Match
-	(*descriptorpb.FieldOptions)(nil), // 10: google.protobuf.FieldOptions
+	(*FaultMatch)(nil),                // 10: try_.config.FaultMatch
+	(*descriptorpb.FieldOptions)(nil), // 11: google.protobuf.FieldOptions
 }
 var file_try_config_campaign_proto_depIdxs = []int32{
 	2,  // 0: try_.config.Campaign.processes:type_name -> try_.config.Process
@@ -1557,13 +1718,15 @@ var file_try_config_campaign_proto_depIdxs = []int32{
 	4,  // 6: try_.config.Install.manifests:type_name -> try_.config.Paths
 	7,  // 7: try_.config.Step.patch:type_name -> try_.config.Patch
 	9,  // 8: try_.config.Rule.match:type_name -> try_.config.Match
-	10, // 9: try_.config.setting:extendee -> google.protobuf.FieldOptions
-	0,  // 10: try_.config.setting:type_name -> try_.config.Setting
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	10, // [10:11] is the sub-list for extension type_name
-	9,  // [9:10] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	10, // 9: try_.config.Match.fault:type_name -> try_.config.FaultMatch
+	10, // 10: try_.config.FaultMatch.then:type_name -> try_.config.FaultMatch
+	11, // 11: try_.config.setting:extendee -> google.protobuf.FieldOptions
+	0,  // 12: try_.config.setting:type_name -> try_.config.Setting
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	12, // [12:13] is the sub-list for extension type_name
+	11, // [11:12] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_try_config_campaign_proto_init() }
@@ -1593,7 +1756,7 @@ func file_try_config_campaign_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_config_campaign_proto_rawDesc), len(file_try_config_campaign_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 1,
 			NumServices:   0,
 		},

@@ -1,0 +1,55 @@
+// The facts about a fault of a history that rules can match (config::FaultMatch).
+
+#ifndef TRY_ORACLES_INJECTED_FAULT_H_
+#define TRY_ORACLES_INJECTED_FAULT_H_
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "try/config/campaign.pb.h"
+#include "try/oracles/subject.h"
+#include "try/sandbox/fault.h"
+
+namespace try_ {
+
+struct InjectedFault {
+  // Where in its run the fault occurs.
+  enum class Point : uint8_t {
+    kUnspecific,  // Such as a race or a delayed watch.
+    kWrite,
+    kStart,  // A crash before the first write.
+    kIdle,   // A crash at a convergence point.
+  };
+  Fault::Kind kind = Fault::Kind::kNone;  // kNone is a crash.
+  bool is_upgrade = false;                // The crash is that of the old version.
+  Point point = Point::kUnspecific;
+  // The written object, or the kind whose reads or watches are affected.
+  std::optional<Subject> object = {};
+  int64_t step = 0;   // The workload steps that precede it.
+  uint32_t code = 0;  // As in Fault.
+
+  // These are set only at Point::kWrite. All but `sets` are as in WriteTarget.
+  protocol::WriteRecord::Writer by = protocol::WriteRecord::CONTROLLER;
+  std::string verb = {};
+  std::string subresource = {};
+  uint32_t occurrence = 0;
+  std::string sets = {};  // The first word that it sets in a status: "status.phase=Copying".
+
+  friend auto operator<=>(const InjectedFault&, const InjectedFault&) = default;
+};
+using InjectedFaults = std::vector<InjectedFault>;  // Of one history, in order.
+
+// Returns whether one of `faults` fits `match`, and those right after it fit its `then`.
+bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults);
+
+// Returns the match with which a known bug is accepted. It omits the step, which changes with the
+// workload, and the occurrence, which can depend on a race. All rejections of a write count as one,
+// and a shutdown counts as a crash.
+config::FaultMatch MatchFor(const InjectedFault& fault);
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_INJECTED_FAULT_H_

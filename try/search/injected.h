@@ -1,0 +1,20 @@
+// Lists the faults of a history as facts, for rules.
+
+#ifndef TRY_SEARCH_INJECTED_H_
+#define TRY_SEARCH_INJECTED_H_
+
+#include <vector>
+
+#include "try/oracles/injected_fault.h"
+#include "try/oracles/snapshot.h"
+
+namespace try_ {
+
+// Returns the faults and crashes of `history`. `targets` are the TargetsOf the whole run
+// `reference`.
+InjectedFaults InjectedFaultsOf(const History& history, const Segment& reference,
+                                const std::vector<WriteTarget>& targets, SnapshotStore& snapshots);
+
+}  // namespace try_
+
+#endif  // TRY_SEARCH_INJECTED_H_

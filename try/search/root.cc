@@ -1,0 +1,262 @@
+#include "try/search/root.h"
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "base/sha256.h"
+#include "try/oracles/state.h"
+#include "try/search/targets.h"
+
+namespace try_ {
+namespace {
+
+using enum Difference::Kind;
+
+// Returns a text that changes whenever an object of the family is created or deleted, or the
+// command runs.
+std::string IncarnationsIn(const Snapshot& snapshot, const Subject& family) {
+  std::string text;
+  for (const auto& [subject, object] : snapshot.objects) {
+    if (object->family == family) absl::StrAppend(&text, object->uid, object->is_deleting);
+  }
+  for (const Subject& command : snapshot.commands) {
+    if (command == family) text += ".";
+  }
+  return text;
+}
+
+// Returns the part of a snapshot that a difference is about, to be compared with other results.
+std::string Probe(const Snapshot& snapshot, const Difference& one) {
+  const Object* object = snapshot.Find(one.object);
+  const bool is_about_value = one.kind == kField || one.kind == Difference::Kind::kOrder;
+  const bool is_about_existence =
+      one.kind == kMissing || one.kind == kExtra || one.kind == kTerminating;
+  const bool is_about_template = one.kind == kRolled || one.field == "spec.template";
+  if (is_about_value || is_about_existence || is_about_template) {
+    if (object == nullptr) return "";
+    if (is_about_value) return ValueAt(*object, one.field);
+    if (is_about_existence) return object->is_deleting ? "deleting" : "exists";
+    return absl::StrCat(object->pod_template.lo);
+  }
+  if (one.field.empty()) return IncarnationsIn(snapshot, one.object);
+  return absl::StrJoin(snapshot.SymbolsAt(one.object, one.field), " ");
+}
+
+// The snapshots of a history up to the end of a step.
+struct Course {
+  std::vector<const Snapshot*> states;
+  const WriteRecord* faulted = nullptr;  // The last write with a fault or a crash.
+  size_t begin = 0;                      // The index of the state before the step.
+  std::vector<size_t> own = {};          // Those after the controller's writes.
+  std::set<size_t> reactions = {};  // Those after the controller's first change since each fault.
+};
+
+Course CourseOf(const History& history, int64_t step, SnapshotStore& snapshots) {
+  Course course = {.states = {&snapshots.Get(history[0].request.snapshot)}};
+  for (const Segment& segment : history) {
+    const bool crashes_at_write = segment.crashed && !EndsConverged(segment);
+    bool awaits_reaction = &segment != &history[0];
+    for (size_t i = 0; i < segment.writes; ++i) {
+      const WriteRecord& write = segment.record->writes[i];
+      const bool by_user = write.by() == WriteRecord::USER;
+      const bool is_beyond_step = write.step() > step || (by_user && write.step() == step);
+      if (is_beyond_step) break;
+      if (by_user) course.begin = course.states.size() - 1;
+      if (write.faulted()) awaits_reaction = true;
+      const bool precedes_crash = crashes_at_write && i + 1 == segment.writes;
+      if (write.faulted() || precedes_crash) course.faulted = &write;
+      if (!IsSignificant(write)) continue;
+      const size_t index = course.states.size();
+      course.states.push_back(&snapshots.Get(write.snapshot()));
+      if (write.by() != WriteRecord::CONTROLLER) continue;
+      course.own.push_back(index);
+      if (awaits_reaction && !write.faulted()) {
+        course.reactions.insert(index);
+        awaits_reaction = false;
+      }
+    }
+  }
+  return course;
+}
+
+// Where a difference arises. The smallest is the most likely cause of the others.
+struct Departure {
+  enum Rank : uint8_t {
+    kEvent,        // A violation, or an effect that occurs too often.
+    kProcess,      // A failure of the controller itself.
+    kWrong,        // A write that the reference run lacks.
+    kMissed,       // A write of the reference run that the history lacks.
+    kWrongStatus,  // A status usually reflects other differences.
+    kMissedStatus,
+    kTiming,
+  };
+  Rank rank;
+  size_t index = 0;  // Of that write's state.
+
+  bool is_omitted() const { return rank == kMissed || rank == kMissedStatus; }
+  friend auto operator<=>(const Departure&, const Departure&) = default;
+};
+
+bool IsAboutTiming(const Difference& one) {
+  return one.kind == kBlocked || one.kind == kKeepsChanging || one.kind == kStopsChanging ||
+         one.kind == kLate;
+}
+
+// Returns whether an effect of the reference run is too rare.
+bool IsDeficit(const Difference& one) { return one.kind == kKept || one.kind == kOmitted; }
+
+// Returns whether the controller itself has changed the right value to the wrong one in this step.
+bool IsUndone(const Difference& one, const Course& failing, const Course& reference) {
+  if (IsDeficit(one) || IsInStatus(one)) return false;
+  const std::string wrong = Probe(*failing.states.back(), one);
+  const std::string right = Probe(*reference.states.back(), one);
+  return absl::c_any_of(failing.own, [&](size_t i) {
+    return i > failing.begin && Probe(*failing.states[i - 1], one) == right &&
+           Probe(*failing.states[i], one) == wrong;
+  });
+}
+
+// Returns the index of the reference run's state after the write that the history lacks, if any.
+std::optional<size_t> MissedWrite(const Difference& one, const Course& failing,
+                                  const Course& reference) {
+  const bool can_be_outdated = OracleOf(one) == OracleKind::kState && one.kind != kCopy;
+  if (!IsDeficit(one) && !can_be_outdated) return std::nullopt;
+  if (IsUndone(one, failing, reference)) return std::nullopt;
+  const std::string wrong = Probe(*failing.states.back(), one);
+  const std::string right = Probe(*reference.states.back(), one);
+  for (size_t i = reference.states.size(); i-- > reference.begin;) {
+    // Fresh values differ between runs, so the write that a deficit lacks is the last one.
+    const std::string usual = Probe(*reference.states[i], one);
+    const bool precedes_write = IsDeficit(one) ? usual != right : usual == wrong;
+    if (precedes_write) return i + 1;
+  }
+  return std::nullopt;
+}
+
+Departure DepartureOf(const Difference& one, const Course& failing, const Course& reference) {
+  if (IsAboutTiming(one)) return {Departure::kTiming};
+  if (OracleOf(one) == OracleKind::kProgress) return {Departure::kProcess};
+  if (OracleOf(one) == OracleKind::kInvariant) return {Departure::kEvent};
+  if (const std::optional<size_t> index = MissedWrite(one, failing, reference))
+    return {IsInStatus(one) ? Departure::kMissedStatus : Departure::kMissed, *index};
+  const std::string value = Probe(*failing.states.back(), one);
+  size_t index = failing.states.size() - 1;  // Of the state since which it has that value.
+  while (index > 0 && Probe(*failing.states[index - 1], one) == value) --index;
+  if (IsDeficit(one)) return {Departure::kMissed, index};
+  if (OracleOf(one) == OracleKind::kEffects) return {Departure::kEvent};
+  // A controller may decide on a state at once, and act on it. A number or a message only reports.
+  const bool is_word =
+      absl::c_all_of(value, [](char c) { return absl::ascii_isalpha(c) || c == '"'; });
+  const bool is_decision = is_word && failing.reactions.contains(index);
+  return {IsInStatus(one) && !is_decision ? Departure::kWrongStatus : Departure::kWrong, index};
+}
+
+using Departures = std::multimap<Departure, const Difference*>;
+
+// Returns those of the differences that have the severity and the step of the first.
+Departures DeparturesOf(const Differences& differences, const Course& failing,
+                        const Course& reference) {
+  const Difference& first = differences.at(0);
+  Departures departures;
+  for (const Difference& one : differences) {
+    if (one.severity != first.severity || one.step != first.step) break;
+    // A text that differs no longer shows its fresh values, so their loss says nothing more.
+    const Difference in_text = {.kind = kField, .object = one.object, .field = one.field};
+    if (one.kind == kReplaced && FindAlike(differences, in_text) != nullptr) continue;
+    departures.emplace(DepartureOf(one, failing, reference), &one);
+  }
+  if (departures.empty()) departures.emplace(DepartureOf(first, failing, reference), &first);
+  return departures;
+}
+
+// Returns the value of Root::subject.
+Subject GeneralSubjectOf(const Difference& one) {
+  Subject subject = FamilyOf(one.stem.value_or(one.object));
+  if (subject.type == Subject::Type::kCommand) return {.type = subject.type, .name = subject.name};
+  if (IsInStatus(one)) return {.type = subject.type, .kind = subject.kind};
+  if (!one.owner) return subject;
+  return ObjectNamed(subject.kind, WithWord(subject.name_space, one.owner->name, "*"),
+                     WithWord(subject.name, one.owner->name, "*"));
+}
+
+Root RootAt(const Departure& departure, const Difference& one) {
+  const std::string path = GenericPath(one.field);
+  Root root = {.subject = GeneralSubjectOf(one), .path = path.substr(0, path.find("[]"))};
+  // An outdated value may have been kept or written again.
+  const bool is_content = one.kind == kField && !IsInStatus(one);
+  if (departure.is_omitted() && !is_content) root.type = Root::Type::kOmitted;
+  const bool omits_deletion = departure.is_omitted() && one.kind == kExtra;
+  if (omits_deletion || OracleOf(one) == OracleKind::kProgress) root.check = one.kind;
+  const bool writes_wrong_status = one.kind == kField && IsInStatus(one) && !departure.is_omitted();
+  if (writes_wrong_status) root.value = one.found;
+  return root;
+}
+
+// Adds the roots that connect the histories with a fault at a write like `faulted`.
+void AddLinks(const Difference& one, const WriteRecord& faulted, SnapshotStore& snapshots,
+              Roots& roots) {
+  // Different faults at one write may damage one object in different ways.
+  roots.insert({.type = Root::Type::kDamagedAtWrite,
+                .subject = GeneralSubjectOf(one),
+                .path = IsInStatus(one) ? one.field : "",
+                .write = GroupOf(faulted)});
+  // One call in the source may write several objects of a kind, and never repeat a failed write.
+  const bool is_missing_or_extra = one.kind == kMissing || one.kind == kExtra;
+  if (is_missing_or_extra && snapshots.SubjectOf(faulted) == FamilyOf(one.object)) {
+    roots.insert({.type = Root::Type::kNeverRepeated,
+                  .check = one.kind,
+                  .write = absl::StrCat(faulted.verb(), " ", KindOf(faulted))});
+  }
+}
+
+}  // namespace
+
+Roots RootsOf(const History& history, const Differences& differences, const History& reference,
+              SnapshotStore& snapshots) {
+  if (differences.empty()) return {};
+  const int64_t step = differences[0].step;
+  const Course failing = CourseOf(history, step, snapshots);
+  const Course usual = CourseOf(reference, step, snapshots);
+  const Departures departures = DeparturesOf(differences, failing, usual);
+  const auto& [earliest, lead] = *departures.begin();
+  const auto later = departures.upper_bound(earliest);
+  Roots roots;
+  for (auto at = departures.begin(); at != later; ++at) {
+    const Difference& one = *at->second;
+    if (one.object != lead->object) continue;
+    roots.insert(RootAt(earliest, one));
+    const bool is_in_state = one.stem.has_value();
+    if (failing.faulted != nullptr && is_in_state)
+      AddLinks(one, *failing.faulted, snapshots, roots);
+  }
+  // A controller that abandons a series of like writes omits the rest, wherever the fault is. The
+  // second omission connects such a run with the one whose fault comes a write later.
+  if (later != departures.end()) {
+    const auto& [second, one] = *later;
+    const bool continues_omission =
+        earliest.is_omitted() && second.rank == Departure::kMissed && one->kind == lead->kind;
+    if (continues_omission) roots.insert(RootAt(second, *one));
+  }
+  STOPGAP_CHECK(!roots.empty(), "a difference has no root");
+  return roots;
+}
+
+std::string IdOf(const Root& root) {
+  constexpr size_t kDigits = 8;
+  const auto& [type, subject, path, check, value, write] = root;
+  const std::string kind = KindNameOf(subject);
+  std::string encoded = absl::StrCat(static_cast<int>(type));
+  for (const std::string& member : {kind, subject.name_space, subject.name, subject.receiver, path,
+                                    std::string(check ? CheckOf(*check).name : ""), value, write})
+    absl::StrAppend(&encoded, " ", member.size(), ":", member);
+  return absl::StrCat(absl::AsciiStrToLower(kind), "-",
+                      base::Sha256Hex(encoded).substr(0, kDigits));
+}
+
+}  // namespace try_

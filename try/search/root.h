@@ -1,0 +1,50 @@
+// Traces the differences of a history to the write at which it departs from the reference run.
+// See: docs/internals/try-oracles.md#findings
+
+#ifndef TRY_SEARCH_ROOT_H_
+#define TRY_SEARCH_ROOT_H_
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "try/oracles/difference.h"
+#include "try/oracles/snapshot.h"
+
+namespace try_ {
+
+// Histories with a common root have one cause. No member depends on the seed.
+struct Root {
+  // A finding takes its id from a root of the first type that it has.
+  enum class Type : uint8_t {
+    kWrong,    // The first wrong write or event is about `subject`.
+    kOmitted,  // The first write that the history lacks is.
+    // These only connect histories, each of which also has one of the types above.
+    kDamagedAtWrite,  // A fault at `write` damages `subject`.
+    kNeverRepeated,   // A failed `write` leaves its own object missing or extra.
+  };
+  Type type = Type::kWrong;
+  // Equal for all resources of one kind, and for their corresponding children. A command is the
+  // same in any Pod.
+  Subject subject = {};
+  std::string path = {};                       // Of a field.
+  std::optional<Difference::Kind> check = {};  // Set if the other members do not imply the problem.
+  std::string value = {};                      // The wrong value in a status.
+  std::string write = {};                      // Equal for alike writes; see GroupOf.
+  friend auto operator<=>(const Root&, const Root&) = default;
+};
+using Roots = std::set<Root>;
+
+// Returns at least one root, unless there is no difference. `differences` are those of a Verdict,
+// and `reference` is the reference run as a history.
+Roots RootsOf(const History& history, const Differences& differences, const History& reference,
+              SnapshotStore& snapshots);
+
+// Returns a name such as "job-1f0c2a9b": the subject's kind and a digest of all members.
+std::string IdOf(const Root& root);
+
+}  // namespace try_
+
+#endif  // TRY_SEARCH_ROOT_H_
