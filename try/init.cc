@@ -205,22 +205,29 @@ Attempt BestAttempt(const Survey& survey, const InitOptions& options) {
   return best;
 }
 
-// Returns the project file and whether it works. If the controller does not even start, the bundle
+struct ProjectFile {
+  std::string text;
+  bool works = false;
+};
+
+// If the controller does not even start, the bundle
 // may be left over from scaffolding, so it tries others. The first is the default.
-std::pair<std::string, bool> BestFile(Survey survey, const std::string& scratch,
-                                      const InitOptions& options) {
+ProjectFile BestFile(Survey survey, const std::string& scratch, const InitOptions& options) {
   std::string first;
   for (size_t tried = 1;; ++tried) {
     const Attempt best = BestAttempt(survey, options);
     const std::string text = HeadText(survey) + WorkloadsText(survey, best);
     if (first.empty()) first = text;
-    if (!best.is_final)
-      return {best.problem.empty() || best.changes > 0 ? text : first, best.problem.empty()};
+    if (!best.is_final) {
+      const bool works = best.problem.empty();
+      return {.text = works || best.changes > 0 ? text : first, .works = works};
+    }
     if (tried == kBundlesMax) break;
-    if (survey = config::SurveyRepository(scratch, tried); survey.tool.empty()) break;
+    survey = config::SurveyRepository(scratch, /*skipped=*/tried);
+    if (survey.tool.empty()) break;
     base::Warn("trying the bundle " + survey.source);
   }
-  return {first, false};
+  return {.text = first, .works = false};
 }
 
 }  // namespace

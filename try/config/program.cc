@@ -2,11 +2,11 @@
 
 #include <glob.h>
 
+#include <compare>
 #include <filesystem>
 #include <map>
 #include <regex>
 #include <set>
-#include <tuple>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -220,57 +220,88 @@ std::string ProgramName(const Words& command) {
   return command.empty() ? "" : Path(command[0]).filename();
 }
 
-// Prefers an image whose program the container's command or image names, then one near the root.
+// A Dockerfile from which a container may be built. The lowest is the likeliest.
+struct ImageCandidate {
+  bool has_unknown_program;
+  bool has_other_program;  // Than the one that the container's command or image names.
+  size_t path_length;
+  std::string path;
+  friend auto operator<=>(const ImageCandidate&, const ImageCandidate&) = default;
+};
+
 Image FindImage(const Repository& files, const Yaml& container, Words& doubts) {
   const std::string name = ProgramName(TextsAt(container, {"command"}));
-  std::set<std::tuple<bool, bool, size_t, std::string>> candidates;
+  std::set<ImageCandidate> candidates;
   for (const auto& [path, text] : files) {
     if (!IsDockerfile(path) || IsTestPath(path) || IsSamplePath(path)) continue;
     const std::string own = ProgramName(StartOf(ImageOf(path, text), {}));
     const bool is_named =
         name.empty() ? absl::StrContains(TextAt(container, {"image"}), own) : own == name;
-    candidates.emplace(own.empty(), !is_named, path.size(), path);
+    candidates.insert({.has_unknown_program = own.empty(),
+                       .has_other_program = !is_named,
+                       .path_length = path.size(),
+                       .path = path});
   }
   if (candidates.empty()) return {};
-  const auto& [is_unknown, is_other, size, path] = *candidates.begin();
-  if (candidates.size() > 1 && (is_unknown || is_other)) {
-    doubts.push_back(absl::StrCat("the container may be built from ", path, ", or from ",
-                                  std::get<3>(*std::next(candidates.begin()))));
+  const ImageCandidate& best = *candidates.begin();
+  if (candidates.size() > 1 && (best.has_unknown_program || best.has_other_program)) {
+    doubts.push_back(absl::StrCat("the container may be built from ", best.path, ", or from ",
+                                  std::next(candidates.begin())->path));
   }
-  return ImageOf(path, files.at(path));
+  return ImageOf(best.path, files.at(best.path));
+}
+
+// A main package from which a container's program may be built. The lowest is the likeliest.
+struct PackageCandidate {
+  enum class Evidence : uint8_t { kBuiltWithName, kHasName, kBuiltInImage, kConventional, kOther };
+  Evidence evidence;
+  size_t distance;  // 0 if the image builds it, or else the length of `directory`.
+  std::string directory;
+
+  bool is_guess() const {
+    return evidence == Evidence::kConventional || evidence == Evidence::kOther;
+  }
+  friend auto operator<=>(const PackageCandidate&, const PackageCandidate&) = default;
+};
+
+// Returns the evidence for a main package that is known only by its directory.
+PackageCandidate::Evidence EvidenceOfDirectory(const std::string& directory,
+                                               const std::string& name) {
+  using enum PackageCandidate::Evidence;
+  if (Path(directory).filename() == name) return kHasName;
+  const bool is_conventional = directory == "." || directory == "cmd" ||
+                               Mentions(directory, {"manager", "operator", "controller"});
+  return is_conventional ? kConventional : kOther;
 }
 
 // Returns the directory of the main package, or "".
 std::string FindGoPackage(const Repository& files, const Image& image, const std::string& name,
                           Words& doubts) {
-  enum Evidence : uint8_t { kBuiltWithName, kHasName, kBuiltInImage, kConventional, kOther };
-  std::set<std::tuple<Evidence, size_t, std::string>> candidates;
+  using enum PackageCandidate::Evidence;
+  std::set<PackageCandidate> candidates;
   for (const auto& [path, text] : files) {
     if (IsTestPath(path) || IsSamplePath(path) || IsYamlFile(path)) continue;
     if (!path.ends_with("main.go")) {
       const GoBuilds builds =
           IsDockerfile(path) ? ImageOf(path, text).builds : GoBuildsIn(text, {});
       for (const auto& [directory, output] : builds) {
-        if (output == name || path == image.dockerfile)
-          candidates.emplace(output == name ? kBuiltWithName : kBuiltInImage,
-                             path == image.dockerfile ? 0 : directory.size(), directory);
+        const bool is_in_image = path == image.dockerfile;
+        if (output != name && !is_in_image) continue;
+        candidates.insert({.evidence = output == name ? kBuiltWithName : kBuiltInImage,
+                           .distance = is_in_image ? 0 : directory.size(),
+                           .directory = directory});
       }
     } else if (absl::StrContains("\n" + text, "\npackage main") &&
                !absl::StrContains(text, "func main() {}")) {
       const std::string directory = DirectoryOf(path);
-      const bool is_conventional = directory == "." || directory == "cmd" ||
-                                   Mentions(directory, {"manager", "operator", "controller"});
-      candidates.emplace(Path(directory).filename() == name ? kHasName
-                         : is_conventional                  ? kConventional
-                                                            : kOther,
-                         directory.size(), directory);
+      candidates.insert({EvidenceOfDirectory(directory, name), directory.size(), directory});
     }
   }
   if (candidates.empty()) return "";
-  const auto& [evidence, size, directory] = *candidates.begin();
-  if (evidence >= kConventional && candidates.size() > 1)
+  const PackageCandidate& best = *candidates.begin();
+  if (best.is_guess() && candidates.size() > 1)
     doubts.push_back("no Dockerfile or Makefile shows which Go package the container runs");
-  return directory;
+  return best.directory;
 }
 
 }  // namespace
@@ -281,8 +312,9 @@ Program FindProgram(const Repository& files, const Yaml& container) {
   Words command = StartOf(image, container);
   // Without an entry point, the first argument is the program.
   const Words arguments = TextsAt(container, {"args"});
-  if (command.empty() && !image.dockerfile.empty() && !arguments.empty() &&
-      !arguments[0].starts_with('-')) {
+  const bool lacks_entry_point = command.empty() && !image.dockerfile.empty();
+  const bool starts_with_word = !arguments.empty() && !arguments[0].starts_with('-');
+  if (lacks_entry_point && starts_with_word) {
     command = {arguments[0]};
     program.process.mutable_args()->mutable_words()->Assign(arguments.begin() + 1, arguments.end());
     program.doubts.push_back(absl::StrCat(
@@ -303,9 +335,8 @@ Program FindProgram(const Repository& files, const Yaml& container) {
     program.doubts.push_back(
         "this is the image's command; its program and libraries must be installed here");
     const auto provides = [&](const Copy& copy) { return command[0].starts_with(copy.target); };
-    if (command[0].starts_with('/') && !Exists(command[0]) &&
-        absl::c_none_of(image.copies, provides))
-      command[0] = name;  // It may be on PATH.
+    const bool is_absent = !Exists(command[0]) && absl::c_none_of(image.copies, provides);
+    if (command[0].starts_with('/') && is_absent) command[0] = name;  // It may be on PATH.
   }
   if (!binary.empty()) {
     // One word keeps the rest of the container's own command.

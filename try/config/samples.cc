@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <compare>
 #include <map>
 #include <set>
 #include <tuple>
@@ -53,12 +54,12 @@ std::string SchemaProblem(const Yaml& value, const Yaml& schema, const std::stri
 const Yaml* SchemaOf(const Yaml& object, const std::vector<Yaml>& crds) {
   for (const Yaml& crd : crds) {
     for (const Yaml& version : At(crd, {"spec", "versions"})) {
-      if (At(crd, {"spec", "names", "kind"}) == At(object, {"kind"}) &&
-          At(version, {"served"}) == true &&
-          TextAt(object, {"apiVersion"}) ==
-              absl::StrCat(TextAt(crd, {"spec", "group"}), "/", TextAt(version, {"name"}))) {
+      const std::string api_version =
+          absl::StrCat(TextAt(crd, {"spec", "group"}), "/", TextAt(version, {"name"}));
+      const bool is_its_type = At(crd, {"spec", "names", "kind"}) == At(object, {"kind"}) &&
+                               TextAt(object, {"apiVersion"}) == api_version;
+      if (is_its_type && At(version, {"served"}) == true)
         return &At(version, {"schema", "openAPIV3Schema"});
-      }
     }
   }
   return nullptr;
@@ -122,22 +123,33 @@ bool Satisfies(const Yaml& object, const Reference& reference) {
          (reference.kind.ends_with(kind) || reference.kind.ends_with(kind + "s"));
 }
 
-// Returns the file nearest to `from` that has the object, or "". The right namespace comes first,
-// and then a sample's own files.
+// A file with an object that a sample refers to. The lowest is the best.
+struct FileCandidate {
+  bool is_in_other_namespace;
+  bool is_new;       // The sample does not use it yet.
+  int64_t distance;  // The negated length of what its directory shares with the sample's.
+  size_t objects;
+  std::string path;
+  friend auto operator<=>(const FileCandidate&, const FileCandidate&) = default;
+};
+
+// Returns the best file for `from` that has the object, or "".
 std::string FileWith(const Reference& reference, const Sample& from, const ObjectsByFile& usable) {
-  std::set<std::tuple<bool, bool, int64_t, size_t, std::string>> candidates;
+  std::set<FileCandidate> candidates;
   for (const auto& [path, objects] : usable) {
     const auto found =
         absl::c_find_if(objects, [&](const Yaml& one) { return Satisfies(one, reference); });
     if (found == objects.end()) continue;
     const std::string name_space = TextAt(*found, {"metadata", "namespace"});
     const std::string directory = DirectoryOf(path), own = DirectoryOf(from.file);
-    candidates.emplace(!name_space.empty() && name_space != reference.name_space,
-                       path != from.file && !absl::c_linear_search(from.needs, path),
-                       directory.begin() - absl::c_mismatch(directory, own).first, objects.size(),
-                       path);
+    candidates.insert(
+        {.is_in_other_namespace = !name_space.empty() && name_space != reference.name_space,
+         .is_new = path != from.file && !absl::c_linear_search(from.needs, path),
+         .distance = directory.begin() - absl::c_mismatch(directory, own).first,
+         .objects = objects.size(),
+         .path = path});
   }
-  return candidates.empty() ? "" : std::get<4>(*candidates.begin());
+  return candidates.empty() ? "" : candidates.begin()->path;
 }
 
 // Fills `needs` and `missing`.

@@ -1,10 +1,11 @@
 #include "try/config/survey.h"
 
 #include <algorithm>
+#include <compare>
+#include <cstdint>
 #include <filesystem>
 #include <map>
 #include <set>
-#include <tuple>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
@@ -22,24 +23,53 @@ bool HasKind(const std::string& text, const char* kind) {
   return absl::StrContains("\n" + text, absl::StrCat("\nkind: ", kind));
 }
 
-// Returns (rank, length, tool, source) for each possible bundle.
-auto BundleCandidates(const Repository& files) {
-  std::set<std::tuple<int, size_t, std::string, std::string>> candidates;
+// A possible bundle. The lowest is the likeliest.
+struct BundleCandidate {
+  enum class Rank : uint8_t {
+    kKubebuilderDefault,
+    kOperatorChart,
+    kOtherChart,
+    kWholeKustomization,
+    kFileWithCrds,
+    kOtherKustomization,
+    kFileWithBindings,
+    kDirectory,
+  };
+  Rank rank;
+  size_t source_length;
+  std::string tool, source;
+  friend auto operator<=>(const BundleCandidate&, const BundleCandidate&) = default;
+};
+
+BundleCandidate::Rank RankOfKustomization(const std::string& directory) {
+  using enum BundleCandidate::Rank;
+  if (directory == "config/default") return kKubebuilderDefault;
+  const bool is_whole = Mentions(directory, {"default", "install", "cluster"});
+  return is_whole ? kWholeKustomization : kOtherKustomization;
+}
+
+std::set<BundleCandidate> BundleCandidates(const Repository& files) {
+  using enum BundleCandidate::Rank;
+  std::set<BundleCandidate> candidates;
+  const auto add = [&](BundleCandidate::Rank rank, const char* tool, const std::string& source) {
+    candidates.insert({rank, source.size(), tool, source});
+  };
   for (const auto& [path, text] : files) {
     const std::string name = std::filesystem::path(path).filename(), directory = DirectoryOf(path);
     if (IsSamplePath(path) || IsTestPath(path) || !IsYamlFile(path)) continue;
-    const auto add = [&](int rank, const char* tool, const std::string& source) {
-      candidates.emplace(rank, source.size(), tool, source);
-    };
     if (name.starts_with("kustomization.")) {
-      const bool is_whole = Mentions(directory, {"default", "install", "cluster"});
-      add(directory == "config/default" ? 0 : is_whole ? 3 : 5, "kustomize", directory);
+      add(RankOfKustomization(directory), "kustomize", directory);
     } else if (name == "Chart.yaml") {
-      add(Mentions(directory, {"operator", "controller"}) ? 1 : 2, "helm", directory);
+      const bool is_operator = Mentions(directory, {"operator", "controller"});
+      add(is_operator ? kOperatorChart : kOtherChart, "helm", directory);
     } else if (HasKind(text, "Deployment") && !absl::StrContains(path, "templates/")) {
-      const bool is_whole = HasKind(text, "ClusterRoleBinding") || HasKind(text, "RoleBinding");
-      if (is_whole) add(HasKind(text, "CustomResourceDefinition") ? 4 : 6, "manifests", path);
-      if (!is_whole && directory != ".") add(7, "manifests", directory);
+      const bool has_bindings = HasKind(text, "ClusterRoleBinding") || HasKind(text, "RoleBinding");
+      const bool has_crds = HasKind(text, "CustomResourceDefinition");
+      if (has_bindings) {
+        add(has_crds ? kFileWithCrds : kFileWithBindings, "manifests", path);
+      } else if (directory != ".") {
+        add(kDirectory, "manifests", directory);
+      }
     }
   }
   return candidates;
@@ -59,7 +89,11 @@ absl::StatusOr<std::vector<Yaml>> RenderCandidate(const std::string& tool,
   }
   File file;
   Install& install = *file.campaign.mutable_install();
-  tool == "helm" ? install.set_helm(source) : install.set_kustomize(source);
+  if (tool == "helm") {
+    install.set_helm(source);
+  } else {
+    install.set_kustomize(source);
+  }
   const absl::StatusOr<Bundle> bundle = RenderBundle(file, scratch);
   if (bundle.ok()) return ObjectsIn(base::ReadFile(bundle->paths[0]).value_or(""));
   const absl::string_view message = bundle.status().message();
@@ -90,11 +124,10 @@ std::string RequiredNamespace(const Yaml& deployment, const std::vector<Yaml>& o
   }
   for (const Yaml& container : At(pod, {"containers"})) {
     for (const Yaml& variable : At(container, {"env"})) {
-      if (TextAt(variable, {"name"}) == "WATCH_NAMESPACE" &&
-          (TextAt(variable, {"valueFrom", "fieldRef", "fieldPath"}) == "metadata.namespace" ||
-           TextAt(variable, {"value"}) == own)) {
-        return own;
-      }
+      const bool is_own =
+          TextAt(variable, {"valueFrom", "fieldRef", "fieldPath"}) == "metadata.namespace" ||
+          TextAt(variable, {"value"}) == own;
+      if (TextAt(variable, {"name"}) == "WATCH_NAMESPACE" && is_own) return own;
     }
   }
   return OfKind(objects, "ClusterRoleBinding").empty() ? own : "";
@@ -141,9 +174,16 @@ bool ServesApiServer(const Yaml& pod, const std::vector<Yaml>& objects) {
 }
 
 // Lower is likelier to be the controller.
-std::pair<bool, bool> RankOfDeployment(const Yaml& deployment, const std::vector<Yaml>& objects) {
+struct DeploymentRank {
+  bool cannot_reconcile;
+  bool serves_api_server;
+  friend auto operator<=>(const DeploymentRank&, const DeploymentRank&) = default;
+};
+
+DeploymentRank RankOfDeployment(const Yaml& deployment, const std::vector<Yaml>& objects) {
   const Yaml& pod = At(deployment, {"spec", "template"});
-  return {!MayReconcile(pod, objects), ServesApiServer(pod, objects)};
+  return {.cannot_reconcile = !MayReconcile(pod, objects),
+          .serves_api_server = ServesApiServer(pod, objects)};
 }
 
 // Follows the sandbox's choice; see Process.container.
@@ -171,9 +211,9 @@ std::vector<Yaml> FindBundle(const Repository& files, const std::string& scratch
     }
     std::vector<Yaml> deployments = OfKind(*objects, "Deployment");
     if (deployments.empty()) deployments = OfKind(*objects, "StatefulSet");
-    if (deployments.empty() ||
-        (OfKind(*objects, "ClusterRoleBinding").empty() && OfKind(*objects, "RoleBinding").empty()))
-      continue;
+    const bool has_bindings =
+        !OfKind(*objects, "ClusterRoleBinding").empty() || !OfKind(*objects, "RoleBinding").empty();
+    if (deployments.empty() || !has_bindings) continue;
     if (skipped-- > 0) continue;
     absl::c_stable_sort(deployments, [&](const Yaml& a, const Yaml& b) {
       return RankOfDeployment(a, *objects) < RankOfDeployment(b, *objects);

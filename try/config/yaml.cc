@@ -105,11 +105,11 @@ std::string YamlScalar(const std::string& text) {
   const auto is_plain = [](char c) {
     return absl::ascii_isalnum(c) || absl::string_view(" -_./*=()\"").find(c) != std::string::npos;
   };
-  if (!text.empty() && absl::ascii_isalpha(text[0]) && text.back() != ' ' &&
-      absl::c_all_of(text, is_plain) && PlainScalar(text).is_string() &&
-      absl::AsciiStrToLower(text) != "null") {
-    return text;
-  }
+  const bool has_plain_form = !text.empty() && absl::ascii_isalpha(text[0]) && text.back() != ' ' &&
+                              absl::c_all_of(text, is_plain);
+  const bool reads_as_string =
+      PlainScalar(text).is_string() && absl::AsciiStrToLower(text) != "null";
+  if (has_plain_form && reads_as_string) return text;
   if (absl::c_any_of(text, absl::ascii_iscntrl)) return CompactJson(text);
   return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "''"}}), "'");
 }

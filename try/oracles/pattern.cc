@@ -47,7 +47,7 @@ void AddParts(std::vector<absl::Span<const std::string>> parts, Tokens& literals
 }
 
 // Aligns the texts on the words that all of them have.
-std::pair<int64_t, Tokens> LiteralsOf(const std::vector<Tokens>& texts) {
+Pattern PatternOf(const std::vector<Tokens>& texts) {
   std::vector<absl::Span<const std::string>> rests(texts.begin(), texts.end());
   Tokens literals = {""};
   for (const std::string& word : texts[0]) {
@@ -61,7 +61,7 @@ std::pair<int64_t, Tokens> LiteralsOf(const std::vector<Tokens>& texts) {
     AddParts(parts, literals);
   }
   AddParts(rests, literals);
-  return {-std::ssize(absl::StrJoin(literals, "")), literals};
+  return {.length = absl::StrJoin(literals, "").size(), .literals = literals};
 }
 
 // Returns the texts between `literals`, or none if `text` does not match.
@@ -100,11 +100,11 @@ bool Patterns::Learn(const std::vector<Texts>& samples, Source source) {
   for (const Tokens& text : own[0]) {
     std::vector<Tokens> alike = {text};
     for (size_t i = 1; i < own.size(); ++i) {
-      std::map<int64_t, const Tokens*> by_length;
-      for (const Tokens& other : own[i]) by_length[LiteralsOf({text, other}).first] = &other;
-      alike.push_back(*by_length.begin()->second);
+      std::map<size_t, const Tokens*> by_length;
+      for (const Tokens& other : own[i]) by_length[PatternOf({text, other}).length] = &other;
+      alike.push_back(*by_length.rbegin()->second);
     }
-    learned.literals.insert(LiteralsOf(alike));
+    learned.patterns.insert(PatternOf(alike));
   }
   return true;
 }
@@ -115,7 +115,7 @@ std::string Patterns::Apply(std::string text, Symbol symbol) const {
   };
   for (const auto& [source, learned] : by_source_) {
     if (learned.constants.contains(text)) continue;
-    for (const auto& [length, literals] : learned.literals) {
+    for (const auto& [length, literals] : learned.patterns) {
       const Tokens gaps = GapsIn(text, literals);
       if (gaps.empty() || (source == Source::kVersions && !absl::c_all_of(gaps, has_digit)))
         continue;

@@ -7,7 +7,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -18,6 +17,16 @@ namespace try_ {
 enum class Source : uint8_t { kEntropy, kClock, kVersions, kPeriodic };
 
 using Texts = std::set<std::string>;
+
+// The text around the varying parts. The most specific pattern is the lowest.
+struct Pattern {
+  size_t length = 0;  // Of all literals.
+  std::vector<std::string> literals;
+
+  bool operator<(const Pattern& other) const {
+    return length != other.length ? length > other.length : literals < other.literals;
+  }
+};
 
 // The patterns for the texts at one place, such as a field or the names of a kind.
 class Patterns {
@@ -35,8 +44,7 @@ class Patterns {
 
  private:
   struct Learned {
-    // The text around the varying parts, with the negative of its length.
-    std::set<std::pair<int64_t, std::vector<std::string>>> literals;
+    std::set<Pattern> patterns;
     Texts constants;  // Exempt, because several runs have them.
   };
   std::map<Source, Learned> by_source_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 
 namespace try_ {
 namespace {
@@ -23,10 +24,10 @@ std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::st
                                        int64_t horizon_ms, Runner& runner,
                                        SnapshotStore& snapshots) {
   const int64_t wait_ms = std::min(kLookAheadHorizons * horizon_ms, kLookAheadMsMax);
-  if (reference.converged.empty() || !reference.converged[0].periodic().empty() ||
-      wait_ms <= FirstConvergenceMs(reference)) {
-    return std::nullopt;
-  }
+  STOPGAP_CHECK(reference.end == RunRecord::End::kConverged, "the reference run has not converged");
+  const bool becomes_idle =
+      !reference.converged.empty() && reference.converged[0].periodic().empty();
+  if (!becomes_idle || wait_ms <= FirstConvergenceMs(reference)) return std::nullopt;
   const RunRecord* run = runner.Run({.snapshot = start,
                                      .fault = {.seconds = static_cast<uint32_t>(wait_ms / 1000)},
                                      .avoids_shortcuts = true});

@@ -401,8 +401,8 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
     const absl::StatusOr<Segment> segment = Execute(request, pool_);
     if (!segment.ok()) return std::nullopt;
     // A run that failed before its fault is no evidence that the fault is impossible.
-    if (kind == kNone || segment->record->fault_fired ||
-        segment->record->end != RunRecord::End::kConverged) {
+    const bool has_failed = segment->record->end != RunRecord::End::kConverged;
+    if (kind == kNone || segment->record->fault_fired || has_failed) {
       History history = next.run.before;
       history.push_back(*segment);
       return history;
@@ -439,9 +439,9 @@ void Search::LookBeyondHorizon() {
   late_write_ = FindLateWrite(*reference_, opened_.snapshot(),
                               config::Milliseconds(campaign().horizon()), pool_, snapshots_);
   const std::vector<config::Step> steps = config::ChangesOf(campaign());
-  if (late_write_ && !steps.empty() &&
-      config::Milliseconds(steps[0].advance()) >= late_write_->delay_ms)
-    late_write_.reset();
+  if (!late_write_ || steps.empty()) return;
+  const bool workload_awaits_it = config::Milliseconds(steps[0].advance()) >= late_write_->delay_ms;
+  if (workload_awaits_it) late_write_.reset();
 }
 
 absl::Status Search::Repeat(const schedule::Schedule& schedule) {
