@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"fmt"
+
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"stopgap.dev/sandbox/internal/protocol"
