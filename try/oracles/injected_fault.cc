@@ -89,6 +89,7 @@ config::FaultMatch MatchFor(const InjectedFault& fault) {
   if (fault.object) match.set_object(SelectorOf(*fault.object));
   if (!fault.subresource.empty()) match.set_subresource(fault.subresource);
   if (!fault.sets.empty()) match.set_sets(fault.sets);
+  match.set_step(static_cast<uint32_t>(fault.step));
   STOPGAP_CHECK(FitsFault(match, fault), "a fault does not fit its own match");
   return match;
 }

@@ -68,12 +68,12 @@ TEST(InjectedFaultTest, ThenNamesTheVeryNextFault) {
   EXPECT_FALSE(Fits(match, {stale, idle}));
 }
 
-TEST(InjectedFaultTest, AKnownBugIsAcceptedInAnyStepAndWithAnyCode) {
+TEST(InjectedFaultTest, AKnownBugIsAcceptedInItsStepWithAnyCode) {
   config::Match match;
   *match.add_fault() = MatchFor(AtStatusWrite(Fault::Kind::kRejectedWrite));
   EXPECT_EQ(config::MatchText(match),
             "{fault: [{kind: [rejected-write], verb: update, object: Task default/a, "
-            "subresource: status, sets: status.phase=Copying}]}");
+            "subresource: status, sets: status.phase=Copying, step: 2}]}");
 }
 
 TEST(InjectedFaultTest, EveryKindThatCanBeSelectedCanBeMatched) {

@@ -1,6 +1,7 @@
 #include "try/results/acceptance.h"
 
 #include <compare>
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -17,6 +18,7 @@ using reports::ShardFinding;
 // A ShardFinding::Fault that can be compared.
 struct FaultPattern {
   std::string kind, at, verb, by, object, subresource, sets;
+  uint32_t step;
   friend auto operator<=>(const FaultPattern&, const FaultPattern&) = default;
 };
 
@@ -51,6 +53,7 @@ ShardFinding::Fault ShardFaultOf(const InjectedFault& injected) {
   fault.set_object(match.object());
   fault.set_subresource(match.subresource());
   fault.set_sets(match.sets());
+  fault.set_step(match.step());
   return fault;
 }
 
@@ -63,7 +66,8 @@ Trigger TriggerOf(const ShardFinding::Symptom& symptom) {
                        .by = fault.by(),
                        .object = fault.object(),
                        .subresource = fault.subresource(),
-                       .sets = fault.sets()});
+                       .sets = fault.sets(),
+                       .step = fault.step()});
   }
   return trigger;
 }
@@ -76,6 +80,7 @@ void SetKeys(const FaultPattern& fault, config::FaultMatch& match) {
   if (!fault.object.empty()) match.set_object(fault.object);
   if (!fault.subresource.empty()) match.set_subresource(fault.subresource);
   if (!fault.sets.empty()) match.set_sets(fault.sets);
+  match.set_step(fault.step);
 }
 
 // Omits the triggers that contain another one, since its match covers them.

@@ -101,11 +101,11 @@ TEST_F(SearchResultTest, ARuleNamesOnlyTheFaultsOfItsOwnSymptom) {
   std::vector<std::string> rules;
   for (const auto& bug : result_.causes())
     rules.insert(rules.end(), bug.matches().begin(), bug.matches().end());
-  EXPECT_THAT(rules, testing::ElementsAre(HasSubstr("sets: status.phase=Copying}]}"),
-                                          HasSubstr("sets: status.phase=Copied}]}")));
+  EXPECT_THAT(rules, testing::ElementsAre(HasSubstr("sets: status.phase=Copying, step: 0}]}"),
+                                          HasSubstr("sets: status.phase=Copied, step: 0}]}")));
 }
 
-TEST_F(SearchResultTest, AnAcceptedRuleSurvivesANewStep) {
+TEST_F(SearchResultTest, AnAcceptedRuleCoversOnlyTheStepsOfItsFaults) {
   AddStep(options_);
   Run("random-name");
   ASSERT_EQ(result_.verdict(), "failed");
@@ -115,9 +115,16 @@ TEST_F(SearchResultTest, AnAcceptedRuleSurvivesANewStep) {
       absl::StrAppend(&file, "- {match: ", match, ", action: ignore, reason: Known.}\n");
   }
   CampaignIn(options_).MergeFrom(config::ParseFile(file, "").value().campaign);
-  AddStep(options_);
   Run("random-name");
   EXPECT_EQ(result_.verdict(), "passed") << file << text_;
+  for (config::Rule& rule : *CampaignIn(options_).mutable_rules()) {
+    for (config::FaultMatch& fault : *rule.mutable_match()->mutable_fault()) {
+      ASSERT_TRUE(fault.has_step()) << file;
+      fault.set_step(fault.step() + 1);
+    }
+  }
+  Run("random-name");
+  EXPECT_EQ(result_.verdict(), "failed") << file << text_;
 }
 
 TEST_F(SearchResultTest, SummarizesTheOtherFaultsOfABug) {
