@@ -42,10 +42,13 @@ bool FitsKind(const config::FaultMatch& match, const InjectedFault& fault) {
          (is_shutdown && absl::c_linear_search(match.kind(), DefinitionOf(fault.kind).key));
 }
 
+bool NamesWrite(const config::FaultMatch& match) {
+  return match.has_verb() || match.has_by() || match.has_subresource() || match.has_sets() ||
+         match.has_occurrence();
+}
+
 bool FitsWrite(const config::FaultMatch& match, const InjectedFault& fault) {
-  const bool names_write = match.has_verb() || match.has_by() || match.has_subresource() ||
-                           match.has_sets() || match.has_occurrence();
-  if (!names_write) return true;
+  if (!NamesWrite(match)) return true;
   if (fault.point != InjectedFault::Point::kWrite) return false;
   if (match.has_verb() && match.verb() != fault.verb) return false;
   // A verb alone means the controller's write to the object itself.
@@ -78,6 +81,14 @@ bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults) {
     if (FitsFirstFaults(match, absl::MakeSpan(faults).subspan(first))) return true;
   }
   return false;
+}
+
+std::optional<std::string> ContradictionIn(const config::FaultMatch& match) {
+  if (match.has_at() && NamesWrite(match)) return "a fault with `at` has no write";
+  const bool may_be_rejection =
+      absl::c_linear_search(match.kind(), DefinitionOf(Fault::Kind::kRejectedWrite).key);
+  if (match.has_code() && !may_be_rejection) return "only a rejected-write has a `code`";
+  return match.has_then() ? ContradictionIn(match.then()) : std::nullopt;
 }
 
 config::FaultMatch MatchFor(const InjectedFault& fault) {

@@ -45,6 +45,9 @@ using InjectedFaults = std::vector<InjectedFault>;  // Of one history, in order.
 // Returns whether one of `faults` fits `match`, and those right after it fit its `then`.
 bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults);
 
+// Returns the reason why no fault can fit `match`, if its keys exclude each other.
+std::optional<std::string> ContradictionIn(const config::FaultMatch& match);
+
 // Returns the match with which a known bug is accepted. It has the step, because the same write in
 // another step may come from other code. It omits the occurrence, which can depend on a race. All
 // rejections of a write count as one, and a shutdown counts as a crash.

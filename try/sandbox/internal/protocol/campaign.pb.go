@@ -1271,7 +1271,7 @@ type Match struct {
 	Field []string `protobuf:"bytes,4,rep,name=field" json:"field,omitempty"`
 	// Patterns for the value that was found, or for the text of an error.
 	Value []string `protobuf:"bytes,5,rep,name=value" json:"value,omitempty"`
-	// Faults of the run, such as `{kind: [crash], verb: create, object: Job}`.
+	// Faults of the run, such as `[{kind: [crash], verb: create, object: Job}]`.
 	Fault []*FaultMatch `protobuf:"bytes,6,rep,name=fault" json:"fault,omitempty"`
 	// Circumstances that the oracles have established.
 	When []string `protobuf:"bytes,7,rep,name=when" json:"when,omitempty"`
