@@ -153,7 +153,8 @@ func reviewDecision(body []byte) []byte {
 	return fmt.Append(nil, "allowed: ", review.Status.Allowed)
 }
 
-// withoutListMeta returns the type and the items of a list in JSON or protobuf, and any other body as it is.
+// withoutListMeta returns the type and the items of a list in JSON or protobuf. For any other encoding it
+// returns nil, since the revision cannot be told from the items.
 func withoutListMeta(body []byte) []byte {
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(body, &fields) == nil {
@@ -166,7 +167,7 @@ func withoutListMeta(body []byte) []byte {
 	var envelope runtime.Unknown
 	encoded, isProtobuf := bytes.CutPrefix(body, []byte(magic))
 	if !isProtobuf || envelope.Unmarshal(encoded) != nil {
-		return body
+		return nil
 	}
 	field, _, length := protowire.ConsumeField(envelope.Raw)
 	if length < 0 || field != metadataField {

@@ -122,6 +122,7 @@ func exercise() (seen []string) {
 		seen = append(seen, denial.Error())
 		responses = append(responses,
 			get("a"), get("missing"), create("a"), list("application/json"), list("application/vnd.kubernetes.protobuf"),
+			list("application/yaml"),
 			do(http.MethodGet, "/apis", "", "", "", "application/json"),
 			post("/api/v1/namespaces/default/secrets", `{"metadata":{"generateName":"s-"}}`), // the lists' revision is now old
 		)
