@@ -12,6 +12,7 @@
 #include "base/component.h"
 #include "base/status_macros.h"
 #include "cli/commands.h"
+#include "engine/schedule.h"
 
 namespace cli {
 namespace {
@@ -65,6 +66,8 @@ bool IsScheduleOfTry(const std::string& file) {
 absl::Status ExecuteReplay(const ReplayFlags& flags, const std::vector<std::string>& arguments) {
   RETURN_IF_ERROR(CheckRegularFile(flags.file, "a schedule"));
   if (IsScheduleOfTry(flags.file)) return Execute(Program::kTry, arguments);
+  // Do not build the gate only to reject a file.
+  RETURN_IF_ERROR(engine::LoadSchedule(flags.file).status());
   return Execute(flags.live ? Program::kLive : Program::kGate, arguments);
 }
 

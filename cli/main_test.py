@@ -13,11 +13,13 @@ import sys
 import tempfile
 import unittest
 
+TREE = pathlib.Path(__file__).resolve().parents[1]
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tools"))
+sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
 
 STOPGAP, GATE, TRY = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
+GATE_SCHEDULE = (TREE / "scenarios/regressions/lease-lost-before-a-deletion.schedule").read_text()
 REAL_PROGRAMS = {"STOPGAP_GATE": GATE, "STOPGAP_TRY": TRY}
 
 
@@ -52,7 +54,7 @@ class ChoiceTest(CommandTestCase):
 
     def test_the_schedule_chooses_the_program_of_replay(self):
         (self.directory / "of-try").write_text("# proto-file: try/schedule.proto\n")
-        (self.directory / "of-gate").write_text("version: 2\n")
+        (self.directory / "of-gate").write_text(GATE_SCHEDULE)
         self.assert_runs("try", "replay", "--html", "of-gate", "of-try")
         self.assert_runs("gate", "replay", "--html", "of-try", "of-gate")
         self.assert_runs("live", "replay", "of-gate", "--live")
@@ -66,14 +68,16 @@ class ChoiceTest(CommandTestCase):
                 self.assertEqual((run.returncode, run.stdout, run.stderr),
                                  (2, "", f"stopgap: {file}: expected {expected}, and {reason}\n"))
 
-    def test_a_file_that_is_no_shard_starts_no_program(self):
-        (self.directory / "other.json").write_text(json.dumps({"name": "other"}))
-        run = self.stopgap("merge", "other.json")
-        self.assertEqual((run.returncode, run.stdout), (2, ""))
-        self.assertIn("other.json", run.stderr)
+    def test_a_file_of_another_kind_starts_no_program(self):
+        for text in ("", "a line of a log\n", json.dumps({"name": "other"})):
+            (self.directory / "other").write_text(text)
+            for command in ("replay", "merge"):
+                run = self.stopgap(command, "other")
+                self.assertEqual((run.returncode, run.stdout), (2, ""))
+                self.assertRegex(run.stderr, "^stopgap: other:")
 
     def test_a_missing_program_is_an_error_that_bisect_skips(self):
-        (self.directory / "schedule").write_text("version: 2\n")
+        (self.directory / "schedule").write_text(GATE_SCHEDULE)
         for flags, code in (([], 2), (["--bisect"], 125)):
             run = self.stopgap("replay", "schedule", *flags, STOPGAP_GATE="/absent")
             self.assertEqual(run.returncode, code)
