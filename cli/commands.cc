@@ -80,7 +80,8 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
            "With --live, also: 125 the real system differs from the simulator; 3 a step cannot be "
            "done live, or the replay was interrupted.",
            "A schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
-           "--allow-host-network, and has the exit codes of `try`."}});
+           "--allow-host-network. It has the exit codes of `try`, and 125 if a fault of the "
+           "schedule no longer occurs."}});
   auto& flags = command.Bind<ReplayFlags>(parsed);
   command.AddArgument("FILE", flags.file, "A schedule saved by gate, try or witness");
   AddDesign(command, flags.design);

@@ -234,7 +234,9 @@ class FileTest(ProjectTestCase):
         self.assertEqual(self.read("log"), "built\nbuilt\n")
         schedule = self.read("schedules/1/1.schedule")
         self.write({"edited": schedule.replace("max: 99", "max: 98"),
-                    "bad": schedule.replace("max: 99", "max: 0")})
+                    "bad": schedule.replace("max: 99", "max: 0"),
+                    "other": schedule.replace('verb: "create"', 'verb: "delete"')})
+        self.assertIn("this did not occur", self.stopgap(125, "replay", "other"))
         self.assertRegex(self.stopgap(1, "replay", "edited"), r"(?s)has been edited.*BUG 1")
         self.assertRegex(self.stopgap(2, "replay", "bad"), r"bad:\d+: states-max: expected an int")
 

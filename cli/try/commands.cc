@@ -26,6 +26,11 @@ absl::StatusOr<int> RunReplay(const ReplayFlags& flags) {
   const try_::TryOptions options = {.allow_host_network = flags.allow_host_network,
                                     .outputs = flags.outputs};
   const absl::StatusOr<int> code = try_::ReplayTry(flags.file, options, flags.pause_at);
+  if (absl::IsFailedPrecondition(code.status())) {
+    base::Warn(code.status().message());
+    base::Warn("to test the controller as it is now, run `stopgap try`");
+    return base::kExitDiverged;
+  }
   return code.ok() ? code : CannotReplay(flags, code.status());
 }
 
