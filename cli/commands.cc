@@ -19,7 +19,7 @@ namespace cli {
 namespace {
 
 constexpr char kTryHeading[] = "Crash-test your own controller";
-constexpr char kGateHeading[] = "Model-check the built-in database operator";
+constexpr char kGateHeading[] = "Model-check our implementation of the Ptah database operator";
 constexpr char kSharedHeading[] = "Use the saved results of either";
 
 constexpr CommandDefinition kCommands[] = {
@@ -27,7 +27,7 @@ constexpr CommandDefinition kCommands[] = {
     {"check", Program::kTry, "Run your controller without faults, and show what `try` would do"},
     {"record", Program::kTry, "Turn an existing test into a workload"},
     {"try", Program::kTry, "Crash-test your own controller, unmodified"},
-    {"gate", Program::kGate, "Model-check our implementation of the Ptah operator's lifecycle"},
+    {"gate", Program::kGate, "Check that the Ptah lifecycle recovers from a crash at every write"},
     {"table", Program::kGate, "Print how the lifecycle recovers from a crash at each write"},
     {"witness", Program::kGate, "Show the shortest run of a scenario that reaches a goal"},
     {"explain", Program::kGate, "Define a name that the gate's reports use"},
