@@ -127,24 +127,25 @@ func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 		}
 	}
 	if err := s.writeCredentials(); err != nil {
-		return err
+		return fmt.Errorf("writing the credentials of kube-apiserver: %w", err)
 	}
 	if err := s.serveStorage(); err != nil {
-		return err
+		return fmt.Errorf("serving the storage: %w", err)
 	}
 	tunnel, err := s.serveTunnel()
 	if err != nil {
-		return err
+		return fmt.Errorf("serving the tunnel to webhooks: %w", err)
 	}
-	if s.address = s.options.Address; s.address == "" {
+	s.address = s.options.Address
+	if s.address == "" {
 		if s.address, err = freeAddress(); err != nil {
-			return err
+			return fmt.Errorf("choosing a port for kube-apiserver: %w", err)
 		}
 	}
 	s.connect()
 	s.ended, s.lastLine, err = s.runChild(s.command(program), environment(tunnel))
 	if err != nil {
-		return err
+		return fmt.Errorf("starting %s: %w", program, err)
 	}
 	if err := s.awaitReady(ctx, timeout); err != nil {
 		return fmt.Errorf("%s %w: %s", program, err, s.lastLine())
