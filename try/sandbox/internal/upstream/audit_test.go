@@ -226,3 +226,16 @@ func TestAKeyThatOmitsAnInputIsFoundWithinOnePeriod(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestAListOfEventsInTheirNewGroupIsCurrent(t *testing.T) {
+	beginFirstRun(t, never)
+	listEvents := func() string {
+		return string(do(http.MethodGet, "/apis/events.k8s.io/v1/namespaces/default/events", "", "events.k8s.io/Event", "", "application/json").Body)
+	}
+	listEvents()
+	const event = `{"metadata":{"name":"e"},"involvedObject":{"namespace":"default"},"reason":"Recorded"}`
+	do(http.MethodPost, "/api/v1/namespaces/default/events", event, "/Event", "default/e", "application/json")
+	if events := listEvents(); !strings.Contains(events, "Recorded") {
+		t.Errorf("the list lacks the new Event: %s", events)
+	}
+}

@@ -75,7 +75,8 @@ func (c *Client) narrowKey(q *Request, asked digest) digest {
 	mayUseAnyObject := !isRead && s.policies > 0 // as the parameter of a policy
 	hasAges := strings.Contains(q.Header.Get("Accept"), "as=Table")
 	mayShowTime := hasAges || (!isRead && q.mayBeDryRun())
-	if q.Subject == "" || mayUseAnyObject || mayShowTime {
+	isStoredAsAnotherKind := q.Subject == "events.k8s.io/Event" // as a core Event
+	if q.Subject == "" || isStoredAsAnotherKind || mayUseAnyObject || mayShowTime {
 		return digest{}
 	}
 	if q.isList() { // it also reports the revision at which it was first made
