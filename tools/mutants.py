@@ -2,8 +2,8 @@
 """Mutation testing: checks that the properties detect deliberate lifecycle bugs.
 
 Applies each entry of mutants.toml to a copy of the tree, builds it and runs the entry's scenarios
-or tests. A mutant is caught if all its listed properties are violated or a test fails. The copy is
-reused, so only the first run needs a full build.
+or tests. A mutant is caught if all its listed properties are violated or a test fails. A
+time-out is no catch. The copy is reused, so only the first run needs a full build.
 
 Exit codes: 0 all caught; 1 a mutant was missed; 2 an entry does not apply or build.
 """
@@ -16,6 +16,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -158,6 +159,18 @@ def undo_edits(before):
         file.write_text(text)
 
 
+def verdict_of_tests(tests, output):
+    """Returns (caught, details) from the summary of `bazel test`.
+
+    Bazel's exit code does not distinguish a failure from a time-out, which a busy machine can cause
+    without any bug.
+    """
+    statuses = set(re.findall(r"^//\S+ +(?:\(.*\) )?(FAILED|TIMEOUT) in ", output, re.MULTILINE))
+    if statuses == {"TIMEOUT"}:
+        return False, f"timed out: {' '.join(tests)}"
+    return "FAILED" in statuses, " ".join(tests)
+
+
 def try_mutant(copy, entry):
     """Returns (caught, details). `caught` is None if the mutant could not be evaluated."""
     before = apply_edits(copy, entry)
@@ -165,7 +178,7 @@ def try_mutant(copy, entry):
         if "tests" in entry:
             code, output = bazel(copy, "test", "--config=mutants", *entry["tests"])
             if code in (0, 3):
-                return code == 3, " ".join(entry["tests"])
+                return verdict_of_tests(entry["tests"], output)
         else:
             code, output = bazel(copy, "build", "--config=mutants", GATE)
         if code != 0:

@@ -98,6 +98,21 @@ class EntryTest(unittest.TestCase):
         self.assertEqual((self.root / "a.cc").read_text(), "if (once) twice(twice);")
 
 
+class VerdictTest(unittest.TestCase):
+    def caught(self, code, summary):
+        with mock.patch.object(mutants, "bazel", lambda *_: (code, summary)):
+            return mutants.try_mutant(pathlib.Path(), {"tests": ["//a:a_test"], "edit": []})[0]
+
+    def test_a_failed_test_is_a_catch(self):
+        self.assertTrue(self.caught(3, "INFO: done\n//a:a_test          FAILED in 0.4s\n"))
+
+    def test_a_passed_test_is_no_catch(self):
+        self.assertFalse(self.caught(0, "//a:a_test          (cached) PASSED in 0.4s\n"))
+
+    def test_a_time_out_is_no_catch(self):
+        self.assertFalse(self.caught(3, "//a:a_test          TIMEOUT in 60.0s\n"))
+
+
 class CopyTest(unittest.TestCase):
     def setUp(self):
         directory = tempfile.TemporaryDirectory()
