@@ -40,12 +40,11 @@ namespace api = lifecycle::api;
 constexpr uint64_t kDefaultStatesMax = 2'000'000;
 
 std::vector<std::string> AskedGoals(const LoadedScenario& loaded) {
-  // Generated pairs have no goals.
-  if (absl::StrContains(loaded.name, kPairSeparator)) return {};
   const Scenario& scenario = *loaded.scenario;
   std::vector<std::string> goals(scenario.reaches().begin(), scenario.reaches().end());
-  // A scenario with several operations must reach the last one.
-  if (scenario.operations() > 1) goals.emplace_back(kLastOperation);
+  // A scenario with several operations must reach the last one. A generated pair need not.
+  const bool is_pair = absl::StrContains(loaded.name, kPairSeparator);
+  if (scenario.operations() > 1 && !is_pair) goals.emplace_back(kLastOperation);
   return goals;
 }
 

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "engine/explorer.h"
 #include "engine/replay.h"
@@ -36,7 +38,11 @@ absl::StatusOr<Witness> FindWitness(const LoadedScenario& scenario, const CheckO
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(with_goals, options));
   OperatorSystem& system = bench->system();
   std::vector<uint32_t> numbers;
-  for (const std::string& goal : goals) numbers.push_back(*bench->goals().OfName(goal));
+  for (const std::string& goal : goals) {
+    const std::optional<uint32_t> number = bench->goals().OfName(goal);
+    STOPGAP_CHECK(number.has_value(), "the search does not watch for a goal of the witness");
+    numbers.push_back(*number);
+  }
   engine::ExploreOptions bounds = BoundsOf(with_goals, options);
   if (!options.faults_max && bounds.faults_max != engine::kNoLimit) {
     // The goal search has a single budget, which must cover the gate's extra crash.
