@@ -17,6 +17,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "base/command.h"
+#include "base/files.h"
 #include "base/nearest.h"
 #include "base/status_macros.h"
 #include "gate/order.h"
@@ -134,6 +135,20 @@ absl::Status LoadPairs(const std::string& directory, const std::vector<std::stri
   return any ? absl::OkStatus() : first;
 }
 
+// Loads a scenario file. Its schedules name it by its absolute path, unless it is in scenarios/.
+absl::StatusOr<model::LoadedScenario> ScenarioAt(const std::string& file) {
+  const std::string name = std::filesystem::path(file).stem();
+  auto in_tree = model::LoadNamedScenario(base::Root() + "/scenarios", name);
+  if (in_tree.ok() && base::IsSameFile(file, absl::StrCat(base::Root(), "/", in_tree->path))) {
+    return in_tree;
+  }
+  ASSIGN_OR_RETURN(model::LoadedScenario outside, model::LoadScenario(file));
+  std::error_code error;
+  outside.path = std::filesystem::canonical(file, error);
+  if (error) return absl::InvalidArgumentError(absl::StrCat(file, ": ", error.message()));
+  return outside;
+}
+
 }  // namespace
 
 std::string Progress(const std::string& scenario, Position position,
@@ -220,7 +235,12 @@ absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
   if (globs.empty()) return model::LoadScenarios(directory, all);
   std::set<std::string> named;
   std::vector<std::string> pairs;
+  std::vector<model::LoadedScenario> files;
   for (const std::string& glob : globs) {
+    if (absl::EndsWith(glob, ".textproto")) {
+      ASSIGN_OR_RETURN(files.emplace_back(), ScenarioAt(glob));
+      continue;
+    }
     ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesOf(glob, all));
     if (absl::StrContains(glob, model::kPairSeparator)) {
       pairs.insert(pairs.end(), names.begin(), names.end());
@@ -233,12 +253,19 @@ absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
                [&](const std::string& name) { return named.count(name) > 0; });
   ASSIGN_OR_RETURN(auto scenarios, model::LoadScenarios(directory, in_order));
   RETURN_IF_ERROR(LoadPairs(directory, pairs, scenarios));
+  for (model::LoadedScenario& file : files) {
+    const bool is_new = named.insert(file.name).second;
+    if (!is_new) return base::UsageError("two of the scenarios are named ", file.name);
+    scenarios.push_back(std::move(file));
+  }
   return scenarios;
 }
 
 absl::StatusOr<model::LoadedScenario> ScenarioOf(const engine::ScheduleFile& file) {
   const std::string name = std::filesystem::path(file.schedule.scenario).stem();
-  auto scenario = model::LoadNamedScenario(base::Root() + "/scenarios", name);
+  const bool is_outside = std::filesystem::path(file.schedule.scenario).is_absolute();
+  auto scenario = is_outside ? model::LoadScenario(file.schedule.scenario)
+                             : model::LoadNamedScenario(base::Root() + "/scenarios", name);
   if (scenario.ok()) return scenario;
   return file.Expected(file.scenario_line,
                        absl::StrCat("a scenario that can be read: ", scenario.status().message()));
