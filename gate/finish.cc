@@ -95,7 +95,9 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
     report.clear_vacuous();
   }
   AddCoverage(report);
-  if (!options.shard && !report.filtered() && !report.interrupted()) ReplayRegressions(report);
+  // `gate` has replayed them before its search, but `merge` has not.
+  const bool needs_regressions = !options.shard && !report.filtered() && !report.interrupted();
+  if (needs_regressions && report.regressions().empty()) ReplayRegressions(report);
   const int code = Conclude(report);
   // `merge` needs the trace of every violation, and GatherCauses discards most of them.
   std::optional<reports::GateReport> shard;

@@ -14,12 +14,14 @@
 #include "gate/explore.h"
 #include "gate/finish.h"
 #include "gate/random_pairs.h"
+#include "gate/regressions.h"
 #include "model/scenarios/assumptions.h"
 #include "reports/gate/summarize.h"
 #include "reports/merge.h"
 #include "reports/render/colour.h"
 #include "reports/render/outputs.h"
 #include "reports/render/terminal.h"
+#include "reports/result.h"
 
 namespace gate {
 namespace {
@@ -171,6 +173,15 @@ absl::Status CheckGateFiles(const GateOptions& options) {
   return absl::OkStatus();
 }
 
+// Replays the regression schedules, which takes seconds, and names each violated one at once.
+void ReplayRegressionsFirst(reports::GateReport& report, const ExploreRequest& request) {
+  ReplayRegressions(report);
+  for (const reports::RegressionReport& regression : report.regressions()) {
+    if (request.quiet || regression.verdict() != reports::kViolated) continue;
+    base::Warn(absl::StrCat(regression.file(), ": ", regression.text()));
+  }
+}
+
 // Explores the canary scenario with the deliberate bug and reports whether it was detected.
 reports::CanaryReport RunCanary() {
   reports::CanaryReport canary;
@@ -206,6 +217,7 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   RETURN_IF_ERROR(CheckGateFiles(options));
 
   request.interrupted = base::InstallInterruptHandler();
+  if (!shard && !report.filtered()) ReplayRegressionsFirst(report, request);
   if (options.verbose) reports::Print(reports::TerminalHeading());
   request.on_report = [&](reports::ScenarioReport& scenario) {
     // No other part of the output names the scenarios that make the run incomplete.
