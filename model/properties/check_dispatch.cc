@@ -71,10 +71,11 @@ std::string MissingProjection(const sim::World& world, const api::PtahSchema& sc
   return "";
 }
 
-// Describes the first unmet prerequisite of the dispatch mark; empty if there is none.
-std::string MissingAtMark(const CheckContext& context) {
+// Describes how the claim lacks its Lease at the dispatch mark; empty if it does not.
+std::string MissingLease(const CheckContext& context) {
   const api::ActiveOperation& claim = *context.after.claim;
-  // A resumed pass is exempt if its dispatch deadline passed or a user removed the Lease.
+  // A pause can outlast the Lease, but then also the dispatch deadline, so no executor starts. The
+  // second case is the assumption lease-is-not-removed.
   if (context.trace.resumed &&
       (context.WallMs() >= claim.dispatch_not_after_ms() || context.world.truth.exclusion_ended)) {
     return "";
@@ -86,6 +87,13 @@ std::string MissingAtMark(const CheckContext& context) {
   // No pass can see a user edit the epoch during its pause. A real loss also changes the holder.
   if (!context.trace.resumed && EpochOf(*lease) != claim.lease_epoch())
     return "the Lease has another epoch";
+  return "";
+}
+
+// Describes the first unmet prerequisite of the dispatch mark; empty if there is none.
+std::string MissingAtMark(const CheckContext& context) {
+  const api::ActiveOperation& claim = *context.after.claim;
+  if (std::string missing = MissingLease(context); !missing.empty()) return missing;
   if (!claim.has_admission_snapshot()) return "there is no admission snapshot";
   // If a projection disappears during a pause, the webhook rejects the create.
   if (context.after.schema != nullptr && !context.trace.resumed) {
@@ -128,13 +136,8 @@ void RecordedJobWasReadBack(const CheckContext& context, Findings& findings) {
     return;
   }
   const std::string& uid = context.after.claim->job_uid();
-  // A read-only operation has one Job per attempt, but the ground truth stores only two UIDs.
-  const bool many = context.operation != nullptr && !context.operation->mutating &&
-                    context.operation->created == Count::kMore;
   const bool read =
-      many || (context.operation != nullptr &&
-               std::find(context.operation->read_back.begin(), context.operation->read_back.end(),
-                         uid) != context.operation->read_back.end());
+      context.operation != nullptr && sim::Contains(context.operation->read_back, uid);
   // A resumed pass compared the Job with its claim before the pause.
   const bool matches = context.trace.resumed ||
                        (WhyNotJobOfClaim(context.world, context.trace.resource, uid).empty() &&

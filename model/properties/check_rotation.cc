@@ -66,12 +66,14 @@ void OldEpochAuthorizesNothing(const CheckContext& context, Findings& findings) 
   // A resumed pass may send an outdated create, provided that it is not stored (create-the-job).
   if (context.trace.resumed && !context.write.stored) return;
   const ResourceView view = context.Resource();
-  if (view.key == nullptr || view.claim == nullptr || !HasPlanOfOldEpoch(context.world, view))
-    return;
+  if (view.key == nullptr || view.claim == nullptr) return;
   const std::string& epoch = BindingOf(view).epoch();
   const bool claim = view.claim->execution_binding_id() == epoch;
   const bool plan = !IsApply(*view.claim) || EpochOfPlan(context.world, view) == epoch;
-  findings.Expect(Property::kOldEpochAuthorizesNothing, claim && plan, [&] {
+  if (HasPlanOfOldEpoch(context.world, view))
+    findings.Premise(Property::kOldEpochAuthorizesNothing);
+  if (claim && plan) return;
+  findings.Violate(Property::kOldEpochAuthorizesNothing, [&] {
     return absl::StrCat(context.Name(), ": a Job is created for a ", claim ? "plan" : "claim",
                         " from a retired epoch");
   });
