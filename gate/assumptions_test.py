@@ -17,11 +17,11 @@ VIOLATES = {
     "executor-stops-on-time": {"proof-waits-for-the-executor", "one-executor-per-realm"},
     "statement-ends-with-client": {"proof-waits-for-the-executor", "release-only-when-owed"},
     "lost-commit-is-reported": {"every-verdict-is-sound"},
-    "restore-revives-no-plan": {"plan-runs-once"},
+    "restore-revives-no-plan": {"sql-runs-once"},
     "status-is-not-lost": {"deletion-waits-for-executors"},
     "lease-is-not-removed": {"one-executor-per-realm"},
-    "job-runs-once": {"plan-runs-once"},
-    "misrouting-ends": {"plan-runs-once"},
+    "job-runs-once": {"sql-runs-once"},
+    "misrouting-ends": {"sql-runs-once"},
     "clocks-agree": {"proof-waits-for-the-executor"},
 }
 

@@ -84,7 +84,8 @@ class TableTest(unittest.TestCase):
         rows = self.rows("--design", "guarantees")
         self.assertEqual([name for name in rows if name not in ROWS],
                          ["missing-job-is-unknown", "unclear-create-is-unknown",
-                          "uncertain-release-is-unrecorded"])
+                          "uncertain-release-is-unrecorded",
+                          "unresolved-run-does-not-hold-deletion"])
         self.assertRegex(cell(rows["uncertain-release-is-unrecorded"]),
                          "Lease is held and no release is pending.*No run releases the Lease")
         self.assertNotIn("waits", cell(rows["mark"]))

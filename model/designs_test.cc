@@ -17,12 +17,13 @@ struct MixedDesign {
   const char* policy;
 };
 
-// Returns the violated properties and unreached goals of the scenario with one fault.
-std::set<std::string> FailuresOf(MixedDesign mixed, const char* scenario = "migration-always") {
+// Returns the violated properties and unreached goals of the scenario with `faults` faults.
+std::set<std::string> FailuresOf(MixedDesign mixed, const char* scenario = "migration-always",
+                                 uint32_t faults = 1) {
   CheckOptions options;
   options.design = lifecycle::dispatch::DesignByName(mixed.policy).value();
   options.design.name = mixed.contract;
-  options.faults_max = 1;
+  options.faults_max = faults;
   options.vary_jobs = false;
   const CheckResult result =
       Check(LoadNamedScenario("scenarios", scenario).value(), options).value();
@@ -53,6 +54,13 @@ TEST(DesignsTest, TheNewerPageForbidsAKnownOutcomeAcrossANewBinding) {
                     .contains("rotation-forgets-nothing"))
         << scenario;
   }
+}
+
+TEST(DesignsTest, ThePagesStopTheExecutorOfAnUnresolvedRun) {
+  constexpr char kScenario[] = "migration-unknown-then-deleted";
+  EXPECT_TRUE(FailuresOf({.contract = "current", .policy = "newer"}, kScenario, 2)
+                  .contains("operator-stops-no-executor"));
+  EXPECT_TRUE(FailuresOf({.contract = "newer", .policy = "newer"}, kScenario, 2).empty());
 }
 
 TEST(DesignsTest, TheCurrentDesignAdmitsNothing) {

@@ -73,6 +73,7 @@ namespace condition {
 inline constexpr char kReady[] = "Ready";
 inline constexpr char kApprovalRequired[] = "ApprovalRequired";
 inline constexpr char kArtifactVerified[] = "ArtifactVerified";
+inline constexpr char kWaitingForLease[] = "WaitingForLease";  // Present only while it is True.
 // PtahSchema only.
 inline constexpr char kArtifactResolved[] = "ArtifactResolved";
 inline constexpr char kEngineSupported[] = "EngineSupported";
@@ -134,6 +135,10 @@ inline constexpr char kUnresolvedRunRestored[] = "UnresolvedRunRestored";
 inline constexpr char kMigrationJobCleanupDeferred[] = "MigrationJobCleanupDeferred";
 inline constexpr char kJobCleanupRefused[] = "JobCleanupRefused";
 inline constexpr char kRequestRefused[] = "RequestRefused";
+inline constexpr char kJobLeftBehind[] = "JobLeftBehind";
+inline constexpr char kLeaseLeftToExpire[] = "LeaseLeftToExpire";
+inline constexpr char kProofAbandoned[] = "ProofAbandoned";
+inline constexpr char kUnknownOperation[] = "UnknownOperation";
 }  // namespace event
 
 // `policy.apply`; an empty value is OnApproval.

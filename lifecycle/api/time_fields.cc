@@ -60,10 +60,26 @@ struct Times {
   std::vector<TimeField> all;
 };
 
-const TimeField& CopiedRecordedAt() {
-  static const auto* const field = new TimeField{
-      absl::StrCat("metadata.annotations[", annotation::kUnresolvedRun, "].recordedAt"), SHOWN, 0};
-  return *field;
+// A timestamp of UnresolvedRun, as it appears in the JSON of the unresolved-run annotation.
+struct CopiedField {
+  const FieldDescriptor* of_record = nullptr;
+  std::string json_prefix;  // The text that precedes its value.
+  TimeField time;
+};
+
+const std::vector<CopiedField>& CopiedFields() {
+  static const auto* const fields = [] {
+    auto* made = new std::vector<CopiedField>();
+    const std::string copy = absl::StrCat("metadata.annotations[", annotation::kUnresolvedRun, "]");
+    for (const Field& field : FieldsOf(UnresolvedRun::descriptor())) {
+      if (field.role == TIME_ROLE_UNSPECIFIED) continue;
+      const std::string& name = field.descriptor->json_name();
+      made->push_back({field.descriptor, absl::StrCat("\"", name, "\":\""),
+                       TimeField{absl::StrCat(copy, ".", name), field.role, field.since_cap_ms}});
+    }
+    return made;
+  }();
+  return *fields;
 }
 
 const Times& TimesOf(const Descriptor* descriptor) {
@@ -74,7 +90,9 @@ const Times& TimesOf(const Descriptor* descriptor) {
   if (times == nullptr) {
     auto made = std::make_unique<Times>();
     made->plan = MakePlan(descriptor, "", &made->all);
-    if (descriptor == PtahMigration::descriptor()) made->all.push_back(CopiedRecordedAt());
+    if (descriptor == PtahMigration::descriptor()) {
+      for (const CopiedField& copied : CopiedFields()) made->all.push_back(copied.time);
+    }
     times = std::move(made);
   }
   return *times;
@@ -101,7 +119,7 @@ void Walk(const Plan& plan, const Message& message, Visit visit) {
   }
 }
 
-// The location and value of `recordedAt` in the unresolved-run annotation.
+// The location and value of a timestamp in the unresolved-run annotation.
 struct CopiedTime {
   size_t begin = 0;  // The offset after the opening quote.
   size_t size = 0;
@@ -110,13 +128,13 @@ struct CopiedTime {
 
 // Returns nullopt unless there is exactly one canonical timestamp. The text is then encoded as is,
 // which may split equivalent states but never merges distinct ones.
-std::optional<CopiedTime> FindCopiedTime(absl::string_view json) {
-  constexpr absl::string_view kField = "\"recordedAt\":\"";
-  const size_t at = json.find(kField);
+std::optional<CopiedTime> FindCopiedTime(absl::string_view json, const CopiedField& field) {
+  const std::string& prefix = field.json_prefix;
+  const size_t at = json.find(prefix);
   if (at == absl::string_view::npos) return std::nullopt;
-  const size_t begin = at + kField.size();
+  const size_t begin = at + prefix.size();
   const size_t end = json.find('"', begin);
-  if (end == absl::string_view::npos || json.find(kField, end) != absl::string_view::npos) {
+  if (end == absl::string_view::npos || json.find(prefix, end) != absl::string_view::npos) {
     return std::nullopt;
   }
   const absl::string_view text = json.substr(begin, end - begin);
@@ -126,21 +144,12 @@ std::optional<CopiedTime> FindCopiedTime(absl::string_view json) {
   return CopiedTime{begin, end - begin, *value};
 }
 
-const std::string* CopyOf(const PtahMigration& migration) {
-  const auto& annotations = migration.metadata().annotations();
+// Returns null unless `message` is a PtahMigration with an unresolved-run annotation.
+const std::string* CopyOf(const Message& message) {
+  if (message.GetDescriptor() != PtahMigration::descriptor()) return nullptr;
+  const auto& annotations = static_cast<const PtahMigration&>(message).metadata().annotations();
   const auto found = annotations.find(annotation::kUnresolvedRun);
   return found == annotations.end() ? nullptr : &found->second;
-}
-
-// Returns the migration and sets `time` if its annotation has a timestamp; otherwise returns null.
-const PtahMigration* AsMigrationWithCopiedTime(const Message& message,
-                                               std::optional<CopiedTime>* time) {
-  if (message.GetDescriptor() != PtahMigration::descriptor()) return nullptr;
-  const auto& migration = static_cast<const PtahMigration&>(message);
-  const std::string* copy = CopyOf(migration);
-  if (copy == nullptr) return nullptr;
-  *time = FindCopiedTime(*copy);
-  return time->has_value() ? &migration : nullptr;
 }
 
 }  // namespace
@@ -151,31 +160,34 @@ const std::vector<TimeField>& TimeFieldsOf(const Descriptor* descriptor) {
 
 void ForEachTime(const Message& message, Visit visit) {
   Walk(*TimesOf(message.GetDescriptor()).plan, message, visit);
-  std::optional<CopiedTime> copied;
-  if (AsMigrationWithCopiedTime(message, &copied) != nullptr) {
-    visit(CopiedRecordedAt(), copied->value_ms);
+  const std::string* copy = CopyOf(message);
+  if (copy == nullptr) return;
+  for (const CopiedField& field : CopiedFields()) {
+    if (const auto copied = FindCopiedTime(*copy, field)) visit(field.time, copied->value_ms);
   }
 }
 
 void EncodeWithoutTimes(const Message& message, Encoder& out) {
-  std::optional<CopiedTime> copied;
-  const PtahMigration* migration = AsMigrationWithCopiedTime(message, &copied);
-  if (migration == nullptr) {
+  if (CopyOf(message) == nullptr) {
     out.Bool(false).MessageWithoutTimes(message);
     return;
   }
-  PtahMigration stripped = *migration;
-  (*stripped.mutable_metadata()->mutable_annotations())[annotation::kUnresolvedRun].erase(
-      copied->begin, copied->size);
-  const bool is_the_records =
-      migration->status().unresolved_run().recorded_at_ms() == copied->value_ms;
-  out.Bool(true).Bool(is_the_records).MessageWithoutTimes(stripped);
+  out.Bool(true);
+  PtahMigration stripped = static_cast<const PtahMigration&>(message);
+  std::string& copy =
+      (*stripped.mutable_metadata()->mutable_annotations())[annotation::kUnresolvedRun];
+  const UnresolvedRun& record = stripped.status().unresolved_run();
+  for (const CopiedField& field : CopiedFields()) {
+    const std::optional<CopiedTime> copied = FindCopiedTime(copy, field);
+    out.Bool(copied.has_value());
+    if (!copied) continue;
+    out.Bool(record.GetReflection()->GetInt64(record, field.of_record) == copied->value_ms);
+    copy.erase(copied->begin, copied->size);
+  }
+  out.MessageWithoutTimes(stripped);
 }
 
-bool HoldsTimesInText(const Message& object) {
-  return object.GetDescriptor() == PtahMigration::descriptor() &&
-         CopyOf(static_cast<const PtahMigration&>(object)) != nullptr;
-}
+bool HoldsTimesInText(const Message& object) { return CopyOf(object) != nullptr; }
 
 bool CreationOrderMatters(Kind kind) {
   switch (kind) {

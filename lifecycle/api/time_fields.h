@@ -47,9 +47,9 @@ bool HoldsTimesInText(const google::protobuf::Message& object);
 
 // Appends `message` to `out`, encoding only the presence of timestamps and not their values.
 //
-// One timestamp is inside a string: `recordedAt` in a PtahMigration's unresolved-run annotation. It
-// is also omitted, and visited by ForEachTime. The encoding records whether it equals the one in
-// status, because the controller compares them (hold-copy-and-record-together).
+// The timestamps in a PtahMigration's unresolved-run annotation are inside a string. They are also
+// omitted, and visited by ForEachTime. The encoding records whether each equals the one in status,
+// because the controller compares them (hold-copy-and-record-together).
 void EncodeWithoutTimes(const google::protobuf::Message& message, Encoder& out);
 
 // Returns true for approvals and acknowledgments. The controller picks the oldest, so the order of

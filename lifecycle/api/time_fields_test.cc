@@ -126,6 +126,25 @@ TEST(TimeFieldsTest, FindsTheTimeInTheCopyOfAnUnresolvedRun) {
   EXPECT_NE(WithoutTimes(migration), WithoutTimes(apart));
 }
 
+TEST(TimeFieldsTest, TheDeadlineInACopyIsADeadline) {
+  const auto with_copy = [](int64_t deadline_ms) {
+    UnresolvedRun run;
+    run.set_recorded_at_ms(kNow);
+    run.set_may_write_until_ms(deadline_ms);
+    PtahMigration migration;
+    (*migration.mutable_metadata()->mutable_annotations())[annotation::kUnresolvedRun] =
+        ToJson(run);
+    return migration;
+  };
+  EXPECT_EQ(WithoutTimes(with_copy(kNow + 1000)), WithoutTimes(with_copy(kNow + 2000)));
+  EXPECT_NE(WithoutTimes(with_copy(kNow + 1000)), WithoutTimes(with_copy(0)));
+  std::vector<int64_t> deadlines_ms;
+  ForEachTime(with_copy(kNow + 1000), [&](const TimeField& field, int64_t value_ms) {
+    if (field.role == DEADLINE) deadlines_ms.push_back(value_ms);
+  });
+  EXPECT_EQ(deadlines_ms, std::vector<int64_t>{kNow + 1000});
+}
+
 TEST(TimeFieldsTest, LeavesNonCanonicalAnnotationUnchanged) {
   PtahMigration one, other;
   auto& of_one = (*one.mutable_metadata()->mutable_annotations())[annotation::kUnresolvedRun];

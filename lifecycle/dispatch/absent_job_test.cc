@@ -21,6 +21,7 @@ class Holder final : public ClaimHolder {
   const api::ObjectMeta& metadata() const override { return metadata_; }
   const api::ActiveOperation& claim() const override { return claim_; }
   const api::ExecutionBinding& binding() const override { return binding_; }
+  absl::Status ShowLeaseWait(bool) override { return absl::OkStatus(); }
   absl::Status WriteClaim(ClaimEdit edit, api::Site) override {
     if (response.ok()) edit(claim_);
     return response;

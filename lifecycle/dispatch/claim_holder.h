@@ -61,6 +61,10 @@ class ClaimHolder {
         site);
   }
 
+  // Sets or removes the condition WaitingForLease in one status patch, unless it is up to date
+  // (report-a-wait-for-the-lease). Errors are as for WriteClaim.
+  virtual absl::Status ShowLeaseWait(bool waiting) = 0;
+
   // Returns the resource's kind, namespace and name.
   api::Key ResourceKey() const {
     return {family() == rules::Family::kSchema ? api::Kind::kPtahSchema : api::Kind::kPtahMigration,

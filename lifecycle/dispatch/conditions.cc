@@ -1,5 +1,6 @@
 #include "lifecycle/dispatch/conditions.h"
 
+#include <algorithm>
 #include <string>
 
 #include "lifecycle/api/names.h"
@@ -30,6 +31,12 @@ void SetCondition(const ConditionValue& value, Conditions& conditions) {
   condition.set_reason(std::string(value.reason));
   condition.set_message(std::string(value.message.substr(0, kMessageMax)));
   condition.set_observed_generation(value.generation);
+}
+
+void RemoveCondition(absl::string_view type, Conditions& conditions) {
+  const auto has_type = [&](const api::Condition& condition) { return condition.type() == type; };
+  const auto found = std::find_if(conditions.begin(), conditions.end(), has_type);
+  if (found != conditions.end()) conditions.erase(found);
 }
 
 bool IsTrue(const Conditions& conditions, absl::string_view type) {

@@ -30,6 +30,9 @@ struct ConditionValue {
 // the status changes, so repeating the call changes nothing.
 void SetCondition(const ConditionValue& value, Conditions& conditions);
 
+// Removes the condition of `type`, if any.
+void RemoveCondition(absl::string_view type, Conditions& conditions);
+
 // Returns whether the condition of `type` exists and has status True.
 bool IsTrue(const Conditions& conditions, absl::string_view type);
 

@@ -56,6 +56,7 @@ std::vector<Design> NamedDesigns() {
   newer.policy.ends_proof_without_artifact = false;
   newer.policy.refreshes_snapshot = false;
   newer.policy.keeps_plan_of_invalid_approval = false;
+  newer.policy.waits_for_unresolved_executor = false;
 
   Design guarantees{.name = "guarantees", .policy = newer.policy};
   guarantees.policy.stages_uncertain_release = false;

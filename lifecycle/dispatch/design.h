@@ -70,6 +70,9 @@ struct Policy {
   bool reads_summary = true;
   // A migration copies its unresolved run to an annotation, and restores it from there.
   bool copies_unresolved_run = true;
+  // An unresolved run stores its deadline, and is neither settled nor deleted while its executor
+  // may write. Otherwise neither waits for the executor.
+  bool waits_for_unresolved_executor = true;
   // A user can settle a migration's unresolved run, or a schema's proof.
   bool user_settles_run = true;
   bool user_settles_proof = true;

@@ -72,6 +72,7 @@ class FakeFamily final : public FamilyDispatch {
     return migration_.status().execution_binding();
   }
 
+  absl::Status ShowLeaseWait(bool) override { return absl::OkStatus(); }
   absl::Status WriteClaim(ClaimEdit edit, api::Site site) override {
     asked_at.insert(absl::StrCat(site.file, ":", site.line));
     api::ActiveOperation next = claim();

@@ -102,16 +102,20 @@ bool AreAllOf(const api::Job* job, const StoredPods& pods) {
 }
 
 // `owner` is the Job itself, or null when it is gone.
-rules::PodsRead ReadPods(api::Client& client, const JobIdentity& job, const api::Job* owner) {
-  const absl::StatusOr<StoredPods> pods = PodsOf(client, job);
-  if (!pods.ok()) return rules::PodsRead::kFailed;
-  const auto all = [&](auto holds) { return std::all_of(pods->begin(), pods->end(), holds); };
+rules::PodsRead StateOfPods(const StoredPods& pods, const api::Job* owner) {
+  const auto all = [&](auto holds) { return std::all_of(pods.begin(), pods.end(), holds); };
   if (!all([](const auto& pod) { return HasStopped(*pod); })) {
     return rules::PodsRead::kSomeNotStopped;
   }
-  const bool ended = !pods->empty() && AreAllOf(owner, *pods) &&
+  const bool ended = !pods.empty() && AreAllOf(owner, pods) &&
                      all([](const auto& pod) { return ExecutorTermination(*pod) != nullptr; });
   return ended ? rules::PodsRead::kAllEnded : rules::PodsRead::kAllStopped;
+}
+
+rules::PodsRead ReadPods(api::Client& client, const JobIdentity& job, const api::Job* owner) {
+  const absl::StatusOr<StoredPods> pods = PodsOf(client, job);
+  if (!pods.ok()) return rules::PodsRead::kFailed;
+  return StateOfPods(*pods, owner);
 }
 
 JobIdentity IdentityOf(const api::Job& job) {
@@ -272,6 +276,17 @@ bool DispatchedApplyMayStillWrite(api::Client& client, absl::string_view namespa
       }
     }
   }
+}
+
+absl::StatusOr<bool> ExecutorsHaveEnded(api::Client& client, const JobIdentity& job) {
+  if (job.uid.empty()) return false;
+  const absl::StatusOr<api::Stored<api::Job>> read = client.Get<api::Job>(job.namespace_, job.name);
+  if (api::IsNotFound(read.status())) return false;
+  RETURN_IF_ERROR(read.status());
+  const api::Job& stored = **read;
+  if (stored.metadata().uid() != job.uid || !EndOf(stored).terminal) return false;
+  ASSIGN_OR_RETURN(const StoredPods pods, PodsOf(client, job));
+  return StateOfPods(pods, &stored) == rules::PodsRead::kAllEnded;
 }
 
 }  // namespace lifecycle::dispatch

@@ -126,6 +126,10 @@ bool DispatchedApplyMayStillWrite(api::Client& client, absl::string_view namespa
                                   const api::ActiveOperation& claim, const api::Job* in_hand,
                                   int64_t now_ms);
 
+// Returns whether `job` is finished and every executor that it ever started was seen to terminate.
+// False if it is missing or was replaced. Fails if the Job or the Pods cannot be read.
+absl::StatusOr<bool> ExecutorsHaveEnded(api::Client& client, const JobIdentity& job);
+
 }  // namespace lifecycle::dispatch
 
 #endif  // LIFECYCLE_DISPATCH_EVIDENCE_H_

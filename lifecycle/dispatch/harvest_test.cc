@@ -29,6 +29,7 @@ class Holder final : public ClaimHolder {
   const api::ExecutionBinding& binding() const override {
     return migration_.status().execution_binding();
   }
+  absl::Status ShowLeaseWait(bool) override { return absl::OkStatus(); }
   absl::Status WriteClaim(ClaimEdit, api::Site) override { return absl::OkStatus(); }
 
  private:

@@ -4,12 +4,14 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/refusal.h"
 #include "lifecycle/lease/target_lock.h"
 #include "lifecycle/rules/lease_rule.h"
+#include "lifecycle/rules/names_rule.h"
 
 namespace lifecycle::dispatch {
 namespace {
@@ -31,6 +33,16 @@ rules::LeaseUse UseOf(const lease::Acquisition& acquisition, const ClaimHolder& 
                             .recorded_empty = claim.lease_epoch().empty(),
                             .may_have_dispatched = MayHaveDispatched(claim),
                             .proof_epoch_differs = proof_epoch_differs});
+}
+
+// report-a-wait-for-the-lease.
+absl::Status ShowContention(const lease::Acquisition& acquisition, ClaimHolder& holder,
+                            const Context& context) {
+  if (acquisition.acquired) return holder.ShowLeaseWait(false);
+  // Nothing may be stored after a failed Lease write, so the next poll reports that wait.
+  if (acquisition.after_conflict || MayHaveDispatched(holder.claim())) return absl::OkStatus();
+  context.client.Journal("report-a-wait-for-the-lease");
+  return holder.ShowLeaseWait(true);
 }
 
 }  // namespace
@@ -59,6 +71,7 @@ StepResult TakeRealm(ClaimHolder& holder, const Context& context) {
   if (use.write_epoch) {
     RETURN_IF_ERROR(holder.WriteLeaseEpoch(acquisition.epoch, use));
   }
+  RETURN_IF_ERROR(ShowContention(acquisition, holder, context));
   switch (use.pass) {
     case rules::LeasePass::kProceeds:
       return std::nullopt;
@@ -68,6 +81,20 @@ StepResult TakeRealm(ClaimHolder& holder, const Context& context) {
       break;
   }
   return api::PassResult::After(ContentionWaitMs(acquisition.wait_ms, context.timing));
+}
+
+void SetLeaseWait(const ClaimHolder& holder, bool waiting, int64_t now_ms, Conditions& conditions) {
+  if (!waiting) return RemoveCondition(api::condition::kWaitingForLease, conditions);
+  const std::string message = absl::StrCat(
+      "another operation holds the Lease ", rules::LeaseName(holder.claim().coordination_digest()),
+      "; the ", holder.claim().type(), " starts when it is released or expires");
+  SetCondition({.type = api::condition::kWaitingForLease,
+                .status = true,
+                .reason = "LeaseHeld",
+                .message = message,
+                .generation = holder.metadata().generation(),
+                .now_ms = now_ms},
+               conditions);
 }
 
 int64_t ContentionWaitMs(int64_t wait_ms, const api::Timing& timing) {

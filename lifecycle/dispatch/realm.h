@@ -13,6 +13,7 @@
 
 #include "lifecycle/api/timing.h"
 #include "lifecycle/dispatch/claim_holder.h"
+#include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/context.h"
 
 namespace lifecycle::dispatch {
@@ -21,6 +22,9 @@ namespace lifecycle::dispatch {
 // ends the pass: a delayed requeue if the Lease is contended, an immediate requeue after recording
 // a new epoch, or an error.
 StepResult TakeRealm(ClaimHolder& holder, const Context& context);
+
+// Adds the condition WaitingForLease, which names the Lease of the holder's claim, or removes it.
+void SetLeaseWait(const ClaimHolder& holder, bool waiting, int64_t now_ms, Conditions& conditions);
 
 // Returns the requeue delay for a contended Lease: `wait_ms` clamped to the bounds in `timing`.
 int64_t ContentionWaitMs(int64_t wait_ms, const api::Timing& timing);

@@ -1,5 +1,7 @@
 #include "lifecycle/dispatch/retire.h"
 
+#include "lifecycle/dispatch/left_behind.h"
+#include "lifecycle/lease/target_lock.h"
 #include "lifecycle/rules/operation.h"
 #include "lifecycle/rules/realm_holder.h"
 
@@ -61,6 +63,18 @@ api::PendingLockRelease ReleaseOfProof(const api::PendingObservation& proof) {
   release.set_lease_duration_seconds(proof.lease_duration_seconds());
   release.set_lease_epoch(proof.lease_epoch());
   return release;
+}
+
+absl::Status ReleaseRealm(const Context& context, const api::Key& resource,
+                          absl::string_view resource_uid, const api::PendingLockRelease& release) {
+  ASSIGN_OR_RETURN(
+      const lease::Released released,
+      lease::Release(context.client, context.memory, context.configuration.coordination_namespace,
+                     resource_uid, release));
+  if (released == lease::Released::kLeftToExpire) {
+    ReportLeaseLeftToExpire(release.coordination_digest(), resource, context.client);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace lifecycle::dispatch

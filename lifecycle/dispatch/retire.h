@@ -15,12 +15,13 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/client.h"
+#include "lifecycle/api/kind.h"
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/context.h"
-#include "lifecycle/lease/target_lock.h"
 #include "lifecycle/rules/retirement.h"
 
 namespace lifecycle::dispatch {
@@ -66,6 +67,11 @@ Resource StatusAlone(const Resource& read) {
   return next;
 }
 
+// Releases the Lease that `release` names, on behalf of `resource`. Emits a Warning Event if the
+// operation holds it under another epoch, so that it has to expire. Errors: as lease::Release.
+absl::Status ReleaseRealm(const Context& context, const api::Key& resource,
+                          absl::string_view resource_uid, const api::PendingLockRelease& release);
+
 // Releases the Lease in status.pendingLockRelease, if any, then clears that field and updates
 // `resource` (release-the-realm, lease-released, release-cleared). Returns the error of either
 // write; a later pass can safely repeat the release.
@@ -73,9 +79,8 @@ template <class Resource>
 absl::Status PerformRelease(const Context& context, api::Stored<Resource>& resource) {
   if (!resource->status().has_pending_lock_release()) return absl::OkStatus();
   context.client.Journal("release-the-realm");
-  RETURN_IF_ERROR(
-      lease::Release(context.client, context.memory, context.configuration.coordination_namespace,
-                     resource->metadata().uid(), resource->status().pending_lock_release()));
+  RETURN_IF_ERROR(ReleaseRealm(context, api::KeyOf(*resource), resource->metadata().uid(),
+                               resource->status().pending_lock_release()));
   Resource next = StatusAlone(*resource);
   next.mutable_status()->clear_pending_lock_release();
   ASSIGN_OR_RETURN(resource,

@@ -245,7 +245,8 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
     ASSIGN_OR_RETURN(Attempt attempt, acquiring.TryOnce());
     const rules::LeaseDecision& decision = attempt.decision;
     if (decision.step == rules::LeaseStep::kContended) {
-      return Acquisition{.acquired = false, .wait_ms = decision.wait_ms};
+      return Acquisition{
+          .acquired = false, .wait_ms = decision.wait_ms, .after_conflict = number > 1};
     }
     if (decision.step == rules::LeaseStep::kMalformed) {
       return absl::FailedPreconditionError(
@@ -272,9 +273,10 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
   }
 }
 
-absl::Status Release(api::Client& client, api::Memory& memory,
-                     absl::string_view coordination_namespace, absl::string_view resource_uid,
-                     const api::PendingLockRelease& release) {
+absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,
+                                 absl::string_view coordination_namespace,
+                                 absl::string_view resource_uid,
+                                 const api::PendingLockRelease& release) {
   if (!api::IsDigest(release.coordination_digest()) || release.operation_id().empty()) {
     return absl::InvalidArgumentError(
         "the release needs a coordination digest and an operation ID");
@@ -292,11 +294,14 @@ absl::Status Release(api::Client& client, api::Memory& memory,
     if (step == rules::ReleaseStep::kError) {
       return absl::InvalidArgumentError("the release has no Lease epoch");
     }
-    if (step == rules::ReleaseStep::kNothingToDo) return absl::OkStatus();
+    if (step == rules::ReleaseStep::kNothingToDo) {
+      const bool holds = stored && (*stored)->spec().holder_identity() == holder;
+      return holds ? Released::kLeftToExpire : Released::kNotHeld;
+    }
     const absl::Status written = lock.Empty(*stored);
     switch (rules::AfterLeaseWrite(Outcome(written), attempt)) {
       case rules::AttemptResult::kDone:
-        return absl::OkStatus();
+        return Released::kNotHeld;
       case rules::AttemptResult::kReadAgain:
         break;
       case rules::AttemptResult::kConcurrentUpdate:

@@ -36,6 +36,8 @@ struct Acquisition {
   bool acquired = false;
   // If not acquired: the time until the Lease expires unless its holder renews it.
   int64_t wait_ms = 0;
+  // If not acquired: an earlier write of this call hit a conflict.
+  bool after_conflict = false;
   // If acquired: the current epoch, and whether this is a different acquisition than expected.
   std::string epoch = "";
   bool continuity_lost = false;
@@ -51,13 +53,19 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
                                     absl::string_view coordination_namespace,
                                     const Request& request);
 
-// Clears the Lease's holder if holder and epoch match `release`. Also returns OK if the Lease is
+enum class Released {
+  kNotHeld,       // The operation does not hold the Lease, or no longer does.
+  kLeftToExpire,  // It holds the Lease under another epoch than the release names.
+};
+
+// Clears the Lease's holder if holder and epoch match `release`. Also succeeds if the Lease is
 // missing or has a different holder or epoch, so the call is idempotent.
 // Errors: InvalidArgument if `release` is incomplete; Aborted after five conflicts; any other API
 // error.
-absl::Status Release(api::Client& client, api::Memory& memory,
-                     absl::string_view coordination_namespace, absl::string_view resource_uid,
-                     const api::PendingLockRelease& release);
+absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,
+                                 absl::string_view coordination_namespace,
+                                 absl::string_view resource_uid,
+                                 const api::PendingLockRelease& release);
 
 }  // namespace lifecycle::lease
 

@@ -37,7 +37,7 @@ class TargetLockTest : public ::testing::Test {
     release.set_operation_id(operation);
     release.set_lease_duration_seconds(kDurationSeconds);
     release.set_lease_epoch(epoch);
-    return Release(client_, memory_, kNamespace, "uid-schema", release);
+    return Release(client_, memory_, kNamespace, "uid-schema", release).status();
   }
   const api::Lease& Lease() const {
     return env_.At<api::Lease>(kNamespace, rules::LeaseName(digest_));

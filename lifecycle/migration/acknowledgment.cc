@@ -11,6 +11,7 @@
 #include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/migration/approvals.h"
+#include "lifecycle/migration/settle.h"
 #include "lifecycle/migration/status.h"
 #include "lifecycle/migration/unresolved_copy.h"
 #include "lifecycle/rules/acknowledgment_rule.h"
@@ -144,6 +145,8 @@ StepResult ProcessAcknowledgments(Pass& pass) {
     RETURN_IF_ERROR(evaluated);
   }
   if (candidate == nullptr) return std::nullopt;
+  ASSIGN_OR_RETURN(const bool may_write, ExecutorMayWrite(pass.status().unresolved_run(), pass));
+  if (may_write) return api::PassResult::After(pass.timing().supervision_poll_ms);
   RETURN_IF_ERROR(Settle(**candidate, pass));
   return std::nullopt;
 }

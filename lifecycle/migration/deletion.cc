@@ -10,6 +10,7 @@
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/lingering_pods.h"
 #include "lifecycle/dispatch/realm.h"
+#include "lifecycle/dispatch/unknown_claim.h"
 #include "lifecycle/migration/retire.h"
 #include "lifecycle/migration/settle.h"
 #include "lifecycle/migration/status.h"
@@ -80,11 +81,22 @@ PassResult EndMutatingClaim(Pass& pass) {
   return PassResult::After(kAfterRecordMs);
 }
 
-// A read-only or unknown claim has no Lease to release, and its Job is garbage collected.
+// Removing the finalizer would let garbage collection kill the executor in the middle of a file.
+// The Lease needs no renewal, because it outlasts the run's deadline.
+PassResult WaitForUnresolvedExecutor(Pass& pass) {
+  if (!ShowsDelayedDeletion(pass.status())) {
+    const Moment moment{pass.NowMs(), pass.metadata().generation()};
+    RETURN_IF_ERROR(pass.WriteStatus(
+        [&](api::PtahMigrationStatus& next) { ShowDelayedDeletion(moment, next); }));
+  }
+  return PassResult::After(pass.timing().supervision_poll_ms);
+}
+
+// A read-only claim has no Lease to release, and its Job is garbage collected.
 PassResult EndClaim(Pass& pass) {
+  RETURN_IF_ERROR(dispatch::RefuseUnknownRun(pass, pass.client()));
   if (pass.operation().mutating) return EndMutatingClaim(pass);
   pass.client().Journal("end-a-deleted-migrations-claim");
-  if (!pass.operation().known) pass.client().Journal("leave-unknown-operations-alone");
   return DiscardToPending(pass);
 }
 
@@ -96,6 +108,11 @@ PassResult FinishDeletion(Pass& pass) {
   if (pass.has_claim()) return EndClaim(pass);
   if (!pass.HasFinalizer()) return PassResult::Done();
   if (const auto held = HeldUnresolvedRun(pass)) {
+    // An unreadable copy gives no deadline to wait for.
+    if (held->ok()) {
+      ASSIGN_OR_RETURN(const bool may_write, ExecutorMayWrite(**held, pass));
+      if (may_write) return WaitForUnresolvedExecutor(pass);
+    }
     pass.client().Journal("announce-the-loss");
     ReportLostRun(*held, "is deleted with the resource", pass);
   }

@@ -1,8 +1,8 @@
 // Finalizes a deleted PtahMigration.
 //
-// While an Apply may still write, the controller keeps the finalizer and renews the Lease. An
-// unresolved run does not block deletion. Its record disappears with the resource, so a warning
-// Event is emitted first.
+// While an Apply may still write, the controller keeps the finalizer, whether the Apply has a claim
+// or is an unresolved run. An unresolved run does not block deletion beyond that. Its record
+// disappears with the resource, so a warning Event is emitted first.
 //
 // See: delete-before-working, delete-a-migration, deletion-finishes, deletion-waits-for-executors,
 // migration-claim-ended-by-deletion, finalizer-removed, docs/internals/decisions.md.

@@ -7,6 +7,7 @@
 #include "lifecycle/admission/operator_admission.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/migration/status.h"
 #include "lifecycle/migration/unresolved_copy.h"
 #include "lifecycle/testing/migration_fixture.h"
 
@@ -136,20 +137,72 @@ TEST_F(DeletionTest, MarkedApplyWithoutAJobLeavesARecord) {
   EXPECT_EQ(fixture_.status().unresolved_run().job_name(), "");
 }
 
-TEST_F(DeletionTest, ReadOnlyAndUnknownClaimsAreDroppedAndReleaseNothing) {
-  for (const char* type : {"History", "Repair"}) {
-    SCOPED_TRACE(type);
+TEST_F(DeletionTest, AReadOnlyClaimIsDroppedAndReleasesNothing) {
+  fixture_.PassUntilRecorded();
+  fixture_.EditMigration([](api::PtahMigration& migration) {
+    migration.mutable_status()->mutable_active_operation()->set_type("History");
+  });
+  Delete();
+  EXPECT_EQ(fixture_.Pass().requeue_after_ms, 0);
+  EXPECT_FALSE(fixture_.status().has_active_operation());
+  EXPECT_FALSE(fixture_.status().has_pending_lock_release());
+  EXPECT_FALSE(fixture_.status().has_unresolved_run());
+}
+
+TEST_F(DeletionTest, ADispatchedClaimOfAnUnknownTypeBlocksDeletion) {
+  fixture_.PassUntilRecorded();
+  fixture_.EditMigration([](api::PtahMigration& migration) {
+    migration.mutable_status()->mutable_active_operation()->set_type("Repair");
+  });
+  Delete();
+  EXPECT_FALSE(fixture_.Pass().status.ok());
+  EXPECT_TRUE(fixture_.status().has_active_operation());
+  EXPECT_TRUE(HasFinalizer());
+  EXPECT_EQ(fixture_.store.events().back(), api::event::kUnknownOperation);
+}
+
+// wait-for-an-unresolved-runs-executor.
+TEST_F(DeletionTest, AnUnresolvedRunHoldsTheFinalizerUntilItsDeadline) {
+  for (const bool status_is_lost : {false, true}) {
+    SCOPED_TRACE(status_is_lost);
     MigrationFixture fixture("Always");
     fixture.PassUntilRecorded();
+    const int64_t deadline_ms = fixture.claim().execution_not_after_ms() +
+                                1000 * fixture.claim().termination_grace_period_seconds();
+    fixture.configuration.runner_protocol_version += 1;
+    fixture.Pass();
+    ASSERT_EQ(fixture.status().unresolved_run().may_write_until_ms(), deadline_ms);
     fixture.EditMigration([&](api::PtahMigration& migration) {
-      migration.mutable_status()->mutable_active_operation()->set_type(type);
       migration.mutable_metadata()->set_deletion_timestamp_ms(1);
+      if (status_is_lost) migration.clear_status();
     });
-    EXPECT_EQ(fixture.Pass().requeue_after_ms, 0);
-    EXPECT_FALSE(fixture.status().has_active_operation());
-    EXPECT_FALSE(fixture.status().has_pending_lock_release());
-    EXPECT_FALSE(fixture.status().has_unresolved_run());
+
+    fixture.store.wall_ms = deadline_ms - 1;
+    EXPECT_EQ(fixture.Pass().requeue_after_ms, fixture.timing.supervision_poll_ms);
+    EXPECT_EQ(fixture.migration().metadata().finalizers_size(), 1);
+    EXPECT_TRUE(ShowsDelayedDeletion(fixture.status()));
+
+    fixture.store.wall_ms = deadline_ms;
+    fixture.Pass();
+    EXPECT_EQ(fixture.migration().metadata().finalizers_size(), 0);
   }
+}
+
+TEST_F(DeletionTest, AnUnresolvedRunWhoseExecutorEndedDoesNotWaitForItsDeadline) {
+  fixture_.PassUntilRecorded();
+  fixture_.EndJobWithFrame(fixture_.RunFrame("applied", {3, 4}));
+  api::UnresolvedRun record = Record();
+  record.set_job_name(fixture_.claim().job_name());
+  record.set_job_uid(fixture_.claim().job_uid());
+  record.set_may_write_until_ms(fixture_.claim().execution_not_after_ms());
+  fixture_.EditMigration([&](api::PtahMigration& migration) {
+    migration.mutable_status()->clear_active_operation();
+    *migration.mutable_status()->mutable_unresolved_run() = record;
+  });
+  Delete();
+  fixture_.Pass();
+  EXPECT_FALSE(HasFinalizer());
+  EXPECT_EQ(Lost(), 1);
 }
 
 TEST_F(DeletionTest, AnUnresolvedRunKeepsTheFinalizerUntilItsLossIsAnnounced) {

@@ -27,6 +27,7 @@ class MigrationDispatch final : public dispatch::FamilyDispatch {
   absl::Status WriteClaim(dispatch::ClaimEdit edit, api::Site site) override {
     return pass_.WriteClaim(edit, site);
   }
+  absl::Status ShowLeaseWait(bool waiting) override { return pass_.ShowLeaseWait(waiting); }
 
   // FamilyDispatch.
   dispatch::StepResult Authorize() override;

@@ -8,6 +8,7 @@
 #include "lifecycle/migration/approvals.h"
 #include "lifecycle/migration/plan.h"
 #include "lifecycle/migration/retire.h"
+#include "lifecycle/migration/settle.h"
 #include "lifecycle/migration/status.h"
 #include "lifecycle/rules/approval_selection.h"
 #include "lifecycle/rules/history_verdict.h"
@@ -184,7 +185,12 @@ PassResult AccountHistory(const api::Stored<api::Job>& job, const api::FramePayl
   pass.client().Journal("record-a-reading");
   pass.client().Journal("record-the-history");
   RETURN_IF_ERROR(SetCleanupTtl(job, pass));
-  const rules::HistoryVerdict verdict = Classify(payload, pass);
+  rules::HistoryVerdict verdict = Classify(payload, pass);
+  if (verdict == rules::HistoryVerdict::kInSync) {
+    // The executor may be running files of an artifact that the spec no longer names.
+    ASSIGN_OR_RETURN(const bool may_write, ExecutorMayWrite(pass.status().unresolved_run(), pass));
+    if (may_write) verdict = rules::HistoryVerdict::kUnresolved;
+  }
   pass.client().Journal(RowOf(verdict));
   if (verdict != rules::HistoryVerdict::kPlanning && pass.status().has_plan()) {
     RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.status().plan().uid(),

@@ -475,8 +475,10 @@ TEST_F(MigrationApplyTest, AContestedRealmIsWaitedForWithinFiveSeconds) {
   rival.mutable_spec()->set_holder_identity("ptah-h-rival");
   fixture.store.Put(rival);
   const size_t writes = fixture.store.changes().size();
-  EXPECT_EQ(fixture.Pass().requeue_after_ms, fixture.timing.contention_max_ms);
-  EXPECT_EQ(fixture.store.changes().size(), writes);
+  for (int pass = 0; pass < 2; ++pass) {
+    EXPECT_EQ(fixture.Pass().requeue_after_ms, fixture.timing.contention_max_ms);
+    EXPECT_EQ(fixture.store.changes().size(), writes + 1) << "only the first pass reports the wait";
+  }
 }
 
 TEST_F(MigrationApplyTest, LeaseLostDuringARunMakesOutcomeUnknown) {

@@ -2,7 +2,10 @@
 
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/finalizer.h"
+#include "lifecycle/dispatch/left_behind.h"
+#include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/retire.h"
 
 namespace lifecycle::migration {
@@ -27,9 +30,21 @@ absl::Status Pass::WriteStatus(absl::FunctionRef<void(api::PtahMigrationStatus&)
                                api::Site site) {
   api::PtahMigration next = dispatch::StatusAlone(*resource_);
   edit(*next.mutable_status());
+  ReportDroppedJob(next.status());
   ASSIGN_OR_RETURN(resource_,
                    client().Patch(resource_, std::move(next), api::Subresource::kStatus, site));
   return absl::OkStatus();
+}
+
+void Pass::NoteCleanup(const api::Job& job) { cleaned_job_ = job.metadata().name(); }
+
+void Pass::ReportDroppedJob(const api::PtahMigrationStatus& next) {
+  const std::string& name = claim().job_name();
+  const bool dropped = has_claim() && name != next.active_operation().job_name();
+  const bool is_collected = name == cleaned_job_ || metadata().deletion_timestamp_ms() != 0;
+  if (dropped && !is_collected && dispatch::MayHaveSentCreate(claim())) {
+    dispatch::ReportJobLeftBehind(name, key(), client());
+  }
 }
 
 absl::Status Pass::WriteMetadata(absl::FunctionRef<void(api::ObjectMeta&)> edit, api::Site site) {
@@ -86,6 +101,16 @@ void Pass::Event(bool warning, absl::string_view reason, absl::string_view messa
 absl::Status Pass::WriteClaim(dispatch::ClaimEdit edit, api::Site site) {
   return WriteStatus(
       [&](api::PtahMigrationStatus& status) { edit(*status.mutable_active_operation()); }, site);
+}
+
+absl::Status Pass::ShowLeaseWait(bool waiting) {
+  if (waiting == dispatch::IsTrue(status().conditions(), api::condition::kWaitingForLease)) {
+    return absl::OkStatus();
+  }
+  const int64_t now_ms = NowMs();
+  return WriteStatus([&](api::PtahMigrationStatus& next) {
+    dispatch::SetLeaseWait(*this, waiting, now_ms, *next.mutable_conditions());
+  });
 }
 
 }  // namespace lifecycle::migration

@@ -10,12 +10,14 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/client.h"
+#include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/dispatch/claim_holder.h"
 #include "lifecycle/dispatch/context.h"
@@ -63,6 +65,11 @@ class Pass final : public dispatch::ClaimHolder {
   int64_t FailureRetryMs() const;
   int64_t ApplyWindowMs() const;
 
+  // Remembers that `job` has its cleanup TTL, is gone, or was named in the Event of a rejected TTL.
+  // A status write that drops the last reference to any other Job first emits a Warning Event
+  // (report-a-job-left-behind).
+  void NoteCleanup(const api::Job& job);
+
   // Emits a Warning or Normal Event for the migration. Failures are ignored.
   void Event(bool warning, absl::string_view reason, absl::string_view message);
 
@@ -72,11 +79,15 @@ class Pass final : public dispatch::ClaimHolder {
   const api::ActiveOperation& claim() const override { return status().active_operation(); }
   const api::ExecutionBinding& binding() const override { return status().execution_binding(); }
   absl::Status WriteClaim(dispatch::ClaimEdit edit, api::Site site = api::Site::Here()) override;
+  absl::Status ShowLeaseWait(bool waiting) override;
 
  private:
+  void ReportDroppedJob(const api::PtahMigrationStatus& next);
+
   const dispatch::Context& context_;
   api::Stored<api::PtahMigration> resource_;
   std::optional<int64_t> now_ms_;
+  std::string cleaned_job_;
 };
 
 }  // namespace lifecycle::migration

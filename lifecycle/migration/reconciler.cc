@@ -7,6 +7,7 @@
 #include "lifecycle/dispatch/absent_job.h"
 #include "lifecycle/dispatch/fence.h"
 #include "lifecycle/dispatch/refusal.h"
+#include "lifecycle/dispatch/unknown_claim.h"
 #include "lifecycle/migration/acknowledgment.h"
 #include "lifecycle/migration/active.h"
 #include "lifecycle/migration/decide.h"
@@ -71,6 +72,7 @@ PassResult InOrder(Pass& pass) {
   if (pass.metadata().deletion_timestamp_ms() != 0) return FinishDeletion(pass);
   if (StepResult ended = RestoreFinalizer(pass)) return *std::move(ended);
   if (StepResult ended = ReconcileCopy(pass)) return *std::move(ended);
+  if (pass.has_claim()) RETURN_IF_ERROR(dispatch::RefuseUnknownRun(pass, pass.client()));
   if (StepResult ended = ReconcileBinding(pass)) return *std::move(ended);
   if (pass.has_claim()) return WorkOnClaim(pass);
   if (StepResult ended = RemoveFinalizer(pass)) return *std::move(ended);

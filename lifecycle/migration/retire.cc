@@ -9,10 +9,11 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/cleanup.h"
+#include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/job_match.h"
+#include "lifecycle/dispatch/left_behind.h"
 #include "lifecycle/dispatch/retire.h"
 #include "lifecycle/dispatch/workload.h"
-#include "lifecycle/lease/target_lock.h"
 #include "lifecycle/migration/status.h"
 #include "lifecycle/migration/unresolved_copy.h"
 
@@ -34,10 +35,8 @@ bool StagesRelease(const Retiring& retiring, const dispatch::Policy& policy) {
 // Performs a release that status does not name, and stores it if it fails
 // (failed-release-recorded).
 absl::Status ReleaseOrRecord(const api::PendingLockRelease& release, Pass& pass) {
-  const dispatch::Context& context = pass.context();
   const absl::Status attempt =
-      lease::Release(context.client, context.memory, context.configuration.coordination_namespace,
-                     pass.metadata().uid(), release);
+      dispatch::ReleaseRealm(pass.context(), pass.key(), pass.metadata().uid(), release);
   if (attempt.ok()) return attempt;
   pass.Event(true, kReleaseDeferred, attempt.message());
   return pass.WriteStatus(
@@ -59,6 +58,10 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass, 
   if (!retiring.leaves_record) {
     RETURN_IF_ERROR(RemoveCopyOf(pass.claim().id(), pass));
   }
+  if (!owed && !pass.claim().lease_epoch().empty()) {
+    dispatch::ReportLeaseLeftToExpire(pass.claim().coordination_digest(), pass.key(),
+                                      pass.client());
+  }
   std::optional<api::PendingLockRelease> unstaged;
   if (!StagesRelease(retiring, pass.policy())) unstaged.swap(owed);
   if (owed) pass.client().Journal("stage-the-release-with-the-claim");
@@ -67,6 +70,7 @@ absl::Status RetireClaim(const Retiring& retiring, StatusEdit edit, Pass& pass, 
       [&](api::PtahMigrationStatus& status) {
         edit(status);
         status.clear_active_operation();
+        dispatch::RemoveCondition(api::condition::kWaitingForLease, *status.mutable_conditions());
         staged = dispatch::StageRelease(std::move(owed), status);
       },
       site));
@@ -127,7 +131,9 @@ PassResult RetryReadOnly(const api::Stored<api::Job>* job, absl::string_view why
 }
 
 absl::Status SetCleanupTtl(const api::Stored<api::Job>& job, Pass& pass, api::Site site) {
-  return dispatch::SetCleanupTtl(job, pass.context(), site).status();
+  RETURN_IF_ERROR(dispatch::SetCleanupTtl(job, pass.context(), site).status());
+  pass.NoteCleanup(*job);
+  return absl::OkStatus();
 }
 
 bool MayGetCleanupTtl(const api::Job& job, const Pass& pass) {

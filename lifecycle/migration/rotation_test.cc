@@ -137,17 +137,15 @@ TEST_F(MigrationRotationTest, AReadingInFlightIsDroppedAndTakenAgainUnderTheNewE
   EXPECT_EQ(fixture_.claim().execution_binding_id(), Epoch());
 }
 
-TEST_F(MigrationRotationTest, AClaimOfAnUnknownTypeIsRetiredAndReleasesNothing) {
+TEST_F(MigrationRotationTest, ADispatchedClaimOfAnUnknownTypeBlocksTheRotation) {
   fixture_.PassUntilRecorded();
   fixture_.EditMigration([](api::PtahMigration& migration) {
     migration.mutable_status()->mutable_active_operation()->set_type("Repair");
   });
   Upgrade();
-  fixture_.Pass();
-  EXPECT_FALSE(fixture_.status().has_active_operation());
-  EXPECT_FALSE(fixture_.status().has_unresolved_run());
-  const auto lease = fixture_.store.List(api::Kind::kLease, "").front();
-  EXPECT_NE(static_cast<const api::Lease&>(*lease.object).spec().holder_identity(), "");
+  const size_t writes = fixture_.store.changes().size();
+  EXPECT_FALSE(fixture_.Pass().status.ok());
+  EXPECT_EQ(fixture_.store.changes().size(), writes);
 }
 
 TEST_F(MigrationRotationTest, AMalformedEpochIsReplaced) {

@@ -113,6 +113,10 @@ absl::Status StoreOutcome(const RunJob& job, const RunAccount& account, Retiring
   }
   pass.client().Journal("write-the-unresolved-record");
   api::UnresolvedRun record = UnresolvedRunOf(job, account, pass);
+  if (retiring.may_still_write && pass.policy().waits_for_unresolved_executor) {
+    record.set_may_write_until_ms(pass.claim().execution_not_after_ms() +
+                                  1000 * pass.claim().termination_grace_period_seconds());
+  }
   RETURN_IF_ERROR(PutCopy(record, pass));
   retiring.leaves_record = true;
   return RetireClaim(
@@ -207,6 +211,14 @@ PassResult RecordRunOfChangedJob(const api::Stored<api::Job>& job, absl::string_
 absl::Status RecordEndedRun(const api::Stored<api::Job>* job, absl::string_view why, Pass& pass) {
   pass.client().Journal("leave-a-migration-run-unresolved");
   return StoreUncertain({.job = job, .why = why, .reported_target = ""}, pass);
+}
+
+absl::StatusOr<bool> ExecutorMayWrite(const api::UnresolvedRun& run, Pass& pass) {
+  if (run.may_write_until_ms() == 0 || pass.NowMs() >= run.may_write_until_ms()) return false;
+  const dispatch::JobIdentity job = {pass.metadata().namespace_(), run.job_name(), run.job_uid()};
+  ASSIGN_OR_RETURN(const bool ended, dispatch::ExecutorsHaveEnded(pass.client(), job));
+  if (!ended) pass.client().Journal("wait-for-an-unresolved-runs-executor");
+  return !ended;
 }
 
 }  // namespace lifecycle::migration

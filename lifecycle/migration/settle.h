@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/core.pb.h"
@@ -50,6 +51,10 @@ api::PassResult RecordRunOfChangedJob(const api::Stored<api::Job>& job, absl::st
 // that check, because a failed read would prevent the release (record-a-deleted-migrations-run).
 // Returns an error if the outcome cannot be stored.
 absl::Status RecordEndedRun(const api::Stored<api::Job>* job, absl::string_view why, Pass& pass);
+
+// Returns whether the executor of an unresolved run may still write: its deadline has not passed,
+// and it was not seen to end (wait-for-an-unresolved-runs-executor). Propagates API errors.
+absl::StatusOr<bool> ExecutorMayWrite(const api::UnresolvedRun& run, Pass& pass);
 
 }  // namespace lifecycle::migration
 

@@ -1,5 +1,6 @@
 #include "lifecycle/migration/status.h"
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/conditions.h"
@@ -17,6 +18,11 @@ constexpr char kNoPlanWaiting[] = "NoPlanWaiting";
 constexpr char kHistoryCurrent[] = "HistoryCurrent";
 constexpr char kOperationFailed[] = "OperationFailed";
 constexpr char kNotBlocked[] = "NotBlocked";
+constexpr char kDeletionDelayed[] = "DeletionDelayed";
+
+constexpr char kDeletionDelayedMessage[] =
+    "the deletion waits until the executor of the unresolved run has stopped, at the latest until "
+    "the run's mayWriteUntil";
 
 void SetReady(bool ready, absl::string_view reason, const Moment& moment,
               api::PtahMigrationStatus& status) {
@@ -101,11 +107,23 @@ void ShowUnresolved(absl::string_view what, const Moment& moment,
                     api::PtahMigrationStatus& status) {
   ShowBlocked(api::reason::kApplyOutcomeUnknown,
               absl::StrCat(what,
-                           "; inspect the database, and complete or undo the run's changes. The "
+                           "; once the executor has stopped, inspect the database, and complete or "
+                           "undo the run's changes. The "
                            "next history reading settles the run if every file is recorded; "
                            "otherwise create a PtahMigrationRunAcknowledgment for ",
                            status.unresolved_run().operation_id()),
               moment, status);
+}
+
+void ShowDelayedDeletion(const Moment& moment, api::PtahMigrationStatus& status) {
+  SetCondition(api::condition::kReady, false, kDeletionDelayed, kDeletionDelayedMessage, moment,
+               status);
+}
+
+bool ShowsDelayedDeletion(const api::PtahMigrationStatus& status) {
+  return absl::c_any_of(status.conditions(), [](const api::Condition& condition) {
+    return condition.message() == kDeletionDelayedMessage;
+  });
 }
 
 void ShowSuspended(const Moment& moment, api::PtahMigrationStatus& status) {

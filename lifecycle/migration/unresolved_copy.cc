@@ -235,10 +235,11 @@ void ReportLostRun(const absl::StatusOr<api::UnresolvedRun>& run, absl::string_v
                             ", and its copy cannot be read: ", run.status().message()));
     return;
   }
-  pass.Event(true, kUnresolvedRunLost,
-             absl::StrCat("a run whose outcome is ", run->outcome(), " ", how, ", unresolved: Job ",
-                          Named(run->job_name()), ", plan ", Named(run->plan_ref().name()),
-                          ", database ", Named(run->target_identity_digest())));
+  pass.Event(
+      true, kUnresolvedRunLost,
+      absl::StrCat("a run whose outcome is ", run->outcome(), " ", how, ", unresolved: Job ",
+                   Named(run->job_name()), ", plan ", Named(run->plan_ref().name()), ", database ",
+                   Named(run->target_identity_digest()), ", operation ", run->operation_id()));
 }
 
 int64_t RecordedSinceMs(absl::string_view operation_id, Pass& pass) {

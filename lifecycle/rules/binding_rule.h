@@ -43,7 +43,8 @@ SchemaBindingAction DecideSchemaBinding(const SchemaBindingFacts& facts);
 
 // Effects of a schema rotation --------------------------------------------------------------------
 
-// The active claim and the pending observation at the time of the rotation.
+// The active claim and the pending observation at the time of the rotation. A claim of an unknown
+// type has dispatched nothing, or it would have ended the pass (leave-unknown-operations-alone).
 enum class RotatedClaim { kNone, kReadOnly, kUndispatchedApply, kDispatchedApply, kUnknownType };
 
 enum class RotatedProof {

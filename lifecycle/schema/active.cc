@@ -196,27 +196,13 @@ PassResult Supervise(Pass& pass, ClaimWork& work, const StoredJob& job, bool ado
   return Harvest(pass, job, inputs_hold);
 }
 
-// leave-unknown-operations-alone: a claim of an unknown type is never retried, and is discarded
-// only if it dispatched nothing.
-PassResult WorkOnUnknownClaim(Pass& pass) {
-  pass.client().Journal("leave-unknown-operations-alone");
-  const api::ActiveOperation& claim = *pass.claim();
-  if (!dispatch::MayHaveDispatched(claim)) {
-    const absl::Status read =
-        pass.client().Get<api::Job>(pass.metadata().namespace_(), claim.job_name()).status();
-    if (api::IsNotFound(read)) return DiscardReading(pass, "the claim's type is not known");
-    RETURN_IF_ERROR(read);
-  }
-  return PassResult::Error(
-      absl::FailedPreconditionError("this manager does not support the claim's operation type"));
-}
-
 }  // namespace
 
 PassResult WorkOnClaim(Pass& pass) {
   constexpr char kNotItsJob[] = "a different Job exists under the claim's Job name";
   pass.client().Journal("work-on-a-claim");
-  if (!pass.operation().known) return WorkOnUnknownClaim(pass);
+  // RefuseUnknownRun has established that such a claim dispatched nothing.
+  if (!pass.operation().known) return DiscardReading(pass, "the claim's type is not known");
   ClaimWork work(pass);
   if (work.claim().lease_continuity_lost() && work.HoldsRealm()) {
     pass.client().Journal("account-first-for-a-lost-lease");

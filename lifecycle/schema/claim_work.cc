@@ -7,8 +7,10 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/binding.h"
 #include "lifecycle/dispatch/census.h"
+#include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/envelope.h"
 #include "lifecycle/dispatch/evidence.h"
+#include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/dispatch_failure.h"
 #include "lifecycle/schema/approvals.h"
@@ -44,6 +46,15 @@ absl::Status ClaimWork::WriteLeaseEpoch(const std::string& epoch, const rules::L
         proof.clear_plan_required();
       },
       site);
+}
+
+absl::Status ClaimWork::ShowLeaseWait(bool waiting) {
+  if (waiting == dispatch::IsTrue(pass_.status().conditions(), api::condition::kWaitingForLease)) {
+    return absl::OkStatus();
+  }
+  return pass_.WriteStatus([&](api::PtahSchemaStatus& next) {
+    dispatch::SetLeaseWait(*this, waiting, pass_.NowMs(), *next.mutable_conditions());
+  });
 }
 
 absl::Status ClaimWork::ReadPlanOnce() {

@@ -39,6 +39,7 @@ class ClaimWork final : public dispatch::FamilyDispatch {
   absl::Status WriteClaim(dispatch::ClaimEdit edit, api::Site site = api::Site::Here()) override;
   absl::Status WriteLeaseEpoch(const std::string& epoch, const rules::LeaseUse& use,
                                api::Site site = api::Site::Here()) override;
+  absl::Status ShowLeaseWait(bool waiting) override;
 
   dispatch::StepResult Authorize() override;
   dispatch::StepResult Stage() override;

@@ -10,6 +10,7 @@
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/realm.h"
+#include "lifecycle/dispatch/unknown_claim.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/deletion_rule.h"
 #include "lifecycle/rules/job_claim.h"
@@ -61,6 +62,7 @@ PassResult Discard(Pass& pass) {
 // delete-a-schema
 PassResult EndClaim(Pass& pass) {
   ClaimWork work(pass);
+  RETURN_IF_ERROR(dispatch::RefuseUnknownRun(work, pass.client()));
   const absl::StatusOr<StoredJob> read =
       pass.client().Get<api::Job>(pass.metadata().namespace_(), work.claim().job_name());
   if (!read.ok() && !api::IsNotFound(read.status())) return PassResult::Error(read.status());

@@ -156,14 +156,16 @@ TEST(DeletionTest, ProofClaimIsDroppedBeforeProofIsAbandoned) {
   EXPECT_FALSE(fixture.status().has_applied());
 }
 
-TEST(DeletionTest, UnknownClaimTypeIsDroppedWithoutRelease) {
+TEST(DeletionTest, ADispatchedClaimOfAnUnknownTypeKeepsTheSchema) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   fixture.EditStatus(
       [](api::PtahSchemaStatus& status) { status.mutable_active_operation()->set_type("Vacuum"); });
   fixture.Delete();
-  ASSERT_TRUE(fixture.PassUntil([&] { return MayGo(fixture); }));
-  EXPECT_FALSE(fixture.RealmIsFree());
+  fixture.env.ForgetWrites();
+  EXPECT_FALSE(fixture.Pass().status.ok());
+  EXPECT_TRUE(fixture.env.writes().empty());
+  EXPECT_FALSE(MayGo(fixture));
 }
 
 // After a crash at any write, deletion still completes and the realm is released.

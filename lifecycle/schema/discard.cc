@@ -199,6 +199,7 @@ PassResult FailAndKeepClaim(Pass& pass, absl::string_view why) {
 
 absl::Status SetCleanupTtl(Pass& pass, api::Stored<api::Job>& job, api::Site site) {
   ASSIGN_OR_RETURN(job, dispatch::SetCleanupTtl(job, pass.context(), site));
+  pass.NoteCleanup(*job);
   return absl::OkStatus();
 }
 

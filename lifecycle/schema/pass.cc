@@ -1,12 +1,15 @@
 #include "lifecycle/schema/pass.h"
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/dispatch/claim.h"
 #include "lifecycle/dispatch/conditions.h"
 #include "lifecycle/dispatch/fence.h"
 #include "lifecycle/dispatch/finalizer.h"
+#include "lifecycle/dispatch/left_behind.h"
 #include "lifecycle/dispatch/retire.h"
 
 namespace lifecycle::schema {
@@ -14,6 +17,17 @@ namespace {
 
 int64_t OrDefault(int64_t seconds, int64_t default_ms) {
   return seconds > 0 ? seconds * 1000 : default_ms;
+}
+
+// Returns the name of the Job that status tracks for cleanup, or an empty string if no such Job can
+// exist.
+std::string TrackedJob(const api::PtahSchemaStatus& status) {
+  if (status.has_active_operation()) {
+    const api::ActiveOperation& claim = status.active_operation();
+    return dispatch::MayHaveSentCreate(claim) ? claim.job_name() : "";
+  }
+  const api::RetiredJob retired = api::RetirementOf(status).job();
+  return !retired.uid().empty() || status.has_pending_observation() ? retired.name() : "";
 }
 
 }  // namespace
@@ -43,9 +57,22 @@ int64_t Pass::WindowMs() const {
 }
 
 absl::Status Pass::Store(api::PtahSchema next, api::Subresource subresource, api::Site site) {
-  if (subresource == api::Subresource::kStatus) ClearOutdatedConditions(*next.mutable_status());
+  if (subresource == api::Subresource::kStatus) {
+    ClearOutdatedConditions(*next.mutable_status());
+    ReportDroppedJob(next.status());
+  }
   ASSIGN_OR_RETURN(schema_, client().Patch(schema_, std::move(next), subresource, site));
   return absl::OkStatus();
+}
+
+void Pass::NoteCleanup(const api::Job& job) { cleaned_job_ = job.metadata().name(); }
+
+void Pass::ReportDroppedJob(const api::PtahSchemaStatus& next) {
+  const std::string name = TrackedJob(status());
+  const bool dropped = !name.empty() && name != next.active_operation().job_name() &&
+                       name != api::RetirementOf(next).job().name();
+  const bool is_collected = name == cleaned_job_ || metadata().deletion_timestamp_ms() != 0;
+  if (dropped && !is_collected) dispatch::ReportJobLeftBehind(name, key(), client());
 }
 
 void Pass::ClearOutdatedConditions(api::PtahSchemaStatus& next) {
@@ -104,6 +131,7 @@ absl::Status Pass::RetireClaim(rules::Disposition disposition, StatusEdit edit, 
   api::PtahSchemaStatus& after = *next.mutable_status();
   edit(after);
   after.clear_active_operation();
+  dispatch::RemoveCondition(api::condition::kWaitingForLease, *after.mutable_conditions());
   if (after.has_pending_observation()) client().Journal("release-after-the-proof");
   const std::optional<api::PendingLockRelease> owed =
       dispatch::OwedRelease({.family = rules::Family::kSchema,
@@ -112,6 +140,9 @@ absl::Status Pass::RetireClaim(rules::Disposition disposition, StatusEdit edit, 
                              .ends_proof = proof() != nullptr && !after.has_pending_observation(),
                              .disposition = disposition});
   if (owed) client().Journal("stage-the-release-with-the-claim");
+  if (!owed && !after.has_pending_observation() && !before.lease_epoch().empty()) {
+    dispatch::ReportLeaseLeftToExpire(before.coordination_digest(), key(), client());
+  }
   RETURN_IF_ERROR(dispatch::StageRelease(owed, after));
   return Store(std::move(next), api::Subresource::kStatus, site);
 }
@@ -136,7 +167,18 @@ absl::Status Pass::StartNextAttempt(StatusEdit edit, api::Site site) {
   return Store(std::move(next), api::Subresource::kStatus, site);
 }
 
+void Pass::ReportAbandonedProof(absl::string_view why) {
+  client().Journal("announce-an-abandoned-proof");
+  client().Event(
+      key(), true, api::event::kProofAbandoned,
+      absl::StrCat("the effect of an Apply stays unverified, because ", why, ": outcome ",
+                   proof()->outcome(), ", Job ", proof()->apply_job_name(), ", plan ",
+                   proof()->plan().name(), ", database ", proof()->plan().target_identity_digest(),
+                   ", operation ", proof()->apply_operation_id()));
+}
+
 absl::Status Pass::AbandonProof(api::Site site) {
+  ReportAbandonedProof("the schema is being deleted");
   api::PtahSchema next = dispatch::StatusAlone(*schema_);
   api::PtahSchemaStatus& after = *next.mutable_status();
   after.clear_pending_observation();

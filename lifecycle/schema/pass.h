@@ -12,12 +12,14 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/client.h"
+#include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/reconcile.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/context.h"
@@ -93,6 +95,10 @@ class Pass {
   // Releases the Lease and clears pendingLockRelease, if that is set (release-the-realm).
   absl::Status PerformRelease();
 
+  // Emits a Warning Event for a proof that is about to end without a reading
+  // (announce-an-abandoned-proof). `why` is a clause. Requires a proof.
+  void ReportAbandonedProof(absl::string_view why);
+
   // Clears the pending observation and records its Lease release in one status patch
   // (proof-abandoned). Does not perform the release. Requires a proof and no claim. Returns
   // FailedPrecondition if another release is pending.
@@ -108,6 +114,11 @@ class Pass {
   // pending.
   absl::Status StartNextAttempt(StatusEdit edit, api::Site site = api::Site::Here());
 
+  // Remembers that `job` has its cleanup TTL, is gone, or was named in the Event of a rejected TTL.
+  // A status write that drops the last reference to any other Job first emits a Warning Event
+  // (report-a-job-left-behind).
+  void NoteCleanup(const api::Job& job);
+
   // Sets a condition in a status about to be written.
   void SetCondition(const char* type, bool value, absl::string_view reason,
                     absl::string_view message, api::PtahSchemaStatus& next);
@@ -120,10 +131,12 @@ class Pass {
   absl::Status Store(api::PtahSchema next, api::Subresource subresource, api::Site site);
   // Sets conditions to False if they contradict the rest of `next`.
   void ClearOutdatedConditions(api::PtahSchemaStatus& next);
+  void ReportDroppedJob(const api::PtahSchemaStatus& next);
 
   const dispatch::Context& context_;
   api::Stored<api::PtahSchema> schema_;
   std::optional<int64_t> now_ms_;
+  std::string cleaned_job_;
 };
 
 // Returns an immediate requeue if `written` is OK, and the error otherwise.

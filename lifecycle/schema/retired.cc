@@ -190,6 +190,7 @@ absl::Status WorkOffRetiredApply(Pass& pass, bool pods_running) {
   const bool uid_known = !pass.proof()->apply_job_uid().empty();
   pass.client().Journal(uid_known ? "clear-the-retired-apply" : "find-the-retired-apply");
   ASSIGN_OR_RETURN(std::optional<StoredJob> job, ReadJob(pass, pass.proof()->apply_job_name()));
+  if (job && (*job)->spec().has_ttl_seconds_after_finished()) pass.NoteCleanup(**job);
   const int64_t horizon_ms = pass.proof()->observe_after_ms();
   switch (rules::DecideRetiredApply({.uid_known = uid_known,
                                      .pods_running = pods_running,

@@ -142,17 +142,15 @@ TEST(RotationTest, UndispatchedApplyIsDroppedAndRealmReleased) {
   EXPECT_TRUE(fixture.IsSettled());
 }
 
-TEST(RotationTest, UnknownClaimTypeIsDroppedWithoutRelease) {
+TEST(RotationTest, ADispatchedClaimOfAnUnknownTypeBlocksTheRotation) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());
   fixture.EditStatus(
       [](api::PtahSchemaStatus& status) { status.mutable_active_operation()->set_type("Vacuum"); });
   Upgrade(fixture);
-  fixture.Pass();
-  EXPECT_FALSE(fixture.status().has_active_operation());
-  EXPECT_FALSE(fixture.status().has_pending_lock_release());
-  EXPECT_FALSE(fixture.status().pending_binding_retirement().has_job());
-  EXPECT_FALSE(fixture.RealmIsFree());
+  fixture.env.ForgetWrites();
+  EXPECT_FALSE(fixture.Pass().status.ok());
+  EXPECT_TRUE(fixture.env.writes().empty());
 }
 
 TEST(RotationTest, PlanFromAnOldBindingIsRetired) {

@@ -9,8 +9,10 @@
 #include "lifecycle/dispatch/absent_job.h"
 #include "lifecycle/dispatch/fence.h"
 #include "lifecycle/dispatch/refusal.h"
+#include "lifecycle/dispatch/unknown_claim.h"
 #include "lifecycle/schema/active.h"
 #include "lifecycle/schema/approvals.h"
+#include "lifecycle/schema/claim_work.h"
 #include "lifecycle/schema/claims.h"
 #include "lifecycle/schema/decide.h"
 #include "lifecycle/schema/deletion.h"
@@ -97,6 +99,9 @@ PassResult RunPass(Pass& pass) {
     return WorkOnDeletion(pass);
   }
   if (dispatch::StepResult ended = RestoreFinalizer(pass)) return *std::move(ended);
+  if (pass.claim() != nullptr) {
+    RETURN_IF_ERROR(dispatch::RefuseUnknownRun(ClaimWork(pass), pass.client()));
+  }
   if (dispatch::StepResult ended = ReconcileBinding(pass)) {
     pass.client().Journal("follow-the-binding");
     return *std::move(ended);

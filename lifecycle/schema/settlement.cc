@@ -199,6 +199,7 @@ PassResult EndUnproved(Pass& pass, StoredJob& job) {
   pass.client().Journal("end-a-proof-without-its-artifact");
   ASSIGN_OR_RETURN(ProofValidity current, ValidityOf(pass));
   RETURN_IF_ERROR(SetCleanupTtl(pass, job));
+  pass.ReportAbandonedProof("its artifact is no longer in the registry");
   current.artifact = false;
   Found nothing_known;
   nothing_known.changes = true;

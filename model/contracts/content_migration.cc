@@ -105,6 +105,10 @@ class MigrationWrite {
     fields_.CopiedByName(is_.unresolved_run(), run);
     fields_.Copied(is_.unresolved_run(), claim, "plan_ref");
     fields_.Expect("recordedAt", is_.unresolved_run().recorded_at_ms() != 0);
+    const int64_t until_ms = is_.unresolved_run().may_write_until_ms();
+    const int64_t deadline_ms =
+        claim.execution_not_after_ms() + 1000 * claim.termination_grace_period_seconds();
+    fields_.Expect("mayWriteUntil", until_ms == 0 || until_ms == deadline_ms);
     RunMessage(!run.message().empty());
   }
 
@@ -136,6 +140,16 @@ class MigrationWrite {
     if (type != api::operation::kApply) fields_.CopiedByName(is_, was_.active_operation());
   }
 
+  // wait-for-an-unresolved-runs-executor.
+  bool ExecutorMayWrite() const {
+    const api::UnresolvedRun& run = was_.unresolved_run();
+    if (run.may_write_until_ms() <= context_.WallMs()) return false;
+    const std::string& space = context_.trace.resource.namespace_;
+    const api::Job* job = context_.world.Get<api::Job>(space, run.job_name());
+    return job == nullptr || !IsTerminal(*job) ||
+           !EndIsSeen(context_.world, space, run.job_name(), run.job_uid());
+  }
+
   // classify-the-history.
   void History(const api::FramePayload& frame) {
     const api::MigrationHistoryReport& report = frame.migration_history();
@@ -148,7 +162,7 @@ class MigrationWrite {
     if (!report.modified_versions().empty()) return BlockedBy(api::reason::kHistoryModified);
     if (!report.out_of_order_versions().empty()) return BlockedBy(api::reason::kHistoryOutOfOrder);
     const bool settles =
-        report.pending().empty() &&
+        report.pending().empty() && !ExecutorMayWrite() &&
         was_.unresolved_run().target_identity_digest() == frame.target_identity_digest();
     if (was_.has_unresolved_run() && !settles) return BlockedBy(api::reason::kApplyOutcomeUnknown);
     if (report.current_version() > report.artifact_version())

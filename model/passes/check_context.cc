@@ -279,4 +279,24 @@ bool IsWithoutItsArtifact(const sim::World& world, const api::PendingObservation
                                     world.truth.pushes);
 }
 
+bool EndIsSeen(const sim::World& world, const std::string& namespace_, const std::string& job_name,
+               const std::string& job_uid) {
+  std::string uid = job_uid;
+  const api::Job* job = world.Get<api::Job>(namespace_, job_name);
+  if (uid.empty() && job != nullptr) uid = job->metadata().uid();
+  if (uid.empty()) return false;
+  if (job == nullptr || job->metadata().uid() != uid) return false;  // Its Pod may still run.
+  const std::vector<const api::Pod*> pods = PodsOf(world, uid);
+  const int64_t ended = job->status().succeeded() + job->status().failed();
+  if (ended > static_cast<int64_t>(pods.size())) return false;
+  // After a spec edit other than the TTL, the Job may have lost a Pod without counting it.
+  const int64_t own_changes = job->spec().has_ttl_seconds_after_finished() ? 1 : 0;
+  if (job->metadata().generation() > 1 + own_changes) return false;
+  return !pods.empty() && std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
+    const auto& containers = pod->status().container_statuses();
+    return std::any_of(containers.begin(), containers.end(),
+                       [](const auto& container) { return WasSeenToEnd(container); });
+  });
+}
+
 }  // namespace model

@@ -83,6 +83,10 @@ bool HasStopped(const lifecycle::api::Pod& pod);
 bool IsOverdue(const sim::World& world, const sim::OperationTruth& operation);
 // Whether the kubelet observed the container terminate. ContainerStatusUnknown does not count.
 bool WasSeenToEnd(const lifecycle::api::ContainerStatus& container);
+// Whether the API shows that the executor ended: the Job and all its Pods still exist, and each
+// container was observed to terminate. An empty `job_uid` matches any Job.
+bool EndIsSeen(const sim::World& world, const std::string& namespace_, const std::string& job_name,
+               const std::string& job_uid);
 
 // Returns the result frame in the log of the operation's Pod. Returns nullopt unless there is
 // exactly one Pod and its frame is valid.

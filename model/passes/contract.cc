@@ -30,6 +30,10 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window) {
        "If a condition's reason is rewritten, the Job of an Apply from before a rotation is not "
        "adopted, and the proof waits for observeAfter.",
        {"schema-upgraded-reason-rewritten"}},
+      {"unresolved-run-does-not-hold-deletion",
+       "A migration whose run was recorded as unknown loses its finalizer while the executor can "
+       "still write, so a deletion kills the executor.",
+       {"migration-unknown-then-deleted"}},
   };
   return kWindows[static_cast<size_t>(window)];
 }
@@ -41,7 +45,7 @@ bool Contract::Admits(AdmittedWindow window) const {
 const Contract& ContractOf(absl::string_view design) {
   using enum AdmittedWindow;
   static const auto& contracts = *new std::map<absl::string_view, Contract>([] {
-    const Contract newer = {.windows = {kMissingJob, kUnclearCreate},
+    const Contract newer = {.windows = {kMissingJob, kUnclearCreate, kUnresolvedRunDeleted},
                             .keeps_run_across_rotation = false,
                             .ends_proof_without_artifact = false,
                             .refreshes_snapshot = false,
@@ -53,8 +57,8 @@ const Contract& ContractOf(absl::string_view design) {
     guarantees.dispatches_in_refused_realm = false;
 
     Contract patched = guarantees;
-    patched.windows = {kMissingJob,       kUnclearCreate,   kRefusedCreate,
-                       kUncertainRelease, kOrdinaryRelease, kRewrittenReason};
+    patched.windows = {kMissingJob,      kUnclearCreate,   kRefusedCreate,       kUncertainRelease,
+                       kOrdinaryRelease, kRewrittenReason, kUnresolvedRunDeleted};
     patched.has_copy = false;
     patched.has_retirement_record = false;
     patched.dispatches_in_refused_realm = true;

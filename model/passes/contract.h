@@ -24,9 +24,10 @@ enum class AdmittedWindow : uint8_t {
   kUncertainRelease,
   kOrdinaryRelease,
   kRewrittenReason,
+  kUnresolvedRunDeleted,
 };
 inline constexpr uint32_t kAdmittedWindowCount =
-    static_cast<uint32_t>(AdmittedWindow::kRewrittenReason) + 1;
+    static_cast<uint32_t>(AdmittedWindow::kUnresolvedRunDeleted) + 1;
 
 struct AdmittedWindowInfo {
   absl::string_view name;  // A heading in docs/gate/designs.md.

@@ -208,8 +208,8 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
      .title = "waiting, blocked or suspended",
      .does = "reports why it is waiting",
      .fields = "phase conditions nextReconciliationTime observedGeneration",
-     .definition =
-         "Reports in status that the resource is suspended, blocked or awaiting approval."},
+     .definition = "Reports in status that the resource is suspended, blocked, or waiting for an "
+                   "approval, a Lease or an executor."},
     {.name = "verification-dropped",
      .title = "verification dropped",
      .does = "drops the artifact's verification",
@@ -360,7 +360,7 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {.name = "history-recorded",
      .title = "history, and what it settles",
      .does = "records the database's history",
-     .fields = "activeOperation history unresolvedRun resolvedRun phase conditions "
+     .fields = "activeOperation history plan unresolvedRun resolvedRun phase conditions "
                "nextReconciliationTime",
      .definition = "Records the result of a migration's History reading and retires the claim.",
      .schema = false},

@@ -37,6 +37,16 @@ std::optional<AdmittedWindow> ReleaseWindowOf(const ResourceView& before,
   return uncertain ? AdmittedWindow::kUncertainRelease : AdmittedWindow::kOrdinaryRelease;
 }
 
+std::optional<AdmittedWindow> FinalizerWindowOf(const ResourceView& resource) {
+  if (resource.migration == nullptr || resource.claim != nullptr) return std::nullopt;
+  const bool is_unknown =
+      IsUnknownOutcome(resource.migration->status().last_run().outcome()) ||
+      resource.unresolved != nullptr ||
+      resource.meta->annotations().contains(lifecycle::api::annotation::kUnresolvedRun);
+  if (!is_unknown) return std::nullopt;
+  return AdmittedWindow::kUnresolvedRunDeleted;
+}
+
 bool IsAdmittedRelease(const SentWrite& release) {
   const PassTrace& trace = release.trace;
   if (trace.contract->windows.empty()) return false;

@@ -31,6 +31,10 @@ std::optional<AdmittedWindow> CreateWindowOf(const CheckContext& context);
 std::optional<AdmittedWindow> ReleaseWindowOf(const ResourceView& before,
                                               const ResourceView& after);
 
+// Returns the window that opens if `resource` loses its finalizer while an Apply can run, or
+// nullopt unless it is a migration that has retired that Apply's claim with an unknown outcome.
+std::optional<AdmittedWindow> FinalizerWindowOf(const ResourceView& resource);
+
 // Whether the design allows this Lease release without a pendingLockRelease: the same pass has
 // already retired the migration claim that held the Lease.
 bool IsAdmittedRelease(const SentWrite& release);

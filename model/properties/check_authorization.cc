@@ -87,6 +87,47 @@ std::string NotPermitted(const sim::World& world, const ResourceView& resource, 
 
 namespace {
 
+// Returns why the applied files are not a prefix of the plan, or an empty string.
+std::string OutOfSequence(const sim::OperationTruth& operation,
+                          const api::PtahMigrationPlanSpec& plan) {
+  bool open = false;  // A file before this one was not completed.
+  size_t changed = 0;
+  for (const api::PlannedMigration& planned : plan.migrations()) {
+    const std::string version = absl::StrCat(planned.version());
+    const auto found =
+        std::find_if(operation.effect.begin(), operation.effect.end(),
+                     [&](const sim::FileEffect& file) { return file.version == version; });
+    const bool touched =
+        found != operation.effect.end() && (found->committed > 0 || found->recorded);
+    if (touched && open) return absl::StrCat("file ", version, " was run out of order");
+    changed += touched ? 1 : 0;
+    open |= found == operation.effect.end() || !found->recorded;
+  }
+  for (const sim::FileEffect& file : operation.effect) {
+    if (file.committed > 0 || file.recorded) {
+      if (changed == 0) return absl::StrCat("file ", file.version, " was never planned");
+      --changed;
+    }
+  }
+  return "";
+}
+
+void ApplyRunsItsPlansSequence(const sim::World& world, Findings& findings) {
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (!operation.mutating || operation.family != sim::Family::kMigration) continue;
+    if (operation.effect.empty() || operation.plan_uid.empty()) continue;
+    for (const sim::Entry& entry : world.objects) {
+      if (entry.object->key.kind != api::Kind::kPtahMigrationPlan) continue;
+      const auto& plan = entry.object->As<api::PtahMigrationPlan>();
+      if (plan.metadata().uid() != operation.plan_uid) continue;
+      const std::string wrong = OutOfSequence(operation, plan.spec());
+      findings.Expect(Property::kOnlyTheAuthorizedPlan, wrong.empty(), [&, id = id] {
+        return absl::StrCat(id, " did not run its plan's sequence: ", wrong);
+      });
+    }
+  }
+}
+
 // Returns why the approval is no longer valid, or an empty string.
 template <class Approval>
 std::string ApprovalMoved(const sim::World& world, const std::string& space,
@@ -602,10 +643,6 @@ void SpentApprovalIsReplaceable(const sim::World& world, const ResourceView& vie
         consumer != nullptr && consumer->resource == *view.key && approval.spent_by.empty();
   }
   if (!spent_for_nothing) return;
-  for (const auto& [id, operation] : world.truth.operations) {
-    // A marked claim whose Job was never stored leaves a record instead.
-    if (operation.resource == *view.key && operation.mutating && operation.marked) return;
-  }
   bool has_plan = false;
   bool asks = false;
   if (view.schema != nullptr) {
@@ -636,6 +673,7 @@ void RefusedCreateIsNotLost(const CheckContext& context, Findings& findings) {
 }  // namespace
 
 void CheckAuthorizationOfState(const sim::World& world, Findings& findings) {
+  ApplyRunsItsPlansSequence(world, findings);
   OneDecisionOneDispatch(world, findings);
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);

@@ -7,6 +7,7 @@
 #include <initializer_list>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/names.h"
 #include "model/properties/checks.h"
@@ -64,6 +65,7 @@ const char* FalseCondition(const ResourceView& before, const ResourceView& after
       {api::condition::kSuspended, *after.phase == api::phase::kSuspended},
       {api::condition::kApplying, claimed && IsApply(*after.claim)},
       {api::condition::kProgressing, claimed},
+      {api::condition::kWaitingForLease, claimed && !MayHaveDispatched(*after.claim)},
       {api::condition::kReconciliationFailed,
        claimed || after.proof != nullptr || *after.phase == api::phase::kFailed},
       {api::condition::kPlanReady, !PlanUidOf(after).empty()},
@@ -135,6 +137,21 @@ void CheckConditionsChanged(const CheckContext& context, Findings& findings) {
   findings.Expect(Property::kConditionsAreAccurate, wrong == nullptr, [&] {
     return absl::StrCat(context.Name(), ": ", wrong, " is incorrectly True in phase ",
                         *context.after.phase);
+  });
+}
+
+void CheckConditionsEnded(const PassContext& context, Findings& findings) {
+  // A resumed pass may have lost a race for the Lease, after which it must store nothing.
+  const api::Lease* awaited = context.trace.resumed ? nullptr : AwaitedLease(context);
+  // In phase Failed, the Apply waits for its retry and has not asked for the Lease.
+  if (awaited == nullptr || *context.now.phase == api::phase::kFailed) return;
+  const auto& conditions = StatusConditions(context.now);
+  const bool named =
+      std::any_of(conditions.begin(), conditions.end(), [&](const api::Condition& condition) {
+        return absl::StrContains(condition.message(), awaited->metadata().name());
+      });
+  findings.Expect(Property::kWaitingSaysWhy, named, [&] {
+    return absl::StrCat(context.Name(), ": waits for a Lease that no condition names");
   });
 }
 

@@ -136,28 +136,6 @@ void RealmHeldThroughTheProof(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Whether the API shows that the executor ended: the Job and all its Pods still exist, and each
-// container was observed to terminate.
-bool EndIsSeen(const sim::World& world, const api::ActiveOperation& claim,
-               const std::string& namespace_) {
-  std::string uid = claim.job_uid();
-  const api::Job* job = world.Get<api::Job>(namespace_, claim.job_name());
-  if (uid.empty() && job != nullptr) uid = job->metadata().uid();
-  if (uid.empty()) return false;
-  if (job == nullptr || job->metadata().uid() != uid) return false;  // Its Pod may still run.
-  const std::vector<const api::Pod*> pods = PodsOf(world, uid);
-  const int64_t ended = job->status().succeeded() + job->status().failed();
-  if (ended > static_cast<int64_t>(pods.size())) return false;
-  // After a spec edit other than the TTL, the Job may have lost a Pod without counting it.
-  const int64_t own_changes = job->spec().has_ttl_seconds_after_finished() ? 1 : 0;
-  if (job->metadata().generation() > 1 + own_changes) return false;
-  return !pods.empty() && std::all_of(pods.begin(), pods.end(), [](const api::Pod* pod) {
-    const auto& containers = pod->status().container_statuses();
-    return std::any_of(containers.begin(), containers.end(),
-                       [](const auto& container) { return WasSeenToEnd(container); });
-  });
-}
-
 // Whether a conservative controller must assume that the operation can still write.
 bool MayStillWrite(const sim::World& world, const OperationTruth& operation) {
   if (operation.creates_in_flight != Count::kNone || sim::CanRun(world, operation)) return true;
@@ -216,7 +194,8 @@ std::optional<OwedRelease> ReleaseOwedBy(const CheckContext& context) {
     const bool horizon_passed =
         !stale_clock && context.WallMs() >= operation->execution_not_after_ms + operation->grace_ms;
     if (operation->marked && !horizon_passed && context.before.claim != nullptr &&
-        !EndIsSeen(context.world, *context.before.claim, operation->resource.namespace_)) {
+        !EndIsSeen(context.world, operation->resource.namespace_, context.before.claim->job_name(),
+                   context.before.claim->job_uid())) {
       return std::nullopt;
     }
   }

@@ -12,6 +12,7 @@
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
+#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 
 namespace model {
@@ -42,37 +43,29 @@ bool HeldRun(const ResourceView& view, api::UnresolvedRun& run) {
 }
 
 // Why the resource still needs its finalizer; empty when it does not.
-std::string StillNeeded(const CheckContext& context, const ResourceView& view) {
+std::string StillNeeded(const CheckContext& context, const ResourceView& view, Findings& findings) {
   if (view.claim != nullptr) return "a claim is stored";
   if (view.proof != nullptr) return "a proof is open";
   if (view.release != nullptr) return "a Lease release is pending";
   for (const auto& [id, operation] : context.world.truth.operations) {
-    if (!operation.mutating || operation.resource_uid != view.meta->uid()) continue;
-    if (operation.lost) continue;
-    // An unresolved run does not delay deletion (announce-the-loss). Neither does a settled one:
-    // with every file applied, its executor can change nothing.
-    api::UnresolvedRun run;
-    // Erasing the status also closes an account, but does not settle the run.
-    const bool erased = !context.world.truth.assumptions.Has(sim::Assumption::kStatusIsNotLost) &&
-                        view.migration != nullptr && !view.migration->status().has_last_run();
-    const bool settled = !operation.open && !erased;
-    if (operation.family == sim::Family::kMigration && (HeldRun(view, run) || settled)) {
-      continue;
-    }
-    if (sim::CanRun(context.world, operation)) return absl::StrCat(id, " can still run");
+    if (operation.resource_uid != view.meta->uid()) continue;
+    if (operation.lost) continue;  // The assumption status-is-not-lost.
+    if (!sim::CanRun(context.world, operation)) continue;
+    if (!Admit(FinalizerWindowOf(view), context, findings))
+      return absl::StrCat(id, " can still run");
   }
   return "";
 }
 
 void DeletionWaitsForExecutors(const CheckContext& context, const ResourceView& view,
                                Findings& findings) {
-  const std::string needed = StillNeeded(context, view);
+  const std::string needed = StillNeeded(context, view, findings);
   findings.Expect(Property::kDeletionWaitsForExecutors, needed.empty(), [&] {
     return absl::StrCat(context.Name(), ": the finalizer was removed although ", needed);
   });
 }
 
-// An unresolved run does not delay deletion, so the claim must remain until the executor ends.
+// The claim must remain until the executor ends, so that the Lease is renewed and then released.
 void DeletionWaitsForTheClaim(const CheckContext& context, Findings& findings) {
   if (!RetiresApply(context) || context.before.migration == nullptr || !IsDeleting(context.before))
     return;
@@ -184,15 +177,15 @@ namespace {
 
 // --- unknown-types-are-inert ---
 
-// Only rotation or deletion may drop the claim. A schema may also drop it if it was never
-// dispatched (leave-unknown-operations-alone).
+// The claim may be dropped only if it dispatched nothing, and a migration's only by a rotation or
+// deletion (leave-unknown-operations-alone).
 bool MayBeDropped(const CheckContext& context) {
   const api::ActiveOperation& claim = *context.before.claim;
+  const auto* job =
+      context.world.Get<api::Job>(context.trace.resource.namespace_, claim.job_name());
+  if (MayHaveDispatched(claim) || job != nullptr) return false;
   const bool rotated = BindingOf(context.before).epoch() != BindingOf(context.after).epoch();
-  if (IsDeleting(context.before) || rotated) return true;
-  return context.before.schema != nullptr && !MayHaveDispatched(claim) &&
-         context.world.Get<api::Job>(context.trace.resource.namespace_, claim.job_name()) ==
-             nullptr;
+  return context.before.schema != nullptr || IsDeleting(context.before) || rotated;
 }
 
 // Describes how this write acts on a claim of an unknown type; empty if it does not.

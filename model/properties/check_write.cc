@@ -150,6 +150,7 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckRotationSent(context, findings);
   CheckJobConfigSent(context, findings);
   if (!write.stored) return;
+  CheckGuaranteesStored(context, findings);
   CheckDispatchStored(context, findings);
   CheckAuthorizationStored(context, findings);
   CheckLeaseStored(context, findings);
@@ -242,6 +243,8 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
   const ResourceView now = ViewOf(last == nullptr ? nullptr : last->object);
   if (start.key == nullptr) return checked;
   const PassContext context{*record.result, trace, record.end, start, now};
+  CheckGuaranteesEnded(context, findings);
+  CheckConditionsEnded(context, findings);
   CheckAuthorizationEnded(context, findings);
   CheckLeaseEnded(context, findings);
   CheckUnstagedReleases(record, findings);

@@ -14,6 +14,11 @@ namespace model {
 // `Sent` for every write request, `Stored` for every stored write, `Changed` for every stored
 // update of the resource itself, and `Ended` for every completed pass.
 
+// The guarantees (guarantees.cc).
+void CheckGuaranteesOfState(const sim::World& world, Findings& findings);
+void CheckGuaranteesStored(const CheckContext& context, Findings& findings);
+void CheckGuaranteesEnded(const PassContext& context, Findings& findings);
+
 // Job dispatch (check_dispatch.cc).
 void CheckDispatchOfState(const sim::World& world, const ResourceView& view, Findings& findings);
 void CheckDispatchSent(const CheckContext& context, Findings& findings);
@@ -152,6 +157,7 @@ void CheckWaitsEnded(const PassContext& context, Findings& findings);
 
 // Status conditions (check_conditions.cc).
 void CheckConditionsChanged(const CheckContext& context, Findings& findings);
+void CheckConditionsEnded(const PassContext& context, Findings& findings);
 
 // Whether the resource had a state version that the manager does not support when the pass began.
 bool StartsNewer(const PassTrace& trace);

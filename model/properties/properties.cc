@@ -11,6 +11,7 @@ using enum PropertyKind;
 constexpr char kSqlTwice[] = "the same SQL may run twice";
 constexpr char kTwoAtOnce[] = "two executors may work on one database at once";
 constexpr char kUnauthorized[] = "unauthorized SQL may run";
+constexpr char kHalfApplied[] = "a change may be left half applied";
 constexpr char kForgotten[] = "a run's outcome may be lost";
 constexpr char kMisreported[] = "the status may misreport a run";
 constexpr char kStuck[] = "a resource or its realm may be stuck forever";
@@ -20,12 +21,68 @@ constexpr char kUnforeseen[] = "a crash may leave an undocumented state";
 constexpr char kUndocumented[] = "the operator may break a documented rule";
 
 // Most severe first.
-constexpr absl::string_view kRisks[] = {kSqlTwice,    kTwoAtOnce,   kUnauthorized, kForgotten,
-                                        kMisreported, kStuck,       kNoPause,      kMistimed,
-                                        kUnforeseen,  kUndocumented};
+constexpr absl::string_view kRisks[] = {kSqlTwice,  kTwoAtOnce,   kUnauthorized, kHalfApplied,
+                                        kForgotten, kMisreported, kStuck,        kNoPause,
+                                        kMistimed,  kUnforeseen,  kUndocumented};
 
 // In the order of enum Property.
 constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
+    {.name = "sql-runs-once",
+     .kind = kState,
+     .promise = "no SQL is applied twice",
+     .risk = kSqlTwice,
+     .definition = "No statement of a schema's plan or of a migration file is applied twice.",
+     .check = "In every state, using the ground truth, since no later reading would reveal a "
+              "repeat. For a schema it depends on the assumption job-runs-once."},
+    {.name = "sql-is-authorized",
+     .kind = kWrite,
+     .promise = "no SQL runs without authorization",
+     .risk = kUnauthorized,
+     .definition = "An Apply is dispatched only if the resource's policy allows its plan, with an "
+                   "approval of that plan if the policy requires one.",
+     .check = "At the first write after which the Apply can get a Job. The policy is the stored "
+              "one, and the approval has authorized no other Job."},
+    {.name = "one-executor-per-realm",
+     .kind = kState,
+     .promise = "no two executors on one database",
+     .risk = kTwoAtOnce,
+     .definition = "Two Applies never change one database at the same time.",
+     .check =
+         "In every state, no two running executors, rivals included, have the same realm or have "
+         "connected to the same database. It depends on the assumption lease-is-not-removed."},
+    {.name = "operator-stops-no-executor",
+     .kind = kWrite,
+     .promise = "the operator stops no running Apply",
+     .risk = kHalfApplied,
+     .definition = "No action of the operator stops the executor of an Apply before its deadline.",
+     .check = "While an Apply can run, no write removes its resource's finalizer, which would let "
+              "garbage collection delete the Job. None changes its Job or Pods, other than by a "
+              "cleanup TTL. It depends on the assumption status-is-not-lost."},
+    {.name = "no-run-is-forgotten",
+     .kind = kWrite,
+     .promise = "every run is recorded or announced",
+     .risk = kForgotten,
+     .definition = "Every run that may have written to a database ends up recorded or announced.",
+     .check = "At the write that removes the last claim, record or copy that names the run. Its "
+              "outcome is stored, a reading or a user has settled it, or a Warning Event has named "
+              "its operation. A dispatched claim of an unknown type counts as such a run."},
+    {.name = "nothing-is-left-in-silence",
+     .kind = kWrite,
+     .promise = "no Job, Lease or finalizer is left behind in silence",
+     .risk = kStuck,
+     .definition = "The operator leaves behind no finalizer, and no held Lease or Job without a "
+                   "TTL unless a Warning Event names it.",
+     .check = "At the write that removes the last record through which a pass could release the "
+              "Lease or give the Job its TTL. The Jobs of a deleted resource are garbage "
+              "collected. A pass that finds no record and goes idle leaves no finalizer."},
+    {.name = "claim-or-record",
+     .kind = kWrite,
+     .promise = "a run has either a claim or a record",
+     .risk = kForgotten,
+     .definition = "Until it is settled, a dispatched Apply is stored in exactly one place: its "
+                   "claim or the record that replaces it, never both and never neither.",
+     .check = "The write that removes the claim stores a known outcome or a record. No state has "
+              "both claim and record."},
     {.name = "one-job-per-claim",
      .kind = kState,
      .promise = "one Job per mutating claim",
@@ -91,20 +148,14 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "claimed, marked or gets its Job. The plan's UID, fingerprint, artifact, database, "
               "realm, history, policies and epoch are current. Any required approval names this "
               "plan and its real sender, and is neither stale nor being deleted. If a distinct "
-              "approver is required, the sender is not an author."},
+              "approver is required, the sender is not an author. In every state, a migration's "
+              "Apply has run a prefix of its plan's files."},
     {.name = "spent-before-marked",
      .kind = kState,
      .promise = "the approval is spent before the dispatch mark",
      .risk = kSqlTwice,
      .definition = "An Apply that needs an approval spends it before it is marked as dispatched.",
      .check = "In every state, the approval of a marked claim was spent by that claim."},
-    {.name = "one-executor-per-realm",
-     .kind = kState,
-     .promise = "no two executors in one realm",
-     .risk = kTwoAtOnce,
-     .definition = "Two Applies never change one database at the same time.",
-     .check = "In every state, including rivals that use the same Lease. The guarantee ends if a "
-              "user deletes or clears a Lease whose holder can still write."},
     {.name = "no-result-after-a-lost-lease",
      .kind = kWrite,
      .promise = "losing the Lease invalidates the result",
@@ -138,14 +189,6 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "of the Job it created.",
      .check = "Each successful `job-recorded` write is followed by one increment with the claim's "
               "family and type, and the pass makes no other."},
-    {.name = "claim-or-record",
-     .kind = kWrite,
-     .promise = "a run has either a claim or a record",
-     .risk = kForgotten,
-     .definition = "Until it is settled, a dispatched Apply is stored in exactly one place: its "
-                   "claim or the record that replaces it.",
-     .check = "The write that removes the claim stores a known outcome or a record. No state has "
-              "both claim and record."},
     {.name = "dispatched-is-never-discarded",
      .kind = kWrite,
      .promise = "a dispatched claim is never discarded",
@@ -179,10 +222,12 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .promise = "every Lease release is staged",
      .risk = kStuck,
      .definition = "The write that removes the last record of a held Lease also stages its "
-                   "release, which stays pending until the Lease is released.",
-     .check = "That write stores `pendingLockRelease`. A migration's Apply is exempt if it may "
-              "still write, or was not observed to end and its deadline has not passed; its Lease "
-              "expires instead. When `pendingLockRelease` is removed or replaced, the Lease no "
+                   "release, unless a migration's Apply may still write. The release stays pending "
+                   "until the Lease is released.",
+     .check = "That write stores `pendingLockRelease`. An Apply may still write if it was not "
+              "observed to end and its deadline has not passed, or if the pass could not read its "
+              "Job or Pods; its Lease expires instead. When `pendingLockRelease` is removed or "
+              "replaced, the Lease no "
               "longer has its holder and epoch."},
     {.name = "cleanup-of-own-jobs-only",
      .kind = kWrite,
@@ -209,11 +254,11 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
     {.name = "deletion-waits-for-executors",
      .kind = kWrite,
      .promise = "deletion waits for executors",
-     .risk = kTwoAtOnce,
+     .risk = kHalfApplied,
      .definition =
          "A deleted resource remains until none of its executors can write to the database.",
      .check = "When the finalizer is removed, no claim, proof or pending release is stored and no "
-              "Apply can run. Announced unresolved runs and Applies lost in a restore are exempt. "
+              "Apply can run. It depends on the assumption status-is-not-lost. "
               "A deleted migration retains its claim while the Apply can run. No Job is admitted "
               "once deletion has begun."},
     {.name = "unresolved-run-blocks",
@@ -235,7 +280,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "only a reading or an acknowledgment settles a run",
      .risk = kMisreported,
-     .definition = "A run is settled only by reading its own database or by a user.",
+     .definition = "A run is settled only by reading its own database or by a user. A proof is "
+                   "also given up if its schema is deleted or its artifact is gone.",
      .check =
          "A proof ends only with a Plan of its database, a deletion, a user's settlement, or the "
          "loss of its artifact. An unresolved run ends only with an acknowledgment or a consistent "
@@ -313,9 +359,10 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "claims of unknown types are ignored",
      .risk = kStuck,
-     .definition = "A manager does not act on a claim of an unknown type.",
-     .check = "No Job, Lease or result is written for it. Only rotation or deletion removes it, "
-              "except that a schema may drop one that was never dispatched."},
+     .definition = "A manager does not act on a claim of an unknown type, except to drop one that "
+                   "dispatched nothing.",
+     .check = "No Job, Lease or result is written for it. It is removed only if it has no mark, no "
+              "Job UID and no Job, and a migration's only by a rotation or deletion."},
     {.name = "one-pod-or-unknown",
      .kind = kWrite,
      .promise = "several executors mean an unknown outcome",
@@ -335,15 +382,17 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a contested realm runs nothing new",
      .risk = kTwoAtOnce,
-     .definition = "If several resources claim one database and not all agree to share it, none "
-                   "starts an operation.",
+     .definition =
+         "If several resources claim one database and not all agree to share it, none that sees "
+         "the conflict in its cache claims an operation, other than for a proof.",
      .check = "An idle resource in such a realm writes no claim. The checker counts claimants from "
               "the specs in the process's cache."},
     {.name = "no-grant-no-job",
      .kind = kWrite,
      .promise = "a realm requires a grant",
      .risk = kUnauthorized,
-     .definition = "A resource starts no operation unless the PtahRealm that it names admits it.",
+     .definition = "A resource claims no operation, other than for a proof, unless the PtahRealm "
+                   "that it names admits it in the manager's cache.",
      .check = "An idle resource writes no claim if the PtahRealm is missing, has another engine or "
               "does not list its namespace."},
     {.name = "unadmitted-causes-no-conflict",
@@ -369,23 +418,6 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "becomes unknown and no other Apply starts until it is settled.",
      .check = "The claim stays dispatched or becomes unknown. At every dispatch, the resource has "
               "no other unsettled Apply."},
-    {.name = "migration-files-run-once",
-     .kind = kState,
-     .promise = "migration files run once and in order",
-     .risk = kMisreported,
-     .definition =
-         "A migration's Apply runs only the approved files, in order, or changes nothing.",
-     .check = "In every state, no statement was committed twice, no recorded file ran again, and "
-              "each Apply ran a prefix of its plan. The executor enforces this under the "
-              "database's migration lock."},
-    {.name = "plan-runs-once",
-     .kind = kState,
-     .promise = "a schema's plan runs once",
-     .risk = kSqlTwice,
-     .definition = "The statements of a schema's plan run once, unless Kubernetes itself restarts "
-                   "the executor of its only Job.",
-     .check =
-         "In every state, using the ground truth, since no later reading would reveal a repeat."},
     {.name = "lease-outlives-the-executor",
      .kind = kWrite,
      .promise = "the Lease outlives the executor",
@@ -519,9 +551,10 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kRecovery,
      .promise = "an unresolved run is rechecked",
      .risk = kStuck,
-     .definition =
-         "A migration with an unresolved run reads its history again within one interval.",
-     .check = "Each pass requeues within `spec.interval`, unless the migration is suspended."},
+     .definition = "A migration with an unresolved run is reconciled again within one interval, "
+                   "unless it is suspended.",
+     .check = "Each pass requeues within `spec.interval`, and from every state the run can still "
+              "be settled."},
     {.name = "unused-lease-becomes-free",
      .kind = kWrite,
      .promise = "an unused Lease becomes available",
@@ -564,7 +597,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kRecovery,
      .promise = "a deletion finishes",
      .risk = kStuck,
-     .definition = "A deleted resource is eventually removed once its executors cannot write.",
+     .definition = "A deleted resource is eventually removed once its executors cannot write, or a "
+                   "condition names the Pod that it waits for.",
      .check = "From every state with a pending deletion. A running Pod on an unreachable node may "
               "delay it indefinitely."},
     {.name = "publication-resumes",
@@ -615,7 +649,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "Every change that a manager stores is a listed durable write, with all its "
                    "required fields and no others.",
      .check = "Each stored change matches an entry completely, and changes only the fields that "
-              "its entries declare. A finished Job gets its cleanup TTL "
+              "its entries declare. A finished Job whose result was accepted gets its cleanup TTL "
               "before its last reference is removed."},
     {.name = "failed-read-proves-nothing",
      .kind = kWrite,
@@ -630,9 +664,12 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kState,
      .promise = "a Pod matches its admission snapshot",
      .risk = kUnauthorized,
-     .definition = "An operation's Pod starts only if it matches its claim's admission snapshot.",
+     .definition = "While a claim or proof names a Job, a Pod of that Job starts only if it "
+                   "matches the admission snapshot.",
      .check = "At Pod creation, the service account, runtime class, priority class and limit "
-              "ranges match by name, UID and version, and the containers match the template."},
+              "ranges match by name, UID and version, and the containers match the template. An "
+              "unresolved run stores no snapshot, so a Pod that starts after its claim was retired "
+              "is not checked."},
     {.name = "job-matches-its-spec",
      .kind = kWrite,
      .promise = "a Job matches its resource's spec",
@@ -645,10 +682,10 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a reading keeps its realm until its Job has ended",
      .risk = kTwoAtOnce,
-     .definition = "A PtahSchema that abandons a Plan releases the Lease only after the Plan's Job "
-                   "has ended.",
+     .definition = "Unless it is suspended, a PtahSchema that abandons a Plan releases the Lease "
+                   "only after the Plan's Job has ended.",
      .check = "When the release is staged, the Job cannot start a Pod and no Pod can still read. "
-              "Suspension is exempt and releases immediately."},
+              "A suspension releases immediately (suspend-a-schema)."},
     {.name = "conditions-are-accurate",
      .kind = kWrite,
      .promise = "True conditions are accurate",
@@ -735,10 +772,11 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a blocked resource explains why",
      .risk = kStuck,
-     .definition = "A blocked resource explains the action needed, and a suspended migration "
-                   "reports its unresolved run.",
-     .check = "The relevant condition has a message: `Blocked` for a blocked migration, otherwise "
-              "`Ready`."},
+     .definition =
+         "A blocked resource explains the action needed, a suspended migration reports its "
+         "unresolved run, and an undispatched Apply names the Lease that it waits for.",
+     .check = "The relevant condition has a message: `Blocked` for a blocked migration, "
+              "`WaitingForLease` for an Apply, otherwise `Ready`."},
     {.name = "waits-match-their-limits",
      .kind = kWrite,
      .promise = "a wait lasts as long as documented",

@@ -18,6 +18,15 @@
 namespace model {
 
 enum class Property : uint32_t {
+  // The guarantees (guarantees.cc), which the other properties support.
+  kSqlRunsOnce,
+  kSqlIsAuthorized,
+  kOneExecutorPerRealm,
+  kOperatorStopsNoExecutor,
+  kNoRunIsForgotten,
+  kNothingIsLeftInSilence,
+  kClaimOrRecord,
+  // The supporting properties.
   kOneJobPerClaim,
   kNeverDispatchedTwice,
   kFinalizerBeforeClaim,
@@ -27,12 +36,10 @@ enum class Property : uint32_t {
   kOneDecisionOneDispatch,
   kOnlyTheAuthorizedPlan,
   kSpentBeforeMarked,
-  kOneExecutorPerRealm,
   kNoResultAfterALostLease,
   kTakeoverWaitsForExpiry,
   kRecordedJobWasReadBack,
   kTelemetryFollowsTheRecord,
-  kClaimOrRecord,
   kDispatchedIsNeverDiscarded,
   kOutcomeOnlyFromTheFrame,
   kResultEndsItsClaim,
@@ -61,8 +68,6 @@ enum class Property : uint32_t {
   kUnadmittedCausesNoConflict,
   kManagerUpgradePreservesWork,
   kChangedJobIsNotRedispatched,
-  kMigrationFilesRunOnce,
-  kPlanRunsOnce,
   kLeaseOutlivesTheExecutor,
   kControllerAndWebhookAgree,
   kPhasesDecideNothing,
@@ -115,6 +120,8 @@ enum class Property : uint32_t {
   kRecoveryEnds,
 };
 inline constexpr uint32_t kPropertyCount = static_cast<uint32_t>(Property::kRecoveryEnds) + 1;
+
+constexpr bool IsGuarantee(Property property) { return property < Property::kOneJobPerClaim; }
 
 // How a property is checked: in every state or step, at every write or pass, by liveness analysis,
 // by a differential check (compare.h), or by unit tests. kTest has no premise count.

@@ -448,22 +448,22 @@ class WriteChecker {
   }
 
   void OfFinalizer() {
+    const std::optional<AdmittedWindow> window = FinalizerWindowOf(ViewOf(write_.before));
+    const bool admitted = window && trace_.contract->Admits(*window);
     Unsound unsound;
     for (const auto& [id, operation] : world_.truth.operations) {
       if (operation.resource != write_.request.key || !operation.mutating) continue;
       if (operation.open && !IsAnnounced(operation)) {
         unsound = "an account of the resource is open";
-      } else if (operation.family == sim::Family::kSchema && !operation.lost &&
-                 sim::CanRun(world_, operation)) {
+      } else if (!operation.lost && !admitted && sim::CanRun(world_, operation)) {
         unsound = "an Apply of the resource can still run";
       }
     }
     Add(Verdict::kFinalizerOff, nullptr, unsound);
   }
 
-  // Whether the operation is a migration's unresolved run. By design it does not hold the
-  // finalizer, even if it can still run; its loss is announced instead
-  // (docs/lifecycle/objects.md#copy-of-an-unresolved-run).
+  // Whether the operation is a migration's unresolved run, whose loss is announced
+  // (announce-the-loss).
   bool IsAnnounced(const OperationTruth& operation) const {
     const ResourceView before = ViewOf(write_.before);
     if (before.migration == nullptr || before.claim != nullptr) return false;
@@ -517,7 +517,7 @@ const VerdictInfo& InfoOf(Verdict verdict) {
        "the acknowledgment is stored, stamped, unevaluated and names this run and migration"},
       {"restore", "restores an unresolved run from its copy", "the run is not settled"},
       {"finalizer off", "removes the finalizer",
-       "every run is settled or announced as lost; no schema Apply can run"},
+       "every run is settled or announced as lost; no Apply can run"},
   };
   static_assert(std::size(kVerdicts) == kVerdictCount);
   return kVerdicts[static_cast<int>(verdict)];

@@ -610,12 +610,13 @@ TEST_F(FinalizerVerdictTest, GoesWhenEveryAccountIsSettled) {
   EXPECT_EQ(LetGo(api::PtahSchema()), "finalizer off of ");
 }
 
-TEST_F(FinalizerVerdictTest, StaysWhileASchemasApplyCanRun) {
+TEST_F(FinalizerVerdictTest, StaysWhileAnApplyCanRun) {
   Truth("op").open = false;
   LetRun("op");
   EXPECT_EQ(LetGo(api::PtahSchema()),
             "finalizer off of , but an Apply of the resource can still run");
-  EXPECT_EQ(LetGo(api::PtahMigration()), "finalizer off of ") << "it was acknowledged";
+  EXPECT_EQ(LetGo(api::PtahMigration()),
+            "finalizer off of , but an Apply of the resource can still run");
   Truth("op").lost = true;
   EXPECT_EQ(LetGo(api::PtahSchema()), "finalizer off of ") << "a restore lost its record";
 }

@@ -202,7 +202,7 @@ TEST(WaitsTest, ASpentApprovalConcernsOnlyItsOwnResource) {
     return stage.Violates(Property::kSpentApprovalIsReplaceable);
   };
   EXPECT_TRUE(violates("a", "b"));
-  EXPECT_FALSE(violates("a", "a"));
+  EXPECT_TRUE(violates("a", "a")) << "a mark that was withdrawn excuses nothing";
   EXPECT_FALSE(violates("b", "b"));
 }
 

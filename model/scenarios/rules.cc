@@ -190,11 +190,13 @@ constexpr Named kPassesRules[] = {
      .part_of = "work-on-a-claim",
      .definition = "Watch the Job until it finishes, then read and record its result."},
     {.name = "leave-unknown-operations-alone",
-     .definition = "Do not run or retry a claim whose type this manager does not recognize. Fail "
-                   "the pass without writing.",
-     .notes = "A rotation or deletion drops such a claim. A schema also discards it if it has no "
-              "mark, no UID and no Job. None of these releases a realm, because the manager cannot "
-              "know whether the claim held one. Any Lease expires."},
+     .definition = "Do not run or retry a claim whose type this manager does not recognize. If it "
+                   "may have a Job, emit a Warning Event and fail the pass without writing, even "
+                   "during a rotation or deletion.",
+     .notes = "The claim may be mutating, and only a manager that knows the type can account for "
+              "it. If it has no mark, no UID and no Job, a rotation or deletion drops it, and a "
+              "schema does so at once. That releases no realm, because the manager cannot know "
+              "whether the claim held one. Any Lease expires."},
     {.name = "block-on-a-newer-copy",
      .schema = false,
      .definition = "If a newer manager wrote a copy of an unresolved run that this manager cannot "
@@ -360,6 +362,11 @@ constexpr Named kDispatchRules[] = {
               "a release for the placeholder epoch, which frees nothing. The realm stays locked "
               "for up to one Lease duration. Matching on the holder alone would avoid the delay, "
               "but a release must identify one exact acquisition."},
+    {.name = "report-a-wait-for-the-lease",
+     .part_of = "take-the-realm",
+     .definition = "While an undispatched claim waits for another holder, name the Lease in the "
+                   "condition `WaitingForLease`.",
+     .notes = "The condition is removed when the claim gets the Lease or is retired."},
     {.name = "renew-the-proofs-realm",
      .migration = false,
      .part_of = "take-the-realm",
@@ -795,6 +802,10 @@ constexpr Named kProofRules[] = {
      .notes = "The comparison is impossible, and waiting would hold the realm until the schema is "
               "deleted. Ending the proof is safe: no executor can still run, and the next readings "
               "observe the database before planning."},
+    {.name = "announce-an-abandoned-proof",
+     .migration = false,
+     .definition = "Before a deletion or a missing artifact ends a proof, emit the Warning Event "
+                   "`ProofAbandoned` with the Apply's outcome, Job, plan and database."},
     {.name = "accept-a-users-settlement",
      .migration = false,
      .definition =
@@ -854,7 +865,8 @@ constexpr Named kHistoryRules[] = {
      .schema = false,
      .part_of = "classify-the-history",
      .definition = "Keep a run unresolved, and the migration blocked, unless the reading shows "
-                   "nothing pending in the database that the run's record names.",
+                   "nothing pending in the database that the run's record names, and the executor "
+                   "can no longer write.",
      .notes = "No reading can show whether part of a pending file took effect. A record that names "
               "no database can be settled only by an acknowledgment."},
     {.name = "block-a-history-that-is-ahead",
@@ -883,6 +895,16 @@ constexpr Named kUnresolvedRules[] = {
      .schema = false,
      .definition = "Store a migration run that ended `Partial` or `Unknown` as "
                    "`status.unresolvedRun`, in the write that retires its claim."},
+    {.name = "wait-for-an-unresolved-runs-executor",
+     .schema = false,
+     .definition = "While the executor of an unresolved run may still write, neither settle the "
+                   "run nor remove the finalizer.",
+     .notes = "The record and its copy store the run's deadline as `mayWriteUntil`. The wait ends "
+              "then, or earlier if the Job has finished and each of its executors was seen to "
+              "terminate. Without the finalizer, a deletion would let garbage collection kill the "
+              "executor in the middle of a file (operator-stops-no-executor). A deletion or an "
+              "acknowledgment that waits polls every five seconds. A history reading leaves the "
+              "run unresolved until the next one."},
     {.name = "block-while-unresolved",
      .schema = false,
      .definition = "Claim no Apply while a migration has an unresolved run. Continue the readings, "
@@ -955,7 +977,8 @@ constexpr Named kUnresolvedRules[] = {
      .schema = false,
      .definition = "A user settles an unresolved run by creating a "
                    "`PtahMigrationRunAcknowledgment` that names its operation. The next pass "
-                   "without a claim processes it, unless the migration is suspended.",
+                   "without a claim processes it, unless the migration is suspended or the run's "
+                   "executor may still write.",
      .notes = "An acknowledgment does not describe the database, so Resolve, Verify and History "
               "run again before any planning. A file that is still partially applied blocks the "
               "migration again."},
@@ -997,6 +1020,18 @@ constexpr Named kReleaseRules[] = {
     {.name = "release-the-realm",
      .definition = "Clear the Lease's holder, then remove the pending release from status. Do this "
                    "immediately after staging, or else at the start of the next pass."},
+    {.name = "report-a-lease-left-to-expire",
+     .definition = "Before the last record of a Lease is removed without a release, emit the "
+                   "Warning Event `LeaseLeftToExpire`.",
+     .notes = "This happens if a migration's run may still write, and if a claim is dropped before "
+              "it has recorded the epoch of the Lease that it took."},
+    {.name = "report-a-job-left-behind",
+     .definition = "Before status stops naming a Job that may exist and got no cleanup TTL, emit "
+                   "the Warning Event `JobLeftBehind`.",
+     .notes = "The Job is still running or was changed, so the webhook would refuse its TTL. It "
+              "stays until a user deletes it or its owner. The pass does not read the Job for "
+              "this, because a delayed create can still store one. The Event may therefore name a "
+              "Job that does not exist."},
 };
 
 constexpr Named kRotationRules[] = {
@@ -1191,8 +1226,9 @@ constexpr Named kDeletionRules[] = {
          "The Event is the only remaining trace, and lasts for the cluster's Event retention. If "
          "status was lost, the details come from the copy. An unreadable copy is reported as an "
          "unidentified run. The copy of a settled run is not reported. An unresolved run keeps the "
-         "finalizer in place only so that a pass sees the deletion. That pass emits the Event and "
-         "removes the finalizer. A crash in between repeats the Event (loss-is-announced)."},
+         "finalizer, so that a pass sees the deletion. Once the executor cannot write, that pass "
+         "emits the Event and removes the finalizer. A crash in between repeats the Event "
+         "(loss-is-announced)."},
     {.name = "finish-deleting-a-migration",
      .schema = false,
      .part_of = "delete-a-migration",

@@ -68,7 +68,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .title = "The Job's cleanup TTL",
        .matches = OfApply(Write::kJobCleanupSet),
        .stored = {kTtlSet, kClaim},
-       .scenarios = BothFamilies("late")},
+       .scenarios = {"schema-late", "migration-late", "schema-pod-killed", "migration-pod-killed"}},
       {.id = "outcome",
        .title = "The outcome patch",
        .matches =
@@ -155,12 +155,14 @@ std::vector<std::string> FurtherScenarios() {
           "schema-suspended-for-good"};
 }
 
-// Two faults are needed for a second rotation, a rewritten copy, and a retired Apply whose Job is
-// missing or late. Rewriting the reason of such an Apply is a third.
+// Two faults are needed for a second rotation, a rewritten copy, the deletion of an unknown run,
+// and a retired Apply whose Job is missing or late. Rewriting the reason of such an Apply is a
+// third.
 uint32_t FaultsMaxOf(const std::string& scenario) {
   if (scenario == "schema-upgraded-reason-rewritten") return 3;
   const bool two = scenario == "schema-upgraded" || scenario == "schema-rolled-back" ||
-                   scenario == "migration-copy-tampered" || scenario == "schema-create-late";
+                   scenario == "migration-copy-tampered" || scenario == "schema-create-late" ||
+                   scenario == "migration-unknown-then-deleted";
   return two ? 2 : 1;
 }
 

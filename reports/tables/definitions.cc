@@ -27,8 +27,10 @@ struct ReferencePage {
 
 constexpr ReferencePage kPropertiesPage = {
     "gate/properties.md", "Properties", "`model/properties/properties.cc` and `verdict.cc`",
-    "These properties must hold in every scenario. They are grouped by the risk of a violation, "
-    "most severe first. The [design](../internals/design.md#properties) describes how each kind is "
+    "These properties must hold in every scenario. The guarantees come first: they are what the "
+    "operator promises its users, under the [assumptions](assumptions.md). The other properties "
+    "support them, and are grouped by the risk of a violation, most severe first. The "
+    "[design](../internals/design.md#properties) describes how each kind is "
     "checked. The [verdicts](#verdicts) at the end are the conclusions that a pass implies by its "
     "writes."};
 constexpr ReferencePage kAssumptionsPage = {
@@ -69,10 +71,12 @@ void DefineProperties(std::vector<DefinedName>& names) {
   for (uint32_t at = 0; at < model::kPropertyCount; ++at) {
     properties.push_back(static_cast<model::Property>(at));
   }
-  std::stable_sort(properties.begin(), properties.end(), model::IsGraver);
+  const auto supporting =
+      std::find_if_not(properties.begin(), properties.end(), model::IsGuarantee);
+  std::stable_sort(supporting, properties.end(), model::IsGraver);
   for (const model::Property property : properties) {
     const model::PropertyInfo& info = model::InfoOf(property);
-    std::string topic(info.risk);
+    std::string topic(model::IsGuarantee(property) ? "guarantees" : info.risk);
     topic[0] = absl::ascii_toupper(topic[0]);
     names.push_back({.name = std::string(info.name),
                      .kind = "a property",

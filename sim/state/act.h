@@ -182,7 +182,7 @@ enum class Act : uint8_t {
   // Upgrades only the stored-state version.
   kUpgradeStorage,
   // Upgrades like `upgrade`, and also to the next stored-state version. This unblocks resources
-  // that hold newer state.
+  // that hold newer state, and completes a dispatched claim of an unknown type.
   kUpgradeState,
   // Deploys another build of the manager with the same execution binding.
   kReimage,

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -102,6 +104,29 @@ bool WaitsForANewerManager(const World& world, int64_t version) {
   });
 }
 
+// The simulator has no code for an operation of a later release. Installing that release therefore
+// stands for its completing a dispatched claim.
+template <class Resource>
+void CompleteUnknownClaim(const ApiServer& server, World& world, const Resource& resource) {
+  const api::ActiveOperation& claim = resource.status().active_operation();
+  if (IsKnownOperation(claim.type()) || !claim.dispatch_started()) return;
+  auto next = std::make_shared<Resource>(resource);
+  next->mutable_status()->clear_active_operation();
+  RestoreStatus(server, world, std::move(next));
+}
+
+void CompleteUnknownClaims(const ApiServer& server, World& world) {
+  std::vector<Handle> objects;
+  for (const Entry& entry : world.objects) objects.push_back(entry.object);
+  for (const Handle object : objects) {
+    if (object->key.kind == api::Kind::kPtahSchema) {
+      CompleteUnknownClaim(server, world, object->As<api::PtahSchema>());
+    } else if (object->key.kind == api::Kind::kPtahMigration) {
+      CompleteUnknownClaim(server, world, object->As<api::PtahMigration>());
+    }
+  }
+}
+
 }  // namespace
 
 void RestartProcess(World& world, Process& process) {
@@ -159,7 +184,7 @@ void OfferReleases(const ActorContext&, const World& world, std::vector<WorldSte
   }
 }
 
-void TakeRelease(const ActorContext&, World& world, const WorldStep& step) {
+void TakeRelease(const ActorContext& context, World& world, const WorldStep& step) {
   if (step.As<UserStep>().refused) return;  // The current manager keeps running.
   // Using up the budget entry ends the pruning. Passes that saw a pruned field then retry.
   if (step.Is(Act::kInstallCrds)) return WakeParked(world);
@@ -179,6 +204,7 @@ void TakeRelease(const ActorContext&, World& world, const WorldStep& step) {
     world.processes.push_back(std::move(second));
     return;
   }
+  if (step.Is(Act::kUpgradeState)) CompleteUnknownClaims(context.server, world);
   Process& manager = world.processes[ManagerOf(world)];
   manager.configuration = Cow<api::Configuration>(ReleaseOf(step.As<UserStep>().act));
   RestartProcess(world, manager);

@@ -1200,6 +1200,7 @@ spec:
                         ptahVersion: {type: string}
                         runnerImage: {type: string}
                     recordedAt: {type: string, format: date-time}
+                    mayWriteUntil: {type: string, format: date-time}
                 resolvedRun:
                   type: object
                   properties:

@@ -1,0 +1,321 @@
+// The guarantees: what the operator promises its users. The other properties support them.
+//
+// These checks compare the ground truth with what a user can see: stored objects and Events. They
+// call no code of the controllers, and do not rely on the classification of writes.
+//
+// See: docs/gate/properties.md#guarantees.
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/json.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/retirement.h"
+#include "model/properties/admitted.h"
+#include "model/properties/checks.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+using sim::Count;
+using sim::OperationTruth;
+
+// --- sql-runs-once ---
+
+void PlanRunsOnce(const sim::World& world, const sim::Database& database, Findings& findings) {
+  if (database.plan.empty()) return;
+  const OperationTruth* again = world.truth.operations.Get(database.repeated_by);
+  const bool by_kubernetes = world.truth.assumptions.Has(sim::Assumption::kJobRunsOnce) &&
+                             again != nullptr && again->created == Count::kOne &&
+                             again->executions == Count::kMore;
+  findings.Expect(Property::kSqlRunsOnce, again == nullptr || by_kubernetes, [&] {
+    return absl::StrCat(database.repeated_by, " ran statements of a plan that had been run");
+  });
+}
+
+void SqlRunsOnce(const sim::World& world, Findings& findings) {
+  std::map<std::pair<int32_t, std::string>, int32_t> committed;  // By database and version.
+  for (const auto& [id, operation] : world.truth.operations) {
+    for (const sim::FileEffect& file : operation.effect)
+      committed[{std::max(operation.database, 0), file.version}] += file.committed;
+  }
+  for (int32_t index = 0; index < std::ssize(world.truth.databases); ++index) {
+    const sim::Database& database = *world.truth.databases[index];
+    PlanRunsOnce(world, database, findings);
+    for (const sim::Database::File& file : database.files) {
+      const int32_t statements = committed[{index, file.version}];
+      if (statements == 0 && !file.recorded) continue;
+      findings.Expect(Property::kSqlRunsOnce, statements <= file.statements && !file.run_again,
+                      [&] { return absl::StrCat("file ", file.version, " was run again"); });
+    }
+  }
+}
+
+// --- sql-is-authorized ---
+
+bool HasUnusedApproval(const sim::World& world, const OperationTruth& apply) {
+  const auto names_the_plan = [&](const auto& approval) {
+    return approval.metadata().uid() == apply.approval_uid &&
+           approval.spec().plan_ref().uid() == apply.plan_uid;
+  };
+  const sim::ApprovalTruth* truth = world.truth.approvals.Get(apply.approval_uid);
+  const auto is_another = [&](const std::string& id) { return id != apply.id; };
+  if (truth != nullptr && absl::c_any_of(truth->spent_by, is_another)) return false;
+  // A user who deletes a spent approval does not take it back.
+  if (truth != nullptr && truth->consumed_by == apply.id) return true;
+  return absl::c_any_of(world.objects, [&](const sim::Entry& entry) {
+    const api::Kind kind = entry.object->key.kind;
+    if (kind == api::Kind::kPtahSchemaApproval)
+      return names_the_plan(entry.object->As<api::PtahSchemaApproval>());
+    return kind == api::Kind::kPtahMigrationApproval &&
+           names_the_plan(entry.object->As<api::PtahMigrationApproval>());
+  });
+}
+
+void SqlIsAuthorized(const CheckContext& context, const ResourceView& before, Findings& findings) {
+  if (before.claim == nullptr) return;
+  const auto is_dispatched = [&](const sim::World& world) {
+    const OperationTruth* apply = world.truth.operations.Get(before.claim->id());
+    return apply != nullptr && apply->mutating && (apply->marked || apply->created != Count::kNone);
+  };
+  if (is_dispatched(context.world) || !is_dispatched(context.after_world)) return;
+  const bool approved = HasUnusedApproval(context.world, *context.OperationOf(before.claim->id()));
+  const std::string forbidden = NotPermitted(context.world, before, approved);
+  findings.Expect(Property::kSqlIsAuthorized, forbidden.empty(), [&] {
+    return absl::StrCat(context.Name(), ": an Apply was dispatched although ", forbidden);
+  });
+}
+
+// --- one-executor-per-realm ---
+
+bool IsExecuting(const sim::World& world, const OperationTruth& operation) {
+  for (const auto& run : world.runs) {
+    if (run->operation_id == operation.id && run->state == sim::RunState::kRunning) return true;
+  }
+  for (const sim::Rival& rival : world.rivals) {
+    if (operation.holder == rival.holder) return rival.state == sim::Rival::State::kRunning;
+  }
+  return false;
+}
+
+void OneExecutorPerRealm(const sim::World& world, Findings& findings) {
+  if (world.truth.exclusion_ended) return;  // The assumption lease-is-not-removed.
+  std::vector<const OperationTruth*> executing;
+  for (const auto& entry : world.truth.operations) {
+    const OperationTruth& operation = entry.second;
+    if (!operation.mutating || !IsExecuting(world, operation)) continue;
+    const auto other = absl::c_find_if(executing, [&](const OperationTruth* one) {
+      return one->coordination_digest == operation.coordination_digest ||
+             (one->database >= 0 && one->database == operation.database);
+    });
+    findings.Expect(Property::kOneExecutorPerRealm, other == executing.end(), [&] {
+      return absl::StrCat("two executors in one realm: ", (*other)->id, " and ", operation.id);
+    });
+    executing.push_back(&operation);
+  }
+}
+
+// --- operator-stops-no-executor ---
+
+bool HasOperatorFinalizer(const ResourceView& view) {
+  if (view.key == nullptr) return false;
+  const char* name = view.schema != nullptr ? api::kSchemaFinalizer : api::kMigrationFinalizer;
+  return absl::c_linear_search(view.meta->finalizers(), name);
+}
+
+// Whether the write deletes or changes a Pod or Job of `apply`, other than by setting a TTL.
+bool TouchesExecutor(const SentWrite& write, const OperationTruth& apply) {
+  if (write.before == nullptr) return false;
+  const auto is_its_job = [&](const auto& named) {
+    return sim::Contains(apply.job_uids, named.uid());
+  };
+  if (write.request.key.kind == api::Kind::kPod)
+    return absl::c_any_of(write.before->As<api::Pod>().metadata().owner_references(), is_its_job);
+  if (write.request.key.kind != api::Kind::kJob) return false;
+  const api::Job& job = write.before->As<api::Job>();
+  if (!is_its_job(job.metadata())) return false;
+  return write.request.verb == api::Verb::kDelete || write.after == nullptr ||
+         sim::OrderOf(job) != sim::OrderOf(write.after->As<api::Job>());
+}
+
+void OperatorStopsNoExecutor(const CheckContext& context, const ResourceView& before,
+                             const ResourceView& after, Findings& findings) {
+  for (const auto& entry : context.world.truth.operations) {
+    const OperationTruth& apply = entry.second;
+    if (apply.resource_uid != before.meta->uid() || !sim::CanRun(context.world, apply)) continue;
+    if (apply.lost) continue;  // The assumption status-is-not-lost.
+    const bool unprotected = HasOperatorFinalizer(before) && !HasOperatorFinalizer(after);
+    if (unprotected && Admit(FinalizerWindowOf(before), context, findings)) continue;
+    const bool stops = unprotected || TouchesExecutor(context.write, apply);
+    findings.Expect(Property::kOperatorStopsNoExecutor, !stops, [&] {
+      return absl::StrCat(context.Name(), ": ",
+                          unprotected ? "the finalizer was removed" : "a Job or Pod was changed",
+                          " although ", apply.id, " can still run");
+    });
+  }
+}
+
+// --- no-run-is-forgotten ---
+
+bool WasWarnedOf(const CheckContext& context, const std::string& name) {
+  return absl::c_any_of(context.trace.warnings, [&](const std::string& warning) {
+    return absl::StrContains(warning, name);
+  });
+}
+
+// Returns the IDs of the operations that the resource's records and their copy name.
+std::set<std::string> RecordedRuns(const ResourceView& view) {
+  std::set<std::string> ids;
+  if (view.proof != nullptr) ids.insert(view.proof->apply_operation_id());
+  if (view.unresolved != nullptr) ids.insert(view.unresolved->operation_id());
+  if (view.migration == nullptr) return ids;
+  const auto copy = view.meta->annotations().find(api::annotation::kUnresolvedRun);
+  api::UnresolvedRun copied;
+  if (copy != view.meta->annotations().end() && api::FromJson(copy->second, &copied).ok())
+    ids.insert(copied.operation_id());
+  return ids;
+}
+
+// Whether the claim of `before` is a run that may have written.
+bool ClaimMayHaveWritten(const CheckContext& context, const ResourceView& before) {
+  if (before.claim == nullptr || !(IsApply(*before.claim) || IsUnknownType(before))) return false;
+  const OperationTruth* run = context.OperationOf(before.claim->id());
+  return MayHaveDispatched(*before.claim) ||
+         (run != nullptr &&
+          (run->created != Count::kNone || run->creates_in_flight != Count::kNone));
+}
+
+// Whether the run has a known outcome, or was settled by a reading or a user.
+bool IsAccountedFor(const CheckContext& context, const ResourceView& before,
+                    const ResourceView& after, const std::string& id) {
+  if (before.schema != nullptr) {
+    if (before.proof == nullptr || before.proof->apply_operation_id() != id) return false;
+    const OperationTruth* plan =
+        before.claim == nullptr ? nullptr : context.OperationOf(before.claim->id());
+    const bool was_read = plan != nullptr && plan->reading.has_value() && !IsDeleting(before);
+    return was_read || IsSettledByUser(before);
+  }
+  const api::PtahMigrationStatus& status =
+      (after.key != nullptr ? after : before).migration->status();
+  const OperationTruth* run = context.OperationOf(id);
+  const api::RunRecord& last = status.last_run();
+  const bool is_known = run != nullptr && sim::Contains(run->job_uids, last.job_uid()) &&
+                        !IsUnknownOutcome(last.outcome()) &&
+                        last.outcome() != api::run_outcome::kPartial;
+  return is_known || status.resolved_run().operation_id() == id;
+}
+
+void NoRunIsForgotten(const CheckContext& context, const ResourceView& before,
+                      const ResourceView& after, Findings& findings) {
+  std::set<std::string> dropped = RecordedRuns(before);
+  if (ClaimMayHaveWritten(context, before)) dropped.insert(before.claim->id());
+  if (after.claim != nullptr) dropped.erase(after.claim->id());
+  for (const std::string& id : RecordedRuns(after)) dropped.erase(id);
+  for (const std::string& id : dropped) {
+    const bool known = IsAccountedFor(context, before, after, id) || WasWarnedOf(context, id);
+    findings.Expect(Property::kNoRunIsForgotten, known, [&] {
+      return absl::StrCat(context.Name(), ": the run ", id,
+                          " was forgotten without an outcome, a settlement or a Warning");
+    });
+  }
+}
+
+// --- nothing-is-left-in-silence ---
+
+// Returns the names of the Jobs that can still get a TTL.
+std::set<std::string> TrackedJobs(const ResourceView& view) {
+  std::set<std::string> names;
+  if (view.claim != nullptr) names.insert(view.claim->job_name());
+  if (view.schema != nullptr && api::HasRetirement(view.schema->status()))
+    names.insert(api::RetirementOf(view.schema->status()).job().name());
+  return names;
+}
+
+void NoJobIsLeftInSilence(const CheckContext& context, const ResourceView& before,
+                          const ResourceView& after, Findings& findings) {
+  if (IsDeleting(before)) return;  // Garbage collection removes its Jobs.
+  const std::set<std::string> kept = TrackedJobs(after);
+  for (const std::string& name : TrackedJobs(before)) {
+    if (kept.contains(name)) continue;
+    const api::Job* job = OwnJob(context, name, "");
+    const bool may_arrive = absl::c_any_of(context.world.in_flight, [&](const sim::InFlight& one) {
+      return IsJobCreate(one.request) && one.request.key.name == name;
+    });
+    if (job == nullptr && !may_arrive) continue;
+    const bool has_ttl = job != nullptr && job->spec().has_ttl_seconds_after_finished();
+    findings.Expect(Property::kNothingIsLeftInSilence, has_ttl || WasWarnedOf(context, name), [&] {
+      return absl::StrCat(context.Name(), ": ", name, " was left without a TTL or a Warning");
+    });
+  }
+}
+
+// Returns the IDs of the operations whose Lease can still be released.
+std::set<std::string> TrackedHolders(const ResourceView& view) {
+  std::set<std::string> ids;
+  if (view.claim != nullptr) ids.insert(view.claim->id());
+  if (view.proof != nullptr) ids.insert(view.proof->apply_operation_id());
+  if (view.release != nullptr) ids.insert(view.release->operation_id());
+  return ids;
+}
+
+void NoLeaseIsLeftInSilence(const CheckContext& context, const ResourceView& before,
+                            const ResourceView& after, Findings& findings) {
+  const std::set<std::string> kept = TrackedHolders(after);
+  for (const std::string& id : TrackedHolders(before)) {
+    const OperationTruth* holder = kept.contains(id) ? nullptr : context.OperationOf(id);
+    if (holder == nullptr) continue;
+    const api::Lease* lease = LeaseOf(context.world, holder->coordination_digest);
+    if (lease == nullptr) continue;
+    const std::string& name = lease->metadata().name();
+    const bool silent =
+        lease->spec().holder_identity() == holder->holder && !WasWarnedOf(context, name);
+    if (silent && Admit(ReleaseWindowOf(before, after), context, findings)) continue;
+    findings.Expect(Property::kNothingIsLeftInSilence, !silent, [&] {
+      return absl::StrCat(context.Name(), ": the Lease ", name, " was left held without a Warning");
+    });
+  }
+}
+
+}  // namespace
+
+void CheckGuaranteesOfState(const sim::World& world, Findings& findings) {
+  SqlRunsOnce(world, findings);
+  OneExecutorPerRealm(world, findings);
+}
+
+void CheckGuaranteesStored(const CheckContext& context, Findings& findings) {
+  const ResourceView before = context.Resource();
+  if (before.key == nullptr) return;
+  const sim::Entry* stored = context.after_world.Find(context.trace.resource);
+  const ResourceView after = ViewOf(stored == nullptr ? nullptr : stored->object);
+  SqlIsAuthorized(context, before, findings);
+  OperatorStopsNoExecutor(context, before, after, findings);
+  if (context.write.request.key != context.trace.resource) return;
+  NoRunIsForgotten(context, before, after, findings);
+  NoJobIsLeftInSilence(context, before, after, findings);
+  NoLeaseIsLeftInSilence(context, before, after, findings);
+}
+
+void CheckGuaranteesEnded(const PassContext& context, Findings& findings) {
+  const auto has_record = [](const ResourceView& view) {
+    return !TrackedHolders(view).empty() || view.unresolved != nullptr ||
+           view.meta->annotations().contains(api::annotation::kUnresolvedRun);
+  };
+  const bool goes_idle = context.result.status.ok() && context.result.requeue_after_ms != 0;
+  if (!goes_idle || context.now.key == nullptr) return;
+  // A resumed pass decided on an older state, and the change since then triggers another.
+  if (context.trace.resumed || has_record(context.start) || has_record(context.now)) return;
+  findings.Expect(Property::kNothingIsLeftInSilence, !HasOperatorFinalizer(context.now), [&] {
+    return absl::StrCat(context.Name(), ": went idle with a finalizer that no record needs");
+  });
+}
+
+}  // namespace model
