@@ -73,7 +73,7 @@ class TryTest(EndToEndTestCase):
                       self.stopgap("replay schedules/latest/1.schedule", 1))
 
     def test_the_fixed_example_passes_as_a_shard(self):
-        self.stopgap("try --example fixed --shard 1/1 --json 1.json", 0)
+        self.stopgap("try --example fixed --shard 1/1 --json 1.json", 3)  # No verdict yet.
         self.assertIn("verdict: no bugs", self.stopgap("merge 1.json", 0))
 
 
