@@ -42,7 +42,9 @@ func play(script string) *protocol.Observations {
 		return func() { e.Accessed(a) }
 	}
 	respond := func(code int, message string) func() {
-		return func() { e.Responded("get pods", code, fmt.Appendf(nil, `{"apiVersion": "v1", "kind": "Status", "message": %q}`, message)) }
+		return func() {
+			e.Responded("get pods", code, fmt.Appendf(nil, `{"apiVersion": "v1", "kind": "Status", "message": %q}`, message))
+		}
 	}
 	events := map[string]func(){
 		"tick":        func() { e.Advance(time.Nanosecond) },
