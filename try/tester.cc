@@ -114,17 +114,19 @@ absl::Status Tester::Prepare(config::File file) {
     if (options_.outputs.json.empty())
       return base::UsageError("--shard needs --json FILE, for `stopgap merge`");
   }
-  if (scratch_.name().empty()) return NoDirectory();
+  if (scratch_.name().empty() || shared_.name().empty()) return NoDirectory();
   ASSIGN_OR_RETURN(project_, Project::Prepare(std::move(file), options_, scratch_.name()));
   if (options_.sample && *options_.sample < project_.workloads().size())
     return base::UsageError("--sample: expected at least one run for each workload");
   ASSIGN_OR_RETURN(pool_, PoolOptionsFor(options_, project_));
+  spares_.directory = shared_.name();
+  pool_.spares = &spares_;
   return absl::OkStatus();
 }
 
 absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
                                     const Shortcut& shortcut) {
-  const base::TempDirectory directory;
+  const base::TempDirectory directory({shared_.name()});
   if (directory.name().empty()) return NoDirectory();
   const auto& entries = workload.campaign.env();
   const Environment environment({entries.begin(), entries.end()});

@@ -55,6 +55,8 @@ class Tester {
 
   const TryOptions& options_;
   const base::TempDirectory scratch_;
+  const base::TempDirectory shared_;  // Holds a directory for each workload.
+  SpareSandboxes spares_;
   std::optional<reports::Shard> shard_;
   Project project_;
   WorkerPoolOptions pool_;

@@ -419,6 +419,7 @@ class FakeRun {
 };
 
 void Open(const OpenRequest& request) {
+  std::filesystem::current_path(request.directory());
   std::filesystem::create_directory("logs");
   std::filesystem::create_directory("objects");
   std::filesystem::create_directory("snapshots");
@@ -432,12 +433,24 @@ void Open(const OpenRequest& request) {
   Respond(response);
 }
 
+// Like the real sandbox, refuses a campaign whose seed is not that of the first one.
+bool AcceptsCampaign(const OpenRequest& request) {
+  static const uint32_t first_seed = request.campaign().seed();
+  if (request.campaign().seed() == first_seed) return true;
+  Response response;
+  response.mutable_failed()->set_source(Failure::USED);
+  Respond(response);
+  return false;
+}
+
 void Serve() {
   int steps = 0;
   for (std::string line; std::getline(std::cin, line);) {
     Request request;
     STOPGAP_CHECK(google::protobuf::util::JsonStringToMessage(line, &request).ok(), line);
     if (request.has_open()) {
+      if (!AcceptsCampaign(request.open())) continue;
+      steps = 0;
       for (const config::Step& step : request.open().campaign().steps())
         steps += !step.has_expect();
       Open(request.open());
@@ -454,8 +467,8 @@ void Serve() {
 }  // namespace
 }  // namespace try_::protocol
 
-int main(int argc, char** argv) {
+int main(int argc, char**) {
   STOPGAP_CHECK(argc == 3, "usage: fake_sandbox --directory DIR");
-  std::filesystem::current_path(argv[2]);
+  std::cerr << "started\n";
   try_::protocol::Serve();
 }

@@ -11,6 +11,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/files.h"
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
 #include "try/search/schedule.h"
@@ -550,6 +551,21 @@ TEST_F(SearchTest, AddsASandboxOnlyIfIsolatedAndBusy) {
   EXPECT_FALSE(grows("host-network", 0));
   EXPECT_FALSE(grows("good", 3'600'000));
   EXPECT_TRUE(grows("good", 0));
+}
+
+TEST_F(SearchTest, ReusesASandboxUnlessItRefuses) {
+  SearchOptions options = Options("good");
+  SpareSandboxes spares = {.directory = directory_, .idle = {}};
+  options.pool.spares = &spares;
+  options.pool.parallel = 1;
+  const auto log_after_campaign = [&] {
+    EXPECT_TRUE(BeginOnce(options).ok());
+    return base::ReadFile(directory_ + "/sandbox-0.log").value_or("");
+  };
+  EXPECT_EQ(log_after_campaign(), "started\n");
+  EXPECT_EQ(log_after_campaign(), "started\n");
+  CampaignIn(options).set_seed(7);
+  EXPECT_EQ(log_after_campaign(), "started\nstarted\n");
 }
 
 TEST_F(SearchTest, StopsWhenInterrupted) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -79,19 +80,39 @@ absl::Status RunError(const RunRecord& record) {
 
 WorkerPool::WorkerPool(WorkerPoolOptions options) : options_(std::move(options)) {}
 
+WorkerPool::~WorkerPool() {
+  if (options_.spares == nullptr) return;
+  for (Worker& worker : workers_) {
+    const bool is_idle = worker.is_open && worker.job == nullptr && worker.sandbox->IsAlive();
+    const bool serves_host = forwarder_ != nullptr && &worker == &workers_[0];
+    if (is_idle && !serves_host && !worker.has_failed)
+      options_.spares->idle.push_back(std::move(worker.sandbox));
+  }
+}
+
 bool WorkerPool::IsInterrupted() const {
   return options_.interrupted != nullptr && *options_.interrupted != 0;
 }
 
 void WorkerPool::Start(Worker& worker) {
-  std::vector<std::string> command = options_.sandbox;
-  command.insert(command.end(), {"--directory", options_.directory});
-  const size_t number = static_cast<size_t>(&worker - workers_.data());
   worker = {};
-  worker.sandbox = std::make_unique<SandboxClient>(
-      command, absl::StrCat(options_.directory, "/sandbox-", number, ".log"));
+  SpareSandboxes* const spares = options_.spares;
+  if (spares != nullptr && !spares->idle.empty()) {
+    worker.sandbox = std::move(spares->idle.back());
+    spares->idle.pop_back();
+  } else {
+    const std::string& directory = spares != nullptr ? spares->directory : options_.directory;
+    std::vector<std::string> command = options_.sandbox;
+    command.insert(command.end(), {"--directory", directory});
+    const size_t number = static_cast<size_t>(&worker - workers_.data());
+    worker.sandbox = std::make_unique<SandboxClient>(
+        command, absl::StrCat(directory, "/sandbox-", number, ".log"));
+  }
   protocol::Request request;
   *request.mutable_open() = options_.open;
+  request.mutable_open()->set_directory(options_.directory);
+  std::error_code is_gone;  // The sandbox then stays in its own.
+  request.mutable_open()->set_working_directory(std::filesystem::current_path(is_gone));
   Send(worker, request, kOpenMs);
 }
 
@@ -310,7 +331,9 @@ void WorkerPool::Poll() {
     worker.sandbox->Receive();
     while (const auto response = worker.sandbox->Next()) Handle(worker, *response);
     const bool busy = worker.job != nullptr || !worker.is_open;
-    if (!worker.sandbox->IsAlive()) {
+    if (worker.is_used) {
+      Start(worker);
+    } else if (!worker.sandbox->IsAlive()) {
       Replace(worker, absl::StrCat("the sandbox exited: ", worker.sandbox->ExitReason()));
     } else if (busy && NowMs() > worker.deadline_ms) {
       Replace(worker, "the sandbox did not respond");
@@ -348,6 +371,10 @@ void WorkerPool::Handle(Worker& worker, const protocol::Response& response) {
 
 void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) {
   const std::string& message = failed.message();
+  if (failed.source() == protocol::Failure::USED) {
+    worker.is_used = true;
+    return;
+  }
   if (!worker.is_open) {
     failed_ = failed;
     return Replace(worker, message);

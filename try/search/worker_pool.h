@@ -23,11 +23,20 @@
 
 namespace try_ {
 
+// The sandboxes that earlier pools have left. Using one saves the start of an API server.
+struct SpareSandboxes {
+  std::string directory;  // An existing one for their keys and logs, which outlasts them.
+  std::vector<std::unique_ptr<SandboxClient>> idle;
+};
+
 struct WorkerPoolOptions {
   std::vector<std::string> sandbox;  // Program and arguments; the pool appends --directory.
-  std::string directory;             // Existing directory for snapshots and logs.
+  std::string directory;             // Existing directory for snapshots.
   protocol::OpenRequest open;        // Sent to each sandbox. Its campaign must have a process.
   uint32_t parallel = 2;             // The maximum number of sandboxes.
+  // If set, the pool takes its sandboxes from here first, and returns them. Otherwise they use
+  // `directory` for their keys and logs too.
+  SpareSandboxes* spares = nullptr;
   // Another sandbox starts only if the queued runs would take longer than this in real time.
   int64_t backlog_min_ms = 8000;
   // Called after each poll of the sandboxes.
@@ -42,6 +51,7 @@ absl::Status RunError(const RunRecord& record);
 class WorkerPool final : public Runner {
  public:
   explicit WorkerPool(WorkerPoolOptions options);
+  ~WorkerPool() override;
 
   // Starts the first sandbox and waits until it is ready. Errors: InvalidArgument for invalid user
   // input; Unavailable if the control plane does not start; Cancelled if interrupted.
@@ -96,6 +106,7 @@ class WorkerPool final : public Runner {
     std::unique_ptr<SandboxClient> sandbox;
     bool is_open = false;
     bool has_failed = false;
+    bool is_used = false;  // Whether it has refused this campaign.
     Job* job = nullptr;
     int64_t started_ms = 0;  // When `job` started.
     int64_t deadline_ms = 0;

@@ -64,8 +64,7 @@ func calling(ctx context.Context, _ *rest.Config, client clients.Interface) erro
 }
 
 func TestApplicationStub(t *testing.T) {
-	c := launch(t)
-	defer c.close()
+	c := reused(t)
 	c.open(t, &protocol.OpenRequest{Environment: map[string]string{"CREATE": create}, Campaign: &protocol.Campaign{
 		Apply:    []string{write(t, "app.yaml", application)},
 		AppStub:  new(appStub()),
@@ -161,8 +160,7 @@ func expectInputError(t *testing.T, s *transcript, texts ...string) {
 
 // With Thorough and a dependency, the controller is in the second network namespace.
 func TestApplicationAndDependency(t *testing.T) {
-	c := launch(t)
-	defer c.close()
+	c := reused(t)
 	c.open(t, &protocol.OpenRequest{Environment: map[string]string{"CREATE": create}, Campaign: &protocol.Campaign{
 		Apply:             []string{write(t, "app.yaml", application)},
 		AppStub:           new(appStub()),
@@ -180,22 +178,19 @@ func TestApplicationAndDependency(t *testing.T) {
 }
 
 func TestUnusableApplicationStubs(t *testing.T) {
-	for _, test := range []struct {
-		by         []string
-		stub, want string
-	}{
-		{withoutNamespaces, appStub(), "does not work with --allow-host-network"},
-		{nil, "echo sorry; exit 3", "exited with code 3: sorry"},
-		{nil, "sleep infinity", "listens at no TCP port"},
-		{nil, "/usr/bin/python3 -m http.server 3000", "must listen on 127.0.0.1:3000"},
-		{nil, "echo started >> $STUB_DIR/log; " + appStub(), "changed app/log when it was started again"},
-	} {
-		c, s := launch(t, test.by...), &transcript{}
-		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{AppStub: new(test.stub)}})
+	check := func(c *client, stub, want string) {
+		s := &transcript{}
+		c.send(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{AppStub: &stub}})
 		if c.receive(t, s, "opened") == "opened" {
 			s = c.run(t, s.opened.Snapshot, nil, "true")
 		}
-		expectInputError(t, s, test.want)
-		c.close()
+		expectInputError(t, s, want)
 	}
+	onHost := launch(t, withoutNamespaces...)
+	defer onHost.close()
+	check(onHost, appStub(), "does not work with --allow-host-network")
+	check(reused(t), "echo sorry; exit 3", "exited with code 3: sorry")
+	check(reused(t), "sleep infinity", "listens at no TCP port")
+	check(reused(t), "/usr/bin/python3 -m http.server 3000", "must listen on 127.0.0.1:3000")
+	check(reused(t), "echo started >> $STUB_DIR/log; "+appStub(), "changed app/log when it was started again")
 }

@@ -54,9 +54,7 @@ func (c *client) record(t *testing.T, id string, fault *protocol.Fault) (random 
 }
 
 func TestARunDependsOnlyOnItsRequest(t *testing.T) {
-	used, fresh := launch(t), launch(t)
-	defer used.close()
-	defer fresh.close()
+	used, fresh := reused(t), launchAlone(t)
 	for _, c := range []*client{used, fresh} {
 		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{write(t, "task.yaml", task)}}})
 	}

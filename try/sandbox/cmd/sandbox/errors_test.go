@@ -69,10 +69,7 @@ func TestWorksWithoutNamespacesInRealTime(t *testing.T) {
 }
 
 func TestValidationErrorsIncludeTheLine(t *testing.T) {
-	c := launch(t)
-	defer os.RemoveAll(c.dir)
-	defer c.process.Wait()
-	defer c.input.Close()
+	c := reused(t)
 	for text, want := range map[string]string{
 		"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndta: {x: y}\n":                                                                                            "wrong.yaml:5: dta: ",
 		"---\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec:\n  containers:\n  - name: b\n    image: c\n    imge: d\n":                                             "wrong.yaml:9: ",

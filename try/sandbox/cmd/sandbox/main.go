@@ -28,7 +28,7 @@ import (
 )
 
 func main() {
-	dir := flag.String("directory", "", "snapshot directory shared by all sandboxes, preferably on tmpfs")
+	dir := flag.String("directory", "", "directory that all sandboxes share, preferably on tmpfs")
 	verbose := flag.Bool("verbose", false, "write the client libraries' log to standard error")
 	forward := flag.Bool("forward", false, "only relay connections from the host to a paused sandbox")
 	flag.Parse()

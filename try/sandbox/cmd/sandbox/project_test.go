@@ -43,11 +43,7 @@ spec:
 // launchAlone starts a sandbox that ends with the test.
 func launchAlone(t *testing.T) *client {
 	c := launch(t)
-	t.Cleanup(func() {
-		c.input.Close()
-		c.process.Wait()
-		os.RemoveAll(c.dir)
-	})
+	t.Cleanup(c.close)
 	return c
 }
 
@@ -151,7 +147,7 @@ func expectStep(expression string) *protocol.Step {
 }
 
 func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
-	c := launchAlone(t)
+	c := reused(t)
 	samples := filepath.Dir(write(t, "a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndta: {}\n---\n"+plan+"\n---\na: b: c"))
 	c.refuses(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{samples}}}, "none of the initial objects is usable")
 	os.WriteFile(filepath.Join(samples, "b.yaml"), []byte(task+`---

@@ -41,10 +41,10 @@ func TestMain(m *testing.M) {
 		os.Exit(0)
 	}
 	code := m.Run()
-	if shared != nil {
-		shared.input.Close()
-		shared.process.Wait()
-		os.RemoveAll(shared.dir)
+	for _, c := range []*client{shared, spare} {
+		if c != nil {
+			c.close()
+		}
 	}
 	os.Exit(code)
 }
@@ -56,6 +56,8 @@ type client struct {
 	output  *bufio.Reader
 	dir     string
 	start   string // ID of the initial snapshot
+
+	isReused bool // whether dir is not the one that it was started with
 
 	// For the following runs.
 	hasWorkLeft   bool // the answer to each question
@@ -87,6 +89,9 @@ func launch(t *testing.T, by ...string) *client {
 func (c *client) send(t *testing.T, message proto.Message) {
 	t.Helper()
 	if q, ok := message.(*protocol.OpenRequest); ok {
+		if c.isReused {
+			q.Directory = c.dir
+		}
 		if q.Assets = apiservertest.Assets(); !q.Campaign.GetRealTime() {
 			if q.Clock = os.Getenv("STOPGAP_CLOCK"); q.Clock == "" {
 				t.Fatal("set STOPGAP_CLOCK to the output of //try/clock")
@@ -463,10 +468,7 @@ func TestSnapshotsIncludeExternalState(t *testing.T) {
 }
 
 func TestSnapshotBetweenDependencyRequests(t *testing.T) {
-	c := launch(t)
-	defer os.RemoveAll(c.dir)
-	defer c.process.Wait()
-	defer c.input.Close()
+	c := reused(t)
 	notes := filepath.Join(c.dir, "notes")
 	os.WriteFile(notes, nil, 0o644)
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
@@ -511,8 +513,7 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 }
 
 func TestEachRunGivesTheDependencyEmptyDirectories(t *testing.T) {
-	c := launch(t)
-	defer c.close()
+	c := reused(t)
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Dependency: new(`mkdir ~/a "$STUB_DIR/a" "$TMPDIR/a" && exec sleep infinity`)}})
 	for range 2 {
 		finished(t, c.run(t, c.start, nil, "follow"))

@@ -213,8 +213,7 @@ func TestMissedStepsHaveNoConvergencePointBetweenThem(t *testing.T) {
 }
 
 func TestRecreationWaitsForFinalizers(t *testing.T) {
-	c, file := launch(t), write(t, "task.yaml", task)
-	defer c.close()
+	c, file := reused(t), write(t, "task.yaml", task)
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{file}, Steps: []*protocol.Step{{Action: &protocol.Step_Delete{Delete: "ConfigMap/task"}}, {Action: &protocol.Step_Apply{Apply: file}}}}})
 	stuck := c.run(t, c.start, nil, "timed", "never-finalizes")
 	if len(stuck.converged) != 2 || !strings.Contains(stuck.ended.GetObservations().GetBlockedStep().GetError(), "still terminating") {

@@ -179,10 +179,7 @@ subjects: [{kind: ServiceAccount, namespace: system, name: operator}]
 `
 
 func TestWebhooksAndRBAC(t *testing.T) {
-	c := launch(t)
-	defer os.RemoveAll(c.dir)
-	defer c.process.Wait()
-	defer c.input.Close()
+	c := reused(t)
 	objects := openHooked(t, c, versioned, plan, hooks, task, permissions)
 	if got := find(objects, "/task").GetLabels()["hooked"]; got != "yes" {
 		t.Errorf("the task is %+v", find(objects, "/task"))

@@ -76,6 +76,24 @@ func (p *Pods) Mount(private string) error {
 	return p.linkWorkingDirs(private)
 }
 
+// DescribeMounts returns a text that is equal if Mount has the same effect, and empty if it has none.
+func (p *Pods) DescribeMounts() string {
+	var lines []string
+	for _, f := range p.files {
+		lines = append(lines, fmt.Sprintf("file %q %q", f.source, f.path))
+	}
+	for path, target := range p.volumeLinks() {
+		lines = append(lines, fmt.Sprintf("volume %q %q", target, path))
+	}
+	for _, c := range p.containers {
+		if dir := c.workingDir(); dir != "" {
+			lines = append(lines, fmt.Sprintf("working directory %q", dir))
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
+}
+
 // linkWorkingDirs leads the working directories that do not exist to the current one.
 func (p *Pods) linkWorkingDirs(private string) error {
 	current, _ := os.Getwd()

@@ -28,6 +28,9 @@ const (
 	setUpFailed     = 125 // exit code of a child that could not set up its namespaces
 )
 
+// Hostname is that of an isolated sandbox. It is fixed, because it is part of a leader's identity.
+const Hostname = "localhost"
+
 type level struct {
 	name  string
 	flags uintptr
@@ -149,7 +152,7 @@ func SetUp() bool {
 		err = setUpLoopback()
 	}
 	if err == nil {
-		err = unix.Sethostname([]byte("localhost")) // it is part of a leader's identity
+		err = unix.Sethostname([]byte(Hostname))
 	}
 	if err != nil {
 		os.Exit(setUpFailed)

@@ -23,6 +23,9 @@ func NewTempDir(dir string, canMount bool, certificate, key []byte) (*TempDir, e
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
+	if canMount {
+		unix.Unmount(dir, unix.MNT_DETACH) // that of an earlier campaign, if there is one
+	}
 	if !canMount || unix.Mount("tmpfs", dir, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=0777") != nil {
 		var about unix.Statfs_t
 		if err := unix.Statfs(dir, &about); err != nil || about.Flags&unix.ST_NOEXEC != 0 {

@@ -125,6 +125,21 @@ func (n *Network) NameHosts(names []string) error {
 	return nil
 }
 
+// ForgetCampaign undoes Intercept and NameHosts.
+func (n *Network) ForgetCampaign() error {
+	n.onBoundary = nil
+	if n.Router == nil {
+		return nil
+	}
+	n.Router.Handler, n.Router.Hostnames = nil, nil
+	for replica := range 2 {
+		if err := n.Of(replica).SetHostname(isolate.Hostname); err != nil {
+			return fmt.Errorf("resetting the host name: %w", err)
+		}
+	}
+	return nil
+}
+
 // Connect lets a replica reach the given loopback ports of the sandbox's namespace, until Reset.
 func (n *Network) Connect(replica int, ports []uint16) error {
 	if n.Of(replica) == nil || n.relays != nil {

@@ -3,7 +3,7 @@
 // The client writes Requests to the sandbox's standard input and reads Responses from its standard
 // output, one message per line in the proto3 JSON mapping. Closing the input stops the sandbox.
 //
-//   open -> opened
+//   open -> opened; may be repeated between runs, to begin another campaign
 //   run  -> any number of write and converged, then ended; or with `record_at`, paused and recorded
 //           during a run, the client replies to each question with an answer
 //   control -> controlled
@@ -440,6 +440,7 @@ const (
 	Failure_INPUT      Failure_Source = 1 // The user's files or flags.
 	Failure_CONTROLLER Failure_Source = 2 // The controller could not be started.
 	Failure_INTERNAL   Failure_Source = 3 // The sandbox has found a bug of its own, which retrying would hide.
+	Failure_USED       Failure_Source = 4 // The sandbox cannot undo its last campaign; it exits.
 )
 
 // Enum value maps for Failure_Source.
@@ -449,12 +450,14 @@ var (
 		1: "INPUT",
 		2: "CONTROLLER",
 		3: "INTERNAL",
+		4: "USED",
 	}
 	Failure_Source_value = map[string]int32{
 		"SERVER":     0,
 		"INPUT":      1,
 		"CONTROLLER": 2,
 		"INTERNAL":   3,
+		"USED":       4,
 	}
 )
 
@@ -910,7 +913,8 @@ func (*Response_Paused) isResponse_Response() {}
 
 func (*Response_Recorded) isResponse_Response() {}
 
-// Starts the control plane and creates the initial objects. Must be the first request.
+// Starts the control plane and creates the initial objects. Must be the first request. A later one
+// reuses the control plane, and has the same results as in a new sandbox.
 type OpenRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One workload. Its controller is started here only if the initial objects need its webhooks.
@@ -924,6 +928,11 @@ type OpenRequest struct {
 	Clock       string            `protobuf:"bytes,6,opt,name=clock,proto3" json:"clock,omitempty"`   // The program that implements the virtual clock.
 	// Proceed even if the sandbox cannot have its own network namespace.
 	AllowHostNetwork bool `protobuf:"varint,7,opt,name=allow_host_network,json=allowHostNetwork,proto3" json:"allow_host_network,omitempty"`
+	// The existing directory for snapshots, which the campaign's sandboxes share. The default is
+	// that of `sandbox --directory`.
+	Directory string `protobuf:"bytes,8,opt,name=directory,proto3" json:"directory,omitempty"`
+	// Relative paths start here. The default is the sandbox's current directory.
+	WorkingDirectory string `protobuf:"bytes,9,opt,name=working_directory,json=workingDirectory,proto3" json:"working_directory,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1005,6 +1014,20 @@ func (x *OpenRequest) GetAllowHostNetwork() bool {
 		return x.AllowHostNetwork
 	}
 	return false
+}
+
+func (x *OpenRequest) GetDirectory() string {
+	if x != nil {
+		return x.Directory
+	}
+	return ""
+}
+
+func (x *OpenRequest) GetWorkingDirectory() string {
+	if x != nil {
+		return x.WorkingDirectory
+	}
+	return ""
 }
 
 // Restores a snapshot, starts the controller, and applies each remaining workload step once the
@@ -4454,7 +4477,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x06paused\x18x \x01(\v2\x15.try_.protocol.PausedH\x00R\x06paused\x125\n" +
 	"\brecorded\x18y \x01(\v2\x17.try_.protocol.RecordedH\x00R\brecordedB\n" +
 	"\n" +
-	"\bresponse\"\xe6\x02\n" +
+	"\bresponse\"\xb1\x03\n" +
 	"\vOpenRequest\x121\n" +
 	"\bcampaign\x18\x01 \x01(\v2\x15.try_.config.CampaignR\bcampaign\x12\x16\n" +
 	"\x06bundle\x18\x02 \x03(\tR\x06bundle\x12!\n" +
@@ -4462,7 +4485,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\venvironment\x18\x04 \x03(\v2+.try_.protocol.OpenRequest.EnvironmentEntryR\venvironment\x12\x16\n" +
 	"\x06assets\x18\x05 \x01(\tR\x06assets\x12\x14\n" +
 	"\x05clock\x18\x06 \x01(\tR\x05clock\x12,\n" +
-	"\x12allow_host_network\x18\a \x01(\bR\x10allowHostNetwork\x1a>\n" +
+	"\x12allow_host_network\x18\a \x01(\bR\x10allowHostNetwork\x12\x1c\n" +
+	"\tdirectory\x18\b \x01(\tR\tdirectory\x12+\n" +
+	"\x11working_directory\x18\t \x01(\tR\x10workingDirectory\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf4\x02\n" +
@@ -4794,19 +4819,20 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a:\n" +
 	"\fPodLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xc7\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xd1\x01\n" +
 	"\aFailure\x125\n" +
 	"\x06source\x18\x01 \x01(\x0e2\x1d.try_.protocol.Failure.SourceR\x06source\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x10\n" +
 	"\x03log\x18\x03 \x01(\tR\x03log\x12\x1a\n" +
-	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\"=\n" +
+	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\"G\n" +
 	"\x06Source\x12\n" +
 	"\n" +
 	"\x06SERVER\x10\x00\x12\t\n" +
 	"\x05INPUT\x10\x01\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x02\x12\f\n" +
-	"\bINTERNAL\x10\x03\"\xd9\x05\n" +
+	"\bINTERNAL\x10\x03\x12\b\n" +
+	"\x04USED\x10\x04\"\xd9\x05\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.try_.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.try_.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +

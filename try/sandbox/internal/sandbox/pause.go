@@ -23,6 +23,7 @@ func (s *sandbox) pause(q *protocol.PauseRequest) error {
 	}
 	s.endWorld()
 	s.upstream.Share()
+	s.hasServedHost = true
 	s.world.Set(time.UnixMilli(state.TimeMs))
 	if err := s.snapshots.Restore(state); err != nil {
 		return err

@@ -82,6 +82,7 @@ func (r *run) Now() time.Time { return r.sandbox.world.Now() }
 // run executes a request and sends its responses, unless it returns an error.
 func (s *sandbox) run(q *protocol.RunRequest) error {
 	isCautious := q.RecordAt != "" // a client's actions cannot be repeated
+	s.hasServedHost = s.hasServedHost || q.RecordAt != ""
 	for {
 		r, err := begin(s, q, isCautious)
 		if err != nil {

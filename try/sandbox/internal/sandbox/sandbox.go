@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -49,7 +50,7 @@ const namespacesRemedy = "allow user namespaces (sysctl user.max_user_namespaces
 
 // sandbox holds the parts that all runs share.
 type sandbox struct {
-	dir         string // shared with other sandboxes
+	keys        string // the directory of the keys that all sandboxes share
 	out         *protocol.Writer
 	requests    <-chan *protocol.Request // during a run, only answers arrive
 	interrupted context.Context          // is done after an InterruptRequest
@@ -65,7 +66,22 @@ type sandbox struct {
 	proxy        *proxy.Proxy
 	network      *network.Network
 
-	// The campaign; see setUp.
+	// What campaigns leave behind; see returnToBaseline.
+	baseline         baseline
+	mounts           string // as deployment.Pods.DescribeMounts
+	workingDirectory string
+	hasServedHost    bool // after a pause or a recording
+
+	campaign
+
+	entropy *rand.Rand      // seeds the programs of the current World
+	current *run            // nil between runs
+	manual  *manual.Control // nil before the first ControlRequest
+}
+
+// campaign holds the parts that each OpenRequest replaces; see setUp.
+type campaign struct {
+	dir       string // for snapshots; shared with other sandboxes
 	kinds     *apiserver.Kinds
 	snapshots *snapshot.Store
 	input     *manifest.Input
@@ -79,19 +95,15 @@ type sandbox struct {
 	cluster   *builtin.Cluster
 	workload  workload.Steps
 	start     string // ID of the initial snapshot
-
-	entropy *rand.Rand      // seeds the programs of the current World
-	current *run            // nil between runs
-	manual  *manual.Control // nil before the first ControlRequest
 }
 
-// Serve handles requests and exits at the end of in, storing snapshots in dir. It must run in the
-// child of isolate.Reexec. It returns an error if the control plane cannot start, and reports all
-// other errors to out.
+// Serve handles requests and exits at the end of in. Other sandboxes may share dir. It must run in the
+// child of isolate.Reexec. It returns an error if the control plane cannot start or be reused, and
+// reports all other errors to out.
 func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) error {
 	interrupted, interrupt := context.WithCancel(ctx)
 	defer interrupt()
-	s := &sandbox{dir: dir, out: out, interrupted: interrupted}
+	s := &sandbox{keys: dir, out: out, interrupted: interrupted}
 	if err := s.isolate(); err != nil {
 		return err
 	}
@@ -106,8 +118,15 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 			if err := s.startControlPlane(ctx, q.GetOpen()); err != nil {
 				return err
 			}
+			s.saveBaseline(q.GetOpen())
+		} else if q.GetOpen() != nil {
+			if err := s.returnToBaseline(q.GetOpen()); err != nil {
+				return err
+			}
 		}
-		if err := s.handle(q); err != nil {
+		if err := s.handle(q); errors.Is(err, errUsed) {
+			return err
+		} else if err != nil {
 			out.Fail(err)
 		}
 	}
@@ -137,7 +156,7 @@ func (s *sandbox) isolate() error {
 func (s *sandbox) checkRequest(q *protocol.Request) error {
 	open := q.GetOpen()
 	switch {
-	case open == nil && s.snapshots == nil:
+	case open == nil && s.start == "":
 		return protocol.InputErrorf("the first request must be open")
 	case open == nil || s.isolated:
 		return nil
@@ -170,7 +189,7 @@ func (s *sandbox) startControlPlane(ctx context.Context, q *protocol.OpenRequest
 	if err := s.openWorld(q); err != nil {
 		return err
 	}
-	secret, err := pki.Open(s.dir)
+	secret, err := pki.Open(s.keys)
 	if err != nil {
 		return fmt.Errorf("opening the campaign's keys: %w", err)
 	}

@@ -42,6 +42,10 @@ func open(s *sandbox, q *protocol.OpenRequest) error {
 	for name, value := range q.Environment {
 		os.Setenv(name, value)
 	}
+	s.dir, s.workingDirectory = cmp.Or(q.Directory, s.keys), q.WorkingDirectory
+	if err := os.Chdir(cmp.Or(q.WorkingDirectory, ".")); err != nil {
+		return fmt.Errorf("entering the working directory: %w", err)
+	}
 	u := &setUp{sandbox: s, request: q, campaign: q.Campaign}
 	phases := []func() error{u.readInput, u.prepareController, u.defineKinds, u.prepareStubs, u.populate, u.admitLate, u.saveInitial}
 	for _, phase := range phases {
@@ -202,7 +206,7 @@ func (u *setUp) populate() (err error) {
 	certificate := map[string][]byte{"tls.crt": s.webhooks.Certificate, "tls.key": s.webhooks.Key, "ca.crt": s.authority.Certificate}
 	s.pods.UseCertificate(certificate, s.snapshots.Objects())
 	if s.isolated {
-		if err := s.pods.Mount(s.environment.Dir); err != nil {
+		if err := s.mountOnce(); err != nil {
 			return err
 		}
 	}

@@ -54,6 +54,9 @@ func newDirectories(c Config, areSaved bool) (*directories, error) {
 		return nil, err
 	}
 	d := &directories{root: filepath.Join(c.Dir, "stubs"), home: Home(c.Dir), temporary: temporary}
+	if err := os.RemoveAll(d.root); err != nil { // that of an earlier campaign
+		return nil, err
+	}
 	if areSaved {
 		d.saved = []string{appKind, execKind, podKind}
 	}

@@ -1,0 +1,70 @@
+package main
+
+import (
+	"os"
+	"testing"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// spare is the sandbox of the tests that open their own campaign, and mount nothing.
+var spare *client
+
+// reused returns that sandbox, with an empty directory for snapshots.
+func reused(t *testing.T) *client {
+	if spare == nil {
+		spare = launch(t)
+	}
+	dir, err := os.MkdirTemp(spare.dir, "campaign")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if t.Failed() { // it may be in the middle of a run
+			spare.close()
+			spare = nil
+		}
+	})
+	return &client{process: spare.process, input: spare.input, output: spare.output, dir: dir, isReused: true}
+}
+
+func TestACampaignDoesNotDependOnEarlierOnes(t *testing.T) {
+	campaign := func() *protocol.OpenRequest {
+		return &protocol.OpenRequest{Campaign: &protocol.Campaign{
+			Crds:  []string{write(t, "crd.yaml", versioned)},
+			Apply: []string{write(t, "task.yaml", task)},
+		}}
+	}
+	const look = `env | sort; hostname; find "$HOME" "$TMPDIR" /var/run/secrets/stopgap/stubs | sort`
+	fresh := launchAlone(t)
+	fresh.open(t, campaign())
+	_, wantRun := fresh.record(t, fresh.start, nil)
+	wantView := fresh.run(t, fresh.start, nil, "sh", "-c", look).ended.GetOutput()
+
+	earlier := reused(t)
+	openHooked(t, earlier, versioned, plan, hooks, task, permissions)
+	earlier.run(t, earlier.start, nil, "follow")
+	earlier.open(t, &protocol.OpenRequest{Environment: map[string]string{"EARLIER": "1"}, Campaign: &protocol.Campaign{
+		Apply:   []string{write(t, "task.yaml", task)},
+		PodStub: new(`touch "$STUB_DIR/earlier"`),
+	}})
+	earlier.record(t, earlier.start, parseFault(t, "kind: SECOND_PROCESS"))
+
+	later := reused(t)
+	later.open(t, campaign())
+	if later.start != fresh.start {
+		t.Errorf("the initial snapshots differ:\n%v\n%v", later.load(t, later.start), fresh.load(t, fresh.start))
+	}
+	if _, got := later.record(t, later.start, nil); got != wantRun {
+		t.Errorf("got %s\nwant %s", got, wantRun)
+	}
+	expect(t, later.run(t, later.start, nil, "sh", "-c", look).ended.GetOutput(), wantView)
+
+	// The seed has decided the API server's certificate.
+	other, s := campaign(), &transcript{}
+	other.Campaign.Seed = new(uint32(2))
+	fresh.send(t, other)
+	if fresh.receive(t, s, "opened"); s.failed.GetSource() != protocol.Failure_USED {
+		t.Errorf("another seed gives %v", s.failed)
+	}
+}
