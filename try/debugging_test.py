@@ -20,6 +20,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(TREE / "tools"))
 import browser  # noqa: E402
 import cases  # noqa: E402
+import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 from selenium.webdriver.common.keys import Keys  # noqa: E402
 
@@ -143,5 +144,6 @@ class DebuggingTest(unittest.TestCase):
 
 if __name__ == "__main__":
     try_setup.prepare(CLOCK, "example-controllers")
+    shared_sandboxes.start()
     subprocess.run([TREE / "tools/install", "kubectl"], check=True)
     cases.main()

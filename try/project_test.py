@@ -24,6 +24,7 @@ TREE = pathlib.Path(__file__).resolve().parents[1]
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
+import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 
 NIGHTLY = sys.argv[3] == "--nightly"
@@ -96,11 +97,15 @@ class ProjectTestCase(unittest.TestCase):
         self.root = pathlib.Path(temporary.name)
         self.environment = dict(os.environ, STOPGAP_ROOT=str(TREE))
         if self.fake:
-            # Keeps the first request of each sandbox, and the rendered bundle.
+            # Keeps each `open` request, and the rendered bundle.
             self.write({".sandbox": f"""#!/bin/sh
-                IFS= read -r line; printf '%s\\n' "$line" >>.opened
-                cat $(printf %s "$line" | grep -o '[^"]*/bundle.yaml') </dev/null >.bundle
-                {{ printf '%s\\n' "$line"; cat; }} | '{FAKE_SANDBOX}' "$@"
+                while IFS= read -r line; do
+                  case $line in '{{"open"'*)
+                    printf '%s\\n' "$line" >>.opened
+                    cat $(printf %s "$line" | grep -o '[^"]*/bundle.yaml') </dev/null >.bundle
+                  esac
+                  printf '%s\\n' "$line"
+                done | '{FAKE_SANDBOX}' "$@"
                 """})
             (self.root / ".sandbox").chmod(0o755)
             self.environment["STOPGAP_SANDBOX"] = str(self.root / ".sandbox")
@@ -700,4 +705,5 @@ def load_tests(loader, tests, _):
 
 if __name__ == "__main__":
     try_setup.prepare(CLOCK, "example-controllers")
+    shared_sandboxes.start()
     cases.main()

@@ -25,6 +25,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(TREE / "tools"))
 import browser  # noqa: E402
 import cases  # noqa: E402
+import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 
 STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
@@ -390,6 +391,7 @@ def load_tests(loader, tests, _):
 
 if __name__ == "__main__":
     try_setup.prepare(CLOCK, "example-controllers")
+    shared_sandboxes.start()
     subprocess.run([TREE / "tools/install", "kubectl"], check=True)
     os.environ["PATH"] = f"{TREE}/.stopgap/kubectl/bin:{os.environ['PATH']}"
     cases.main()

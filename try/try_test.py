@@ -22,6 +22,7 @@ CONTROLLERS = os.path.join(BUILT, "example-controllers")
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(TREE, "tools"))
 import cases  # noqa: E402
+import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 
 STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
@@ -179,5 +180,6 @@ def add(name, workload, fixed, buggy, title, trigger, **variables):
 
 if __name__ == "__main__":
     try_setup.prepare(CLOCK, "example-controllers")
+    shared_sandboxes.start()
     add_tests()
     cases.main()

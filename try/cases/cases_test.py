@@ -18,7 +18,7 @@ import dataclasses
 import errno
 import functools
 import json
-import multiprocessing
+import multiprocessing.pool
 import os
 import pathlib
 import re
@@ -31,6 +31,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent.parent / "tools"))
 import cases  # noqa: E402
+import shared_sandboxes  # noqa: E402
 import table  # noqa: E402
 import try_setup  # noqa: E402
 
@@ -86,6 +87,7 @@ def run_case(case, command, directory):
         [*command, "--json", result, "--schedule-dir", directory / case.name,
          try_setup.write_config(directory / case.name, *case.settings)],
         cwd=HERE, text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        env=shared_sandboxes.unshared() if case.deny_ptrace else None,
         preexec_fn=deny_ptrace if case.deny_ptrace else None)
     (directory / f"{case.name}.txt").write_text(run.stdout, "utf-8")
     expected = 1 if case.finding else 0
@@ -125,6 +127,9 @@ def main():
     options = parse_arguments()
     if options.clock:
         try_setup.prepare(options.clock)
+        shared_sandboxes.start()
+    # Otherwise each start of a controller compiles all of them.
+    subprocess.run([table.PYTHON.split()[0], "-m", "compileall", "-q", HERE], check=True)
     if options.rename:
         os.environ["RENAME"] = options.rename
     results = []
@@ -137,7 +142,7 @@ def main():
         run = functools.partial(run_case, command=options.command, directory=directory)
         # One sandbox for each case costs less than two, which would both start an API server.
         cores = 1 if cases.is_shard() else min(4, len(os.sched_getaffinity(0)))
-        pool = stack.enter_context(multiprocessing.Pool(cores))
+        pool = stack.enter_context(multiprocessing.pool.ThreadPool(cores))
         for case, (problem, output, seconds) in zip(options.cases, pool.imap(run, options.cases)):
             if problem or options.names:
                 print(output)
