@@ -131,9 +131,15 @@ bool Scheduler::Wake() {
 }
 
 bool Scheduler::HasInput() {
-  return std::ranges::any_of(threads_, [](Thread& thread) {
-    return thread.state == State::kWaiting && thread.wait->descriptors.IsReady();
+  return std::ranges::any_of(threads_, [&](Thread& thread) {
+    if (thread.state != State::kWaiting) return false;
+    return MayHaveSignalEvent(thread) || thread.wait->descriptors.IsReady();
   });
+}
+
+// Returns whether polling the thread's descriptors could discard an event; see Wake.
+bool Scheduler::MayHaveSignalEvent(const Thread& thread) const {
+  return may_have_signals_ && processes_.at(thread.process).reads_signals;
 }
 
 Nanos Scheduler::NextTimer() const {
@@ -195,10 +201,12 @@ bool Scheduler::Resume(Thread& thread) {
   const State state = std::exchange(thread.state, State::kRunnable);
   if (state == State::kRunnable || !thread.call) return true;
   Wait& wait = *thread.wait;
-  const bool is_ready = wait.descriptors.IsReady();
+  const bool may_have_signal =
+      state == State::kSignalled || (wait.needs_kernel && MayHaveSignalEvent(thread));
+  const bool is_ready = !may_have_signal && wait.descriptors.IsReady();
   if (wait.polls && thread.deadline.value() > page_.Now()) {
     Try(thread, *thread.deadline);
-  } else if (state == State::kSignalled || (is_ready && wait.needs_kernel)) {
+  } else if (may_have_signal || (is_ready && wait.needs_kernel)) {
     Try(thread, wait.deadline);
   } else if (!is_ready && wait.deadline > page_.Now()) {  // Another thread has taken the input.
     thread.state = State::kWaiting;

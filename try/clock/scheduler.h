@@ -97,6 +97,7 @@ class Scheduler {
   void Add(pid_t id, pid_t process);
   Threads::iterator Choose();
   bool Wake();
+  bool MayHaveSignalEvent(const Thread& thread) const;
   void WakeMonitor(pid_t process);
 
   void Run(Thread& thread);

@@ -88,6 +88,13 @@ func TestSignalsAndExitCodesAreTheProgramsOwn(t *testing.T) {
 	}
 }
 
+func TestASignalfdInAnEpollSetEndsTheWait(t *testing.T) {
+	f := newFixture(t)
+	p := f.start(python, "testdata/signalfd.py")
+	f.finish(p)
+	f.expectTime(p, 5, 5)
+}
+
 func TestPausedProcessMissesTime(t *testing.T) {
 	f := newFixture(t)
 	paused, other := f.start("sh", "-c", "sleep 100; date +%s"), f.start(os.Args[0], "sleep")
