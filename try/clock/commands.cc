@@ -103,9 +103,12 @@ bool Receive(Request& request, std::vector<int>& files, std::string& text) {
          recv(STDIN_FILENO, text.data(), text.size(), MSG_WAITALL) == std::ssize(text);
 }
 
+// The client gives the tracer a PID namespace only in a network of its own.
+bool IsIsolated() { return getpid() == 1; }
+
 // As the first process of a PID namespace, gives the programs a /proc with their own ids.
 absl::Status MountProc() {
-  if (getpid() != 1) return absl::OkStatus();
+  if (!IsIsolated()) return absl::OkStatus();
   if (unshare(CLONE_NEWNS) != 0 ||
       mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0) {
     return SystemError("cannot mount /proc");
@@ -146,6 +149,7 @@ absl::Status Serve(int segment, uint64_t order) {
   ASSIGN_OR_RETURN(Page* const page, Attach(segment));
   RETURN_IF_ERROR(MountProc());
   ASSIGN_OR_RETURN(const VdsoPatch patch, VdsoPatch::Prepare(segment));
+  SourcePorts ports(IsIsolated());
   std::deque<Scheduler> programs;
   for (Request request;;) {
     std::vector<int> files;
@@ -158,7 +162,7 @@ absl::Status Serve(int segment, uint64_t order) {
       ASSIGN_OR_RETURN(const pid_t process,
                        ForkTraced(Scheduler::kOptions, [&] { return Execute(files, text); }));
       for (const int file : files) close(file);
-      programs.emplace_back(*page, patch, process,
+      programs.emplace_back(*page, patch, ports, process,
                             Scheduler::Seeds{.entropy = request.value, .order = order});
     }
     Scheduler& program = programs.at(request.program);

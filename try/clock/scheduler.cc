@@ -67,8 +67,14 @@ bool IsDying(pid_t id) {
 
 }  // namespace
 
-Scheduler::Scheduler(Page& page, const VdsoPatch& patch, pid_t first, Seeds seeds)
-    : page_(page), patch_(patch), first_(first), entropy_(seeds.entropy), timers_(page) {
+Scheduler::Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, pid_t first,
+                     Seeds seeds)
+    : page_(page),
+      patch_(patch),
+      ports_(ports),
+      first_(first),
+      entropy_(seeds.entropy),
+      timers_(page) {
   if (seeds.order != 0) order_.emplace(seeds.order ^ seeds.entropy);
   struct sigaction action = {};
   action.sa_handler = [](int) {};  // Without SA_RESTART, so that it interrupts waitpid.
@@ -355,9 +361,10 @@ void Scheduler::Observe(Thread& thread) {
   } else if (number == SYS_connect || number == SYS_listen) {
     // Nagle's algorithm would hold small writes for a real time.
     const int on = 1;
-    Descriptors socket;
-    setsockopt(socket.Add(process.handle, call.argument(0), 0), IPPROTO_TCP, TCP_NODELAY, &on,
-               sizeof on);
+    Descriptors duplicates;
+    const int socket = duplicates.Add(process.handle, call.argument(0), 0);
+    setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    if (number == SYS_connect) ports_.Assign(socket);
   } else if (std::ranges::count(kSignallingCalls, number) > 0) {
     may_have_signals_ = true;
     ptrace(PTRACE_SYSCALL, thread.id, nullptr, nullptr);

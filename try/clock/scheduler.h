@@ -16,6 +16,7 @@
 #include <optional>
 
 #include "try/clock/emulation.h"
+#include "try/clock/ports.h"
 #include "try/clock/protocol.h"
 #include "try/clock/timers.h"
 #include "try/clock/vdso.h"
@@ -45,8 +46,8 @@ class Scheduler {
   };
 
   // `first` is a process in a ptrace stop, seized with kOptions, that will install the filter and
-  // execute the program. `page` and `patch` must outlive the scheduler.
-  Scheduler(Page& page, const VdsoPatch& patch, pid_t first, Seeds seeds);
+  // execute the program. `page`, `patch` and `ports` must outlive the scheduler.
+  Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, pid_t first, Seeds seeds);
 
   // Runs threads until all are blocked, and sets the flags of `response`.
   void Turn(Response& response);
@@ -116,6 +117,7 @@ class Scheduler {
 
   Page& page_;
   const VdsoPatch& patch_;
+  SourcePorts& ports_;
   const pid_t first_;
   Random entropy_;
   std::optional<Random> order_;

@@ -61,8 +61,10 @@ type fixture struct {
 	*World
 }
 
-func newFixture(t testing.TB) *fixture {
-	w, err := Open(os.Getenv("STOPGAP_CLOCK"), false)
+func newFixture(t testing.TB) *fixture { return openFixture(t, false) }
+
+func openFixture(t testing.TB, isolated bool) *fixture {
+	w, err := Open(os.Getenv("STOPGAP_CLOCK"), isolated)
 	if err != nil {
 		t.Fatalf("STOPGAP_CLOCK must name a build of //try/clock that works here: %v", err)
 	}

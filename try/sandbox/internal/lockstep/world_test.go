@@ -96,6 +96,27 @@ for _ in range(50):
 	}
 }
 
+// The client closes the first connection and the server the second, so each end has a TIME_WAIT.
+func TestSourcePortsRepeat(t *testing.T) {
+	f, paths := openFixture(t, true), ""
+	if !f.isolated {
+		t.Skip("no PID namespace")
+	}
+	environment := f.serve(&paths)
+	for range 3 {
+		f.check(f.Reset(epoch, 0))
+		p := f.startAs(Program{Environment: environment, Command: []string{python, "-Sc", `
+import os, socket
+for header in "Accept: */*", "Connection: close":
+    with socket.create_connection(os.environ["URL"].removeprefix("http://").split(":")) as s:
+        s.send(f"GET /a HTTP/1.1\r\nHost: a\r\n{header}\r\n\r\n".encode())
+        s.recv(1000), print(s.getsockname()[1])`}})
+		if f.finish(p); outputOf(p) != "61000\n61001" {
+			t.Fatalf("got %q", outputOf(p))
+		}
+	}
+}
+
 func TestAControllerDoesNotRunDuringACommand(t *testing.T) {
 	f := newFixture(t)
 	controller := f.start("sh", "-c", "sleep 1; date +%s")

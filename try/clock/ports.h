@@ -1,0 +1,26 @@
+// Gives connections reproducible source ports. The kernel would choose them at random.
+
+#ifndef TRY_CLOCK_PORTS_H_
+#define TRY_CLOCK_PORTS_H_
+
+namespace try_::clock {
+
+// The ports of one run, for all its programs. They lie above the kernel's own range, and each is
+// used once, so that no connection can fail because of an earlier one.
+class SourcePorts {
+ public:
+  // Without `is_private`, nothing is assigned: other runs could use the same network at the time.
+  explicit SourcePorts(bool is_private) : next_(is_private ? kFirst : kEnd) {}
+
+  // Binds a socket that is about to connect, unless it is no Internet socket, is bound already, or
+  // all ports are used up.
+  void Assign(int socket);
+
+ private:
+  static constexpr int kFirst = 61000, kEnd = 65536;
+  int next_;
+};
+
+}  // namespace try_::clock
+
+#endif  // TRY_CLOCK_PORTS_H_
