@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <fstream>
 #include <vector>
 
@@ -84,7 +85,7 @@ Scheduler::Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, pid
 
 void Scheduler::Add(pid_t id, pid_t process) {
   if (id == process) processes_[id].handle = syscall(SYS_pidfd_open, id, 0);
-  threads_.push_back({.id = id, .process = process});
+  threads_.push_back({.id = id, .process = process, .stack_base = Tracee(id).registers().rsp});
 }
 
 bool Scheduler::CanRun(const Thread& thread) {
@@ -251,11 +252,12 @@ bool Scheduler::Enter(Thread& thread) {
   std::optional<int64_t> result = EmulateCall(call, page_, entropy_);
   if (!result) result = timers_.Emulate(call);
   if (!result) result = EmulateFutex(thread);
+  Process& process = processes_[thread.process];
   if (!result && IsMonitorSleep(thread)) {
     result = 0;
-    if (--monitor_rounds_ < 0) thread.state = State::kMonitor;
+    process.monitor_code = call.registers().rip;
+    if (--process.monitor_rounds < 0) thread.state = State::kMonitor;
   }
-  const Process& process = processes_[thread.process];
   std::optional<Wait> wait = result ? std::nullopt : WaitOf(call, process.handle, page_);
   if (wait && wait->reads_entropy)
     result = WriteEntropy(call, call.argument(1), call.argument(2), entropy_);
@@ -290,11 +292,7 @@ bool Scheduler::Block(Thread& thread, Wait wait) {
   }
   thread.state = State::kWaiting;
   thread.wait = std::move(wait);
-  const int number = thread.call->call();
-  if (number != SYS_futex && number != SYS_epoll_pwait && number != SYS_epoll_wait &&
-      number != SYS_nanosleep && number != SYS_sched_yield) {
-    WakeMonitor(thread.process);
-  }
+  if (!IsWaitOfGoRuntime(thread)) WakeMonitor(thread.process);
   return false;
 }
 
@@ -314,11 +312,25 @@ bool Scheduler::IsMonitorSleep(Thread& thread) {
   return *thread.is_monitor;
 }
 
+// Go's runtime waits on the thread's own stack, and needs no monitor for that. The same call may
+// block a goroutine, which has another stack, or C code, which lies elsewhere.
+bool Scheduler::IsWaitOfGoRuntime(Thread& thread) const {
+  constexpr uint64_t kOwnStackBytes = 8 << 10;  // The least that any version allocates.
+  constexpr int64_t kRuntimeCodeBytes = 1 << 20;
+  const std::optional<uint64_t> monitor_code = processes_.at(thread.process).monitor_code;
+  if (!monitor_code) return false;
+  const user_regs_struct& registers = thread.call->registers();
+  const bool is_on_own_stack = thread.stack_base - registers.rsp < kOwnStackBytes;
+  const auto distance = static_cast<int64_t>(registers.rip - *monitor_code);
+  return is_on_own_stack && std::abs(distance) < kRuntimeCodeBytes;
+}
+
+// The monitor acts on what it has seen twice. It needs these rounds also if it is not resting now.
 void Scheduler::WakeMonitor(pid_t process) {
+  processes_[process].monitor_rounds = 2;
   for (Thread& thread : threads_) {
-    if (thread.process != process || thread.state != State::kMonitor) continue;
-    thread.state = State::kRunnable;
-    monitor_rounds_ = 2;  // It acts on what it has seen twice.
+    if (thread.process == process && thread.state == State::kMonitor)
+      thread.state = State::kRunnable;
   }
 }
 
@@ -394,8 +406,8 @@ void Scheduler::Exec(Thread& thread) {
     if (other.process == id) other = {};
     if (other.state == State::kVfork && other.child == id) other.state = State::kRunnable;
   }
-  thread = {.id = id, .process = id};
-  processes_[id].reads_signals = false;
+  thread = {.id = id, .process = id, .stack_base = Tracee(id).registers().rsp};
+  processes_[id] = {.handle = processes_[id].handle};
   SeedAuxiliaryVector(Tracee(id), entropy_);
   const absl::Status status =
       patch_.Apply(id, {.clocks = kAllClocks, .reading_cost = kReadingCost});

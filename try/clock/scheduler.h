@@ -69,6 +69,9 @@ class Scheduler {
     int handle = -1;  // A pidfd.
     // It has a signalfd, which only the process itself can poll.
     bool reads_signals = false;
+    // Of a Go program: the address of its monitor's sleep, and the sleeps to skip before it rests.
+    std::optional<uint64_t> monitor_code = {};
+    int monitor_rounds = 0;
   };
 
   enum class State {
@@ -83,6 +86,7 @@ class Scheduler {
   struct Thread {
     pid_t id = 0;
     pid_t process = 0;
+    uint64_t stack_base = 0;  // Its first stack pointer.
     State state = State::kRunnable;
     std::optional<Tracee> call = {};  // The call at whose entry it is stopped.
     std::optional<Wait> wait = {};
@@ -108,6 +112,7 @@ class Scheduler {
   bool Block(Thread& thread, Wait wait);
   void Try(Thread& thread, Nanos deadline);
   bool IsMonitorSleep(Thread& thread);
+  bool IsWaitOfGoRuntime(Thread& thread) const;
   std::optional<int64_t> EmulateFutex(Thread& thread);
   void Observe(Thread& thread);
   void Spawn(Thread& thread, int event);
@@ -126,7 +131,6 @@ class Scheduler {
   Threads threads_;  // A thread moves to the end when it blocks or wakes.
   int exit_code_ = -1;
   bool may_have_signals_ = false;
-  int monitor_rounds_ = 0;
   Response flags_;  // Of the current turn.
 };
 

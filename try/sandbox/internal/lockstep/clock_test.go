@@ -95,6 +95,29 @@ func TestASignalfdInAnEpollSetEndsTheWait(t *testing.T) {
 	f.expectTime(p, 5, 5)
 }
 
+func TestAGoroutineInASystemCallBlocksNoOther(t *testing.T) {
+	for _, call := range []string{"epoll_wait", "epoll_pwait", "futex", "nanosleep"} {
+		t.Run(call, func(t *testing.T) {
+			f := newFixture(t)
+			p := f.startAs(Program{Command: []string{os.Args[0], "block"}, Environment: []string{"CALL=" + call}})
+			f.finish(p)
+			f.expectTime(p, 2, 2)
+		})
+	}
+}
+
+func TestAnIdleGoProgramHasNoTimersButItsOwn(t *testing.T) {
+	f := newFixture(t)
+	p, jumps := f.start(os.Args[0], "sleep"), 0
+	for f.Settle(Always); !p.Exited() && jumps < 100; f.Settle(Always) {
+		f.Advance(f.NextTimer())
+		jumps++
+	}
+	if jumps > 3 {
+		t.Errorf("it took %d jumps", jumps)
+	}
+}
+
 func TestPausedProcessMissesTime(t *testing.T) {
 	f := newFixture(t)
 	paused, other := f.start("sh", "-c", "sleep 100; date +%s"), f.start(os.Args[0], "sleep")

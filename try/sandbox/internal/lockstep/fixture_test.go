@@ -3,6 +3,7 @@ package lockstep
 import (
 	"crypto/rand"
 	"fmt"
+	"math"
 	"net/http"
 	"os"
 	"os/exec"
@@ -13,6 +14,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
 
 	"stopgap.dev/sandbox/internal/process"
 )
@@ -39,6 +43,8 @@ func TestMain(m *testing.M) {
 		go func() { http.Get(os.Getenv("URL")); isDone.Store(true) }()
 		for !isDone.Load() {
 		}
+	case "block":
+		blockAGoroutine(os.Getenv("CALL"))
 	case "noise":
 		fmt.Println(rand.Text(), time.Now().UnixNano())
 		for key := range map[int]bool{1: true, 2: true, 3: true, 4: true, 5: true} {
@@ -54,6 +60,30 @@ func TestMain(m *testing.M) {
 	default:
 		m.Run()
 	}
+}
+
+// blockAGoroutine prints the time while a goroutine is in a call that Go's runtime also waits in.
+func blockAGoroutine(call string) {
+	time.Sleep(time.Second)
+	go func() {
+		poller, _ := unix.EpollCreate1(0)
+		events := make([]unix.EpollEvent, 1)
+		var word uint32
+		for {
+			switch call {
+			case "epoll_wait": // as fsnotify does before 1.6
+				unix.EpollWait(poller, events, -1)
+			case "epoll_pwait":
+				unix.Syscall6(unix.SYS_EPOLL_PWAIT, uintptr(poller), uintptr(unsafe.Pointer(&events[0])), 1, math.MaxUint32, 0, 0)
+			case "futex":
+				unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&word)), 0, 0, 0, 0, 0)
+			case "nanosleep":
+				unix.Nanosleep(&unix.Timespec{Sec: 1000}, nil)
+			}
+		}
+	}()
+	time.Sleep(time.Second)
+	fmt.Println(time.Now().Unix())
 }
 
 type fixture struct {
