@@ -34,8 +34,8 @@ struct Response {
   int32_t exit_code = -1;     // Of its first process, as a shell reports it; -1 while it exists.
   bool has_run = false;
   bool has_input = false;      // A descriptor that a thread waited for was ready.
-  bool was_preempted = false;  // A thread computed for too long, so the turn is not reproducible.
-  bool unused = false;
+  bool was_preempted = false;  // A thread was stopped at a point that is not reproducible.
+  bool has_spun = false;       // A thread was stopped in a spin, which takes real time.
 };
 
 }  // namespace try_::clock

@@ -13,19 +13,41 @@
 #include <fstream>
 #include <vector>
 
+#include "try/clock/spin.h"
+
 namespace try_::clock {
 namespace {
 
 // The real time between two checks of a thread that has not stopped.
 constexpr suseconds_t kCheckPeriodUs = 4000;
-// A thread that uses this much CPU time without a stop may be spinning, and is preempted.
-constexpr Nanos kLongestSlice = 10 * kSecond;
+// After this much CPU time without a stop, a thread is probed for a spin.
+constexpr Nanos kFirstProbe = 50 * kMillisecond;
+// After this much, a short loop is taken for a spin even if it counts.
+constexpr Nanos kCountingStretch = 800 * kMillisecond;
+// After this much, it is preempted wherever it is, because not every spin can be recognized.
+constexpr Nanos kLongestStretch = 10 * kSecond;
+// A thread that makes this many calls in a turn without blocking may be polling.
+constexpr int kCallsMax = 10'000;
+// The sleep of a preempted thread. Go's monitor preempts a goroutine that it sees for this long.
+constexpr Nanos kTimeSlice = 10 * kMillisecond;
 // A wait up to this long only lets the other threads run, and passes within the turn. A thread that
 // keeps doing so is spinning for input, and sleeps instead.
 constexpr Nanos kShortWait = 100 * kMicrosecond;
 constexpr int kShortWaitsMax = 1000;
 constexpr Nanos kSpinnerSleep = kMillisecond;
 constexpr Nanos kLockPollPeriod = 10 * kMillisecond;
+
+// A step takes as long as 10,000 instructions or more, so probes become rarer as they get longer.
+Nanos ProbeTimeOf(int earlier_probes) {
+  constexpr int kDoublingsMax = 8;
+  const int doublings = std::min(2 * earlier_probes, kDoublingsMax);
+  return std::min(kFirstProbe << doublings, kLongestStretch);
+}
+
+int ProbeStepsOf(Nanos stretch) {
+  constexpr Nanos kTimePerStep = 100 * kMicrosecond;
+  return std::min(stretch, kCountingStretch) / kTimePerStep;
+}
 
 void SetChecks(suseconds_t period_us) {
   const itimerval timer = {{0, period_us}, {0, period_us}};
@@ -95,7 +117,7 @@ bool Scheduler::CanRun(const Thread& thread) {
 
 void Scheduler::Turn(Response& response) {
   flags_ = {};
-  for (Thread& thread : threads_) thread.short_waits = 0;
+  for (Thread& thread : threads_) thread.short_waits = thread.calls = 0;
   for (;;) {
     const auto next = Choose();
     if (next == threads_.end() && Wake()) continue;
@@ -174,28 +196,37 @@ void Scheduler::Kill() {
 // Runs a thread until it blocks, yields or ends. An ended thread gets the id 0.
 void Scheduler::Run(Thread& thread) {
   if (!Resume(thread)) return;
+  ++slices_;
+  Stretch stretch;
   for (long deliver = 0; thread.id != 0;) {
     thread.call.reset();
     thread.wait.reset();
-    ptrace(PTRACE_CONT, thread.id, nullptr, std::exchange(deliver, 0));
-    const int status = AwaitEvent(thread);
+    if (!HasEvent(thread.id)) ptrace(PTRACE_CONT, thread.id, nullptr, std::exchange(deliver, 0));
+    const int status = AwaitEvent(thread, stretch);
+    const bool was_interrupted = std::exchange(stretch.is_interrupted, false);
     const int event = status >> 16, signal = WSTOPSIG(status);
     if (!WIFSTOPPED(status)) {
       // The main thread's status is reported last.
       return EndProcess(thread.process,
                         thread.id == thread.process ? status : NextEvent(thread.process));
     } else if (event == PTRACE_EVENT_SECCOMP) {
+      stretch = {};
+      // Nothing else has run, so it was no spin but a computation that keeps its state in the heap.
+      if (std::exchange(thread.spun_in, {}) == slices_ - 1) flags_.was_preempted = true;
       if (!Enter(thread)) return;
+      if (++thread.calls >= kCallsMax && !thread.is_known_to_block) return Sleep(thread);
       if (order_ && order_->Next() % 4 == 0) return;
     } else if (event == PTRACE_EVENT_EXEC) {
       Exec(thread);
     } else if (event == PTRACE_EVENT_STOP) {  // From AwaitEvent. SIGSTOP has no effect.
       if (thread.wait) return WakeMonitor(thread.process);
+      if (was_interrupted && Preempt(thread, stretch)) return;
     } else if (event != 0) {
       Spawn(thread, event);
       if (thread.state == State::kVfork) return;
     } else if (signal != SIGSEGV || !EmulateInstruction(Tracee(thread.id), page_)) {
       deliver = signal;
+      ++slices_;  // The handler may end a spin.
       thread.is_known_to_block = false;
       if (thread.deadline && (SignalsOf(thread.id, "SigCgt:") >> (signal - 1) & 1) != 0)
         thread.deadline.reset();
@@ -224,23 +255,54 @@ bool Scheduler::Resume(Thread& thread) {
   return true;
 }
 
-// Waits for the running thread's next event. Interrupts it, and sets its `wait`, if it is blocked
-// in a write or seems to be spinning.
-int Scheduler::AwaitEvent(Thread& thread) {
-  for (std::optional<Nanos> began;;) {
+// Waits for the running thread's next event. Interrupts it if it is due for Preempt, or if it is
+// blocked in a write, in which case it sets its `wait`.
+int Scheduler::AwaitEvent(Thread& thread, Stretch& stretch) {
+  for (;;) {
     if (const std::optional<int> status = NextEventUnlessInterrupted(thread.id)) return *status;
-    if (thread.wait) continue;
-    if (!began) began = CpuTimeOf(thread.process);
+    if (stretch.is_interrupted) continue;
+    const Nanos now = CpuTimeOf(thread.process);
+    if (!stretch.began) stretch.began = now;
+    stretch.length = now - *stretch.began;
     thread.wait = BlockedWrite(thread.id, processes_[thread.process].handle);
-    if (!thread.wait && CpuTimeOf(thread.process) - *began > kLongestSlice) {
-      flags_.was_preempted = true;
-      // It may spin for an input, which arrives only after the turn.
-      thread.wait.emplace().deadline = page_.Advance(kLongestSlice) + kSpinnerSleep;
-    }
-    if (!thread.wait) continue;
-    thread.state = State::kWaiting;
+    if (thread.wait) thread.state = State::kWaiting;
+    const bool may_still_spin = thread.spun_in && stretch.probes == 0;
+    const bool is_due = may_still_spin || stretch.length >= ProbeTimeOf(stretch.probes);
+    if (!thread.wait && !is_due) continue;
+    stretch.is_interrupted = true;
     ptrace(PTRACE_INTERRUPT, thread.id, nullptr, nullptr);
   }
+}
+
+// Puts an interrupted thread to sleep if it spins or has computed for too long, and returns whether
+// it did. Otherwise the thread cannot notice the interruption.
+bool Scheduler::Preempt(Thread& thread, Stretch& stretch) {
+  ++stretch.probes;
+  const Probe probe = {
+      .steps_max = ProbeStepsOf(thread.has_spun ? kCountingStretch : stretch.length),
+      .accepts_counting = stretch.length >= (thread.has_spun ? kFirstProbe : kCountingStretch)};
+  if (StepIntoSpin(thread.id, probe, page_, entropy_)) {
+    flags_.has_spun = thread.has_spun = true;
+    thread.spun_in = slices_;
+  } else {
+    // After one such preemption, no reason is left to be patient.
+    const bool is_too_long = stretch.length >= (is_reproducible_ ? kLongestStretch : kFirstProbe);
+    if (!is_too_long || HasEvent(thread.id)) return false;
+    flags_.was_preempted = true;
+    is_reproducible_ = false;
+    thread.spun_in.reset();
+  }
+  Sleep(thread);
+  return true;
+}
+
+// Lets other threads run, and ends the turn if they cannot: the thread may be waiting for an input.
+void Scheduler::Sleep(Thread& thread) {
+  thread.call.reset();
+  thread.wait.emplace().deadline = page_.Now() + kTimeSlice;
+  thread.state = State::kWaiting;
+  thread.calls = 0;
+  WakeMonitor(thread.process);
 }
 
 // Handles the entry of a system call. Returns whether the thread goes on.

@@ -3,6 +3,7 @@
 // A thread runs until it enters a system call that would block. It then stays in its ptrace stop,
 // and the scheduler waits in its place: it emulates futexes and timeouts, and polls duplicates of
 // the descriptors. If no input arrives during a turn, the order of threads is reproducible.
+// A thread that spins (spin.h) is put to sleep.
 //
 // See: ptrace(2); Navarro Leija et al., "Reproducible Containers" (ASPLOS 2020).
 
@@ -93,8 +94,20 @@ class Scheduler {
     std::optional<Nanos> deadline = {};  // Of an interrupted call that it will enter again.
     bool is_known_to_block = false;      // In that call.
     int short_waits = 0;                 // In this turn.
+    int calls = 0;                       // Those in this turn that were traced and did not block.
+    bool has_spun = false;
+    // If it was stopped in a spin and has made no call since: the value of `slices_` at that time.
+    std::optional<uint64_t> spun_in = {};
     std::optional<bool> is_monitor = {};
     pid_t child = 0;
+  };
+
+  // The time for which a thread runs on without a system call that the scheduler sees.
+  struct Stretch {
+    std::optional<Nanos> began = {};  // In the process's CPU time.
+    Nanos length = 0;
+    int probes = 0;               // For a spin.
+    bool is_interrupted = false;  // Its PTRACE_EVENT_STOP is awaited.
   };
   using Threads = std::list<Thread>;
 
@@ -107,7 +120,9 @@ class Scheduler {
 
   void Run(Thread& thread);
   bool Resume(Thread& thread);
-  int AwaitEvent(Thread& thread);
+  int AwaitEvent(Thread& thread, Stretch& stretch);
+  bool Preempt(Thread& thread, Stretch& stretch);
+  void Sleep(Thread& thread);
   bool Enter(Thread& thread);
   bool Block(Thread& thread, Wait wait);
   void Try(Thread& thread, Nanos deadline);
@@ -131,6 +146,8 @@ class Scheduler {
   Threads threads_;  // A thread moves to the end when it blocks or wakes.
   int exit_code_ = -1;
   bool may_have_signals_ = false;
+  uint64_t slices_ = 0;  // Counts the calls of Run, and the signals.
+  bool is_reproducible_ = true;
   Response flags_;  // Of the current turn.
 };
 

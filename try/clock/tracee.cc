@@ -40,9 +40,13 @@ int NextEvent(pid_t id) {
   }
 }
 
+void PutBackEvent(pid_t id, int status) { Unclaimed()[id] = status; }
+
+bool HasEvent(pid_t id) { return Unclaimed().contains(id); }
+
 bool AwaitStop(pid_t id) {
   const int status = NextEvent(id);
-  if (!WIFSTOPPED(status)) Unclaimed()[id] = status;
+  if (!WIFSTOPPED(status)) PutBackEvent(id, status);
   return WIFSTOPPED(status);
 }
 

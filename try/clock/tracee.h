@@ -52,6 +52,12 @@ int NextEvent(pid_t id);
 // The same, but returns nullopt if a signal handler has run.
 std::optional<int> NextEventUnlessInterrupted(pid_t id);
 
+// Makes NextEvent return `status` again.
+void PutBackEvent(pid_t id, int status);
+
+// Returns whether NextEvent would return a status that has already been reported.
+bool HasEvent(pid_t id);
+
 // Waits for the next stop of a thread. Returns false if it ends, which NextEvent then reports.
 bool AwaitStop(pid_t id);
 

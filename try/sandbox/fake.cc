@@ -28,6 +28,7 @@
 //   broken-oracle    is correct, but the sandbox fails in a run that only an oracle requests
 //   never-idle       never becomes idle
 //   stuck            never becomes idle if it finds a Job that the Task does not name
+//   preempted        the same, and is then preempted
 //   exits            exits immediately
 //   idle             makes no writes
 //   elsewhere        creates the Job in a namespace that does not exist
@@ -151,8 +152,8 @@ class FakeRun {
       if (variant_ == "two-leaks" && fired_ && fault_.kind() == Fault::LOST_RESPONSE)
         CreateAll("a");
       RestartJob();
-      if (variant_ == "never-idle" || (variant_ == "stuck" && recovering))
-        return End(Ended::TIMEOUT);
+      const bool is_stuck = recovering && (variant_ == "stuck" || variant_ == "preempted");
+      if (variant_ == "never-idle" || is_stuck) return End(Ended::TIMEOUT);
       if (IsTerminated()) return End(Ended::TERMINATED);
       Converge();
       if (steps_done_ == steps_) return End(Ended::FINISHED);
@@ -168,6 +169,7 @@ class FakeRun {
     Ended& ended = *response.mutable_ended();
     ended.set_reason(reason);
     ended.set_snapshot(snapshot_);
+    ended.set_was_preempted(variant_ == "preempted" && reason == Ended::TIMEOUT);
     ended.set_log(UniqueId());
     std::ofstream log("logs/" + ended.log());
     for (const std::string& line : log_) log << line << '\n';

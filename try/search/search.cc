@@ -28,6 +28,8 @@ constexpr uint32_t kInjectionAttempts = 3;
 // A bug that half of the seeds show is missed in 1 of 256 replays.
 constexpr uint32_t kReplaySeeds = 8;
 
+constexpr char kPreemption[] = "a thread that did not block was preempted";
+
 // The value of `cluster-fault` that adds a run, instead of a fault in every run.
 constexpr char kBusy[] = "busy";
 
@@ -278,7 +280,7 @@ void Search::CheckDeterminism() {
   if (const std::optional<std::string> line = FirstDifference(*reference_, *again, snapshots_)) {
     nondeterminism_ = "two executions of the reference run differ at " + *line;
     if (reference_->was_preempted || again->was_preempted)
-      nondeterminism_ += ", and a thread that computed for ten seconds was preempted";
+      nondeterminism_ += absl::StrCat(", and ", kPreemption);
   }
 }
 
@@ -359,8 +361,7 @@ void Search::Explore() {
     const std::optional<History> history = RunUntilFired(next);
     if (!history) continue;
     const RunRecord& record = *history->back().record;
-    if (record.was_preempted && nondeterminism_.empty())
-      nondeterminism_ = "a thread that computed for ten seconds was preempted";
+    if (record.was_preempted && nondeterminism_.empty()) nondeterminism_ = kPreemption;
     const bool is_shut_down = record.end == RunRecord::End::kTerminated;
     const bool differs = !is_shut_down && Check(*history, next.position);
     std::vector<PlannedRun> further;
@@ -421,7 +422,17 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
 RunResult Search::ResultOf(const History& history) {
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
   const InjectedFaults faults = InjectedFaultsOf(history, reference, targets_, snapshots_);
-  const Verdict verdict = oracle_->Check(history, faults);
+  Verdict verdict = oracle_->Check(history, faults);
+  // The preemption itself may have caused a difference, by the time that it let pass or used up.
+  const bool was_preempted =
+      reference_->was_preempted ||
+      absl::c_any_of(history, [](const Segment& one) { return one.record->was_preempted; });
+  if (was_preempted && HasError(verdict.differences)) {
+    for (Difference& one : verdict.differences) one.severity = Severity::kWarning;
+    const std::string reason = absl::StrCat("a run that differs has no verdict, because ",
+                                            kPreemption, "; see the warnings");
+    if (!absl::c_linear_search(incomplete_, reason)) incomplete_.push_back(reason);
+  }
   return {.history = history,
           .differences = verdict.differences,
           .rules = verdict.rules,

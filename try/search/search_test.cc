@@ -149,6 +149,13 @@ TEST_F(SearchTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
   EXPECT_EQ(search.causes()[0].roots, Roots{root});
 }
 
+TEST_F(SearchTest, APreemptedRunIsNeitherABugNorAPass) {
+  const Search& search = Explore(Options("preempted"));
+  EXPECT_THAT(Bugs(), IsEmpty());
+  EXPECT_EQ(search.causes().size(), 1u);
+  EXPECT_THAT(search.incomplete(), ElementsAre(HasSubstr("was preempted")));
+}
+
 TEST_F(SearchTest, FindsABugThatNeedsACrashDuringRecovery) {
   Explore(Options("second-crash"));
   ASSERT_EQ(Bugs().size(), 1u);

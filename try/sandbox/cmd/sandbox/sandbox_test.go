@@ -606,7 +606,7 @@ func TestCleansUpOnEveryExit(t *testing.T) {
 			os.WriteFile(filepath.Join(c.dir, "made-by-stopgap-try"), nil, 0o644)
 			c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{Dependency: new("sleep infinity")}})
 			mark := "MARK=" + filepath.Base(c.dir)
-			c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"sh", "-c", "trap '' TERM; sleep 1001 & setsid sleep 1002 & while :; do :; done"}, TimeoutMs: 60000,
+			c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"sh", "-c", "trap '' TERM; sleep 1001 & setsid sleep 1002 & while :; do : >/dev/null; done"}, TimeoutMs: 60000,
 				Environment: map[string]string{"MARK": filepath.Base(c.dir)}})
 			await(t, "the controller to run", func() bool { return marked(mark) >= 3 })
 			test.end(c)

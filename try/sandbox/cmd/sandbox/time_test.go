@@ -161,6 +161,17 @@ func TestTerminationHasAGracePeriod(t *testing.T) {
 	}
 }
 
+func TestAProcessThatNeverBlocksIsKilledAfterSIGTERM(t *testing.T) {
+	c, s := given(t), &transcript{}
+	const script = `trap 'while :; do : >/dev/null; done' TERM; exec 3<>/dev/tcp/127.0.0.1/16443
+printf 'DELETE /api/v1/namespaces/default/configmaps/task HTTP/1.0\r\n\r\n' >&3; sleep infinity & wait`
+	fault := parseFault(t, `kind: TERMINATION write {verb: "delete" kind: "ConfigMap" namespace: "*" name: "task" occurrence: 1}`)
+	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"bash", "-c", script}, Fault: fault, TimeoutMs: 3000})
+	if c.receive(t, s, "ended"); s.ended.GetReason() != protocol.Ended_TERMINATED {
+		t.Error(s.ended, s.failed)
+	}
+}
+
 func TestJobsUseVirtualTimeAndRecordTheirEffect(t *testing.T) {
 	c := given(t)
 	s := finished(t, c.run(t, c.start, nil, "timed", "job"))

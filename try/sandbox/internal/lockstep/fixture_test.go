@@ -2,6 +2,7 @@ package lockstep
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
 	"fmt"
 	"math"
 	"net/http"
@@ -43,6 +44,15 @@ func TestMain(m *testing.M) {
 		go func() { http.Get(os.Getenv("URL")); isDone.Store(true) }()
 		for !isDone.Load() {
 		}
+		fmt.Println(time.Now().UnixNano())
+	case "select":
+		spinInSelect()
+	case "compute":
+		var sum [sha256.Size]byte
+		for range 1_000_000 {
+			sum = sha256.Sum256(sum[:])
+		}
+		fmt.Printf("%x\n", sum)
 	case "block":
 		blockAGoroutine(os.Getenv("CALL"))
 	case "noise":
@@ -59,6 +69,26 @@ func TestMain(m *testing.M) {
 		all.Wait()
 	default:
 		m.Run()
+	}
+}
+
+// spinInSelect has the loop of StartEventWatcher in client-go 0.32 to 0.35, which receives from a
+// closed channel until another goroutine cancels it.
+func spinInSelect() {
+	events, cancelled, isSpinning := make(chan int), make(chan int), make(chan int)
+	close(events)
+	go func() {
+		<-isSpinning
+		http.Get(os.Getenv("URL"))
+		close(cancelled)
+	}()
+	for close(isSpinning); ; {
+		select {
+		case <-cancelled:
+			fmt.Println(time.Now().UnixNano())
+			return
+		case <-events:
+		}
 	}
 }
 

@@ -43,7 +43,7 @@ type (
 		hasRun       bool
 		hasInput     bool
 		wasPreempted bool
-		_            bool
+		hasSpun      bool
 	}
 )
 

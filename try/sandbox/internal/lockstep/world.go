@@ -23,9 +23,9 @@ import (
 // concurrent use.
 type World struct {
 	Clock
-	// WasPreempted reports whether a thread of this run computed for so long that it was interrupted
-	// at an arbitrary point.
-	WasPreempted bool
+	// WasPreempted reports whether a thread of this run was stopped in a computation, at an arbitrary
+	// point. HasSpun reports whether one was stopped in a spin, which only costs real time.
+	WasPreempted, HasSpun bool
 
 	isolated  bool
 	processes []*Process
@@ -103,7 +103,7 @@ func (w *World) check() error {
 func (w *World) Reset(now time.Time, order uint64) (err error) {
 	w.Close()
 	w.focus = everything
-	w.WasPreempted = false
+	w.WasPreempted, w.HasSpun = false, false
 	w.serverInput = uptime
 	w.order = nil
 	if order != 0 {
@@ -331,9 +331,8 @@ func (w *World) turn(p *Process) {
 		w.wakeAll()
 	}
 	p.mayRun = false
-	if s.wasPreempted {
-		w.WasPreempted = true
-	}
+	w.WasPreempted = w.WasPreempted || s.wasPreempted
+	w.HasSpun = w.HasSpun || s.hasSpun
 	if s.hasInput || !w.Virtual() {
 		p.Inputs++
 		if p.Role == Server {

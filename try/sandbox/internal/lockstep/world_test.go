@@ -74,11 +74,50 @@ func TestDataLargerThanAnyBufferGetsThrough(t *testing.T) {
 	}
 }
 
+// Each program spins until another of its threads has a response, and prints the time.
 func TestAThreadMaySpinForAResponse(t *testing.T) {
-	f, paths := newFixture(t), ""
-	environment := append(f.serve(&paths), "GODEBUG=asyncpreemptoff=1", "GOGC=off")
-	if f.finish(f.startAs(Program{Command: []string{os.Args[0], "spin"}, Environment: environment})); !f.WasPreempted {
-		t.Error("the preemption is not reported")
+	for name, command := range map[string][]string{
+		"go":     {"env", "GODEBUG=asyncpreemptoff=1", "GOGC=off", os.Args[0], "spin"},
+		"select": {os.Args[0], "select"},
+		"python": {python, "-S", "testdata/spin.py", "memory"},
+		"calls":  {python, "-S", "testdata/spin.py", "calls"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, paths := newFixture(t), ""
+			environment := f.serve(&paths)
+			run := func() string {
+				f.check(f.Reset(epoch, 0))
+				p := f.startAs(Program{Command: command, Environment: environment})
+				f.finish(p)
+				if passed := f.Now().Sub(epoch); f.WasPreempted || p.ExitCode() != 0 || passed > time.Second {
+					t.Fatalf("preempted: %v, after %v: %s", f.WasPreempted, passed, outputOf(p))
+				}
+				return outputOf(p)
+			}
+			if first, again := run(), run(); first != again {
+				t.Errorf("got %s and %s", first, again)
+			}
+		})
+	}
+}
+
+func TestAComputationIsNotPreempted(t *testing.T) {
+	for _, command := range [][]string{{os.Args[0], "compute"}, {python, "-Sc", "for i in range(2_000_000): pass"}} {
+		f := newFixture(t)
+		p := f.start(command...)
+		if f.finish(p); f.WasPreempted || f.HasSpun || p.ExitCode() != 0 {
+			t.Errorf("%s: preempted: %v, spun: %v: %s", command[0], f.WasPreempted, f.HasSpun, outputOf(p))
+		}
+	}
+}
+
+func TestTimePassesDuringAnEndlessSpin(t *testing.T) {
+	f := newFixture(t)
+	f.start(python, "-Sc", "while True: pass")
+	f.Settle(Always)
+	f.Advance(time.Minute)
+	if f.Settle(Always); !f.HasSpun || f.WasPreempted {
+		t.Errorf("preempted: %v, spun: %v", f.WasPreempted, f.HasSpun)
 	}
 }
 
@@ -161,7 +200,7 @@ while other.is_alive(): loop.poll()`))
 
 func TestAbortEndsATurn(t *testing.T) {
 	f := newFixture(t)
-	f.start("sh", "-c", "while :; do :; done")
+	f.start("sh", "-c", "while :; do : >/dev/null; done")
 	time.AfterFunc(100*time.Millisecond, f.Abort)
 	if f.Settle(Always); f.Err() != ErrAborted {
 		t.Error(f.Err())

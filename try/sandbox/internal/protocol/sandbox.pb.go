@@ -3252,7 +3252,9 @@ type Ended struct {
 	// A RunRequest.longest_wait_ms with which this run would make the same changes; 0 if there is
 	// none.
 	LongestWaitMs int64 `protobuf:"varint,16,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
-	WasPreempted  bool  `protobuf:"varint,17,opt,name=was_preempted,json=wasPreempted,proto3" json:"was_preempted,omitempty"` // A thread computed for so long that the run is not reproducible.
+	// Whether real time has decided the course of the run: a thread was stopped in a computation, or
+	// the run has timed out after a spin.
+	WasPreempted bool `protobuf:"varint,17,opt,name=was_preempted,json=wasPreempted,proto3" json:"was_preempted,omitempty"`
 	// The name of a file in logs/ with the output of all the controller's processes, up to 16 MiB.
 	// The file with the suffix .trace has a line "DIGEST NANOSECONDS TEXT" for each of its requests
 	// and watch events, and for each change of the external state. The digest covers the text and all

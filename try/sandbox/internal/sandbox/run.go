@@ -66,6 +66,16 @@ type ending protocol.Ended_Reason
 
 func (e ending) Error() string { return protocol.Ended_Reason(e).String() }
 
+// reported returns Ended.reason. A terminating process that keeps the clock from reaching the end of its
+// grace period is killed all the same.
+func (e ending) reported(isTerminating, wasInterrupted bool) protocol.Ended_Reason {
+	reason := protocol.Ended_Reason(e)
+	if reason == protocol.Ended_TIMEOUT && isTerminating && !wasInterrupted {
+		return protocol.Ended_TERMINATED
+	}
+	return reason
+}
+
 // check ends the run if err is not nil, and reports whether it is nil.
 func (r *run) check(err error) bool {
 	if err != nil {
@@ -95,7 +105,7 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 		}
 		cause := context.Cause(r.ctx)
 		if reason, isEnding := cause.(ending); isEnding {
-			r.reportEnd(protocol.Ended_Reason(reason))
+			r.reportEnd(reason.reported(r.replicas.IsTerminating(), s.interrupted.Err() != nil))
 			return nil
 		}
 		if !errors.Is(cause, leadership.ErrLeaseOverrun) {
@@ -341,11 +351,12 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		ended.Output = first.Output.Summary(outputLines)
 		ended.Detail = s.pods.InitNote()
 	case protocol.Ended_TIMEOUT:
+		ended.WasPreempted = ended.WasPreempted || s.world.HasSpun // which may have used up the real time
 		ended.Detail = timeoutReport{
 			limit:          r.timeout(),
 			writes:         r.journal.Summary(),
 			hasNoRequest:   r.replicas.AwaitsFirstRequest(),
-			wasPreempted:   s.world.WasPreempted,
+			wasPreempted:   ended.WasPreempted,
 			wasInterrupted: s.interrupted.Err() != nil,
 		}.String()
 	}
@@ -371,7 +382,7 @@ func (t timeoutReport) String() string {
 		done = "requested no resource from the API server"
 	}
 	if t.wasPreempted {
-		done += "; a thread computed for ten seconds without a system call"
+		done += "; a thread had to be preempted, because it did not block"
 	}
 	if t.wasInterrupted {
 		return "when it was interrupted, it had " + done

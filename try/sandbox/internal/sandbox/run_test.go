@@ -9,7 +9,7 @@ import (
 func TestATimeoutNamesItsSettingTheLastWritesAndABusyThread(t *testing.T) {
 	report := timeoutReport{limit: 5 * time.Second, writes: "made 2 writes, most recently create Job a, delete Job a", wasPreempted: true}
 	const want = "after 5s of real time (see `timeout`), it had made 2 writes, most recently create Job a, delete Job a; " +
-		"a thread computed for ten seconds without a system call"
+		"a thread had to be preempted, because it did not block"
 	if got := report.String(); got != want {
 		t.Error(got)
 	}
