@@ -511,6 +511,19 @@ TEST_F(OracleTest, LateRecoveryIsAWarning) {
             "heals late: after 90 s instead of 0 s; until then it is missing");
 }
 
+TEST_F(OracleTest, RecoveryWithinTheLeaseDurationIsNotLate) {
+  edit_ = [](RunRecord& run) { run.converged[0].set_lease_ms(137'000); };
+  Learn(Only(Make("App")));
+  for (const int ms : {160'000, 300'000}) {
+    edit_ = [ms](RunRecord& run) {
+      run.writes[0].set_ms(ms);
+      run.converged[0].set_delay_ms(ms);
+    };
+    EXPECT_EQ(Errors(reference_), Kinds());
+    EXPECT_EQ(warnings_.empty(), ms == 160'000);
+  }
+}
+
 TEST_F(OracleTest, SkippedStepMayOmitWorkButNotChangeASpec) {
   const auto set = [](int replicas) {
     return Make("StatefulSet", absl::StrCat("'spec':{'replicas':", replicas, "}"));

@@ -91,7 +91,9 @@ Differences WithoutCounterpart(Differences changes, const Differences& others) {
 std::optional<Difference> CheckNotLate(const Stage& expected, const Stage& stage,
                                        const Rules& rules) {
   constexpr int64_t kSlackMs = 59'000;  // Just below a common retry period.
-  const bool is_late = stage.delay_ms > 2 * expected.delay_ms + kSlackMs;
+  // The controller's authors have chosen to wait this long for a new leader.
+  const int64_t lease_ms = expected.converged->lease_ms();
+  const bool is_late = stage.delay_ms > 2 * expected.delay_ms + kSlackMs + lease_ms;
   if (!is_late || stage.stalled == nullptr) return std::nullopt;
   for (const Difference& wrong : CompareStates(*stage.state, *stage.stalled)) {
     if (rules.Accepts(wrong)) continue;

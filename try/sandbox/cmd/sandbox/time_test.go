@@ -196,6 +196,9 @@ func TestTheClusterWaitsForANewLeader(t *testing.T) {
 	if !s.writes[1].Election || s.writes[1].Ms < 15000 || s.writes[2].Kind != "Secret" || s.converged[0].DelayMs > 10000 {
 		t.Error(s.writes, s.converged)
 	}
+	if lease := s.converged[0].LeaseMs; lease != 15000 {
+		t.Errorf("got a lease of %d ms", lease)
+	}
 	s = finished(t, c.run(t, busy.Snapshot, parseFault(t, "kind: DOWNTIME seconds: 600"), "follow"))
 	if own := s.writes[s.converged[0].Writes-1]; s.writes[0].By != protocol.WriteRecord_CLUSTER || own.Ms < 600000 {
 		t.Error(s.writes)

@@ -1994,10 +1994,11 @@ type Converged struct {
 	Step     int32                  `protobuf:"varint,2,opt,name=step,proto3" json:"step,omitempty"`     // Workload steps applied so far.
 	Writes   uint32                 `protobuf:"varint,3,opt,name=writes,proto3" json:"writes,omitempty"` // The number of WriteRecords that precede it in this run.
 	// Time from the workload step, or from the start of the run, to the last relevant change. It
-	// excludes downtime and waiting for leader election.
+	// excludes downtime, waiting for leader election and a LOST_LEASE fault.
 	DelayMs       int64              `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
 	Violations    []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`                // Of both kinds of invariant.
 	Periodic      []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`                    // Changes that were still recurring.
+	LeaseMs       int64              `protobuf:"varint,9,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`      // The duration of the leader's lock; 0 if none is held.
 	States        []string           `protobuf:"bytes,85,rep,name=states,proto3" json:"states,omitempty"`                       // The expressions of Match.state that hold.
 	LogLines      uint32             `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"` // The lines of Ended.log that precede it.
 	unknownFields protoimpl.UnknownFields
@@ -2074,6 +2075,13 @@ func (x *Converged) GetPeriodic() []*PeriodicChange {
 		return x.Periodic
 	}
 	return nil
+}
+
+func (x *Converged) GetLeaseMs() int64 {
+	if x != nil {
+		return x.LeaseMs
+	}
+	return 0
 }
 
 func (x *Converged) GetStates() []string {
@@ -4622,7 +4630,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"CONTROLLER\x10\x00\x12\v\n" +
 	"\aCLUSTER\x10\x01\x12\b\n" +
 	"\x04USER\x10\x02\x12\f\n" +
-	"\bEXTERNAL\x10\x03\"\x9e\x02\n" +
+	"\bEXTERNAL\x10\x03\"\xb9\x02\n" +
 	"\tConverged\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
@@ -4631,7 +4639,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"violations\x18\x05 \x03(\v2\x1e.try_.protocol.InvariantResultR\n" +
 	"violations\x129\n" +
-	"\bperiodic\x18\x06 \x03(\v2\x1d.try_.protocol.PeriodicChangeR\bperiodic\x12\x16\n" +
+	"\bperiodic\x18\x06 \x03(\v2\x1d.try_.protocol.PeriodicChangeR\bperiodic\x12\x19\n" +
+	"\blease_ms\x18\t \x01(\x03R\aleaseMs\x12\x16\n" +
 	"\x06states\x18U \x03(\tR\x06states\x12\x1b\n" +
 	"\tlog_lines\x18x \x01(\rR\blogLines\"w\n" +
 	"\x0ePeriodicChange\x12\x1d\n" +

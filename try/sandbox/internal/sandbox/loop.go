@@ -145,7 +145,7 @@ func (r *run) jumpOrConverge() {
 // advance lets at most d pass.
 func (r *run) advance(d time.Duration) {
 	began := r.Now()
-	isWaiting := r.replicas.IsDown() || r.replicas.AwaitsElection()
+	isWaiting := r.replicas.IsDown() || r.replicas.AwaitsElection() || r.faults.isLockOutage()
 	passed := r.sandbox.world.Advance(d)
 	if isWaiting {
 		r.stage.Waited(began, passed)
@@ -200,6 +200,9 @@ func (r *run) reportConverged(now time.Time) {
 		Writes:   r.journal.Flushed(),
 		DelayMs:  r.stage.Delay(r.session.LastRelease(), r.tracker.LastChange(now)).Milliseconds(),
 		LogLines: r.log.lines,
+	}
+	if lease, isHeld := r.leadership.LeaseDuration(); isHeld {
+		point.LeaseMs = lease.Milliseconds()
 	}
 	r.sandbox.checks.CheckConverged(point, r.expressionState())
 	for _, p := range r.tracker.Periodic(now) {
