@@ -86,11 +86,11 @@ rules:
       fault: [{kind: [stale-state]}]
       when: [no-claims]
       object: [Deployment, DaemonSet]
-    action: warn
-    reason: A stateless workload briefly gets a previous template.
+    action: note
+    reason: &stale-spec After a restart with stale state, stateless Pods briefly follow a previous spec.
   - match: {check: [deleted], fault: [{kind: [stale-state]}], when: [no-claims], object: [Pod]}
-    action: warn
-    reason: A stateless workload briefly gets a previous size or template.
+    action: note
+    reason: *stale-spec
 
   # Kubernetes' conventions.
   - match: {check: [deleted, kept, order], object: [Endpoints, EndpointSlice, ReplicaSet]}

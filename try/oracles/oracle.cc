@@ -381,6 +381,7 @@ Verdict Oracle::Check(const History& history, const InjectedFaults& faults) {
     if (is_never_repaired) one.when.insert(Qualifier::kNeverRepaired);
     std::set<size_t> used;
     if (rules_.Apply(one, around, used)) reported.push_back(one);
+    if (const auto note = rules_.NoteFor(one, around)) notes_.insert(*note);
     if (!used.empty()) accepted.push_back(one);
     verdict.rules.merge(used);
   }

@@ -47,6 +47,9 @@ class Oracle {
   // Commands that ran more often in a step than in the reference run, with the highest count.
   const std::map<Subject, int64_t>& repeated() const { return repeated_; }
 
+  // The reasons of the rules with the action `note` that have matched.
+  const std::set<std::string>& notes() const { return notes_; }
+
  private:
   Differences Compare(const Stage& expected, const Stage& stage, const History& history,
                       const Trace& trace);
@@ -69,6 +72,7 @@ class Oracle {
   Tracer tracer_;
   Trace usual_;  // Of the reference run.
   std::map<Subject, int64_t> repeated_;
+  std::set<std::string> notes_;
 };
 
 }  // namespace try_

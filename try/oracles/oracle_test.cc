@@ -321,6 +321,20 @@ TEST_F(OracleTest, OnlyAStatelessObjectMayBeReplacedAfterAStaleRestart) {
   }
 }
 
+TEST_F(OracleTest, StatelessPodsThatFollowAStaleSpecAreOneNote) {
+  const auto pods = [](int uid, const std::string& body) {
+    return State{Make("Pod", body, uid, "a"), Make("Pod", body, uid, "b")};
+  };
+  const std::string claim = "'spec':{'volumes':[{'persistentVolumeClaim':{'claimName':'c'}}]}";
+  for (const std::string& body : {std::string(), claim}) {
+    Learn({{pods(1, body)}, {pods(1, body)}});
+    fault_ = {.kind = Fault::Kind::kStaleState, .snapshot = start_};
+    EXPECT_EQ(Errors({{pods(1, body)}, {pods(2, body)}}), Kinds(body.empty() ? 0 : 2, kDeleted));
+    EXPECT_TRUE(warnings_.empty());
+    EXPECT_EQ(oracle_->notes().size(), body.empty() ? 1u : 0u);
+  }
+}
+
 TEST_F(OracleTest, CleanUpgradeMustKeepPasswordsAndClaims) {
   Learn(old_ = Only(Make("Secret", "'data':{'p':'$64A'}")));
   EXPECT_EQ(ErrorsAfterUpgrade(old_), Kinds{kReplaced});

@@ -54,6 +54,7 @@ bool Matches(const config::Match& match, const Difference& one, const Circumstan
 
 Action ActionOf(const config::Rule& rule) {
   if (rule.action() == "ignore") return Action::kIgnore;
+  if (rule.action() == "note") return Action::kNote;
   if (rule.action() == "warn") return Action::kWarn;
   STOPGAP_CHECK(rule.action() == "fail", "a rule has the unknown action " + rule.action());
   return Action::kFail;
@@ -74,9 +75,18 @@ bool Rules::Apply(Difference& difference, const Circumstances& circumstances,
     if (i < own_) used.insert(i);
     const Action action = ActionOf(rules_[i]);
     if (action == Action::kWarn) difference.severity = Severity::kWarning;
-    return action != Action::kIgnore;
+    return action == Action::kWarn || action == Action::kFail;
   }
   return true;
+}
+
+std::optional<std::string> Rules::NoteFor(const Difference& difference,
+                                          const Circumstances& circumstances) const {
+  const auto rule = absl::c_find_if(rules_, [&](const config::Rule& one) {
+    return Matches(one.match(), difference, circumstances);
+  });
+  if (rule == rules_.end() || ActionOf(*rule) != Action::kNote) return std::nullopt;
+  return rule->reason();
 }
 
 bool Rules::Accepts(Difference difference) const {

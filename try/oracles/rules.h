@@ -5,6 +5,7 @@
 #define TRY_ORACLES_RULES_H_
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,7 +22,7 @@ struct Circumstances {
   const protocol::Converged* point = nullptr;
 };
 
-enum class Action : uint8_t { kIgnore, kWarn, kFail };
+enum class Action : uint8_t { kIgnore, kNote, kWarn, kFail };
 
 // Returns the action of a rule that has been validated.
 Action ActionOf(const config::Rule& rule);
@@ -34,10 +35,14 @@ class Rules {
   // The default rules follow `own`.
   explicit Rules(std::vector<config::Rule> own = {});
 
-  // Sets the severity of `difference`, and returns false if it is to be ignored. If one of the own
+  // Sets the severity of `difference`, and returns false if it is no finding. If one of the own
   // rules decides, adds its index to `used`.
   bool Apply(Difference& difference, const Circumstances& circumstances,
              std::set<size_t>& used) const;
+
+  // Returns the reason of the rule that decides, if its action is to print that.
+  std::optional<std::string> NoteFor(const Difference& difference,
+                                     const Circumstances& circumstances) const;
 
   // Returns whether a rule accepts the difference after any fault.
   bool Accepts(Difference difference) const;

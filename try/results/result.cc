@@ -192,6 +192,7 @@ void AddNotes(Search& search, reports::Result& result) {
   for (const Difference& difference : search.cluster_fault_effects()) {
     result.add_notes("cluster-fault changes the end state: " + LineOf(difference));
   }
+  for (const std::string& note : search.oracle().notes()) result.add_notes(note);
   for (const auto& [command, times] : search.oracle().repeated()) {
     result.add_notes(absl::StrCat("command ran up to ", times, " times: ", TitleOf(command)));
   }

@@ -1196,7 +1196,7 @@ type Rule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The differences that it applies to.
 	Match *Match `protobuf:"bytes,1,opt,name=match" json:"match,omitempty"`
-	// A warning is reported, but does not change the exit code.
+	// A warning is reported, but does not change the exit code. A note prints only the reason, once.
 	Action *string `protobuf:"bytes,2,opt,name=action" json:"action,omitempty"`
 	// Why. Reports name your rules by it.
 	Reason        *string `protobuf:"bytes,3,opt,name=reason" json:"reason,omitempty"`
@@ -1641,10 +1641,10 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x06object\x18\x01 \x01(\tB\x1e\x82\xb5\x18\x1a\x18\x01B\x16^[^/]+/[^/]+(/[^/]+)?$R\x06object\x12\x1e\n" +
 	"\x05merge\x18\x02 \x01(\tB\x06\x82\xb5\x18\x020\x01H\x00R\x05merge\x12\x1c\n" +
 	"\x04file\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02(\x01H\x00R\x04fileB\b\n" +
-	"\x06source\"\x8c\x01\n" +
+	"\x06source\"\x92\x01\n" +
 	"\x04Rule\x120\n" +
-	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x122\n" +
-	"\x06action\x18\x02 \x01(\tB\x1a\x82\xb5\x18\x16\x18\x01R\x06ignoreR\x04warnR\x04failR\x06action\x12\x1e\n" +
+	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x128\n" +
+	"\x06action\x18\x02 \x01(\tB \x82\xb5\x18\x1c\x18\x01R\x06ignoreR\x04noteR\x04warnR\x04failR\x06action\x12\x1e\n" +
 	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xba\x05\n" +
 	"\x05Match\x12\x94\x02\n" +
 	"\x05check\x18\x01 \x03(\tB\xfd\x01\x82\xb5\x18\xf8\x01R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\bprogressR\n" +
