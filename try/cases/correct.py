@@ -6,9 +6,9 @@ import sys
 import time
 
 import kube
-from common import PROCESS_ID, case, digest, memory, owned_by, timestamp, workload_spec
-from kube import (Retry, apply, call, create, delete, ensure, get, name_of, path, set_status,
-                  uid_of, watch)
+from common import PROCESS_ID, case, digest, is_ready, memory, owned_by, timestamp, workload_spec
+from kube import (Retry, apply, cache, call, create, delete, ensure, get, name_of, patch, path,
+                  set_status, uid_of, watch)
 
 
 @case()
@@ -174,3 +174,20 @@ def fine_choice(app):
     zone = app["status"].get("zone") or ("east", "west")[int(PROCESS_ID, 16) % 2]
     ensure("ConfigMap", "settings")
     set_status(app, zone=zone)
+
+
+@case("Pod", "ConfigMap")
+def fine_versioned(app):
+    """Publishes the ready Pods in a file with a version, and logs each change of their number."""
+    ensure("StatefulSet", "db", spec=workload_spec(app["spec"]["size"]))
+    hosts = sorted(name for name, pod in cache["Pod"].items() if is_ready(pod))
+    data = {"version": "1", "hosts": " ".join(hosts)}
+    cached = cache["ConfigMap"].get("topology")
+    topology = dict(cached or create("ConfigMap", "topology", data=data))
+    if topology["data"]["hosts"] != data["hosts"]:
+        patch(topology, data={**data, "version": str(int(topology["data"]["version"]) + 1)})
+    log = app["status"].get("log", [])
+    if not log or log[-1]["ready"] != len(hosts):
+        log = [*log, {"ready": len(hosts), "time": timestamp()}]
+    set_status(app, topologyVersion=int(topology["data"]["version"]), log=log,
+               conditions=ready_condition(app, len(hosts) == app["spec"]["size"], "Observed"))

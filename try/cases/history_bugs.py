@@ -132,8 +132,9 @@ def unrecorded(app):
 
 @case()
 def new_id(app):
-    """Replaces the identifier of its database on every start."""
-    set_status(app, instanceID=(FIXED and app["status"].get("instanceID")) or PROCESS_ID)
+    """Publishes another identifier than its database has, after every start."""
+    database = ensure("ConfigMap", "database", data={"instance": PROCESS_ID})
+    set_status(app, instanceID=database["data"]["instance"] if FIXED else PROCESS_ID)
 
 
 @case("ConfigMap")

@@ -92,6 +92,23 @@ rules:
     action: note
     reason: *stale-spec
 
+  # Records of history. A spec, a Secret's data and the external state are always results.
+  - match: {check: [field, order], when: [reordered]}
+    action: warn
+    reason: The same words come in a random order, as from a Go map.
+  - match: {when: [revision, cumulative], object: [external]}
+    action: fail
+    reason: A dump may have any paths.
+  - match: {check: [field], when: [revision], field: [status, metadata.annotations, metadata.labels]}
+    action: warn
+    reason: &revision It counts or lists the states that the controller has seen.
+  - match: {check: [field], when: [revision], object: [ConfigMap], field: [data]}
+    action: warn
+    reason: *revision
+  - match: {check: [field, replaced], when: [cumulative], field: [status, metadata.annotations]}
+    action: warn
+    reason: Each fault moves it on, and nothing else follows from that.
+
   # Kubernetes' conventions.
   - match: {check: [deleted, kept, order], object: [Endpoints, EndpointSlice, ReplicaSet]}
     action: ignore

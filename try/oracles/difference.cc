@@ -13,8 +13,9 @@ const char* NameOf(Qualifier qualifier) {
   static constexpr const char* kNames[] = {
       "varies",     "longer-run",  "skipped-steps",   "upgraded",  "never-repaired",
       "unfinished", "established", "early-deletion",  "no-claims", "resurrected",
-      "exchanged",  "timestamp",   "false-condition", "command"};
-  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kCommand) + 1);
+      "exchanged",  "timestamp",   "false-condition", "command",   "revision",
+      "cumulative", "reordered"};
+  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kReordered) + 1);
   return kNames[static_cast<size_t>(qualifier)];
 }
 

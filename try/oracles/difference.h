@@ -37,6 +37,9 @@ enum class Qualifier : uint8_t {
   kTimestamp,
   kFalseCondition,
   kCommand,
+  kRevision,
+  kCumulative,
+  kReordered,
 };
 
 // A group of checks. kHealth examines the reference run itself.

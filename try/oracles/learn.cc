@@ -71,6 +71,16 @@ Sample SampleOf(const RunRecord& run, Layer layer, SnapshotStore& snapshots) {
   return sample;
 }
 
+// Another order of the same words, as from a loop over a Go map, is a choice and no fresh value.
+bool DifferInWords(const Texts& one, const Texts& other) {
+  const auto words_of = [](const Texts& texts) {
+    std::set<std::multiset<std::string>> words;
+    for (const std::string& text : texts) words.insert(WordsIn(text));
+    return words;
+  };
+  return words_of(one) != words_of(other);
+}
+
 // Executes the second variation only if the first one makes a difference.
 void Learn(const RunRecord& reference, const std::string& start, Source source, Layer layer,
            Runner& runner, SnapshotStore& snapshots) {
@@ -85,7 +95,9 @@ void Learn(const RunRecord& reference, const std::string& start, Source source, 
     for (const auto& [place, unused] : samples[0]) {
       std::vector<Texts> texts;
       for (Sample& sample : samples) texts.push_back(sample[place]);
-      if (texts[0] != texts[1]) varies |= PatternsAt(layer, place, mask).Learn(texts, source);
+      const bool differ =
+          layer == Layer::kValues ? DifferInWords(texts[0], texts[1]) : texts[0] != texts[1];
+      if (differ) varies |= PatternsAt(layer, place, mask).Learn(texts, source);
     }
     if (!varies) return;
   }

@@ -216,6 +216,7 @@ Oracle::Oracle(const RunRecord& reference, Runner& runner, SnapshotStore& snapsh
       snapshots_(snapshots),
       rules_(options.rules),
       alternatives_(runner, options.start),
+      bookkeeping_(WholeRun({.snapshot = options.start}, reference), alternatives_, snapshots),
       tracer_(snapshots, options.start, options.at_most_once) {
   STOPGAP_CHECK(reference.end == RunRecord::End::kConverged, "the reference run has not converged");
   LearnMask(reference, options.start, runner, snapshots);
@@ -313,11 +314,29 @@ void Oracle::NoteRepeatedCommands(const Stage& expected, const Stage& stage) {
   }
 }
 
-Differences Oracle::CheckStage(const Stage& stage, const History& history, const Trace& trace,
-                               const Circumstances& around) {
+// Returns whether the difference is an error, and would be none with the qualifier.
+bool Oracle::WouldExcuse(Qualifier qualifier, Difference one, const Circumstances& around) const {
+  if (!rules_.Fails(one, around)) return false;
+  one.when.insert(qualifier);
+  return !rules_.Fails(one, around);
+}
+
+// `holds` may execute runs, so it is called only where the answer changes the verdict.
+void Oracle::MarkRecords(Qualifier qualifier, absl::FunctionRef<bool(const Difference&)> holds,
+                         const Circumstances& around, Differences& differences) {
+  for (Difference& one : differences) {
+    if (!WouldExcuse(qualifier, one, around) || !holds(one)) continue;
+    one.when.insert(qualifier);
+    records_.insert(PlaceOf(one, differences));
+  }
+}
+
+// Returns the differences with all qualifiers but kCumulative, whose experiments are judged by
+// this.
+Differences Oracle::CompareWithOtherRuns(const Stage& stage, const History& history,
+                                         const Trace& trace, const Circumstances& around) {
   const std::optional<Stage> expected = PartOf(usual_, stage);
   if (!expected) return {};  // The reference run did not get this far, so there is no verdict.
-  NoteRepeatedCommands(*expected, stage);
   Differences differences = Completed(Compare(*expected, stage, history, trace), *expected, stage);
   MarkExchanged(*expected, stage, differences);
   MarkResurrected(history, snapshots_, differences);
@@ -335,8 +354,50 @@ Differences Oracle::CheckStage(const Stage& stage, const History& history, const
   if (is_open(Severity::kWarning)) qualify(alternatives_.Upgrades(history));
   if (is_open(Severity::kError)) qualify(alternatives_.LongerRun(history, stage.last, reference_));
   if (is_open(Severity::kError)) qualify(alternatives_.Orders(reference_));
-  if (stage.converged != nullptr)
-    Append(Completed(Constants(*expected, stage, history.back()), *expected, stage), differences);
+  if (stage.converged == nullptr) return differences;
+  const Comparison compared = {history, stage, *expected, differences};
+  MarkRecords(
+      Qualifier::kReordered,
+      [&](const auto& one) { return bookkeeping_.IsReordered(one, compared); }, around,
+      differences);
+  MarkRecords(
+      Qualifier::kRevision, [&](const auto& one) { return bookkeeping_.IsRevision(one, compared); },
+      around, differences);
+  Append(Completed(Constants(*expected, stage, history.back()), *expected, stage), differences);
+  return differences;
+}
+
+// Implements Bookkeeping::Judge. The experiment repeats one of `faults`.
+Differences Oracle::ErrorsOfExperiment(const History& history, const InjectedFaults& faults) {
+  Differences errors;
+  const auto add = [&](const Differences& differences, const Circumstances& around) {
+    for (Difference one : differences) {
+      if (!rules_.Fails(one, around)) continue;
+      if (WouldExcuse(Qualifier::kCumulative, one, around)) one.when.insert(Qualifier::kCumulative);
+      errors.push_back(one);
+    }
+  };
+  const Trace trace = tracer_.TraceOf(history);
+  add(CheckRuns(history, reference_, snapshots_), {faults});
+  for (const Stage& stage : trace) {
+    const Circumstances around = {faults, stage.converged};
+    add(CompareWithOtherRuns(stage, history, trace, around), around);
+  }
+  return errors;
+}
+
+Differences Oracle::CheckStage(const Stage& stage, const History& history, const Trace& trace,
+                               const Circumstances& around) {
+  Differences differences = CompareWithOtherRuns(stage, history, trace, around);
+  const std::optional<Stage> expected = PartOf(usual_, stage);
+  if (expected) NoteRepeatedCommands(*expected, stage);
+  if (!expected || stage.converged == nullptr) return differences;
+  const Comparison compared = {history, stage, *expected, differences};
+  const auto judge = [&](const History& run) { return ErrorsOfExperiment(run, around.faults); };
+  MarkRecords(
+      Qualifier::kCumulative,
+      [&](const auto& one) { return bookkeeping_.IsCumulative(one, compared, judge); }, around,
+      differences);
   return differences;
 }
 
@@ -400,7 +461,11 @@ void Oracle::HashState(const History& history, const Snapshot& state, base::Hash
   for (const auto& [subject, object] : state.objects) {
     for (const auto& [path, value] : object->fields) {
       const Difference::Kind kind = path.ends_with(kOrderField) ? Difference::Kind::kOrder : kField;
-      if (!rules_.Accepts({.kind = kind, .object = subject, .field = path}))
+      const bool is_record =
+          absl::c_any_of(records_, [&, &subject = subject, &path = path](const Place& place) {
+            return place.subject == subject && IsWithin(path, place.path);
+          });
+      if (!is_record && !rules_.Accepts({.kind = kind, .object = subject, .field = path}))
         hasher.Text(TitleOf(subject)).Text(path).Text(value.text);
     }
   }

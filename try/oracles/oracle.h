@@ -9,8 +9,10 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "try/oracles/bookkeeping.h"
 #include "try/oracles/permitted.h"
 #include "try/oracles/rules.h"
 
@@ -33,6 +35,12 @@ class Oracle {
   // must outlive the oracle.
   Oracle(const RunRecord& reference, Runner& runner, SnapshotStore& snapshots,
          OracleOptions options);
+
+  // See Bookkeeping::set_lagging_runs. Their targets depend on the mask that the constructor
+  // learns.
+  void set_lagging_runs(std::vector<RunRequest> runs) {
+    bookkeeping_.set_lagging_runs(std::move(runs));
+  }
 
   // `faults` are those of `history`. May execute other runs.
   Verdict Check(const History& history, const InjectedFaults& faults);
@@ -58,6 +66,12 @@ class Oracle {
   bool RecursWithOtherInputs(const Place& place, const std::string& value, const Segment& last);
   void NoteRepeatedCommands(const Stage& expected, const Stage& stage);
   Differences Constants(const Stage& expected, const Stage& stage, const Segment& last);
+  bool WouldExcuse(Qualifier qualifier, Difference one, const Circumstances& around) const;
+  void MarkRecords(Qualifier qualifier, absl::FunctionRef<bool(const Difference&)> holds,
+                   const Circumstances& around, Differences& differences);
+  Differences CompareWithOtherRuns(const Stage& stage, const History& history, const Trace& trace,
+                                   const Circumstances& around);
+  Differences ErrorsOfExperiment(const History& history, const InjectedFaults& faults);
   Differences CheckStage(const Stage& stage, const History& history, const Trace& trace,
                          const Circumstances& around);
   bool HasDifference(const History& history);
@@ -69,10 +83,12 @@ class Oracle {
   SnapshotStore& snapshots_;
   const Rules rules_;
   Alternatives alternatives_;
+  Bookkeeping bookkeeping_;
   Tracer tracer_;
   Trace usual_;  // Of the reference run.
   std::map<Subject, int64_t> repeated_;
   std::set<std::string> notes_;
+  std::set<Place> records_;  // The places that Bookkeeping has recognized so far.
 };
 
 }  // namespace try_

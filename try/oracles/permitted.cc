@@ -8,21 +8,6 @@
 namespace try_ {
 namespace {
 
-// Ends the last run at its convergence point after `step`, if it has one.
-bool CutAfter(int64_t step, History& history) {
-  Segment& last = history.back();
-  for (size_t i = 0; i < last.converged; ++i) {
-    const protocol::Converged& point = last.record->converged[i];
-    if (point.step() != step) continue;
-    last.writes = point.writes();
-    last.converged = i + 1;
-    last.snapshot = point.snapshot();
-    last.crashed = true;
-    return true;
-  }
-  return false;
-}
-
 // Returns the time from the start of the history to its last relevant change up to `step`.
 int64_t LastChangeMs(const History& history, int64_t step) {
   int64_t began_ms = 0, last_ms = 0;
@@ -48,6 +33,20 @@ int64_t EndOfStepMs(const RunRecord& run, int64_t step) {
 }
 
 }  // namespace
+
+bool CutAfter(int64_t step, History& history) {
+  Segment& last = history.back();
+  for (size_t i = 0; i < last.converged; ++i) {
+    const protocol::Converged& point = last.record->converged[i];
+    if (point.step() != step) continue;
+    last.writes = point.writes();
+    last.converged = i + 1;
+    last.snapshot = point.snapshot();
+    last.crashed = true;
+    return true;
+  }
+  return false;
+}
 
 bool Alternatives::Extend(const RunRequest& request, History& history) {
   const RunRecord* run = runner_.Run(request);

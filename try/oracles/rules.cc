@@ -89,9 +89,9 @@ std::optional<std::string> Rules::NoteFor(const Difference& difference,
   return rule->reason();
 }
 
-bool Rules::Accepts(Difference difference) const {
+bool Rules::Fails(Difference difference, const Circumstances& circumstances) const {
   std::set<size_t> used;
-  return !Apply(difference, {}, used) || difference.severity == Severity::kWarning;
+  return Apply(difference, circumstances, used) && difference.severity == Severity::kError;
 }
 
 }  // namespace try_

@@ -44,8 +44,11 @@ class Rules {
   std::optional<std::string> NoteFor(const Difference& difference,
                                      const Circumstances& circumstances) const;
 
+  // Returns whether the difference is an error.
+  bool Fails(Difference difference, const Circumstances& circumstances) const;
+
   // Returns whether a rule accepts the difference after any fault.
-  bool Accepts(Difference difference) const;
+  bool Accepts(const Difference& difference) const { return !Fails(difference, {}); }
 
  private:
   std::vector<config::Rule> rules_;

@@ -67,6 +67,17 @@ std::string WithTokens(absl::string_view text, const char* separators, Replaceme
   return out;
 }
 
+std::multiset<std::string> WordsIn(absl::string_view text) {
+  std::multiset<std::string> words;
+  while (!text.empty()) {
+    const size_t length =
+        std::find_if_not(text.begin(), text.end(), absl::ascii_isalnum) - text.begin();
+    if (length > 0) words.emplace(text.substr(0, length));
+    text.remove_prefix(std::max<size_t>(length, 1));
+  }
+  return words;
+}
+
 bool MatchesGlob(absl::string_view pattern, absl::string_view text) {
   const std::vector<absl::string_view> parts = absl::StrSplit(pattern, '*');
   if (parts.size() == 1) return pattern == text;

@@ -3,6 +3,7 @@
 #ifndef TRY_ORACLES_TEXT_H_
 #define TRY_ORACLES_TEXT_H_
 
+#include <set>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -21,6 +22,9 @@ std::string WithTokens(absl::string_view text, const char* separators, Replaceme
 // Replaces the occurrences of `word` that are not adjacent to a letter or digit.
 std::string WithWord(const std::string& text, const std::string& word,
                      const std::string& replacement);
+
+// Returns the maximal sequences of letters and digits, without their order.
+std::multiset<std::string> WordsIn(absl::string_view text);
 
 // Returns whether all of `text` matches `pattern`, in which "*" matches any text.
 bool MatchesGlob(absl::string_view pattern, absl::string_view text);

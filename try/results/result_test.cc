@@ -179,7 +179,6 @@ TEST_F(SearchResultTest, MatrixHasTheOutcomeOfEachFault) {
   Run("second-crash");
   EXPECT_EQ(Outcome(create, "crash"), "passed");
   EXPECT_EQ(Outcome(create, "second crash"), "failed");
-  AddRule("status.starts", "warn", options_);
   Run("counter");
   EXPECT_EQ(Outcome(create, "crash"), "warning");
   Run("misses");
@@ -207,7 +206,6 @@ TEST_F(SearchResultTest, NothingIsComparedWithAnInconclusiveReferenceRun) {
 }
 
 TEST_F(SearchResultTest, WarningDoesNotFail) {
-  AddRule("status.starts", "warn", options_);
   Run("counter");
   EXPECT_EQ(result_.verdict(), "passed") << text_;
   EXPECT_THAT(text_, HasSubstr("WARNING 1  Task default/a"));

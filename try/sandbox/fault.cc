@@ -13,10 +13,6 @@ namespace {
 
 using Kind = Fault::Kind;
 
-// Outlasts client-go's retry.DefaultRetry. A controller that reports each error in a status that it
-// watches would retry for as long as the rejections last.
-constexpr uint32_t kRejectionsMax = 10;
-
 constexpr FaultDefinition kDefinitions[] = {
     {Kind::kNone, protocol::Fault::NONE, "crash", "crash", "crashes",
      "the controller crashes after $write"},
@@ -164,7 +160,7 @@ protocol::Fault ToProto(const Fault& fault) {
   }
   message.set_snapshot(fault.snapshot);
   message.set_code(static_cast<int32_t>(fault.code));
-  if (fault.kind == Kind::kRejectedWrite) message.set_max_rejections(kRejectionsMax);
+  if (fault.kind == Kind::kRejectedWrite) message.set_max_rejections(fault.rejections);
   message.set_at_convergence(fault.at_convergence);
   message.set_order(fault.order);
   message.set_seconds(fault.seconds);

@@ -62,6 +62,10 @@ struct Fault {
   uint32_t order = 0;  // With any kind, seeds the order of inputs and threads. kRace needs it.
   bool refuses_streaming = false;  // Whether kStaleState makes the client give up streaming lists.
   bool at_convergence = false;     // Postpones kDeletedChild or kUndoneWrite.
+  // The most writes that kRejectedWrite rejects. The default outlasts client-go's
+  // retry.DefaultRetry. A controller that reports each error in a status that it watches would
+  // retry for as long as the rejections last.
+  uint32_t rejections = 10;
   friend auto operator<=>(const Fault&, const Fault&) = default;
 };
 

@@ -20,8 +20,6 @@ constexpr size_t kStaleSamplesAtEnd = 10;
 constexpr size_t kStaleSamplesEarlier = 3;
 
 constexpr uint32_t kThoroughOrders = 32;
-// Longer than a Pod's default grace period.
-constexpr uint32_t kDowntimeSeconds = 60;
 constexpr uint32_t kWatchDelaySeconds = 5;
 
 // Returns up to `most` evenly spaced elements, including the first and the last. Requires most > 1.

@@ -194,7 +194,11 @@ Root RootAt(const Departure& departure, const Difference& one) {
   const bool omits_deletion = departure.is_omitted() && one.kind == kExtra;
   if (omits_deletion || OracleOf(one) == OracleKind::kProgress) root.check = one.kind;
   const bool writes_wrong_status = one.kind == kField && IsInStatus(one) && !departure.is_omitted();
-  if (writes_wrong_status) root.value = one.found;
+  // A record of history takes any number of values for one cause.
+  const bool is_record = one.when.contains(Qualifier::kCumulative) ||
+                         one.when.contains(Qualifier::kRevision) ||
+                         one.when.contains(Qualifier::kReordered);
+  if (writes_wrong_status && !is_record) root.value = one.found;
   return root;
 }
 

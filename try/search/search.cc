@@ -230,6 +230,10 @@ absl::Status Search::Begin() {
                     {campaign().at_most_once().begin(), campaign().at_most_once().end()},
                     RulesOf(campaign())});
   if (was_interrupted()) return absl::CancelledError("interrupted");
+  const Planner lags(snapshots_, {.start = opened_.snapshot(),
+                                  .faults = {DefinitionOf(Fault::Kind::kDelayedWatch).key,
+                                             DefinitionOf(Fault::Kind::kDisconnectedWatch).key}});
+  oracle_->set_lagging_runs(lags.RunsAfter({}, *reference));
   if (has_cluster_faults) {
     const RunRecord* baseline = pool_.Run(without_faults);
     if (baseline == nullptr) return absl::CancelledError("interrupted");

@@ -262,10 +262,10 @@ TEST_F(SearchTest, CrashesAgainOnlyAtWritesOfTheRecovery) {
 
 TEST_F(SearchTest, AThoroughSearchEndsDespiteACounter) {
   SearchOptions options = Options("counter");
-  AddRule("status.starts", "ignore", options);
   CampaignIn(options).set_thorough(true);
   CampaignIn(options).add_faults("crash");
   EXPECT_THAT(Explore(options).incomplete(), IsEmpty());
+  EXPECT_THAT(Bugs(), IsEmpty());
 }
 
 TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {

@@ -1,0 +1,345 @@
+// Tests records of history, and bugs that resemble them, with controllers that are functions.
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "nlohmann/json.hpp"
+#include "try/oracles/oracle.h"
+#include "try/sandbox/fake_facts.h"
+
+namespace try_ {
+namespace {
+
+using nlohmann::json;
+
+// One process of a controller. It does all its work and then converges.
+struct Process {
+  json objects;  // By kind. "external" is the external state.
+  RunRequest request;
+  std::string random;                // Differs with the seed, and between processes.
+  std::function<void()> store = {};  // Makes a write of `objects`.
+
+  json& At(const std::string& pointer) { return objects[json::json_pointer(pointer)]; }
+  int Number(const std::string& pointer) {
+    return At(pointer).is_null() ? 0 : At(pointer).get<int>();
+  }
+  void Set(const std::string& pointer, const json& value) {
+    At(pointer) = value;
+    store();
+  }
+  // How often its first write fails.
+  uint32_t failures() const {
+    if (request.fault.kind == Fault::Kind::kRejectedWrite) return request.fault.rejections;
+    return request.fault.kind == Fault::Kind::kLostRequest ? 1 : 0;
+  }
+  // The hosts that it sees, one state after the other.
+  std::vector<std::string> views() const {
+    if (request.fault.kind == Fault::Kind::kDisconnectedWatch) return {"a", "a b c"};
+    if (request.fault.kind == Fault::Kind::kStaleState) return {"a b", "a b c"};
+    return {"a", "a b", "a b c"};
+  }
+};
+
+class BookkeepingTest : public testing::Test, public Runner {
+ protected:
+  using Controller = std::function<void(Process&)>;
+
+  void Prefetch(const RunRequest&, uint32_t) override {}
+  const RunRecord* Run(const RunRequest& request) override {
+    const auto [entry, is_new] = runs_.try_emplace(request);
+    RunRecord& run = entry->second;
+    if (!is_new) return &run;
+    run = {.end = RunRecord::End::kConverged, .snapshot = request.snapshot};
+    Process process = {.objects = states_.at(request.snapshot),
+                       .request = request,
+                       .random = absl::StrCat("r", 1000 + request.seed, "x", request.snapshot)};
+    process.store = [&] {
+      run.writes.emplace_back().set_snapshot(run.snapshot = Save(process.objects));
+      run.writes.back().set_changed(true);
+    };
+    controller_(process);
+    run.converged.emplace_back().set_snapshot(run.snapshot);
+    run.converged.back().set_writes(static_cast<uint32_t>(run.writes.size()));
+    if (process.objects.contains("Panic")) run.observations.add_panics("panic: a");
+    return &run;
+  }
+
+  std::string Save(const json& objects) {
+    const std::string id = absl::StrCat(100000 + states_.size());
+    states_[id] = objects;
+    protocol::Snapshot snapshot;
+    for (const auto& [kind, fields] : objects.items()) {
+      if (kind == "Panic") continue;
+      json object = fields;
+      if (kind == "external") {
+        snapshot.set_external(id + kind);
+      } else {
+        object["kind"] = kind;
+        object["metadata"]["name"] = "a";
+        (*snapshot.mutable_objects())[kind] = id + kind;
+      }
+      protocol::SaveFakeObject(directory_, id + kind, object.dump());
+    }
+    std::filesystem::create_directories(directory_ + "/snapshots");
+    std::ofstream(directory_ + "/snapshots/" + id) << snapshot.SerializeAsString();
+    return id;
+  }
+
+  void Given(Controller controller) {
+    controller_ = std::move(controller);
+    start_ = Save({{"App", {{"spec", {{"size", 3}}}}}});
+    snapshots_.SetMask({});
+    oracle_.emplace(*Run({.snapshot = start_}), *this, snapshots_, OracleOptions{start_});
+    oracle_->set_lagging_runs(
+        {{.snapshot = start_, .fault = {.kind = Fault::Kind::kDisconnectedWatch}}});
+  }
+
+  // These return "pass", "warning" or "bug".
+  std::string VerdictOf(const History& history) {
+    const Differences differences = oracle_->Check(history, {}).differences;
+    if (differences.empty()) return "pass";
+    return HasError(differences) ? "bug" : "warning";
+  }
+  std::string After(Fault::Kind kind, uint32_t seed = 0) {
+    const RunRequest request = {.snapshot = start_, .fault = {.kind = kind}, .seed = seed};
+    return VerdictOf({WholeRun(request, *Run(request))});
+  }
+  // The crash follows this number of writes; by default it comes at convergence.
+  std::string AfterCrash(size_t writes = 0, Fault::Kind kind = Fault::Kind::kNone) {
+    Segment first = WholeRun({.snapshot = start_}, *Run({.snapshot = start_}));
+    first.crashed = true;
+    if (writes > 0) {
+      first.writes = writes;
+      first.converged = 0;
+      first.snapshot = first.record->writes.at(writes - 1).snapshot();
+    }
+    const RunRequest request = {.snapshot = first.snapshot,
+                                .fault = {.kind = kind, .snapshot = start_}};
+    return VerdictOf({first, WholeRun(request, *Run(request))});
+  }
+
+  const std::string directory_ = testing::TempDir() + "/bookkeeping";
+  SnapshotStore snapshots_{directory_};
+  std::optional<Oracle> oracle_;
+  Controller controller_;
+  std::string start_;
+  std::map<std::string, json> states_;
+  std::map<RunRequest, RunRecord> runs_;
+};
+
+void CountStart(Process& process) {
+  process.Set("/App/status/n", process.Number("/App/status/n") + 1);
+}
+
+TEST_F(BookkeepingTest, ACounterOfStartsIsARecordOnlyWhereNothingActsOnIt) {
+  for (const auto& [pointer, verdict] :
+       std::map<std::string, std::string>{{"/App/status/n", "warning"},
+                                          {"/Service/metadata/annotations/n", "warning"},
+                                          {"/StatefulSet/spec/replicas", "bug"},
+                                          {"/ConfigMap/data/n", "bug"},
+                                          {"/external/status/n", "bug"}}) {
+    Given([at = pointer](Process& process) { process.Set(at, process.Number(at) + 1); });
+    EXPECT_EQ(AfterCrash(), verdict) << pointer;
+  }
+}
+
+TEST_F(BookkeepingTest, ACounterMustNotDriveAnEffect) {
+  for (const std::string kind : {"Job", "Panic"}) {
+    Given([&](Process& process) {
+      CountStart(process);
+      if (process.Number("/App/status/n") == 5) process.Set("/" + kind + "/spec/a", 1);
+    });
+    EXPECT_EQ(AfterCrash(), "bug") << kind;
+  }
+}
+
+TEST_F(BookkeepingTest, AWrongNumberThatStaysIsNoCounter) {
+  Given([](Process& process) {
+    process.Set("/App/status/n", process.Number("/App/status/n") == 0 ? 1 : 2);
+  });
+  EXPECT_EQ(AfterCrash(), "bug");
+}
+
+TEST_F(BookkeepingTest, ASizeFromTheSpecMustNotBeAddedTwice) {
+  Given([](Process& process) {
+    process.Set("/App/status/n",
+                process.Number("/App/status/n") + process.Number("/App/spec/size"));
+  });
+  EXPECT_EQ(AfterCrash(), "bug");
+}
+
+TEST_F(BookkeepingTest, FailuresMayBeCountedInTheStatusOrInMemory) {
+  Given([](Process& process) { process.Set("/App/status/n", process.failures()); });
+  EXPECT_EQ(After(Fault::Kind::kLostRequest), "warning");
+  // Its back-off outlasts further rejections.
+  Given([](Process& process) {
+    if (process.failures() > 0) CountStart(process);
+    process.Set("/App/status/phase", "Ready");
+  });
+  EXPECT_EQ(After(Fault::Kind::kLostRequest), "warning");
+}
+
+TEST_F(BookkeepingTest, ACounterExcusesADatedFailureButNoStuckStatus) {
+  const json dated = {{"time", "2026-01-01T00:00:00Z"}, {"text", "failed"}};
+  const json condition = {{"type", "Degraded"}, {"status", "True"}, {"time", dated["time"]}};
+  for (const json& left : {dated, json("Failed"), json::array({condition})}) {
+    Given([&](Process& process) {
+      if (process.failures() > 0) process.At("/App/status/last") = left;
+      process.Set("/App/status/n", process.failures());
+    });
+    EXPECT_EQ(After(Fault::Kind::kLostRequest), left == dated ? "warning" : "bug") << left;
+  }
+}
+
+TEST_F(BookkeepingTest, AProcessMayStoreItsIdentityButNotReplaceACredential) {
+  Given([](Process& process) { process.Set("/App/status/id", process.random); });
+  EXPECT_EQ(AfterCrash(), "warning");
+  for (const std::string pointer : {"/Secret/data/id", "/ConfigMap/data/id"}) {
+    Given([&](Process& process) { process.Set(pointer, absl::Base64Escape(process.random)); });
+    EXPECT_EQ(AfterCrash(), "bug") << pointer;
+  }
+  Given([](Process& process) {
+    process.Set("/App/status/id",
+                "-----BEGIN KEY-----\n" + process.random + "\n-----END KEY-----\n");
+  });
+  EXPECT_EQ(AfterCrash(), "bug");
+}
+
+TEST_F(BookkeepingTest, AnIdentifierMustNotLeaveItsCopyOrChangeAfterAnError) {
+  Given([](Process& process) {
+    if (!process.objects.contains("external")) process.Set("/external/id", process.random);
+    process.Set("/App/status/id", process.random);
+  });
+  EXPECT_EQ(AfterCrash(), "bug");
+  Given([](Process& process) {
+    const bool has_failed = process.request.fault.kind == Fault::Kind::kFailedRead;
+    if (has_failed || process.At("/App/status/id").is_null())
+      process.Set("/App/status/id", process.random);
+  });
+  EXPECT_EQ(AfterCrash(0, Fault::Kind::kFailedRead), "bug");
+}
+
+TEST_F(BookkeepingTest, ALogMayGrowButNotAListOfMembers) {
+  const json dated = {{"time", "2026-01-01T00:00:00Z"}, {"text", "started"}};
+  for (const json& entry : {dated, json("db-0")}) {
+    Given([&](Process& process) {
+      process.At("/App/status/list").push_back(entry);
+      process.store();
+    });
+    EXPECT_EQ(AfterCrash(), entry == dated ? "warning" : "bug");
+  }
+}
+
+// Stores each view with a version, and copies that to the status.
+void PublishViews(Process& process, bool skips_version = false) {
+  for (const std::string& hosts : process.views()) {
+    if (process.At("/ConfigMap/data/hosts") == hosts) continue;
+    const int version = process.Number("/ConfigMap/data/version") + (skips_version ? 0 : 1);
+    process.At("/ConfigMap/data/hosts") = hosts;
+    process.Set("/ConfigMap/data/version", version);
+    process.Set("/App/status/version", absl::StrCat("v", version));
+  }
+}
+
+TEST_F(BookkeepingTest, AVersionAndItsCopyMayBeHigherOrLower) {
+  Given([](Process& process) { PublishViews(process); });
+  EXPECT_EQ(AfterCrash(0, Fault::Kind::kStaleState), "warning");
+  EXPECT_EQ(After(Fault::Kind::kDisconnectedWatch), "warning");
+}
+
+TEST_F(BookkeepingTest, AVersionMayBePartOfAFile) {
+  Given([&](Process& process) {
+    int version = process.request.snapshot == start_ ? 0 : 3;
+    for (const std::string& hosts : process.views())
+      process.Set("/ConfigMap/data/file", absl::StrCat("port=1\nversion=", ++version, "\n", hosts));
+  });
+  EXPECT_EQ(AfterCrash(0, Fault::Kind::kStaleState), "warning");
+}
+
+TEST_F(BookkeepingTest, AVersionMustRiseWithEachChangeAndOnlyThen) {
+  Given([&](Process& process) { PublishViews(process, process.request.snapshot != start_); });
+  EXPECT_EQ(AfterCrash(2), "bug");
+  Given([](Process& process) {
+    PublishViews(process);
+    if (process.failures() == 0) return;
+    process.Set("/ConfigMap/data/version", 4);
+    process.Set("/App/status/version", "v4");
+  });
+  EXPECT_EQ(After(Fault::Kind::kLostRequest), "bug");
+}
+
+TEST_F(BookkeepingTest, TheCopyOfAVersionMustBeCurrent) {
+  Given([](Process& process) {
+    PublishViews(process);
+    if (process.request.fault.kind == Fault::Kind::kStaleState)
+      process.Set("/App/status/version", "v2");
+  });
+  EXPECT_EQ(AfterCrash(0, Fault::Kind::kStaleState), "bug");
+}
+
+TEST_F(BookkeepingTest, ATotalThatDoesNotDependOnTheViewsIsNoVersion) {
+  Given([](Process& process) {
+    for (const char* item : {"a", "b"}) {
+      process.At("/ConfigMap/data/last") = item;
+      process.Set("/ConfigMap/data/total", process.Number("/ConfigMap/data/total") + 1);
+    }
+  });
+  EXPECT_EQ(AfterCrash(2), "bug");
+}
+
+TEST_F(BookkeepingTest, ALogOfViewsMaySkipAStateButNotTheLast) {
+  Given([](Process& process) {
+    for (const std::string& hosts : process.views()) {
+      if (hosts == "a b c" && process.failures() > 0) continue;
+      process.At("/App/status/log").push_back({{"time", "2026-01-01T00:00:00Z"}, {"seen", hosts}});
+      process.store();
+    }
+  });
+  EXPECT_EQ(After(Fault::Kind::kDisconnectedWatch), "warning");
+  EXPECT_EQ(After(Fault::Kind::kLostRequest), "bug");
+}
+
+TEST_F(BookkeepingTest, AnOrderMayDependOnEntropyButNoOtherWrongValue) {
+  constexpr uint32_t kUnlucky = 50;
+  for (const std::string wrong : {"b,a", "a,a"}) {
+    Given([&](Process& process) {
+      process.Set("/ConfigMap/data/hosts", process.request.seed == kUnlucky ? wrong : "a,b");
+    });
+    EXPECT_EQ(After(Fault::Kind::kLostRequest, kUnlucky), wrong == "b,a" ? "warning" : "bug");
+  }
+  Given([](Process& process) {
+    process.Set("/ConfigMap/data/hosts", process.failures() > 0 ? "b,a" : "a,b");
+  });
+  EXPECT_EQ(After(Fault::Kind::kLostRequest), "bug");
+}
+
+TEST_F(BookkeepingTest, ARandomOrderIsNoFreshValue) {
+  Given([&](Process& process) {
+    std::vector<std::string> hosts = {"a", "b", "c", "d"};
+    const uint32_t first = process.request.seed + (process.request.snapshot == start_ ? 0 : 1);
+    std::rotate(hosts.begin(), hosts.begin() + first % hosts.size(), hosts.end());
+    process.Set("/ConfigMap/data/hosts", absl::StrJoin(hosts, ","));
+  });
+  EXPECT_EQ(AfterCrash(), "warning");
+}
+
+TEST_F(BookkeepingTest, AHistoryWithoutADifferenceNeedsNoExperiment) {
+  Given([](Process& process) { process.Set("/App/status/n", 1); });
+  const size_t runs = runs_.size();
+  EXPECT_EQ(AfterCrash(), "pass");
+  EXPECT_EQ(runs_.size(), runs + 1);
+}
+
+}  // namespace
+}  // namespace try_
