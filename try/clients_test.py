@@ -39,7 +39,7 @@ def build(client, *command):
 
 
 class ClientsTest(unittest.TestCase):
-    def campaign(self, command, expect):
+    def campaign(self, command, expect, faults):
         """Returns the exit code, the titles of the bugs and the output."""
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         config = try_setup.write_config(directory, {
@@ -47,7 +47,7 @@ class ClientsTest(unittest.TestCase):
             "crds": [str(EXAMPLES / "crds.yaml")],
             "apply": [str(EXAMPLES / "task.yaml")],
             "expect": [expect]})
-        run = subprocess.run([STOPGAP, "try", config, "--faults=crash", "--json=report.json"],
+        run = subprocess.run([STOPGAP, "try", config, f"--faults={faults}", "--json=report.json"],
                              cwd=directory, text=True, check=False, stdout=subprocess.PIPE,
                              stderr=subprocess.STDOUT)
         self.assertIn(run.returncode, (0, 1), run.stdout)
@@ -55,12 +55,12 @@ class ClientsTest(unittest.TestCase):
         bugs = json.loads((directory / "report.json").read_text())["causes"]
         return run.returncode, [bug["title"] for bug in bugs], run.stdout
 
-    def check(self, command, title, expect):
+    def check(self, command, title, expect, faults="crash"):
         """`title` is that of the first bug. `expect` fails a controller that does nothing."""
         buggy = ["env", "--unset=KUBECONFIG", "WITH_BUG=1", *command]
-        code, titles, output = self.campaign(buggy, expect)
+        code, titles, output = self.campaign(buggy, expect, faults)
         self.assertEqual((code, titles[:1]), (1, [title]), output)
-        code, titles, output = self.campaign(command, expect)
+        code, titles, output = self.campaign(command, expect, faults)
         self.assertEqual((code, titles), (0, []), output)
 
     def test_controller_runtime(self):
@@ -70,6 +70,11 @@ class ClientsTest(unittest.TestCase):
         self.check(["sh", "-c", 'exec "$0" random-name ${WITH_BUG:+--with-bug}',
                     built / "controllers"],
                    "Job default/backup-* was run more than once", "Task: has(object.status.job)")
+
+    def test_old_client_go_and_fsnotify(self):
+        built = build("client-go", TREE / "tools/go", "build", "-o", "controller")
+        self.check([built / "controller"], "Missing ConfigMap default/backup",
+                   'Task: object.status.phase == "Published"', faults="crash,shutdown")
 
     def test_kopf(self):
         self.check(["env", f"PYTHONPATH={STATE}/kopf", "/usr/bin/python3", "-m", "kopf", "run",
