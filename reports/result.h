@@ -39,6 +39,12 @@ inline constexpr char kControllerGroup[] = "controller";
 // The name of the figure that counts the writes of the reference run of `try`.
 inline constexpr char kWritesFigure[] = "writes";
 
+// The name of the figure that counts its runs with a fault.
+inline constexpr char kRunsFigure[] = "runs";
+
+// The clause for CampaignReport.lacks_evidence.
+inline constexpr char kNoEvidence[] = "nothing shows that the workload succeeded";
+
 // Returns an empty result of the current version for a command such as "stopgap try".
 Result NewResult(const std::string& command);
 

@@ -1,12 +1,16 @@
 #include "try/check.h"
 
 #include <cstdio>
+#include <map>
 
+#include "absl/algorithm/container.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "reports/render/colour.h"
+#include "reports/render/terminal.h"
 #include "reports/result.h"
+#include "try/config/edit.h"
 #include "try/pause.h"
 #include "try/results/evidence.h"
 #include "try/results/verdict.h"
@@ -16,17 +20,14 @@
 namespace try_ {
 namespace {
 
-// Prints the reference run, and returns a result with only a verdict and a headline.
+// Prints the reference run, and returns a result with only a verdict and a headline. These assume
+// that there is evidence of success.
 reports::Result ShowReference(Search& search, const Environment& environment,
                               const History& history) {
   PrintHistory({.history = history, .differences = {}}, search, environment);
   std::string text;
   for (const std::string& condition : search.health().conditions)
     absl::StrAppend(&text, "condition: ", condition, "\n");
-  if (search.campaign().expect().empty()) {
-    for (const std::string& line : search.health().unstated)
-      absl::StrAppend(&text, "unchecked: ", line, "; add `expect` to state its result\n");
-  }
   for (const Problem& problem : search.health().problems)
     absl::StrAppend(&text, "problem: ", problem.text, "\n");
   reports::Result result;
@@ -48,6 +49,49 @@ reports::Result ShowReference(Search& search, const Environment& environment,
   return result;
 }
 
+// Adds the outcome of the samples without evidence to the project file as `expect` of the workload
+// `entry`. Returns the added values; none if there is nothing to state.
+absl::StatusOr<std::vector<std::string>> Confirm(Search& search, const Environment& environment,
+                                                 const std::string& file_name,
+                                                 const std::string& entry) {
+  std::vector<std::string> added = ExpectationsToConfirm(search, environment);
+  std::erase_if(added, [&](const std::string& one) {
+    return absl::c_linear_search(search.campaign().expect(), one);
+  });
+  if (added.empty()) return added;
+  // With a command and flags, there may be no file yet.
+  const std::string name = file_name.empty() ? config::kDefaultFile : file_name;
+  ASSIGN_OR_RETURN(const std::string text,
+                   config::WithExpectations(base::ReadFile(name).value_or(""), name, entry, added));
+  RETURN_IF_ERROR(base::WriteFile(name, text));
+  std::string report;
+  for (const Unproven& one : search.success().unproven)
+    absl::StrAppend(&report, "confirmed: ", one.text, "\n");
+  for (const std::string& one : added)
+    absl::StrAppend(&report, "added to ", name, ": expect '", one, "'\n");
+  reports::Print(WithSecretsOf(search, environment).Redact(report));
+  return added;
+}
+
+// Returns whether the expectations speak for all samples without evidence.
+bool CoversAll(const std::vector<std::string>& expectations, const Success& success) {
+  return !expectations.empty() && absl::c_all_of(success.unproven, [&](const Unproven& sample) {
+    const std::string prefix = sample.object.kind + ": ";
+    return absl::c_any_of(expectations, [&](const auto& one) { return one.starts_with(prefix); });
+  });
+}
+
+// Makes `result` inconclusive, and prints why. `page` is that of the saved run.
+void ShowMissingEvidence(Search& search, const Environment& environment, const std::string& page,
+                         reports::Result& result) {
+  reports::SetVerdict(reports::CampaignReport::inconclusive,
+                      absl::StrCat("inconclusive; ", reports::kNoEvidence), result);
+  for (const std::string& line : MissingEvidence(search.success())) result.add_inconclusive(line);
+  result.mutable_campaign()->set_reference_file(page);
+  WithSecretsOf(search, environment).RedactFields(result);
+  reports::Print(absl::StrCat(result.headline(), ".\n", reports::MissingEvidenceText(result)));
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunCheck(const CheckOptions& options) {
@@ -59,12 +103,28 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   const std::vector<config::Workload>& workloads = tester.project().workloads();
   if (options.pauses && workloads.size() > 1)
     return base::UsageError("--pause needs one workload; select it with --workload");
+  // The first workload of a sample that lacks evidence gives the expectations, and its later ones
+  // must meet them.
+  std::map<std::string, std::vector<std::string>> confirmed;  // By entry.
+  config::Workload current;
   const auto show = [&](Search& search,
                         const Environment& environment) -> absl::StatusOr<reports::Result> {
     const History history = {WholeRun({.snapshot = search.opened().snapshot()}, *search.attempt())};
-    const reports::Result result = ShowReference(search, environment, history);
-    if (result.campaign().verdict() == reports::CampaignReport::passed)
-      tester.Save(search, environment, result.headline());
+    reports::Result result = ShowReference(search, environment, history);
+    if (result.campaign().verdict() == reports::CampaignReport::passed) {
+      bool is_proven = search.success().IsProven();
+      if (!is_proven && options.confirms) {
+        ASSIGN_OR_RETURN(const std::vector<std::string> added,
+                         Confirm(search, environment, tester.project().file().name, current.entry));
+        absl::c_copy(added, std::back_inserter(confirmed[current.entry]));
+        is_proven = CoversAll(added, search.success());
+        if (!is_proven) base::Warn("found no state to confirm; write `expect` yourself");
+      }
+      const std::string page =
+          tester.Save(search, environment, is_proven ? result.headline() : reports::kNoEvidence);
+      if (!is_proven) ShowMissingEvidence(search, environment, page, result);
+      std::fflush(stdout);
+    }
     const uint32_t last = StepsOf(history, search.snapshots()).size() - 1;
     if (options.pauses)
       RETURN_IF_ERROR(PauseAt(options.pause_at.value_or(last), history, environment, search));
@@ -74,7 +134,9 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   for (const config::Workload& workload : workloads) {
     reports::Print(WorkloadHeading(workload.campaign.name(), results.empty()));
     std::fflush(stdout);
-    ASSIGN_OR_RETURN(results.emplace_back(), tester.Test(workload, show));
+    current = workload;
+    for (const std::string& one : confirmed[workload.entry]) current.campaign.add_expect(one);
+    ASSIGN_OR_RETURN(results.emplace_back(), tester.Test(current, show));
   }
   std::puts("\n== Summary");
   for (const reports::Result& result : results)

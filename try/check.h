@@ -9,7 +9,8 @@
 namespace try_ {
 
 // Prints and saves each workload's reference run, and prints its plan. Returns the exit code that
-// `try` would have if it found nothing. Errors: as RunTry.
+// `try` would have if it found nothing. With `confirms`, it also edits the project file. Errors: as
+// RunTry.
 absl::StatusOr<int> RunCheck(const CheckOptions& options);
 
 }  // namespace try_

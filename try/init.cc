@@ -1,7 +1,11 @@
 #include "try/init.h"
 
+#include <unistd.h>
+
 #include <cstdio>
 #include <filesystem>
+#include <optional>
+#include <set>
 #include <tuple>
 
 #include "absl/algorithm/container.h"
@@ -14,6 +18,7 @@
 #include "base/interruption.h"
 #include "base/status_macros.h"
 #include "reports/result.h"
+#include "try/config/edit.h"
 #include "try/config/survey.h"
 #include "try/results/evidence.h"
 #include "try/search/targets.h"
@@ -86,15 +91,61 @@ struct Attempt {
   const Sample* sample;
   size_t changes = 0;                 // By the controller.
   size_t children = 0;                // The objects that the sample owns in the end.
-  std::string problem = "not tried";  // Empty if the run is conclusive. It may have several lines.
+  std::string problem = "not tried";  // Empty if the run has none. It may have several lines.
   bool is_final = false;              // Whether another sample would fail in the same way.
+  bool is_touched = false;            // Whether the controller has acted on the sample.
 
-  bool states_readiness = true;
+  // These are empty if the run shows success. The first two also are if it has a problem.
+  std::vector<std::string> unproven = {};      // See MissingEvidence.
+  std::vector<std::string> expectations = {};  // To confirm. Only on a terminal.
+  std::string stub = {};                       // Names a stub that it may lack, and why.
+
+  bool Works() const { return problem.empty() && unproven.empty(); }
+
+  // Returns whether no other sample would test more. One that lacks a stub is kept, because one
+  // that needs none skips the controller's real work.
+  bool IsGoodEnough() const {
+    const bool does_work = children > 0 || sample->describes_pods;
+    return is_touched && does_work && (problem.empty() || !stub.empty());
+  }
 
   // A controller also writes when it starts, or to say that it waits for another object. Children
   // show that it has done its work. Higher is better.
-  auto Rank() const { return std::tuple(children > 0, problem.empty(), changes); }
+  auto Rank() const {
+    return std::tuple(IsGoodEnough(), is_touched, children > 0, problem.empty(), changes);
+  }
 };
+
+// The attempts for one bundle, and the one to keep. The others are in order.
+struct Attempts {
+  Attempt best;
+  std::vector<Attempt> dropped = {};
+};
+
+bool CanAsk() { return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1; }
+
+// Returns the value of Attempt::stub for a run that does not show success.
+std::string MissingStubOf(const RunRecord& run, const Snapshot& end) {
+  if (run.observations.application_refused())
+    return "`app-stub`, because the controller calls a Pod or a Service";
+  if (absl::c_any_of(run.writes, [](const WriteRecord& write) { return write.verb() == "exec"; }))
+    return "`exec-stub`, because the controller runs commands in Pods";
+  if (absl::c_any_of(end.objects, [](const auto& entry) { return entry.second->is_one_off; }))
+    return "`pod-stub`, because the controller starts a Job or a Pod that ends without output";
+  return "";
+}
+
+// Returns the first line of `text`, with only printable ASCII, which is valid in any YAML comment.
+std::string CommentText(const std::string& text) {
+  std::string line = OneLine(text.substr(0, text.find('\n')));
+  std::erase_if(line, [](char c) { return !absl::ascii_isprint(c); });
+  return line;
+}
+
+std::string WhyDropped(const Attempt& attempt) {
+  if (!attempt.problem.empty()) return CommentText(attempt.problem);
+  return attempt.children == 0 ? "it owns no object" : "the controller does more for another one";
+}
 
 std::string WorkloadText(const Sample& sample, const std::string& margin) {
   std::string text = absl::StrCat(margin, absl::AsciiStrToLower(sample.kind), ":\n", margin,
@@ -106,7 +157,8 @@ std::string WorkloadText(const Sample& sample, const std::string& margin) {
 }
 
 // The other kinds are commented out, because each takes its own campaigns.
-std::string WorkloadsText(const Survey& survey, const Attempt& best) {
+std::string WorkloadsText(const Survey& survey, const Attempts& attempts) {
+  const Attempt& best = attempts.best;
   std::string text =
       "# Each sample is created, deleted and recreated. It is also scaled and has an option\n"
       "# switched if it has such fields, or if `scale:` and `toggle:` name them.\nworkloads:\n";
@@ -115,19 +167,57 @@ std::string WorkloadsText(const Survey& survey, const Attempt& best) {
            "  # Uncertain: no sample was found; write one.\n  basic:\n    sample: sample.yaml\n";
   if (!best.problem.empty()) {
     text += "  # Uncertain: this sample is not verified.\n";
+  } else if (!best.unproven.empty()) {
+    text += "  # Uncertain: no condition shows success. `stopgap check --confirm` adds `expect`.\n";
   } else if (best.children == 0) {
     absl::StrAppend(&text, "  # Uncertain: the sample owns no object, and the controller makes ",
                     reports::Plural(best.changes, "change"), ".\n");
   }
-  if (best.problem.empty() && !best.states_readiness)
-    text +=
-        "  # Uncertain: no condition shows success. Read the status in `check`, and add "
-        "`expect`.\n";
+  if (!best.stub.empty()) absl::StrAppend(&text, "  # Uncertain: it may need ", best.stub, ".\n");
   text += WorkloadText(*best.sample, "  ");
+  std::set<std::string> tried_kinds = {best.sample->kind};
+  for (const Attempt& attempt : attempts.dropped) {
+    absl::StrAppend(&text, "  # Dropped ", attempt.sample->file, ": ", WhyDropped(attempt), "\n");
+    if (tried_kinds.insert(attempt.sample->kind).second)
+      text += WorkloadText(*attempt.sample, "  # ");
+  }
   for (const std::vector<Sample>& samples : survey.samples) {
-    if (samples[0].kind != best.sample->kind) text += WorkloadText(samples[0], "  # ");
+    if (tried_kinds.contains(samples[0].kind)) continue;
+    absl::StrAppend(&text, "  # Not tried, because each kind takes its own campaigns:\n",
+                    WorkloadText(samples[0], "  # "));
   }
   return text;
+}
+
+// Fills `attempt` from the first reference run.
+void Examine(Search& search, const Environment& environment, Attempt& attempt) {
+  const absl::Status status = search.Probe();
+  ClearProgress();
+  const Environment redactor = WithSecretsOf(search, environment);
+  attempt.problem = redactor.Redact(std::string(status.message()));
+  WarnOfUnreachable(search, environment);
+  const RunRecord* run = search.attempt();
+  if (run == nullptr || run->end == RunRecord::End::kError) return;
+  attempt.changes = absl::c_count_if(run->writes, [](const WriteRecord& write) {
+    return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
+  });
+  const Snapshot& end = search.snapshots().Get(run->snapshot);
+  const std::string& kind = attempt.sample->kind;
+  attempt.children = absl::c_count_if(end.objects, [&](const auto& entry) {
+    return entry.second->owner && entry.second->owner->kind == kind;
+  });
+  const auto is_sample = [&](const Problem& one) { return one.object.kind == kind; };
+  const bool has_converged = run->end == RunRecord::End::kConverged;
+  attempt.is_touched =
+      has_converged ? absl::c_none_of(search.success().untouched, is_sample) : attempt.children > 0;
+  attempt.is_final = !has_converged && attempt.changes == 0;
+  if (status.ok()) {
+    for (const std::string& line : MissingEvidence(search.success()))
+      attempt.unproven.push_back(redactor.Redact(line));
+  }
+  if (!attempt.Works()) attempt.stub = MissingStubOf(*run, end);
+  if (!attempt.unproven.empty() && CanAsk())
+    attempt.expectations = ExpectationsToConfirm(search, environment);
 }
 
 // `head` is the project file without workloads.
@@ -136,20 +226,7 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
   Attempt attempt = {&sample};
   const auto probe = [&](Search& search,
                          const Environment& environment) -> absl::StatusOr<reports::Result> {
-    const absl::Status status = search.Probe();
-    ClearProgress();
-    attempt.problem = WithSecretsOf(search, environment).Redact(std::string(status.message()));
-    WarnOfUnreachable(search, environment);
-    attempt.states_readiness = search.health().unstated.empty();
-    if (const RunRecord* run = search.attempt()) {
-      attempt.changes = absl::c_count_if(run->writes, [](const WriteRecord& write) {
-        return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
-      });
-      for (const auto& [subject, object] : search.snapshots().Get(run->snapshot).objects) {
-        if (object->owner && object->owner->kind == sample.kind) ++attempt.children;
-      }
-      attempt.is_final = run->end != RunRecord::End::kConverged && attempt.changes == 0;
-    }
+    Examine(search, environment, attempt);
     return reports::Result();
   };
   const TryOptions options = {.allow_host_network = init.allow_host_network, .schedule_dir = ""};
@@ -177,57 +254,106 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
   return attempt;
 }
 
-// Builds the program, and tries samples until one works and has children. Returns the best attempt,
-// or the first of equal ones.
-Attempt BestAttempt(const Survey& survey, const InitOptions& options) {
-  Attempt best = {survey.samples.empty() ? nullptr : &survey.samples[0][0]};
-  if (options.no_check || best.sample == nullptr || survey.program.process.command().empty())
-    return best;
+// Tries samples until one is good enough. It does not go beyond a kind that describes Pods and that
+// the controller acts on, because a pass of a minor kind would say little about the operator.
+std::vector<Attempt> RunAttempts(const Survey& survey, const InitOptions& options) {
+  const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
+  std::vector<Attempt> all;
+  for (const std::vector<Sample>& samples : survey.samples) {
+    bool is_main_kind = false;
+    for (size_t i = 0; i < std::min(samples.size(), kAttemptsPerKindMax); ++i) {
+      const Attempt attempt = RunAttempt(HeadText(survey), samples[i], options);
+      if (*interrupted != 0) return all;
+      all.push_back(attempt);
+      if (attempt.is_final || attempt.IsGoodEnough() || all.size() == kAttemptsMax) return all;
+      is_main_kind |= attempt.is_touched && samples[i].describes_pods;
+    }
+    if (is_main_kind) break;
+  }
+  return all;
+}
+
+// Builds the program and tries samples. Keeps the best attempt, or the first of equal ones.
+Attempts BestAttempt(const Survey& survey, const InitOptions& options) {
+  const Attempts none = {{survey.samples.empty() ? nullptr : &survey.samples[0][0]}};
+  if (options.no_check || survey.samples.empty() || survey.program.process.command().empty())
+    return none;
   if (const std::string& build = survey.program.build; !build.empty()) {
     base::Warn("building: " + build);
     if (!config::RunShell(build)) {
       base::Warn("the build failed");
-      return best;
+      return none;
     }
   }
-  const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
-  size_t left = kAttemptsMax;
-  for (const std::vector<Sample>& samples : survey.samples) {
-    for (size_t i = 0; i < std::min(samples.size(), kAttemptsPerKindMax); ++i) {
-      if (left-- == 0) return best;
-      const Attempt attempt = RunAttempt(HeadText(survey), samples[i], options);
-      if (*interrupted != 0) return best;
-      const bool is_first = left + 1 == kAttemptsMax;
-      if (is_first || attempt.Rank() > best.Rank()) best = attempt;
-      if (attempt.is_final || (attempt.children > 0 && attempt.problem.empty())) return best;
-    }
-  }
-  return best;
+  std::vector<Attempt> all = RunAttempts(survey, options);
+  if (all.empty()) return none;
+  const auto best = absl::c_max_element(
+      all, [](const Attempt& a, const Attempt& b) { return a.Rank() < b.Rank(); });
+  const Attempt kept = *best;
+  all.erase(best);
+  return {.best = kept, .dropped = std::move(all)};
+}
+
+// Prints the state of a sample without evidence. Returns whether the user says that it is success.
+bool AskForConfirmation(const Attempt& attempt) {
+  base::Warn(reports::kNoEvidence);
+  for (const std::string& line : attempt.unproven) std::fprintf(stderr, "  %s\n", line.c_str());
+  if (attempt.expectations.empty()) return false;
+  std::fputs("Is that success? [y/N] ", stderr);
+  char answer[16] = "";
+  if (std::fgets(answer, sizeof(answer), stdin) == nullptr) return false;
+  return IsOneOf(absl::AsciiStrToLower(absl::StripAsciiWhitespace(answer)), {"y", "yes"});
 }
 
 struct ProjectFile {
   std::string text;
   bool works = false;
+  bool lacks_only_evidence = false;
 };
 
-// If the controller does not even start, the bundle
-// may be left over from scaffolding, so it tries others. The first is the default.
-ProjectFile BestFile(Survey survey, const std::string& scratch, const InitOptions& options) {
-  std::string first;
+absl::StatusOr<ProjectFile> FileOf(const Survey& survey, Attempts attempts) {
+  Attempt& best = attempts.best;
+  const bool is_confirmed = !best.unproven.empty() && AskForConfirmation(best);
+  if (is_confirmed) {
+    best.unproven.clear();
+    best.stub.clear();
+  }
+  ProjectFile file = {.text = HeadText(survey) + WorkloadsText(survey, attempts),
+                      .works = best.Works(),
+                      .lacks_only_evidence = !best.unproven.empty()};
+  if (is_confirmed) {
+    const std::string entry = absl::AsciiStrToLower(best.sample->kind);
+    ASSIGN_OR_RETURN(file.text,
+                     config::WithExpectations(file.text, kDefaultFile, entry, best.expectations));
+  }
+  return file;
+}
+
+// If the controller does not even start, the bundle may be left over from scaffolding, so it tries
+// others. The first is the default.
+absl::StatusOr<ProjectFile> BestFile(Survey survey, const std::string& scratch,
+                                     const InitOptions& options) {
+  std::optional<ProjectFile> first;
   for (size_t tried = 1;; ++tried) {
-    const Attempt best = BestAttempt(survey, options);
-    const std::string text = HeadText(survey) + WorkloadsText(survey, best);
-    if (first.empty()) first = text;
-    if (!best.is_final) {
-      const bool works = best.problem.empty();
-      return {.text = works || best.changes > 0 ? text : first, .works = works};
-    }
+    const Attempts attempts = BestAttempt(survey, options);
+    const Attempt& best = attempts.best;
+    ASSIGN_OR_RETURN(const ProjectFile file, FileOf(survey, attempts));
+    if (!first) first = file;
+    if (!best.is_final) return best.problem.empty() || best.changes > 0 ? file : *first;
     if (tried == kBundlesMax) break;
     survey = config::SurveyRepository(scratch, /*skipped=*/tried);
     if (survey.tool.empty()) break;
     base::Warn("trying the bundle " + survey.source);
   }
-  return {.text = first, .works = false};
+  return *first;
+}
+
+std::string NextStepAfter(const ProjectFile& file) {
+  if (file.works) return absl::StrCat("Next, run: ", base::Program(), " try");
+  if (!file.lacks_only_evidence)
+    return absl::StrCat("It is not verified. Review it, and run: ", base::Program(), " check");
+  return absl::StrCat("If the sample's state is success, run: ", base::Program(),
+                      " check --confirm");
 }
 
 }  // namespace
@@ -249,13 +375,11 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
     return base::UsageError("found no install bundle and no CRDs; run this in the root of the ",
                             "operator's repository, after generating its manifests");
   }
-  const auto [text, works] = BestFile(survey, scratch.name(), options);
-  RETURN_IF_ERROR(config::ParseFile(text, kDefaultFile).status());
-  RETURN_IF_ERROR(base::WriteFile(kDefaultFile, text));
-  std::printf("%s\nWrote %s. %s %s %s\n", text.c_str(), kDefaultFile,
-              works ? "Next, run:" : "It is not verified. Review it, and run:",
-              base::Program().c_str(), works ? "try" : "check");
-  return works || options.no_check ? base::kExitOk : base::kExitIncomplete;
+  ASSIGN_OR_RETURN(const ProjectFile file, BestFile(survey, scratch.name(), options));
+  RETURN_IF_ERROR(config::ParseFile(file.text, kDefaultFile).status());
+  RETURN_IF_ERROR(base::WriteFile(kDefaultFile, file.text));
+  std::printf("%s\nWrote %s. %s\n", file.text.c_str(), kDefaultFile, NextStepAfter(file).c_str());
+  return file.works || options.no_check ? base::kExitOk : base::kExitIncomplete;
 }
 
 }  // namespace try_

@@ -36,6 +36,7 @@ struct TryOptions {
 
 struct CheckOptions {
   TryOptions test;
+  bool confirms = false;  // Add `expect` to the project file where evidence is missing.
   bool pauses = false;
   std::optional<uint32_t> pause_at = {};  // By default, the last step.
 };

@@ -570,6 +570,62 @@ class RulesTest(ProjectTestCase):
         self.assertIn("<error ", self.read("r.xml"))
 
 
+class ConfirmTest(ProjectTestCase):
+    SILENT = "# Kept.\nprocesses: [{command: [good, silent]}]\n"
+    EXPECTED = 'Task: object.status.stage == "Over"'
+
+    def test_one_confirmation_covers_all_workloads_of_a_sample(self):
+        self.write({"task.yaml": TASK, "stopgap.yaml": self.SILENT + "faults: [crash]\n"
+                    "workloads:\n  a:\n    sample: task.yaml\n  b: {}\n"})
+        self.assertIn("Otherwise see schedules/1/reference.html",
+                      self.stopgap(3, "try", "--workload=a-create"))
+        self.assertIn("ended with  status.stage: Over", self.stopgap(3, "check", "--workload=b"))
+        self.stopgap(0, "check", "--confirm", "--workload=a")
+        self.assertEqual(yaml.safe_load(self.read())["workloads"],
+                         {"a": {"sample": "task.yaml", "expect": [self.EXPECTED]}, "b": {}})
+        self.stopgap(0, "try", "--workload=a")
+        self.assertIn("inconclusive in 1 of 4 workloads", self.stopgap(3, "try"))
+
+    def test_any_layout_is_kept(self):
+        for layout in ("", "workloads: {a: {}}", "workloads: {b: {expect: [x]}, a: {seed: 2}}",
+                       "workloads:\n   a:\n      env:\n      - A=1"):
+            with self.subTest(layout):
+                self.write({"stopgap.yaml": self.SILENT + layout})
+                self.stopgap(0, "check", "--confirm")
+                config = yaml.safe_load(self.read())
+                self.assertEqual(config.get("workloads", {"a": config})["a"]["expect"],
+                                 [self.EXPECTED])
+                self.assertIn("# Kept.", self.read())
+
+    def test_a_command_needs_no_file(self):
+        self.stopgap(0, "check", "--confirm", "--", "good", "silent")
+        self.stopgap(0, "try", "--", "good", "silent")
+
+    def test_merged_shards_need_evidence_too(self):
+        self.write({"stopgap.yaml": self.SILENT})
+        for k in (1, 2):
+            self.stopgap(3, "try", f"--shard={k}/2", f"--json={k}.json")
+        verdicts = [re.search("verdict: .*\n.*", self.stopgap(3, *command))[0]
+                    for command in (["try"], ["merge", "1.json", "2.json"])]
+        self.assertEqual(*verdicts)
+
+    def test_init_asks_on_a_terminal(self):
+        self.write({"all.yaml": CRD + "---\n" + re.sub(r"\[/manager.*ARGS", "[good, silent]", OPERATOR),
+                    "examples/task.yaml": TASK})
+        self.assertRegex(self.stopgap(3, "init"), "(?s)status.stage: Over.*check --confirm")
+        for answer, code, expected in (b"n\n", 3, None), (b"y\n", 0, [self.EXPECTED]):
+            user, terminal = os.openpty()
+            self.addCleanup(os.close, user)
+            self.addCleanup(os.close, terminal)
+            os.write(user, answer)
+            run = subprocess.run([STOPGAP, "init", "--force"], cwd=self.root, env=self.environment,
+                                 stdin=terminal, stderr=terminal, stdout=subprocess.PIPE,
+                                 check=False)
+            self.assertEqual(run.returncode, code)
+            self.assertEqual(yaml.safe_load(self.read())["workloads"]["task"].get("expect"),
+                             expected)
+
+
 class RealTestCase(ProjectTestCase):
     fake = False
 
@@ -606,7 +662,7 @@ class VerifiedInitTest(RealTestCase):
         self.stopgap(0, "init", "--no-check")
         self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["ax"])
         self.assertIn("made no writes", self.stopgap(0, "init", "--force"))
-        self.assertIn("# Uncertain: no condition shows success", self.read())
+        self.assertIn("# Dropped examples/ax.yaml: the controller made no writes", self.read())
         self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["task"])
         self.write({"deploy/all.yaml": files["deploy/all.yaml"].replace("random-name", "--help")})
         self.assertEqual(self.stopgap(3, "init", "--force").count("trying"), 1)
@@ -638,7 +694,8 @@ class VerifiedInitTest(RealTestCase):
         self.assertIn("skipped ValidatingWebhookConfiguration/v: no process",
                       self.stopgap(0, "check", "--workload=task-create"))
 
-    def test_passes_over_a_kind_that_has_children_but_stays_unready(self):
+    def write_unready_kind(self, command=""):
+        """The controller runs `command` for an Ax, which stays unready. A Task works."""
         self.write({
             "deploy/all.yaml": OPERATOR.replace("/manager", "sh").replace("ARGS", "[start]"),
             "deploy/crds/all.yaml": CRD + "---\n" + CRD.replace("Task", "Ax").replace("task", "ax"),
@@ -651,9 +708,19 @@ class VerifiedInitTest(RealTestCase):
                     "metadata: {{name: a, ownerReferences: [$owner]}}" |
                   kubectl create -n default --validate=false -f - &&
                   kubectl patch -n default axs backup --subresource=status --type=merge \\
-                    -p '{{"status": {{"phase": "Pending"}}}}'
+                    -p '{{"status": {{"conditions": [{{"type": "Ready", "status": "False"}}]}}}}'
+                {command}
                 exec {CONTROLLERS} random-name
                 """})
+
+    def test_keeps_the_main_sample_and_names_the_stub_that_it_needs(self):
+        self.write_unready_kind("""kubectl create -n default service clusterip web --tcp=80
+            curl -s "$(kubectl get -n default service web -o 'jsonpath={.spec.clusterIP}')" """)
+        self.assertIn("# Uncertain: it may need `app-stub`", self.stopgap(3, "init"))
+        self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["ax"])
+
+    def test_passes_over_a_kind_that_has_children_but_stays_unready(self):
+        self.write_unready_kind()
         self.assertIn("Ax/default/backup did not become ready", self.stopgap(0, "init"))
         self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["task"])
 
@@ -672,6 +739,7 @@ class VerifiedInitTest(RealTestCase):
 class NightlyTest(RealTestCase):
     def test_generated_workloads_find_a_bug_in_a_chart(self):
         self.init(CHART)
+        self.stopgap(0, "check", "--confirm")
         self.assertIn("verdict: no bugs in 3 workloads", self.stopgap(0, "try"))
         self.edit("helm: chart", "helm: chart\n  set: ['args={early-release,--with-bug}']")
         output = self.stopgap(1, "try", "--accept=later")

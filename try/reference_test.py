@@ -31,14 +31,15 @@ import try_setup  # noqa: E402
 STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 NIGHTLY = "--nightly" in sys.argv
 CONTROLLERS = str(TREE / ".stopgap/example-controllers")
+HAS_SCRIPT = ["objects.exists(o, o.kind == 'ConfigMap' && o.metadata.name == 'backup')"]
 TASK = {"apiVersion": "example.dev/v1", "kind": "Task", "metadata": {"name": "backup"},
         "spec": {"command": "save"}}
 PASSWORD = "correct-horse-battery"
 LOGIN = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"},
          "stringData": {"key": PASSWORD}}
 
-# Creates a Deployment with the Pod in $POD, and reports that its Task waits for it.
-WAITING = """
+# Creates a Deployment with the Pod in $POD, and gives its Task the status STATUS.
+DEPLOYING = """
 task=$(kubectl get task backup -o 'jsonpath={.metadata.uid}')
 owner="{apiVersion: example.dev/v1, kind: Task, name: backup, uid: $task}"
 kubectl create --validate=false -f - <<END
@@ -56,9 +57,11 @@ items:
 - {apiVersion: v1, kind: Secret, metadata: {name: made}, stringData: {key: PASSWORD}}
 END
 echo using PASSWORD
-kubectl patch task backup --subresource=status --type=merge -p '{"status": {"phase": "Pending"}}'
+kubectl patch task backup --subresource=status --type=merge -p '{"status": STATUS}'
 exec sleep infinity
 """.replace("PASSWORD", PASSWORD)
+WAITING = DEPLOYING.replace(
+    "STATUS", '{"phase": "Pending", "conditions": [{"type": "Ready", "status": "False"}]}')
 
 # Counts for longer than a periodic change would be followed, and only then ends its Task.
 COUNTING = """
@@ -83,6 +86,10 @@ class ReferenceTestCase(unittest.TestCase):
 
     def read(self, name="stopgap.yaml"):
         return (self.root / name).read_text()
+
+    def expect(self, *expressions):
+        config = yaml.safe_load(self.read())
+        self.write("stopgap.yaml", {**config, "expect": [*config.get("expect", []), *expressions]})
 
     def configure(self, *command, **settings):
         self.write("stopgap.yaml", "# Kept.\n" + yaml.dump({
@@ -142,13 +149,21 @@ class CheckTest(ReferenceTestCase):
         self.assertEqual(page.get_log("browser"), [])
 
     def test_a_counter_of_an_unready_resource_reaches_its_limit(self):
-        self.configure("sh", "-c", COUNTING, apply=["task.yaml"], horizon="2m", timeout="10m")
-        self.assertIn("condition: Task/default/backup phase=Done", self.stopgap(0, "check"))
+        self.configure("sh", "-c", COUNTING, apply=["task.yaml"], horizon="2m", timeout="10m",
+                       expect=["Task: object.status.phase == 'Done'"])
+        self.stopgap(0, "check")
 
-    def test_shows_a_status_that_no_condition_explains(self):
-        self.configure("sh", "-c", WAITING.replace("Pending", "Broken"), apply=["task.yaml"],
-                       env=["POD={containers: [{name: a, image: b}]}"])
-        self.assertRegex(self.stopgap(0, "check"), 'unchecked: Task/default/backup .*"Broken"')
+    def test_a_status_or_the_children_are_confirmed(self):
+        for status, shown, expected in (
+                ('{"phase": "Up", "conditions": [{"type": "Synced", "status": "True"}]}',
+                 "status.phase: Up, Synced=True", 'object.status.phase == "Up"'),
+                ("null", "no status, child Deployment (Available)", 'o.kind == "Deployment"')):
+            self.configure("sh", "-c", DEPLOYING.replace("STATUS", status), apply=["task.yaml"],
+                           env=["POD={containers: [{name: a, image: b}]}"], expect=["Task: true"])
+            self.assertIn(f"confirmed: Task default/backup ended with  {shown}\n",
+                          self.stopgap(0, "check", "--confirm"))
+            self.assertIn(expected, self.read())
+            self.stopgap(0, "check")
 
     def test_names_what_the_controller_could_not_reach(self):
         calls = """
@@ -205,11 +220,10 @@ class CheckTest(ReferenceTestCase):
         self.assertRegex(self.stopgap(2, "try"), "(?s)no webhook at port 9443.*using <redacted>")
         self.assertRegex(self.read("schedules/1/set-up.log"), "(?s)1\n2\n3\n.*using <redacted>")
 
-    def test_try_names_a_resource_without_a_status(self):
-        self.configure("sh", "-c", "kubectl create configmap a; exec sleep infinity",
-                       apply=["task.yaml"])
-        self.assertIn("Task/default/backup never gets a status",
-                      self.stopgap(0, "try", "--sample=1", "--faults=crash"))
+    def test_a_sample_that_the_controller_never_touches_is_a_problem(self):
+        self.configure("sh", "-c", "kubectl create configmap backup; exec sleep infinity",
+                       apply=["task.yaml"], expect=HAS_SCRIPT)
+        self.assertIn("the controller never touches Task default/backup", self.stopgap(3, "try"))
 
     def test_a_write_to_a_namespace_gets_a_conflict(self):
         self.configure("sh", "-c", """kubectl get namespace default -o yaml |
@@ -229,7 +243,7 @@ class CheckTest(ReferenceTestCase):
 class RecordTest(ReferenceTestCase):
     def setUp(self):
         super().setUp()
-        self.configure(CONTROLLERS, "early-release", "--with-bug",
+        self.configure(CONTROLLERS, "early-release", "--with-bug", expect=HAS_SCRIPT,
                        apply=[str(EXAMPLES / "scripts.yaml")])
 
     def test_a_script_becomes_a_workload_that_finds_a_bug(self):
@@ -277,8 +291,8 @@ class RecordTest(ReferenceTestCase):
             echo '{"orphanDependents": true}' |
                 kubectl delete --raw /api/v1/namespaces/default/configmaps/owner -f - && exit 1
             ! kubectl delete configmap owner --cascade=orphan""")
-        self.write("stopgap.yaml", self.read() + "expect: ['Secret: true', 'Task: true']\n")
-        self.assertNotIn("unchecked", self.stopgap(0, "check", "--seed=2"))
+        self.expect("Secret: true", "Task: true")
+        self.stopgap(0, "check", "--seed=2")
 
     def test_a_value_that_looks_like_an_expression_is_kept(self):
         self.stopgap(0, "record", "e2e", "--", "sh", "-ec", """
@@ -286,8 +300,7 @@ class RecordTest(ReferenceTestCase):
             kubectl patch configmap text -p '{"data": {"b": "${cel: 1}"}}'
             kubectl create -f task.yaml""")
         data = '{"a": "${cel: \\"<}", "b": "${cel: 1}"}'
-        expected = f"'objects.exists(o, has(o.data) && o.data == {data})'"
-        self.write("stopgap.yaml", self.read() + f"expect: [{expected}]\n")
+        self.expect(f"objects.exists(o, has(o.data) && o.data == {data})")
         self.stopgap(0, "check")
 
     def test_keeps_secrets_out_of_the_file_and_can_remove_a_finalizer(self):
@@ -308,11 +321,12 @@ class RecordTest(ReferenceTestCase):
 
     def test_saves_only_the_clients_changes_to_the_controllers_secret(self):
         self.configure("sh", "-c", """kubectl create secret generic made --from-literal=user=a \\
-            --from-literal=removed=b --from-literal=generated=c; exec sleep infinity""")
+            --from-literal=removed=b --from-literal=generated=c; exec sleep infinity""",
+                       expect=["Secret: has(object.data.generated)"])
         merge = {"data": {"removed": None, "user": "bmV3"}}
         self.stopgap(0, "record", "e2e", "--", "kubectl", "patch", "secret", "made", "-p",
                      json.dumps(merge))
-        self.write("stopgap.yaml", self.read() + "expect: ['Secret: !has(object.data.removed)']\n")
+        self.expect("Secret: !has(object.data.removed)")
         self.stopgap(0, "check")
         self.assertEqual(yaml.safe_load(self.read("stopgap-workloads/e2e/1.yaml")), merge)
         self.write("stopgap-workloads/e2e/1.yaml", "")
@@ -339,14 +353,17 @@ class RecordTest(ReferenceTestCase):
 
     def test_a_client_waits_for_a_long_timer_in_little_real_time(self):
         self.configure("sh", "-c", """kubectl wait --for=create task/backup --timeout=24h
-            sleep 600; kubectl create configmap late; exec sleep infinity""")
+            sleep 600; kubectl create configmap late; exec sleep infinity""",
+                       expect=["objects.exists(o, o.metadata.name == 'late')"],
+                       rules=[{"match": {"check": ["unready"]}, "action": "ignore",
+                               "reason": "It only waits for the Task."}])
         self.stopgap(0, "record", "a", "--", "sh", "-ec", """kubectl create -f task.yaml
             kubectl wait --for=create configmap/late --timeout=120s""")
 
 
 class TestRunnersTest(ReferenceTestCase):
     def record(self, *command):
-        self.configure(CONTROLLERS, "early-release", "--with-bug",
+        self.configure(CONTROLLERS, "early-release", "--with-bug", expect=HAS_SCRIPT,
                        apply=[str(EXAMPLES / "scripts.yaml")])
         self.stopgap(0, "record", "e2e", "--", *command)
         self.assertIn('merge: {"spec":{"command":"new"}}', self.read())

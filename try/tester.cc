@@ -207,12 +207,14 @@ Result Tester::Collect(Search& search, const Environment& environment,
   return result;
 }
 
-void Tester::Save(Search& search, const Environment& environment, const std::string& title) const {
+std::string Tester::Save(Search& search, const Environment& environment,
+                         const std::string& title) const {
   WarnOfUnreachable(search, environment);
-  if (options_.schedule_dir.empty()) return;
-  const std::string paths =
+  if (options_.schedule_dir.empty()) return "";
+  const SavedReference saved =
       SaveReference(options_.schedule_dir, search, WithSecretsOf(search, environment), title);
-  if (!paths.empty()) base::Warn("saved " + paths);
+  if (!saved.paths.empty()) base::Warn("saved " + saved.paths);
+  return saved.page;
 }
 
 SearchOptions Tester::SearchOptionsFor(const config::Campaign& campaign,
@@ -229,6 +231,14 @@ SearchOptions Tester::SearchOptionsFor(const config::Campaign& campaign,
     return absl::FromChrono(std::chrono::steady_clock::now() - start) >= budget;
   };
   return settings;
+}
+
+std::vector<std::string> ExpectationsToConfirm(Search& search, const Environment& environment) {
+  std::vector<std::string> expectations = search.ProposeExpectations();
+  ClearProgress();
+  const Environment redactor = WithSecretsOf(search, environment);
+  std::erase_if(expectations, [&](const std::string& one) { return redactor.Redact(one) != one; });
+  return expectations;
 }
 
 void ClearProgress() {

@@ -43,8 +43,8 @@ class Tester {
   reports::Result Collect(Search& search, const Environment& environment,
                           const std::vector<std::string>& schedules) const;
 
-  // See SaveReference. Prints the paths.
-  void Save(Search& search, const Environment& environment, const std::string& title) const;
+  // See SaveReference. Prints the paths, and returns that of the page, if there is one.
+  std::string Save(Search& search, const Environment& environment, const std::string& title) const;
 
   Project& project() { return project_; }
   const std::optional<reports::Shard>& shard() const { return shard_; }
@@ -64,6 +64,9 @@ class Tester {
   size_t tested_ = 0;  // Workloads.
   bool includes_failures_ = false;
 };
+
+// Returns Search::ProposeExpectations, without those that would reveal a secret value.
+std::vector<std::string> ExpectationsToConfirm(Search& search, const Environment& environment);
 
 // Erases the progress line of a terminal.
 void ClearProgress();

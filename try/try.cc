@@ -125,6 +125,11 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
     if (is_single) {
       for (const reports::RuleUse& rule : project.UnusedRules({result})) *result.add_rules() = rule;
     }
+    // A finding has its own copy of the reference run, and a shard's files stay on its machine.
+    if (result.campaign().lacks_evidence() && result.causes().empty() && !result.has_shard()) {
+      result.mutable_campaign()->set_reference_file(
+          tester.Save(search, environment, reports::kNoEvidence));
+    }
     Publish(options.schedule_dir, result);
     if (std::filesystem::path table = options.table; !table.empty() && search.has_begun()) {
       if (!is_single) table.replace_extension(result.workload() + table.extension().string());

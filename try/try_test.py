@@ -31,6 +31,9 @@ CHANGED = {"steps": [{"apply": "task-changed.yaml"}]}
 DELETED = {"steps": [{"delete": "Task/default/backup"}]}
 TWICE = "Job default/backup-* was run more than once"
 CRASH = "crashes after"
+# Most examples set no condition, so the Task's script, Job or Pod shows their success.
+HAS_CHILD = {"expect": ["objects.exists(o, o.kind in ['ConfigMap', 'Job', 'Pod'] && "
+                        "o.metadata.name.startsWith('backup'))"]}
 KOPF_BUG = {"rules": [{
     "match": {"check": ["state"], "fault": [
         {"kind": ["lost-response"], "verb": "patch", "object": "Task default/backup"}]},
@@ -71,7 +74,7 @@ def try_controller(command, workload, **variables):
         run = subprocess.run(
             [STOPGAP, "try", "--parallel=1", "--crds", "crds.yaml", "--apply", "scripts.yaml",
              "--apply", "task.yaml", *[f"--env={name}" for name in variables],
-             try_setup.write_config(directory, workload),
+             try_setup.write_config(directory, HAS_CHILD, workload),
              "--schedule-dir", directory, "--json", report, "--", *command],
             cwd=EXAMPLES, env=environment, text=True, check=False,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)

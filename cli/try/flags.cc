@@ -58,6 +58,7 @@ void AddTry(const Parser& parser, Invocation& parsed) {
        "Stopgap runs the controller against a real API server, crashes it after each write and "
        "restarts it. It also injects API faults such as lost responses. It reports a bug if the "
        "outcome differs from that of the reference run, which has none of these faults.",
+       "A pass also needs evidence that the reference run succeeded; see `stopgap check --help`.",
        "The controller finds the API server through KUBECONFIG or the in-cluster configuration. "
        "Set KUBEBUILDER_ASSETS to use the kube-apiserver in that directory.",
        "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 inconclusive or incomplete."});
@@ -107,9 +108,10 @@ void AddInit(const Parser& parser, Invocation& parsed) {
       parser, "init",
       {"Looks for a kustomize directory, Helm chart or rendered bundle, the controller's source "
        "and samples. It then builds the controller, and runs it in the sandbox to find a sample "
-       "that works. Then run `stopgap try`.",
+       "that works. If no standard condition shows that, it prints the sample's state, and on a "
+       "terminal asks whether that is success. Then run `stopgap try`.",
        "Exit codes: 0 the file was written; 2 it exists, or no operator was found; 3 it was "
-       "written, but its sample has not worked."});
+       "written, but nothing shows that its sample has worked."});
   auto& options = command.Bind<try_::InitOptions>(parsed);
   command.AddSwitch("--force", options.force, "Replace an existing file");
   command.AddSwitch("--no-check", options.no_check, "Do not build or run the controller");
@@ -125,6 +127,9 @@ void AddCheck(const Parser& parser, Invocation& parsed) {
       {"For each workload, prints the writes of the reference run and the cost of the campaign. It "
        "saves that run's log, objects, Events and an HTML trace. As with `try`, a controller's "
        "command may follow --.",
+       "A pass needs evidence that the workload succeeded: a true and current Ready, Available, "
+       "Succeeded or Complete condition, or `expect`. Without it, this prints the state that each "
+       "resource reached. If that is success, run it again with --confirm.",
        "Exit codes: 0 ready for `try`; 2 invalid input, or the controller fails; 3 inconclusive."});
   auto& options = command.Bind<try_::CheckOptions>(parsed);
   command.TakeCommandLine(options.test.command);
@@ -132,6 +137,9 @@ void AddCheck(const Parser& parser, Invocation& parsed) {
                   "Read this project file (default: stopgap.yaml, if it exists)");
   command.AddList("--workload", "NAME", options.test.workloads,
                   "Run only this workload of the file");
+  command.AddSwitch("--confirm", options.confirms,
+                    "Where nothing shows success, add the state that is reached to the file as "
+                    "`expect`");
   command.AddSwitch("--pause", options.pauses,
                     "Then serve the cluster, and print a kubeconfig for kubectl");
   command

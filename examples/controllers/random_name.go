@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/rand"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -31,6 +33,12 @@ func (r *jobStarter) Reconcile(ctx context.Context, task *Task) (ctrl.Result, er
 	}
 
 	task.Status.Job = job.Name
+	meta.SetStatusCondition(&task.Status.Conditions, metav1.Condition{
+		Type:               "Ready",
+		Status:             metav1.ConditionTrue,
+		Reason:             "JobCreated",
+		ObservedGeneration: task.Generation,
+	})
 	return ctrl.Result{}, r.Status().Update(ctx, task)
 }
 

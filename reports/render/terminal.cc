@@ -235,6 +235,14 @@ std::string TerminalLine(const ScenarioReport& scenario) {
                          scenario.verdict(), scenario.covers());
 }
 
+std::string MissingEvidenceText(const Result& result) {
+  std::string text;
+  for (const std::string& line : result.inconclusive()) absl::StrAppend(&text, "  ", line, "\n");
+  const std::string& page = result.campaign().reference_file();
+  return absl::StrCat(text, "  If that is success, run `stopgap check --confirm`. Otherwise ",
+                      page.empty() ? "run `stopgap check`" : "see " + page, ".\n");
+}
+
 std::string RenderTerminal(const Result& result) {
   std::string text;
   if (!result.campaign().writes().empty()) {
@@ -258,6 +266,8 @@ std::string RenderTerminal(const Result& result) {
                       TimelineText(cause.timeline()));
     }
   }
+  if (result.campaign().lacks_evidence())
+    return absl::StrCat(text, "\nverdict: ", result.headline(), ".\n", MissingEvidenceText(result));
   for (const std::string& reason : result.inconclusive()) {
     absl::StrAppend(&text, "\nINCONCLUSIVE  ", reason, "\n");
   }

@@ -17,6 +17,10 @@ std::string TerminalLine(const ScenarioReport& scenario);
 // Returns the final report of `gate` or `try`: notices, causes, totals and, last, the verdict.
 std::string RenderTerminal(const Result& result);
 
+// Returns the indented lines that follow a verdict with CampaignReport.lacks_evidence: the state of
+// each resource, and what to do about it.
+std::string MissingEvidenceText(const Result& result);
+
 }  // namespace reports
 
 #endif  // REPORTS_RENDER_TERMINAL_H_

@@ -90,7 +90,7 @@ def run_case(case, command, directory):
         env=shared_sandboxes.unshared() if case.deny_ptrace else None,
         preexec_fn=deny_ptrace if case.deny_ptrace else None)
     (directory / f"{case.name}.txt").write_text(run.stdout, "utf-8")
-    expected = 1 if case.finding else 0
+    expected = 3 if case.is_inconclusive else 1 if case.finding else 0
     problem = None
     if run.returncode != expected or not result.exists():
         problem = f"exit code {run.returncode}; expected {expected} and a JSON result"

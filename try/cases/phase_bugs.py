@@ -1,5 +1,7 @@
 """Controllers whose writes differ only in their values."""
 
+import os
+
 import kube
 from common import FIXED, case, memory
 from kube import ensure, get, name_of, set_status
@@ -8,6 +10,13 @@ from kube import ensure, get, name_of, set_status
 def current(app):
     app = {"status": {}, **get("App", name_of(app))}
     return app, app["status"].get("phase")
+
+
+@case()
+def fails_at_once(app):
+    """Gives up without any fault, and says so in the status field that $FIELD names."""
+    ensure("ConfigMap", "settings")
+    set_status(app, **{os.environ["FIELD"]: "Failed"})
 
 
 @case()

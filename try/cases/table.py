@@ -2,7 +2,8 @@
 
 Settings supply inputs such as the workload, a Role or external state. They must not describe the
 bug. The exceptions are two-down, whose availability requirement only a user can state, the
-correct controllers that need a rule, and the cases that test a setting.
+correct controllers that need a rule, and the cases that test a setting. RESULTS states what each
+controller achieves without faults.
 """
 
 import dataclasses
@@ -18,6 +19,7 @@ class Case:
     trigger: str = ""  # Pattern for a fault sequence that exposes a bug.
     output: str = ""  # Pattern for the printed report.
     deny_ptrace: bool = False
+    is_inconclusive: bool = False  # Whether it exits with 3 instead of passing.
 
 
 def rule(action="ignore", **match):
@@ -39,6 +41,56 @@ UPGRADE = {"upgrade-from": f"RELEASE=old {PYTHON} controller.py upgrade-renames"
 APP = {"app-stub": f"exec {PYTHON} app.py", "apply": ["objects/service.yaml"]}
 
 
+def status(expression):
+    return {"expect": ["App: " + expression.replace("status.", "object.status.")]}
+
+
+def exists(kind, name):
+    return {"expect": [f'objects.exists(o, o.kind == "{kind}" && o.metadata.name == "{name}")']}
+
+
+def unlinked(result, name="main"):
+    """Returns `result` for a controller that neither writes to this App nor gives it children."""
+    return {**result, **rule(check=["unready"], object=[f"App shop/{name}"])}
+
+
+# The evidence of each controller's success. By default, it is the phase Ready.
+RESULTS = {controller: result for controllers, result in (
+    ("fine-apply fine-retries fine-versioned", {}),  # These set a Ready condition.
+    ("fails-at-once", {}),
+    ("hidden-by-delete requeue-after slow-start heartbeat configmap-lock",
+     status("status.backedUp")),
+    ("job-twice upgrade-renames", status('status.phase == "Done"')),
+    ("status-skipped lease-abandoned", status('status.phase == "Accepted"')),
+    ("marks-late", status('status.phase == "Started"')),
+    ("response-fails", status('status.phase == "Running"')),
+    ("half-scaled", status('status.step == "Steady"')),
+    ("cloud-4xx", status('status.severity == "None"')),
+    ("cloud-leak", status("has(status.network)")),
+    ("namespace-stuck", status("status.issued")),
+    ("folder-twice", status("status.hasFolder")),
+    ("reload-skipped", status("status.reloaded")),
+    ("new-id", status("has(status.instanceID)")),
+    ("fine-order", status("size(status.parts) == 2")),
+    ("fine-expiry", status("has(status.lastSync)")),
+    ("fine-heartbeat", status("has(status.lastHeartbeatTime)")),
+    ("fine-choice", status("has(status.zone)")),
+    ("claim-mounted claim-idle", exists("PersistentVolumeClaim", "data")),
+    ("two-down", exists("Pod", "db-1")),
+    ("pods-not-rolled", exists("StatefulSet", "db")),
+    ("version-copied", exists("ConfigMap", "reload")),
+    ("conflict-dropped", exists("ConfigMap", "settings")),
+    ("own-write-cache", exists("ConfigMap", "slice")),
+    ("early-sweep", unlinked(exists("ConfigMap", "policy"))),
+    ("created-once", unlinked(exists("ConfigMap", "site"))),
+    ("partial-group", unlinked(exists("Pod", "group-2-worker"))),
+    ("folder-retried", unlinked({"expect": ['external.contains("sales")']})),
+    ("joins-twice", unlinked({"expect": ['external.contains("db-0")']})),
+    ("address-twice", unlinked(status('object.metadata.name != "main" || has(status.address)'),
+                               name="another")),
+) for controller in controllers.split()}
+
+
 def cloud(ids):
     return {"dependency": f"{PYTHON} cloud.py {ids}", "dependency-dump": CURL,
             "dependency-restore": f"{CURL} -X PUT --data-binary @-"}
@@ -46,7 +98,8 @@ def cloud(ids):
 
 def campaign(controller, *options, variant="faulty"):
     return ({"processes": [{"command": [*PYTHON.split(), "controller.py", controller, variant]}],
-             "crds": ["objects/crd.yaml"], "apply": ["objects/app.yaml"]}, *options)
+             "crds": ["objects/crd.yaml"], "apply": ["objects/app.yaml"]},
+            RESULTS.get(controller, status('status.phase == "Ready"')), *options)
 
 
 def bug(name, finding, trigger, *options, controller=None, **fields):
@@ -135,6 +188,10 @@ CASES = (
     *bug("real-time", *EXTRA_BACKUP, {"real-horizon": "1s"}, controller="hidden-by-delete",
          output="verdict: .*real time", deny_ptrace=True),
     *bug("gives-up", "PersistentVolumeClaim shop/data", "crashes", {"faults": ["crash"]}),
+    *(Case(f"gives-up-in-{field}",
+           campaign("fails-at-once", {"env": [f"FIELD={field}"], "faults": ["crash"]}),
+           output=f"ended with  status.{field}: Failed", is_inconclusive=True)
+      for field in ("phase", "stage")),
     *bug("stuck-recovering", "ConfigMap shop/settings|status.phase", "crashes.*; then .*crashes",
          {"faults": ["crash"]}),
     *bug("middle-phase", "ConfigMap shop/migrated", "2nd time", {"faults": ["lost-response"]}),

@@ -1,5 +1,6 @@
 #include "try/config/edit.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -35,6 +36,55 @@ std::string WithEntries(const std::string& text, const File& file, const std::st
 }
 
 constexpr char kCannotAdd[] = "cannot add entries; start each key and entry on its own line";
+
+// Returns the offset of the first byte of a line, counted from 1, or the size of a shorter text.
+size_t StartOfLine(const std::string& text, int line) {
+  size_t at = 0;
+  for (; line > 1 && at < text.size(); --line) at = std::min(text.find('\n', at), text.size()) + 1;
+  return std::min(at, text.size());
+}
+
+// Returns each way of adding `expect` items to the mapping at `path` that one of YAML's styles
+// needs. Most are wrong for any given text, which must end with a newline.
+std::vector<std::string> ExpectationEdits(const std::string& text, const File& file,
+                                          const std::string& path,
+                                          const std::vector<std::string>& items) {
+  const auto line_of = [&](const std::string& at) {
+    return file.lines.contains(at) ? file.lines.at(at) : 1;
+  };
+  const auto indent_of = [&](int line) {
+    const size_t start = StartOfLine(text, line);
+    return std::string(text.find_first_not_of(' ', start) - start, ' ');
+  };
+  const auto block = [&](const std::string& indent) {
+    return absl::StrCat(indent, "- ", absl::StrJoin(items, "\n" + indent + "- "), "\n");
+  };
+  std::vector<std::string> edits;
+  const auto insert_after_each = [&](char bracket, int line, const std::string& added) {
+    for (size_t at = StartOfLine(text, line); (at = text.find(bracket, at)) != text.npos;) {
+      edits.push_back(std::string(text).insert(++at, added));
+      edits.push_back(std::string(text).insert(at, added + ", "));
+    }
+  };
+  const std::string key = KeyPath(path, "expect"), flow = absl::StrJoin(items, ", ");
+  if (file.lines.contains(key)) {
+    const int first = line_of(ItemPath(key, 0));
+    edits.push_back(std::string(text).insert(StartOfLine(text, first), block(indent_of(first))));
+    insert_after_each('[', line_of(key), flow);
+    return edits;
+  }
+  if (path.empty()) edits.push_back(absl::StrCat(text, "expect:\n", block("  ")));
+  for (const auto& [member, line] : file.lines) {
+    if (!member.starts_with(path + ".")) continue;
+    const std::string indent = indent_of(line);
+    edits.push_back(std::string(text).insert(
+        StartOfLine(text, line + 1), absl::StrCat(indent, "expect:\n", block(indent + "  "))));
+    edits.push_back(std::string(text).insert(
+        StartOfLine(text, line), absl::StrCat(indent, "expect:\n", block(indent + "  "))));
+  }
+  insert_after_each('{', line_of(path), absl::StrCat("expect: [", flow, "]"));
+  return edits;
+}
 
 std::string StepText(const Step& step) {
   if (step.has_apply()) return "apply: " + YamlScalar(step.apply());
@@ -96,6 +146,35 @@ absl::StatusOr<std::string> WithRules(const std::string& text, const std::string
       after->campaign.rules_size() == before.campaign.rules_size() + std::ssize(matches))
     return extended;
   return before.Error("rules", kCannotAdd);
+}
+
+absl::StatusOr<std::string> WithExpectations(const std::string& text, const std::string& name,
+                                             const std::string& entry,
+                                             const std::vector<std::string>& expectations) {
+  File before = {.name = name};
+  if (!text.empty()) {
+    ASSIGN_OR_RETURN(before, ParseFile(text, name));
+  }
+  Campaign wanted = before.campaign;
+  Campaign* workload = &wanted;
+  for (Campaign& one : *wanted.mutable_workloads()) {
+    if (one.name() == entry) workload = &one;
+  }
+  std::vector<std::string> all = expectations, items;
+  all.insert(all.end(), workload->expect().begin(), workload->expect().end());
+  workload->mutable_expect()->Assign(all.begin(), all.end());
+  for (const std::string& one : expectations) {
+    // Single quotes need no escapes for the strings of CEL.
+    items.push_back(absl::StrCat("'", absl::StrReplaceAll(one, {{"'", "''"}}), "'"));
+  }
+  const std::string path = entry.empty() ? "" : KeyPath("workloads", entry);
+  const std::string whole_lines = text.empty() || text.ends_with('\n') ? text : text + "\n";
+  for (const std::string& edit : ExpectationEdits(whole_lines, before, path, items)) {
+    const absl::StatusOr<File> after = ParseFile(edit, name);
+    if (after.ok() && after->campaign.DebugString() == wanted.DebugString()) return edit;
+  }
+  return before.Error(path, absl::StrCat("cannot edit this layout; add expect: [",
+                                         absl::StrJoin(items, ", "), "]"));
 }
 
 absl::StatusOr<std::string> WithWorkload(const std::string& text, const std::string& name,

@@ -1,4 +1,4 @@
-// Adds rules and workloads to the text of a project file.
+// Adds rules, expectations and workloads to the text of a project file.
 
 #ifndef TRY_CONFIG_EDIT_H_
 #define TRY_CONFIG_EDIT_H_
@@ -20,6 +20,12 @@ std::string MatchText(const Match& match);
 absl::StatusOr<std::string> WithRules(const std::string& text, const std::string& name,
                                       const std::vector<std::string>& matches,
                                       const std::string& reason);
+
+// Likewise adds values of `expect` to the workload `entry`, or to the top level if that is empty.
+// `text` may be empty. Errors: InvalidArgument if it is invalid, or its layout does not allow this.
+absl::StatusOr<std::string> WithExpectations(const std::string& text, const std::string& name,
+                                             const std::string& entry,
+                                             const std::vector<std::string>& expectations);
 
 // Likewise adds a workload named `key`, with the `apply` and `steps` of `workload`. Errors: as
 // above, and if the name is malformed or in use, or the top level is the file's only workload.

@@ -212,7 +212,6 @@ std::vector<std::vector<Sample>> FindSamples(const Repository& files, const std:
                                              std::vector<std::string>& rejected) {
   const ObjectsByFile usable = UsableFiles(files, crds, rejected);
   std::map<std::string, std::map<decltype(RankOfSample({}, 0)), Sample>> by_kind;
-  std::set<std::string> with_pods;
   for (const auto& [path, objects] : usable) {
     const auto first = absl::c_find_if(objects, IsCustomResource);
     if (first == objects.end()) continue;
@@ -223,9 +222,9 @@ std::vector<std::vector<Sample>> FindSamples(const Repository& files, const std:
     const Yaml& fields = SpecFieldsOf(*first, crds);
     if (ScaleFieldOf(*first).empty() && TextAt(fields, {"replicas", "type"}) == "integer")
       sample.scale = "spec.replicas";
-    if (absl::c_any_of(std::array{"replicas", "image", "nodeSelector", "podTemplate", "deployment"},
-                       [&](const char* name) { return fields.contains(name); }))
-      with_pods.insert(sample.kind);
+    sample.describes_pods =
+        absl::c_any_of(std::array{"replicas", "image", "nodeSelector", "podTemplate", "deployment"},
+                       [&](const char* name) { return fields.contains(name); });
     by_kind[sample.kind][RankOfSample(sample, files.at(path).size())] = sample;
   }
   std::vector<std::vector<Sample>> all;
@@ -235,7 +234,7 @@ std::vector<std::vector<Sample>> FindSamples(const Repository& files, const std:
   }
   // The main kind describes Pods. Among equals, it has the most samples or the shortest name.
   const auto rank = [&](const std::vector<Sample>& one) {
-    return std::tuple(!with_pods.contains(one[0].kind), -std::ssize(one), one[0].kind.size());
+    return std::tuple(!one[0].describes_pods, -std::ssize(one), one[0].kind.size());
   };
   absl::c_stable_sort(all, [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
   return all;

@@ -16,6 +16,7 @@ struct Sample {
   std::string scale;  // The replica count, if the CRD has one and the sample does not set it.
   std::vector<std::string> needs;    // Other files, with the objects that it refers to.
   std::vector<std::string> missing;  // The names of such objects that no file has.
+  bool describes_pods = false;       // Whether its kind has fields such as `image` or `replicas`.
 };
 
 // Returns the samples that fit `crds`, by kind. Kinds and samples are sorted with the likeliest to

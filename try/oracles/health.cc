@@ -21,8 +21,6 @@ Health HealthOf(const RunRecord& run) {
   Readiness readiness = ReadinessOf(observed.views());
   Health health = {.problems = ErrorsIn(run),
                    .conditions = std::move(readiness.conditions),
-                   .unstated = std::move(readiness.unstated),
-                   .untouched = std::move(readiness.untouched),
                    .unreachable = {observed.unreachable().begin(), observed.unreachable().end()}};
   if (observed.app_stub_has_no_files()) {
     health.conditions.emplace_back(

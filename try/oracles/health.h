@@ -1,5 +1,6 @@
 // Decides from a run's observations whether the controller did its work. If it did not, equal end
-// states would prove nothing. errors.h and readiness.h have the rules.
+// states would prove nothing. errors.h and readiness.h have the rules. They find only failures;
+// success.h looks for the evidence that a pass needs.
 // See: "Inconclusive results" in docs/try/debugging.md
 
 #ifndef TRY_ORACLES_HEALTH_H_
@@ -18,10 +19,8 @@ struct Health {
   // The errors, and if the run has converged, then the unready resources, the unmet expectations
   // and the blocked step.
   Problems problems = {};
-  // These are as in Readiness. `conditions` may end with a note on the application stub.
+  // As in Readiness. It may end with a note on the application stub.
   std::vector<std::string> conditions = {};
-  std::vector<std::string> unstated = {};
-  std::vector<std::string> untouched = {};
   std::vector<std::string> unreachable = {};  // As in protocol::Observations.
 };
 

@@ -197,20 +197,29 @@ TEST(HealthTest, OnlyALastingRefusalIsAProblem) {
 
 TEST(ReadinessTest, TheFirstConditionThatStatesReadinessDecides) {
   EXPECT_FALSE(IsUnready(""));
-  EXPECT_FALSE(IsUnready(Is("Paused", "False")));
-  EXPECT_FALSE(IsUnready(Is("Synced", "False") + Is("Ready", "true")));
+  EXPECT_FALSE(IsUnready(Is("Available", "False") + Is("Ready", "true")));
   EXPECT_FALSE(IsUnready(Is("Ready", "False") + Is("Complete", "True")));
   EXPECT_TRUE(IsUnready(Is("Ready", "Unknown") + Is("Available", "True")));
-  EXPECT_TRUE(IsUnready(Is("Synced", "False")));
+  EXPECT_TRUE(IsUnready(Is("Complete", "False")));
 }
 
-TEST(ReadinessTest, WithoutOneAFailureOrThePhaseDecides) {
-  EXPECT_TRUE(IsUnready(Is("Failed", "True")));
-  EXPECT_FALSE(IsUnready(Is("Failed", "False")));
-  EXPECT_FALSE(IsUnready(Is("Degraded", "True") + Is("Ready", "True")));
-  EXPECT_TRUE(IsUnready("phase: 'Failed'"));
-  EXPECT_FALSE(IsUnready("phase: 'Running'"));
-  EXPECT_FALSE(IsUnready("phase: 'Failed'" + Is("Paused", "False")));
+TEST(ReadinessTest, NoOtherNameMeansAnything) {
+  EXPECT_FALSE(IsUnready(Is("Failed", "True") + Is("Synced", "False")));
+  EXPECT_FALSE(IsUnready(R"(status: '{"phase": "Failed"}')"));
+}
+
+TEST(ReadinessTest, APodThatCannotStartIsAProblemEvenIfItsOwnerIsReady) {
+  const std::string ready = App(Is("Ready", "True"));
+  const std::string pod = "objects {uid: 'pod' kind: 'Pod' name: 'p' owner_uids: 'app' ";
+  const std::string stuck = pod + "obstacle {kind: POD_NOT_STARTED message: 'no Secret'}}";
+  EXPECT_THAT(ProblemsOf(View(ready + stuck)),
+              ElementsAre("Pod/p of App/shop/a cannot start: no Secret"));
+  EXPECT_THAT(ProblemsOf(View(ready + stuck) + View(ready)), SizeIs(1));
+  EXPECT_THAT(ProblemsOf(View(ready + stuck) + View(ready + pod + "}")), IsEmpty());
+  EXPECT_THAT(ProblemsOf(View(ready) + ViewAfterDeletion(ready + stuck)), IsEmpty());
+  EXPECT_THAT(ProblemsOf(View(App(Is("Ready", "False")) + stuck)), SizeIs(1));
+  EXPECT_THAT(ProblemsOf(View("objects {uid: 'j' kind: 'Job' obstacle {kind: POD_NOT_CREATED}}")),
+              ElementsAre("Job cannot create a Pod"));
 }
 
 TEST(ReadinessTest, TheConditionMustBeCurrent) {
@@ -221,6 +230,8 @@ TEST(ReadinessTest, TheConditionMustBeCurrent) {
   EXPECT_THAT(ProblemsOf(ready_for("2")), IsEmpty());
   EXPECT_THAT(ProblemsOf(ready_for("1")),
               ElementsAre("App/shop/a did not become ready: Ready=True for generation 1 of 2"));
+  EXPECT_TRUE(
+      IsUnready(R"(generation: 2 status: '{"observedGeneration": 1}')" + Is("Ready", "True")));
 }
 
 TEST(ReadinessTest, TheLastStateBeforeAnyDeletionCounts) {
@@ -242,7 +253,7 @@ TEST(ReadinessTest, ADeletionMustFinish) {
 
 TEST(ReadinessTest, AnOwnerWithAReadyConditionSpeaksForItsParts) {
   const std::string part =
-      "objects {uid: 'part' is_custom: true owner_uids: 'app' phase: 'Failed'}";
+      "objects {uid: 'part' is_custom: true owner_uids: 'app'" + Is("Ready", "False") + "}";
   EXPECT_THAT(ProblemsOf(View(App(Is("Ready", "True")) + part)), IsEmpty());
   EXPECT_THAT(ProblemsOf(View(App(Is("Available", "True")) + part)), SizeIs(1));
 }
@@ -270,18 +281,10 @@ TEST(ReadinessTest, TheCauseLeadsToTheDeepestStuckObject) {
                 "[App shop/a]}");
 }
 
-TEST(ReadinessTest, ListsTheResourcesThatDoNotStateTheirReadiness) {
-  const Health ready =
-      HealthOf(Observed(View(App(Is("Ready", "True", "reason: 'A' message: 'b'")))));
-  EXPECT_THAT(ready.conditions, ElementsAre("App/shop/a Ready=True (A: b)"));
-  EXPECT_THAT(ready.unstated, IsEmpty());
-  EXPECT_THAT(ready.untouched, IsEmpty());
-  const Health running = HealthOf(Observed(View(App("phase: 'Up' status: '{}'"))));
-  EXPECT_THAT(running.conditions, ElementsAre("App/shop/a phase=Up"));
-  EXPECT_THAT(running.unstated,
-              ElementsAre("App/shop/a has no condition for its readiness, and the status {}"));
-  EXPECT_THAT(running.untouched, IsEmpty());
-  EXPECT_THAT(HealthOf(Observed(View(App("")))).untouched, ElementsAre("App/shop/a"));
+TEST(ReadinessTest, ListsTheConditions) {
+  EXPECT_THAT(
+      HealthOf(Observed(View(App(Is("Ready", "True", "reason: 'A' message: 'b'"))))).conditions,
+      ElementsAre("App/shop/a Ready=True (A: b)"));
 }
 
 TEST(ReadinessTest, AnExpectationMustHoldInTheLastViewOfItsStep) {

@@ -4,6 +4,7 @@
 
 #include "try/oracles/health.h"
 #include "try/oracles/learn.h"
+#include "try/oracles/success.h"
 
 namespace try_ {
 namespace {
@@ -124,12 +125,14 @@ Permitted Alternatives::Orders(const RunRecord& reference) {
         {.snapshot = start_, .fault = {.kind = Fault::Kind::kRace, .order = order}, .seed = order});
     runner_.Prefetch(requests.back(), 0);
   }
-  const size_t usual_problems = HealthOf(reference).problems.size();
+  const auto is_as_healthy = [&](const RunRecord& run) {
+    return HealthOf(run).problems.size() <= HealthOf(reference).problems.size() &&
+           (SuccessOf(run).IsProven() || !SuccessOf(reference).IsProven());
+  };
   Permitted permitted = {Qualifier::kVaries};
   for (const RunRequest& request : requests) {
     History run;
-    if (Extend(request, run) && HealthOf(*run[0].record).problems.size() <= usual_problems)
-      permitted.histories.push_back(run);
+    if (Extend(request, run) && is_as_healthy(*run[0].record)) permitted.histories.push_back(run);
   }
   return permitted;
 }

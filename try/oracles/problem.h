@@ -17,8 +17,10 @@ struct Problem {
   enum class Kind : uint8_t {
     kError,    // A panic, a lasting error, an unserved API or a rejected Pod.
     kRefusal,  // A request that RBAC or validation has rejected for a minute, and never accepted.
-    kUnready,  // A custom resource that is not ready, or still terminating.
-    kUnmet,    // An expectation, a step or a comparison that the user asks for is impossible.
+    // A custom resource that is not ready, untouched or still terminating, or a Pod that cannot
+    // start.
+    kUnready,
+    kUnmet,  // An expectation, a step or a comparison that the user asks for is impossible.
   };
   Kind kind = Kind::kError;
   Subject object = {};       // For kUnready.

@@ -4,13 +4,13 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "try/oracles/text.h"
+#include "try/oracles/json.h"
 
 namespace try_ {
 namespace {
@@ -18,14 +18,6 @@ namespace {
 using protocol::ClusterView;
 using protocol::Condition;
 using protocol::ObjectView;
-
-// The condition types that state readiness. The first one that an object has decides.
-constexpr const char* kReadyTypes[] = {"Ready",      "Available",        "Succeeded",
-                                       "Healthy",    "AllReplicasReady", "Synced",
-                                       "Reconciled", "ReconcileSuccess"};
-// An object that has finished its work need not be ready.
-constexpr const char* kFinishedTypes[] = {"Complete", "Completed", "Succeeded"};
-constexpr const char* kFailureTypes[] = {"Failed", "Stalled", "Degraded", "NotReady"};
 
 // Returns the last condition of this type, or null.
 const Condition* FindCondition(const ObjectView& object, absl::string_view type) {
@@ -36,60 +28,31 @@ const Condition* FindCondition(const ObjectView& object, absl::string_view type)
   return found;
 }
 
-bool StatesReadiness(const Condition& condition) {
-  return absl::c_linear_search(kReadyTypes, condition.type());
+// Returns the generation that the condition is about, or 0 if the object does not say.
+int64_t ObservedGenerationOf(const ObjectView& object, const Condition& condition) {
+  if (condition.observed_generation() != 0) return condition.observed_generation();
+  const Json status = ParseJson(object.status()).value_or(Json());
+  const auto observed = status.find("observedGeneration");
+  return observed != status.end() && observed->is_number_integer() ? observed->get<int64_t>() : 0;
 }
 
-// Returns whether the condition states the readiness of an earlier spec.
+// Returns whether the condition states the success of another spec.
 bool IsOutdated(const ObjectView& object, const Condition& condition) {
-  const int64_t observed = condition.observed_generation();
-  return StatesReadiness(condition) && 0 < observed && observed < object.generation();
+  if (!absl::c_linear_search(kSuccessTypes, condition.type())) return false;
+  const int64_t observed = ObservedGenerationOf(object, condition);
+  return observed != 0 && observed != object.generation();
 }
 
-bool IsTrueAndCurrent(const ObjectView& object, absl::string_view type) {
-  const Condition* condition = FindCondition(object, type);
+bool IsTrueAndCurrent(const ObjectView& object, const Condition* condition) {
   return condition != nullptr && absl::EqualsIgnoreCase(condition->status(), "true") &&
          !IsOutdated(object, *condition);
 }
 
-// The phase is considered only in place of conditions.
-bool HasOnlyAPhase(const ObjectView& object) {
-  return object.conditions().empty() && !object.phase().empty();
-}
-
-// Returns a text such as "Ready=False (Creating: waiting for a Pod)".
-std::string ConditionText(const ObjectView& object, const Condition& condition) {
-  std::string text = absl::StrCat(condition.type(), "=", condition.status());
-  if (IsOutdated(object, condition)) {
-    absl::StrAppend(&text, " for generation ", condition.observed_generation(), " of ",
-                    object.generation());
-  }
-  const std::string why = absl::StrCat(condition.reason(), ": ", condition.message());
-  const size_t first = why.find_first_not_of(": ");
-  if (first == std::string::npos) return text;
-  return absl::StrCat(text, " (", why.substr(first, why.find_last_not_of(": ") + 1 - first), ")");
-}
-
-std::string PhaseText(const ObjectView& object) { return "phase=" + object.phase(); }
-
-// The rule for readiness. Returns the condition or the phase that shows the object to be unready.
-std::optional<std::string> SignOfUnreadiness(const ObjectView& object) {
-  for (const char* type : kFinishedTypes) {
-    if (IsTrueAndCurrent(object, type)) return std::nullopt;
-  }
-  for (const char* type : kReadyTypes) {
-    if (IsTrueAndCurrent(object, type)) return std::nullopt;
-    if (const Condition* condition = FindCondition(object, type))
-      return ConditionText(object, *condition);
-  }
-  for (const char* type : kFailureTypes) {
-    if (IsTrueAndCurrent(object, type)) return ConditionText(object, *FindCondition(object, type));
-  }
-  const bool has_unready_phase =
-      HasOnlyAPhase(object) &&
-      IsOneOf(absl::AsciiStrToLower(object.phase()), {"failed", "error", "pending"});
-  if (has_unready_phase) return PhaseText(object);
-  return std::nullopt;
+// Returns the condition that denies the object's success, if it has one.
+std::optional<std::string> DenialOf(const ObjectView& object) {
+  const Condition* condition = SuccessConditionOf(object);
+  if (condition == nullptr || StatesSuccess(object)) return std::nullopt;
+  return ConditionText(object, *condition);
 }
 
 // Returns "KIND/NAMESPACE/NAME".
@@ -97,23 +60,11 @@ std::string ViewName(const ObjectView& object) {
   return JoinPath({object.kind(), object.namespace_(), object.name()});
 }
 
-bool Owns(const ObjectView& owner, const ObjectView& object) {
-  return absl::c_linear_search(object.owner_uids(), owner.uid());
-}
-
-// The `Ready` condition of an owner speaks for the objects that it owns.
-bool HasOwnerWithReadyCondition(const ObjectView& object, const ClusterView& view) {
-  return absl::c_any_of(view.objects(), [&](const ObjectView& other) {
-    return Owns(other, object) && FindCondition(other, "Ready") != nullptr;
-  });
-}
-
 // A custom resource in the last view in which it exists and is not terminating.
 struct TrackedResource {
   const ObjectView* object = nullptr;
   const ClusterView* view = nullptr;
-  bool is_part_of_owner = false;            // See HasOwnerWithReadyCondition.
-  std::optional<std::string> unready = {};  // SignOfUnreadiness, unless it need not be ready.
+  std::optional<std::string> unready = {};  // DenialOf, unless it need not be ready.
 };
 
 // Returns the custom resources by UID. The pointers refer to `views`.
@@ -126,11 +77,9 @@ std::map<std::string, TrackedResource> TrackResources(const ClusterViews& views)
       // The deletion of one object may rightly make another one unready.
       const bool was_ready_before_deletion =
           view.follows_deletion() && before != resources.end() && !before->second.unready;
-      TrackedResource resource = {.object = &object,
-                                  .view = &view,
-                                  .is_part_of_owner = HasOwnerWithReadyCondition(object, view)};
-      if (!resource.is_part_of_owner && !was_ready_before_deletion)
-        resource.unready = SignOfUnreadiness(object);
+      TrackedResource resource = {.object = &object, .view = &view};
+      if (!HasOwnerWithReadyCondition(object, view) && !was_ready_before_deletion)
+        resource.unready = DenialOf(object);
       resources[object.uid()] = resource;
     }
   }
@@ -155,8 +104,7 @@ std::optional<std::string> ObstacleText(const ObjectView& object, const ClusterV
   return std::nullopt;
 }
 
-// Follows owner references down to the deepest object that is stuck. Returns a clause such as "owns
-// Job/a/b, which owns Pod/a/b-c, which cannot start: ...". `seen` has the UIDs already visited.
+// As StuckDependentOf. `seen` has the UIDs already visited.
 std::optional<std::string> StuckDependent(const ObjectView& owner, const ClusterView& view,
                                           std::set<std::string>& seen) {
   seen.insert(owner.uid());
@@ -165,22 +113,19 @@ std::optional<std::string> StuckDependent(const ObjectView& owner, const Cluster
     const std::string owns = absl::StrCat("owns ", ViewName(object), ", which ");
     if (const auto chain = StuckDependent(object, view, seen)) return owns + *chain;
     if (const auto obstacle = ObstacleText(object, view)) return owns + *obstacle;
-    if (const auto sign = SignOfUnreadiness(object)) return owns + "has " + *sign;
+    if (const auto sign = DenialOf(object)) return owns + "has " + *sign;
   }
   return std::nullopt;
 }
 
 Problem UnreadyProblem(const ObjectView& object, const std::string& text) {
-  return {.kind = Problem::Kind::kUnready,
-          .object = ObjectNamed(object.kind(), object.namespace_(), object.name()),
-          .text = OneLine(text)};
+  return {.kind = Problem::Kind::kUnready, .object = SubjectOf(object), .text = OneLine(text)};
 }
 
 Problem NeverReadyProblem(const TrackedResource& resource, const std::string& name) {
   Problem problem =
       UnreadyProblem(*resource.object, name + " did not become ready: " + resource.unready.value());
-  std::set<std::string> seen;
-  problem.cause = OneLine(StuckDependent(*resource.object, *resource.view, seen).value_or(""));
+  problem.cause = OneLine(StuckDependentOf(*resource.object, *resource.view).value_or(""));
   return problem;
 }
 
@@ -190,22 +135,47 @@ Problem TerminatingProblem(const ObjectView& object) {
                                      absl::StrJoin(object.finalizers(), " "), "]"));
 }
 
-void AddConditionLines(const ObjectView& object, const std::string& name, Readiness& readiness) {
-  for (const Condition& condition : object.conditions())
-    readiness.conditions.push_back(OneLine(name + " " + ConditionText(object, condition)));
-  if (HasOnlyAPhase(object))
-    readiness.conditions.push_back(OneLine(name + " " + PhaseText(object)));
+bool CannotStart(const ObjectView& object, const ClusterView& view) {
+  if (object.obstacle().kind() == protocol::Obstacle::POD_NOT_STARTED) return true;
+  const auto is_its_pod = [&](const ObjectView& other) { return Owns(object, other); };
+  return object.obstacle().kind() == protocol::Obstacle::POD_NOT_CREATED &&
+         absl::c_none_of(view.objects(), is_its_pod);
 }
 
-void AddIfUnstated(const TrackedResource& resource, Readiness& readiness) {
-  const ObjectView& object = *resource.object;
-  if (resource.is_part_of_owner || absl::c_any_of(object.conditions(), StatesReadiness)) return;
-  const bool has_status = !object.status().empty();
-  if (!has_status) readiness.untouched.push_back(ViewName(object));
-  if (resource.unready) return;
-  readiness.unstated.push_back(
-      OneLine(absl::StrCat(ViewName(object), " has no condition for its readiness, and the status ",
-                           has_status ? object.status() : "null")));
+// Returns the object and its owners, from the innermost to the outermost.
+std::vector<const ObjectView*> WithOwners(const ObjectView& object, const ClusterView& view) {
+  std::vector<const ObjectView*> chain = {&object};
+  for (;;) {
+    const auto owner = absl::c_find_if(view.objects(), [&](const ObjectView& other) {
+      return Owns(other, *chain.back()) && !absl::c_linear_search(chain, &other);
+    });
+    if (owner == view.objects().end()) return chain;
+    chain.push_back(&*owner);
+  }
+}
+
+// Adds a problem for the outermost owner of each Pod that cannot start in the last view that has
+// it, unless one of its owners has a problem already. A deletion may rightly keep a Pod waiting.
+void AddStuckPods(const ClusterViews& views, Problems& problems) {
+  std::map<std::string, std::pair<const ObjectView*, const ClusterView*>> last_by_uid;
+  for (const ClusterView& view : views) {
+    if (view.follows_deletion()) continue;
+    for (const ObjectView& object : view.objects()) last_by_uid[object.uid()] = {&object, &view};
+  }
+  const auto has_problem = [&](const ObjectView* object) {
+    return absl::c_any_of(problems,
+                          [&](const Problem& one) { return one.object == SubjectOf(*object); });
+  };
+  for (const auto& [uid, place] : last_by_uid) {
+    const auto& [object, view] = place;
+    if (object->is_terminating() || !CannotStart(*object, *view)) continue;
+    const std::vector<const ObjectView*> chain = WithOwners(*object, *view);
+    if (absl::c_any_of(chain, has_problem)) continue;
+    const std::string of_owner = chain.size() > 1 ? " of " + ViewName(*chain.back()) : "";
+    problems.push_back(UnreadyProblem(
+        *chain.back(),
+        absl::StrCat(ViewName(*object), of_owner, " ", ObstacleText(*object, *view).value())));
+  }
 }
 
 Problem UnmetProblem(const protocol::InvariantResult& result) {
@@ -217,6 +187,53 @@ Problem UnmetProblem(const protocol::InvariantResult& result) {
 
 }  // namespace
 
+const Condition* SuccessConditionOf(const ObjectView& object) {
+  // An object that has finished its work need not be ready.
+  for (const char* type : {"Succeeded", "Complete"}) {
+    const Condition* condition = FindCondition(object, type);
+    if (IsTrueAndCurrent(object, condition)) return condition;
+  }
+  for (const char* type : kSuccessTypes) {
+    if (const Condition* condition = FindCondition(object, type)) return condition;
+  }
+  return nullptr;
+}
+
+bool StatesSuccess(const ObjectView& object) {
+  return IsTrueAndCurrent(object, SuccessConditionOf(object));
+}
+
+std::string ConditionText(const ObjectView& object, const Condition& condition) {
+  std::string text = absl::StrCat(condition.type(), "=", condition.status());
+  if (IsOutdated(object, condition)) {
+    absl::StrAppend(&text, " for generation ", ObservedGenerationOf(object, condition), " of ",
+                    object.generation());
+  }
+  const std::string why = absl::StrCat(condition.reason(), ": ", condition.message());
+  const size_t first = why.find_first_not_of(": ");
+  if (first == std::string::npos) return text;
+  return absl::StrCat(text, " (", why.substr(first, why.find_last_not_of(": ") + 1 - first), ")");
+}
+
+Subject SubjectOf(const ObjectView& object) {
+  return ObjectNamed(object.kind(), object.namespace_(), object.name());
+}
+
+bool Owns(const ObjectView& owner, const ObjectView& object) {
+  return absl::c_linear_search(object.owner_uids(), owner.uid());
+}
+
+bool HasOwnerWithReadyCondition(const ObjectView& object, const ClusterView& view) {
+  return absl::c_any_of(view.objects(), [&](const ObjectView& other) {
+    return Owns(other, object) && FindCondition(other, "Ready") != nullptr;
+  });
+}
+
+std::optional<std::string> StuckDependentOf(const ObjectView& owner, const ClusterView& view) {
+  std::set<std::string> seen;
+  return StuckDependent(owner, view, seen);
+}
+
 Readiness ReadinessOf(const ClusterViews& views) {
   Readiness readiness;
   if (views.empty()) return readiness;
@@ -225,19 +242,17 @@ Readiness ReadinessOf(const ClusterViews& views) {
     const bool is_deleted = resource.view != &last;
     const std::string name =
         ViewName(*resource.object) + (is_deleted ? " (before its deletion)" : "");
-    AddConditionLines(*resource.object, name, readiness);
-    AddIfUnstated(resource, readiness);
+    for (const Condition& condition : resource.object->conditions()) {
+      readiness.conditions.push_back(
+          OneLine(name + " " + ConditionText(*resource.object, condition)));
+    }
     if (resource.unready) readiness.unready.push_back(NeverReadyProblem(resource, name));
   }
   for (const ObjectView& object : last.objects()) {
     if (IsTerminatingResource(object)) readiness.unready.push_back(TerminatingProblem(object));
   }
-
+  AddStuckPods(views, readiness.unready);
   absl::c_sort(readiness.conditions);
-  absl::c_sort(readiness.unstated);
-  // A resource that is created again has the same name.
-  const std::set<std::string> untouched(readiness.untouched.begin(), readiness.untouched.end());
-  readiness.untouched.assign(untouched.begin(), untouched.end());
   readiness.unready = Sorted(std::move(readiness.unready));
   return readiness;
 }

@@ -1,9 +1,11 @@
-// Decides whether the custom resources of a run have become ready, and its expectations are met.
+// Finds the signs of failure in the objects of a run: a condition that denies success, a Pod that
+// cannot start, or an unmet expectation. Their absence proves nothing; see success.h.
 // See: "Inconclusive results" in docs/try/debugging.md
 
 #ifndef TRY_ORACLES_READINESS_H_
 #define TRY_ORACLES_READINESS_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,14 +17,38 @@ namespace try_ {
 // The views of one run, oldest first.
 using ClusterViews = google::protobuf::RepeatedPtrField<protocol::ClusterView>;
 
+// The only condition types that mean anything to Stopgap, in their order of precedence.
+inline constexpr const char* kSuccessTypes[] = {"Ready", "Available", "Succeeded", "Complete"};
+
+// Returns the condition that states whether the object has succeeded, or null if it has none. That
+// is a true and current `Succeeded` or `Complete`, or else the first of kSuccessTypes.
+const protocol::Condition* SuccessConditionOf(const protocol::ObjectView& object);
+
+// Returns whether that condition is true and current. A condition is current unless its
+// observedGeneration, or else that of the status, is set and differs from the object's generation.
+bool StatesSuccess(const protocol::ObjectView& object);
+
+// Returns a text such as "Ready=False (Creating: waiting for a Pod)".
+std::string ConditionText(const protocol::ObjectView& object, const protocol::Condition& condition);
+
+Subject SubjectOf(const protocol::ObjectView& object);
+
+bool Owns(const protocol::ObjectView& owner, const protocol::ObjectView& object);
+
+// The `Ready` condition of an owner speaks for the objects that it owns.
+bool HasOwnerWithReadyCondition(const protocol::ObjectView& object,
+                                const protocol::ClusterView& view);
+
+// Follows owner references down to the deepest object that is stuck. Returns a clause such as "owns
+// Job/a/b, which owns Pod/a/b-c, which cannot start: ...".
+std::optional<std::string> StuckDependentOf(const protocol::ObjectView& owner,
+                                            const protocol::ClusterView& view);
+
 // The last state of the custom resources. That of a deleted one is the state before its deletion.
 // All lists are sorted.
 struct Readiness {
   std::vector<std::string> conditions;  // A line for each condition.
-  // A line with the status of each resource that has no condition for its readiness.
-  std::vector<std::string> unstated;
-  std::vector<std::string> untouched;  // The names of those among them that have no status.
-  Problems unready;                    // Of the kind kUnready.
+  Problems unready;                     // Of the kind kUnready, also for Pods.
 };
 Readiness ReadinessOf(const ClusterViews& views);
 

@@ -248,14 +248,14 @@ void AddEvidence(Search& search, const Cause& cause, const Environment& redactor
                   snapshots.Get(StateAfterStep(failing.history, step)), Differ::Match::kByTitle);
 }
 
-std::string SaveReference(const std::string& schedule_dir, Search& search,
-                          const Environment& redactor, const std::string& title) {
+SavedReference SaveReference(const std::string& schedule_dir, Search& search,
+                             const Environment& redactor, const std::string& title) {
   SnapshotStore& snapshots = search.snapshots();
   reports::ScheduleDirectory directory(schedule_dir);
   if (search.attempt() == nullptr) {
     const std::vector<std::string> log = snapshots.LogOf({.log = search.pool().failure().log()});
-    if (log.empty()) return "";
-    return directory.Save("set-up.log", redactor.Redact(absl::StrJoin(log, "\n") + "\n"));
+    if (log.empty()) return {};
+    return {directory.Save("set-up.log", redactor.Redact(absl::StrJoin(log, "\n") + "\n"))};
   }
   const RunRecord& run = *search.attempt();
   reports::Result page = reports::NewResult(reports::kTryCommand);
@@ -263,6 +263,7 @@ std::string SaveReference(const std::string& schedule_dir, Search& search,
   for (const std::string& line : search.health().conditions)
     page.mutable_campaign()->add_conditions(line);
   for (const Problem& problem : search.health().problems) page.add_inconclusive(problem.text);
+  for (const Unproven& one : search.success().unproven) page.add_inconclusive(one.text);
   reports::CauseReport& trace = *page.add_causes();
   trace.set_number(1);
   trace.set_title(title);
@@ -274,12 +275,14 @@ std::string SaveReference(const std::string& schedule_dir, Search& search,
   Align(all, {}, steps);
   redactor.RedactFields(page);
   const std::string path = directory.Save("reference.html", reports::RenderHtml(page));
-  if (path.empty()) return "";
+  if (path.empty()) return {};
   directory.Save("reference.log", redactor.Redact(log));
   directory.Save("reference.objects.json",
                  ObjectsFile(snapshots.StoredObjects(run.snapshot), redactor));
   directory.Save("reference.events.json", ObjectsFile(snapshots.EventsOf(run), redactor));
-  return std::filesystem::path(path).replace_extension("{html,log,objects.json,events.json}");
+  return {
+      .paths = std::filesystem::path(path).replace_extension("{html,log,objects.json,events.json}"),
+      .page = path};
 }
 
 void WarnOfUnreachable(Search& search, const Environment& environment) {

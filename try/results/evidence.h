@@ -22,10 +22,13 @@ void AddEvidence(Search& search, const Cause& cause, const Environment& redactor
                  reports::CauseReport& report);
 
 // Saves the page, log, objects and Events of Search::attempt in a new directory under
-// `schedule_dir`, or only the log if Open has failed. Returns the paths as a shell pattern, or ""
-// if nothing was saved. `title` heads the page.
-std::string SaveReference(const std::string& schedule_dir, Search& search,
-                          const Environment& redactor, const std::string& title);
+// `schedule_dir`, or only the log if Open has failed. `title` heads the page.
+struct SavedReference {
+  std::string paths = {};  // As a shell pattern. Empty if nothing was saved.
+  std::string page = {};   // Empty if there is none.
+};
+SavedReference SaveReference(const std::string& schedule_dir, Search& search,
+                             const Environment& redactor, const std::string& title);
 
 // Prints the hosts and ports that the controller could not reach in the reference run, if any.
 void WarnOfUnreachable(Search& search, const Environment& environment);

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/command.h"
 #include "reports/result.h"
+#include "try/config/campaign.h"
 #include "try/config/edit.h"
 #include "try/results/evidence.h"
 #include "try/results/position.h"
@@ -170,7 +171,7 @@ void AddCounts(const Search& search, reports::Result& result) {
   }
   add(upgrades, "upgrade", "upgrades");
   reports::AddFigure(reports::kWritesFigure, report.writes_size(), result);
-  reports::AddFigure("runs", search.results().size() - 1, result);  // Those with a fault.
+  reports::AddFigure(reports::kRunsFigure, search.results().size() - 1, result);
 }
 
 void AddNotes(Search& search, reports::Result& result) {
@@ -185,9 +186,10 @@ void AddNotes(Search& search, reports::Result& result) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",
                                   write->code(), " ", write->message(), ")"));
   }
-  if (search.campaign().expect().empty()) {
-    for (const std::string& name : search.health().untouched)
-      result.add_notes(name + " never gets a status; add `expect` to show that the work is done");
+  const std::vector<config::Step> steps = config::ChangesOf(search.campaign());
+  for (const int32_t step : search.success().ignored_steps) {
+    result.add_notes(absl::StrCat("the controller changes nothing after step ", step, " (",
+                                  config::LabelOf(steps.at(step - 1)), ")"));
   }
   for (const Difference& difference : search.cluster_fault_effects()) {
     result.add_notes("cluster-fault changes the end state: " + LineOf(difference));
@@ -219,6 +221,24 @@ void AddHealth(const Search& search, reports::Result& result) {
   check->set_name("the reference run does its work");
   check->set_status(reports::Check::failed);
   check->set_message("inconclusive: " + absl::StrJoin(result.inconclusive(), "\n"));
+}
+
+// Adds a failed check if nothing shows that the reference run has succeeded.
+void AddMissingEvidence(const Search& search, reports::Result& result) {
+  if (search.success().IsProven()) return;
+  // A replay only asks whether one finding is gone, and cannot see a later confirmation.
+  if (search.is_replay()) {
+    result.mutable_campaign()->add_limits(reports::kNoEvidence);
+    return;
+  }
+  result.mutable_campaign()->set_lacks_evidence(true);
+  for (const std::string& line : MissingEvidence(search.success())) result.add_inconclusive(line);
+  reports::Check* check = result.add_checks();
+  check->set_group(reports::kControllerGroup);
+  check->set_name("the reference run shows success");
+  check->set_status(reports::Check::failed);
+  check->set_message(absl::StrCat("inconclusive: ", reports::kNoEvidence, "\n",
+                                  absl::StrJoin(result.inconclusive(), "\n")));
 }
 
 // Names a write that no tested run reaches, and a horizon that would include it.
@@ -319,6 +339,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   if (search.was_interrupted()) result.add_incomplete("interrupted; the results are partial");
   for (const std::string& reason : search.incomplete()) result.add_incomplete(reason);
   AddHealth(search, result);
+  AddMissingEvidence(search, result);
   AddRestrictions(search, result);
   AddSkipped(search, result);
   AddRules(search, result);

@@ -32,7 +32,7 @@ class SearchResultTest : public testing::Test {
     SearchOptions options = WithFake({controller, error_}, directory.name(), options_);
     options.pool.interrupted = &interrupted;
     Search search(options);
-    ASSERT_EQ(Begin(search).ok(), error_.empty());
+    ASSERT_EQ(Begin(search).ok(), error_.empty() || error_ == "silent");
     interrupted = interrupt;
     if (search.has_begun()) {
       search.Explore();
@@ -58,7 +58,7 @@ class SearchResultTest : public testing::Test {
 
   SearchOptions options_;
   reports::Result result_;
-  std::string error_;  // That the controller logs.
+  std::string error_;  // The second argument of the controller.
   std::string text_, table_;
 };
 
@@ -203,6 +203,34 @@ TEST_F(SearchResultTest, NothingIsComparedWithAnInconclusiveReferenceRun) {
   Run("random-name");
   EXPECT_EQ(result_.verdict(), "inconclusive");
   EXPECT_TRUE(result_.causes().empty());
+}
+
+TEST_F(SearchResultTest, WithoutEvidenceItFindsBugsButDoesNotPass) {
+  error_ = "silent";
+  Run("random-name");
+  EXPECT_EQ(result_.headline(), "1 bug; nothing shows that the workload succeeded");
+  Run("good");
+  EXPECT_EQ(result_.verdict(), "inconclusive");
+  EXPECT_THAT(text_,
+              testing::ContainsRegex(
+                  "verdict: inconclusive; no bugs in [1-9][0-9]* runs, but nothing shows that "
+                  "the workload succeeded.\n  Task default/a ended with  status.stage: Over\n"
+                  "  If that is success, run `stopgap check --confirm`"));
+  for (const auto render : {reports::RenderJunit, reports::RenderSarif, reports::RenderMarkdown,
+                            reports::RenderGitHubAnnotations})
+    EXPECT_THAT(render(result_), HasSubstr("status.stage: Over"));
+  CampaignIn(options_).add_expect("achieved");
+  Run("good");
+  EXPECT_EQ(result_.verdict(), "passed");
+}
+
+TEST_F(SearchResultTest, ARuleIsNoEvidence) {
+  error_ = "silent";
+  CampaignIn(options_).MergeFrom(
+      config::ParseFile("rules: [{match: {check: [unready]}, action: ignore, reason: R}]", "")
+          ->campaign);
+  Run("good");
+  EXPECT_EQ(result_.verdict(), "inconclusive");
 }
 
 TEST_F(SearchResultTest, WarningDoesNotFail) {

@@ -154,12 +154,20 @@ Conclusion ConclusionOf(const Result& result) {
     const char* when = result.campaign().interrupted() ? " before the run was interrupted" : "";
     return {CampaignReport::failed, Plural(result.causes_size(), "bug") + when};
   }
-  if (!result.inconclusive().empty()) {
+  const bool lacks_evidence = result.campaign().lacks_evidence();
+  if (!result.inconclusive().empty() && !lacks_evidence) {
     return {CampaignReport::inconclusive,
             "inconclusive; in the reference run, " + result.inconclusive(0)};
   }
   if (!result.incomplete().empty()) return {CampaignReport::undecided, result.incomplete(0)};
-  return {CampaignReport::passed, "no bugs"};
+  if (!lacks_evidence) return {CampaignReport::passed, "no bugs"};
+  uint64_t runs = 0;
+  for (const reports::Figure& figure : result.figures()) {
+    if (figure.name() == reports::kRunsFigure) runs += figure.value();
+  }
+  return {CampaignReport::inconclusive,
+          absl::StrCat("inconclusive; no bugs in ", Plural(runs, "run"), ", but ",
+                       reports::kNoEvidence)};
 }
 
 // `all` is the sum of `workloads`.
@@ -232,6 +240,8 @@ Result Labelled(Result result, const Result& all) {
     for (uint32_t& number : *check.mutable_warning()) number += all.warnings_size();
     if (!check.write().empty()) check.mutable_write()->insert(0, prefix);
   }
+  campaign.clear_lacks_evidence();
+  campaign.clear_reference_file();
   result.clear_workload();
   result.clear_shard();
   return result;
@@ -248,8 +258,10 @@ void Conclude(Result& result) {
     Summarize(*finding);
   }
   Remarks remarks = RemarksOn(result);
+  const bool lacks_evidence = result.campaign().lacks_evidence();
   if (result.has_shard()) {  // Its reports must not look like a pass.
-    const bool has_other_summary = ConclusionOf(result).verdict != CampaignReport::passed;
+    const bool has_other_summary = !result.causes().empty() || !result.incomplete().empty() ||
+                                   (!result.inconclusive().empty() && !lacks_evidence);
     if (has_other_summary) remarks.push_back(reports::kOnlyAShard);
     result.add_incomplete(reports::kOnlyAShard);
     reports::Check& check = *result.add_checks();
@@ -257,7 +269,10 @@ void Conclude(Result& result) {
     check.set_name(reports::kOnlyAShard);
     check.set_status(reports::Check::incomplete);
   }
-  SetConclusion(ConclusionOf(result), remarks, result);
+  const Conclusion conclusion = ConclusionOf(result);
+  if (lacks_evidence && conclusion.verdict != CampaignReport::inconclusive)
+    remarks.push_back(reports::kNoEvidence);
+  SetConclusion(conclusion, remarks, result);
 }
 
 Result CombineWorkloads(const std::vector<Result>& workloads,

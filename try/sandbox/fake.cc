@@ -39,7 +39,8 @@
 //   repetitive       makes two no-op writes
 //   host-network     is correct, but the sandbox has no network namespace
 //
-// A second argument is reported as a panic in the controller's output.
+// With the second argument "silent", the Task has no condition, and all expectations are met. Any
+// other second argument is reported as a panic in the controller's output.
 
 #include <fnmatch.h>
 #include <unistd.h>
@@ -50,6 +51,7 @@
 #include <iostream>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -66,6 +68,7 @@ using Objects = std::map<std::string, Json>;
 
 constexpr char kTask[] = "/task/a";
 constexpr char kJob[] = "/job/a";
+constexpr char kSilent[] = "silent";
 
 // Returns the number of earlier calls by all sandboxes of the campaign.
 uintmax_t CountCall() {
@@ -119,12 +122,13 @@ void Respond(const Response& response) {
 
 class FakeRun {
  public:
-  FakeRun(const RunRequest& request, int steps)
+  FakeRun(const RunRequest& request, int steps, std::vector<std::string> expectations)
       : variant_(request.command(0)),
         error_(request.command_size() > 1 ? request.command(1) : ""),
         fault_(request.fault()),
         seed_(request.seed()),
         steps_(steps),
+        expectations_(std::move(expectations)),
         snapshot_(request.snapshot()) {
     Snapshot snapshot;
     std::ifstream file("snapshots/" + snapshot_);
@@ -184,10 +188,20 @@ class FakeRun {
     task.set_namespace_("default");
     task.set_name("a");
     task.set_is_custom(true);
-    Condition& ready = *task.add_conditions();
-    ready.set_type("Ready");
-    ready.set_status("True");
-    if (!error_.empty()) observed.add_panics(error_);
+    task.set_is_given(true);
+    if (error_ == kSilent) {
+      task.set_status(R"({"stage": "Over"})");
+      for (const std::string& text : expectations_) {
+        MetExpectation& met = *observed.mutable_views(0)->add_met();
+        met.set_text(text);
+        met.set_is_achieved(true);
+      }
+    } else {
+      Condition& ready = *task.add_conditions();
+      ready.set_type("Ready");
+      ready.set_status("True");
+      if (!error_.empty()) observed.add_panics(error_);
+    }
     ended.set_fault_fired(fired_ || fault_.write().occurrence() == 0);
     ended.add_watched("/Job");
     if (variant_ == "cached") {
@@ -411,6 +425,7 @@ class FakeRun {
   const Fault fault_;
   const uint64_t seed_;
   const int steps_;
+  const std::vector<std::string> expectations_;
   std::string snapshot_;
   Objects objects_;
   std::vector<std::string> log_;
@@ -447,6 +462,7 @@ bool AcceptsCampaign(const OpenRequest& request) {
 
 void Serve() {
   int steps = 0;
+  std::vector<std::string> expectations;
   for (std::string line; std::getline(std::cin, line);) {
     Request request;
     STOPGAP_CHECK(google::protobuf::util::JsonStringToMessage(line, &request).ok(), line);
@@ -455,6 +471,8 @@ void Serve() {
       steps = 0;
       for (const config::Step& step : request.open().campaign().steps())
         steps += !step.has_expect();
+      const auto& expect = request.open().campaign().expect();
+      expectations.assign(expect.begin(), expect.end());
       Open(request.open());
     }
     if (!request.has_run()) continue;
@@ -462,7 +480,7 @@ void Serve() {
       command[0] = command[2].substr(command[2].rfind(' ') + 1);  // An old version.
       command.DeleteSubrange(1, 2);
     }
-    FakeRun(request.run(), steps).Execute();
+    FakeRun(request.run(), steps, expectations).Execute();
   }
 }
 

@@ -14,6 +14,7 @@
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
 #include "try/oracles/learn.h"
+#include "try/oracles/outcome.h"
 #include "try/oracles/state.h"
 #include "try/search/injected.h"
 #include "try/search/recording.h"
@@ -32,6 +33,11 @@ constexpr char kPreemption[] = "a thread that did not block was preempted";
 
 // The value of `cluster-fault` that adds a run, instead of a fault in every run.
 constexpr char kBusy[] = "busy";
+
+bool HasClusterFaults(const config::Campaign& campaign) {
+  return absl::c_any_of(campaign.cluster_fault(),
+                        [](const std::string& fault) { return fault != kBusy; });
+}
 
 // Returns an error if the reference run has no write to inject a fault into.
 absl::Status CheckControllerWrote(const RunRecord& record) {
@@ -171,8 +177,12 @@ absl::Status Search::Open() {
   return absl::OkStatus();
 }
 
-// Keeps the problems that make the result inconclusive.
-void Search::SetHealth(Health health) {
+// Keeps the problems and the missing evidence that make the result inconclusive. `without_faults`
+// has no cluster faults either.
+void Search::SetHealth(Health health, const RunRecord& without_faults) {
+  const bool has_converged = without_faults.end == RunRecord::End::kConverged;
+  success_ = has_converged ? SuccessOf(without_faults) : Success();
+  Append(success_.untouched, health.problems);
   const Rules rules(RulesOf(campaign()));
   const auto is_accepted = [&](const Problem& problem) {
     if (problem.kind == Problem::Kind::kRefusal) return true;  // It may be a probe.
@@ -184,6 +194,9 @@ void Search::SetHealth(Health health) {
     return !rules.Apply(one, {}, reference_rules_) || one.severity == Severity::kWarning;
   };
   std::erase_if(health.problems, is_accepted);
+  std::erase_if(success_.unproven, [&](const Unproven& one) {
+    return is_accepted({.kind = Problem::Kind::kUnready, .object = one.object, .text = one.text});
+  });
   for (Problem& problem : health.problems) problem.text = WithCauseOrRemedy(problem);
   health_ = std::move(health);
 }
@@ -194,7 +207,7 @@ absl::Status Search::CheckReference(const RunRecord* reference) {
     return absl::CancelledError("interrupted");
   }
   attempt_ = reference;
-  SetHealth(HealthOf(*reference));
+  SetHealth(HealthOf(*reference), *reference);
   if (reference->end != RunRecord::End::kConverged) return RunError(*reference);
   RETURN_IF_ERROR(CheckControllerWrote(*reference));
   if (absl::Status status = CheckInputs(*reference, snapshots_); !status.ok()) {
@@ -209,12 +222,31 @@ absl::Status Search::Probe() {
   return CheckHealth(health_);
 }
 
+RunRequest Search::RunWithoutFaults() const {
+  RunRequest request = {.snapshot = opened_.snapshot()};
+  if (HasClusterFaults(campaign())) request.fault.kind = Fault::Kind::kNoClusterFaults;
+  return request;
+}
+
+std::vector<std::string> Search::ProposeExpectations() {
+  std::set<Subject> samples;
+  for (const Unproven& one : success_.unproven) samples.insert(one.object);
+  if (samples.empty()) return {};
+  // These are the seeds with which the oracles look for a random choice. See Alternatives::Orders.
+  std::vector<const RunRecord*> runs;
+  RunRequest request = RunWithoutFaults();
+  for (request.seed = 0; request.seed <= kOrders; ++request.seed) {
+    const RunRecord* run = pool_.Run(request);
+    if (run == nullptr) return {};
+    if (run->end == RunRecord::End::kConverged) runs.push_back(run);
+  }
+  return runs.empty() ? std::vector<std::string>() : ExpectationsOf(samples, runs);
+}
+
 absl::Status Search::Begin() {
   results_.clear();
-  const bool has_cluster_faults = absl::c_any_of(
-      campaign().cluster_fault(), [](const std::string& fault) { return fault != kBusy; });
-  const RunRequest without_faults = {.snapshot = opened_.snapshot(),
-                                     .fault = {.kind = Fault::Kind::kNoClusterFaults}};
+  const bool has_cluster_faults = HasClusterFaults(campaign());
+  const RunRequest without_faults = RunWithoutFaults();
   const RunRecord* reference = pool_.Run(RunWithoutShortcuts(opened_.snapshot()));
   if (reference != nullptr && reference->end == RunRecord::End::kConverged) {
     pool_.set_longest_wait_ms(reference->longest_wait_ms);
@@ -240,7 +272,7 @@ absl::Status Search::Begin() {
     if (baseline->end != RunRecord::End::kConverged) return RunError(*baseline);
     cluster_fault_effects_ =
         CompareStates(snapshots_.Get(baseline->snapshot), snapshots_.Get(reference->snapshot));
-    SetHealth(HealthWithClusterFaults(*reference, *baseline));
+    SetHealth(HealthWithClusterFaults(*reference, *baseline), *baseline);
   }
   AddOpaqueFiles(*reference, Rules(RulesOf(campaign())), snapshots_, reference_rules_, health_);
   RETURN_IF_ERROR(CheckHealth(health_));
@@ -472,6 +504,7 @@ absl::Status Search::Repeat(const schedule::Schedule& schedule) {
 }
 
 absl::StatusOr<uint32_t> Search::Replay(const schedule::Schedule& schedule) {
+  is_replay_ = true;
   const RunResult baseline = ResultOf({WholeRun({.snapshot = opened_.snapshot()}, *reference_)});
   Replayer replayer(pool_, snapshots_, PlannerOptionsOf());
   absl::Status error;

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "try/oracles/health.h"
 #include "try/oracles/oracle.h"
+#include "try/oracles/success.h"
 #include "try/search/cause.h"
 #include "try/search/horizon.h"
 #include "try/search/plan.h"
@@ -78,6 +79,10 @@ class Search {
   // run; Cancelled if interrupted.
   absl::Status Begin();
 
+  // Returns the values of `expect` that state the outcome of the samples without evidence. It
+  // executes further runs, and requires a successful Probe or Begin.
+  std::vector<std::string> ProposeExpectations();
+
   // Returns the plan of Explore, without executing it.
   PlanSummary Preview();
 
@@ -102,12 +107,18 @@ class Search {
   // The reference run's health, also after Begin has failed because of the controller.
   const Health& health() const { return health_; }
   bool is_inconclusive() const { return !health_.problems.empty(); }
+  // The evidence in the reference run, without the samples that a rule accepts as unready. It is
+  // empty unless that run has converged.
+  const Success& success() const { return success_; }
   // The indexes of the rules that accept problems of the reference run.
   const std::set<size_t>& reference_rules() const { return reference_rules_; }
   // The latest run without faults, even if it has failed; null if there is none.
   const RunRecord* attempt() const { return attempt_; }
   // Whether Begin has succeeded.
   bool has_begun() const { return reference_ != nullptr; }
+
+  // Whether Replay was called.
+  bool is_replay() const { return is_replay_; }
 
   const SearchOptions& options() const { return options_; }
   const config::Campaign& campaign() const { return options_.pool.open.campaign(); }
@@ -150,7 +161,8 @@ class Search {
   PlanSummary Select(const Plan& plan);
   void Enqueue(PlannedRun run, std::vector<uint32_t> position);
   std::optional<History> RunUntilFired(const Pending& next);
-  void SetHealth(Health health);
+  void SetHealth(Health health, const RunRecord& without_faults);
+  RunRequest RunWithoutFaults() const;
   bool Check(const History& history, const std::vector<uint32_t>& position);
   bool MayExtend(const RunResult& result) const;
   void LookBeyondHorizon();
@@ -178,6 +190,8 @@ class Search {
   Differences cluster_fault_effects_;
   std::optional<LateWrite> late_write_;
   Health health_;
+  Success success_;
+  bool is_replay_ = false;
   std::set<size_t> reference_rules_;
 };
 

@@ -56,8 +56,8 @@ func (r *Router) refused() (addresses []netip.AddrPort) {
 
 // Unreachable returns the sorted names that have never resolved since Reset, and the ports of Pods and
 // Services that have refused a connection since Reset or the last call. Addresses of objects are
-// replaced with their names.
-func (r *Router) Unreachable(objects []*unstructured.Unstructured) (all []string) {
+// replaced with their names. hasObject reports whether there is such an address.
+func (r *Router) Unreachable(objects []*unstructured.Unstructured) (all []string, hasObject bool) {
 	names := slices.Collect(maps.Keys(r.resolved))
 	for _, name := range names {
 		// A resolver tries a name with each domain of its search list, and without any. It tries an
@@ -82,10 +82,11 @@ func (r *Router) Unreachable(objects []*unstructured.Unstructured) (all []string
 	for _, address := range refused {
 		if owner, ok := owners[address.Addr().String()]; ok {
 			all = append(all, fmt.Sprintf("port %d of %v", address.Port(), owner))
+			hasObject = true
 		} else {
 			all = append(all, address.String())
 		}
 	}
 	slices.Sort(all)
-	return slices.Compact(all)
+	return slices.Compact(all), hasObject
 }

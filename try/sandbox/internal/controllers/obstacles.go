@@ -16,6 +16,9 @@ import (
 func Obstacles(objects []*unstructured.Unstructured) map[types.UID]*protocol.Obstacle {
 	w, all := newState(objects, Options{}), map[types.UID]*protocol.Obstacle{}
 	for _, o := range slices.Concat(w.kinds[replicaSetKind], w.kinds[statefulSetKind], w.kinds[daemonSetKind], w.kinds[jobKind]) {
+		if number(1, o.spec, "replicas") == 0 {
+			continue
+		}
 		if account := w.missingAccount(o.namespace, part(o.spec, "template", "spec")); account != "" {
 			message := fmt.Sprintf("the ServiceAccount %s does not exist", account)
 			all[types.UID(o.uid)] = &protocol.Obstacle{Kind: protocol.Obstacle_POD_NOT_CREATED, Message: message}

@@ -157,26 +157,30 @@ func TestALineHasTheTopicOfTheAPIErrorThatItQuotes(t *testing.T) {
 
 func TestViewsOfObjects(t *testing.T) {
 	const app = `apiVersion: example.dev/v1, kind: App`
+	isGiven := func(o *unstructured.Unstructured) bool { return o.GetName() == "given" }
 	for object, want := range map[string]string{
 		`apiVersion: v1, kind: Secret`:                                          ``,
 		`apiVersion: v1, kind: Secret, metadata: {ownerReferences: [{uid: o}]}`: `objects {kind: "Secret" owner_uids: "o"}`,
+		`apiVersion: v1, kind: Secret, metadata: {name: given}`:                 `objects {kind: "Secret" name: "given" is_given: true}`,
+
+		`apiVersion: apps/v1, kind: ReplicaSet, spec: {replicas: 0, template: {spec: {serviceAccountName: gone}}}`: ``,
 
 		`apiVersion: v1, kind: Pod, metadata: {uid: p}, spec: {volumes: [{secret: {secretName: s}}]}, status: {phase: Pending}`: `objects {
-			uid: "p" kind: "Pod" phase: "Pending" obstacle {kind: POD_NOT_STARTED message: "the Secret s does not exist"}}`,
+			uid: "p" kind: "Pod" obstacle {kind: POD_NOT_STARTED message: "the Secret s does not exist"}}`,
 
 		app + `, metadata: {uid: u, namespace: shop, name: a, generation: 2}`: `objects {
 			uid: "u" kind: "App" namespace: "shop" name: "a" generation: 2 is_custom: true}`,
 		app + `, metadata: {deletionTimestamp: "2026-01-01T00:00:00Z", finalizers: [f]}`: `objects {
 			kind: "App" is_custom: true is_terminating: true finalizers: "f"}`,
-		app + `, status: {phase: Up, conditions: [{type: Ready, status: true, reason: R, message: M, observedGeneration: 1}, {}, 1]}`: `objects {
-			kind: "App" is_custom: true phase: "Up" status: '{"phase":"Up"}'
+		app + `, metadata: {name: given}, spec: {size: 1}, status: {phase: Up, conditions: [{type: Ready, status: true, reason: R, message: M, observedGeneration: 1}, {}, 1]}`: `objects {
+			kind: "App" name: "given" is_custom: true is_given: true spec: '{"size":1}' status: '{"phase":"Up"}'
 			conditions {type: "Ready" status: "true" reason: "R" message: "M" observed_generation: 1}}`,
 	} {
 		o := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte("{"+object+"}"), o); err != nil {
 			t.Fatalf("%s: %v", object, err)
 		}
-		expectMessage(t, object, &protocol.ClusterView{Objects: ViewsOf([]*unstructured.Unstructured{o})}, want)
+		expectMessage(t, object, &protocol.ClusterView{Objects: ViewsOf([]*unstructured.Unstructured{o}, isGiven)}, want)
 	}
 }
 

@@ -16,22 +16,21 @@ import (
 
 // ViewsOf returns the value of protocol.ClusterView.Objects for all objects of a cluster, in their
 // order.
-func ViewsOf(objects []*unstructured.Unstructured) (views []*protocol.ObjectView) {
+func ViewsOf(objects []*unstructured.Unstructured, isGiven func(*unstructured.Unstructured) bool) (views []*protocol.ObjectView) {
 	obstacles := controllers.Obstacles(objects)
 	for _, o := range objects {
-		view := viewOf(o)
+		view := viewOf(o, isGiven(o))
 		view.Obstacle = obstacles[o.GetUID()]
-		if view.IsCustom || len(view.OwnerUids) > 0 || len(view.Conditions) > 0 || view.Obstacle != nil {
+		if view.IsCustom || view.IsGiven || len(view.OwnerUids) > 0 || len(view.Conditions) > 0 || view.Obstacle != nil {
 			views = append(views, view)
 		}
 	}
 	return views
 }
 
-func viewOf(o *unstructured.Unstructured) *protocol.ObjectView {
+func viewOf(o *unstructured.Unstructured, isGiven bool) *protocol.ObjectView {
 	// A custom resource may give any field any type. One of an unusual type counts as absent.
 	status, _ := o.Object["status"].(map[string]any)
-	phase, _ := status["phase"].(string)
 	view := &protocol.ObjectView{
 		Uid:           string(o.GetUID()),
 		Kind:          o.GetKind(),
@@ -43,10 +42,15 @@ func viewOf(o *unstructured.Unstructured) *protocol.ObjectView {
 		IsTerminating: o.GetDeletionTimestamp() != nil,
 		Finalizers:    o.GetFinalizers(),
 		Conditions:    conditionsIn(status),
-		Phase:         phase,
+		IsGiven:       isGiven,
 	}
-	if view.IsCustom && status != nil {
-		view.Status = jsonWithoutConditions(status)
+	if isGiven && status != nil {
+		status = maps.Clone(status)
+		delete(status, "conditions")
+		view.Status = jsonOf(status)
+	}
+	if spec := o.Object["spec"]; isGiven && view.IsCustom && spec != nil {
+		view.Spec = jsonOf(spec)
 	}
 	return view
 }
@@ -83,12 +87,10 @@ func conditionsIn(status map[string]any) (conditions []*protocol.Condition) {
 	return conditions
 }
 
-func jsonWithoutConditions(status map[string]any) string {
-	status = maps.Clone(status)
-	delete(status, "conditions")
-	text, err := json.Marshal(status)
+func jsonOf(value any) string {
+	text, err := json.Marshal(value)
 	if err != nil {
-		panic(fmt.Errorf("encoding a status that was decoded from JSON: %w", err))
+		panic(fmt.Errorf("encoding a value that was decoded from JSON: %w", err))
 	}
 	return string(text)
 }

@@ -174,10 +174,11 @@ func (n *Network) IsListening(replica int, port int64) (isListening bool) {
 	return isListening
 }
 
-// Unreachable returns the names and ports that programs have failed to reach since Reset.
-func (n *Network) Unreachable(objects []*unstructured.Unstructured) []string {
+// Unreachable returns the names and ports that programs have failed to reach since Reset, and whether
+// one belongs to a Pod or a Service.
+func (n *Network) Unreachable(objects []*unstructured.Unstructured) (all []string, hasObject bool) {
 	if n.Router == nil {
-		return nil
+		return nil, false
 	}
 	return n.Router.Unreachable(objects)
 }

@@ -233,6 +233,9 @@ type Campaign struct {
 	ConvergedInvariant []string `protobuf:"bytes,31,rep,name=converged_invariant,json=convergedInvariant" json:"converged_invariant,omitempty"`
 	// CEL expressions that the reference run must satisfy before any final deletions. Otherwise the
 	// result is inconclusive.
+	//
+	// They are the evidence of success for resources without a standard condition.
+	// `stopgap check --confirm` writes them.
 	Expect []string `protobuf:"bytes,32,rep,name=expect" json:"expect,omitempty"`
 	// Parts of exec commands or calls, such as `POST /backups`, that must not be repeated.
 	AtMostOnce []string `protobuf:"bytes,33,rep,name=at_most_once,json=atMostOnce" json:"at_most_once,omitempty"`

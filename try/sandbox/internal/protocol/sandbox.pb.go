@@ -273,7 +273,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -326,7 +326,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23, 0}
 }
 
 type Streak_End int32
@@ -375,7 +375,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type Ended_Reason int32
@@ -430,7 +430,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
 }
 
 type Failure_Source int32
@@ -485,7 +485,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type Facts_Field_Type int32
@@ -534,7 +534,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 0, 0}
 }
 
 type Request struct {
@@ -2285,9 +2285,10 @@ type Observations struct {
 	// connection, such as "port 6379 of Pod default/cache-0". Sorted.
 	Unreachable []string `protobuf:"bytes,11,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
 	// Whether Campaign.app_stub has had a mutating call, but no file at any time in this run.
-	AppStubHasNoFiles bool `protobuf:"varint,12,opt,name=app_stub_has_no_files,json=appStubHasNoFiles,proto3" json:"app_stub_has_no_files,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	AppStubHasNoFiles  bool `protobuf:"varint,12,opt,name=app_stub_has_no_files,json=appStubHasNoFiles,proto3" json:"app_stub_has_no_files,omitempty"`
+	ApplicationRefused bool `protobuf:"varint,13,opt,name=application_refused,json=applicationRefused,proto3" json:"application_refused,omitempty"` // Whether a Pod or a Service is among `unreachable`.
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Observations) Reset() {
@@ -2404,15 +2405,24 @@ func (x *Observations) GetAppStubHasNoFiles() bool {
 	return false
 }
 
+func (x *Observations) GetApplicationRefused() bool {
+	if x != nil {
+		return x.ApplicationRefused
+	}
+	return false
+}
+
 // The cluster at a time when it is idle.
 type ClusterView struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Step            int32                  `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`                                              // Workload steps applied so far.
 	FollowsDeletion bool                   `protobuf:"varint,2,opt,name=follows_deletion,json=followsDeletion,proto3" json:"follows_deletion,omitempty"` // Whether the last of them deletes an object.
-	// The custom resources, and all objects that have an owner, a condition or an obstacle.
+	// The custom resources, and all objects that are given or have an owner, a condition or an
+	// obstacle.
 	Objects       []*ObjectView      `protobuf:"bytes,3,rep,name=objects,proto3" json:"objects,omitempty"`
 	Unmet         []*InvariantResult `protobuf:"bytes,4,rep,name=unmet,proto3" json:"unmet,omitempty"` // The expectations for this step that do not hold.
 	BlockedWrite  *BlockedWrite      `protobuf:"bytes,5,opt,name=blocked_write,json=blockedWrite,proto3" json:"blocked_write,omitempty"`
+	Met           []*MetExpectation  `protobuf:"bytes,6,rep,name=met,proto3" json:"met,omitempty"` // The other expectations for this step.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2482,6 +2492,74 @@ func (x *ClusterView) GetBlockedWrite() *BlockedWrite {
 	return nil
 }
 
+func (x *ClusterView) GetMet() []*MetExpectation {
+	if x != nil {
+		return x.Met
+	}
+	return nil
+}
+
+type MetExpectation struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Text  string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Kind  string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"` // Its KIND; empty if it has none.
+	// Whether it has become true in this run, other than by a write of the user.
+	IsAchieved    bool `protobuf:"varint,3,opt,name=is_achieved,json=isAchieved,proto3" json:"is_achieved,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetExpectation) Reset() {
+	*x = MetExpectation{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetExpectation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetExpectation) ProtoMessage() {}
+
+func (x *MetExpectation) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
+func (*MetExpectation) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *MetExpectation) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *MetExpectation) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *MetExpectation) GetIsAchieved() bool {
+	if x != nil {
+		return x.IsAchieved
+	}
+	return false
+}
+
 type ObjectView struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Uid           string                 `protobuf:"bytes,1,opt,name=uid,proto3" json:"uid,omitempty"`
@@ -2494,17 +2572,19 @@ type ObjectView struct {
 	IsTerminating bool                   `protobuf:"varint,8,opt,name=is_terminating,json=isTerminating,proto3" json:"is_terminating,omitempty"`
 	Finalizers    []string               `protobuf:"bytes,9,rep,name=finalizers,proto3" json:"finalizers,omitempty"`
 	Conditions    []*Condition           `protobuf:"bytes,10,rep,name=conditions,proto3" json:"conditions,omitempty"` // The items of status.conditions that have a type.
-	Phase         string                 `protobuf:"bytes,11,opt,name=phase,proto3" json:"phase,omitempty"`           // status.phase.
-	// Of a custom resource: its status without the conditions, in JSON. Empty if it has no status.
-	Status        string    `protobuf:"bytes,12,opt,name=status,proto3" json:"status,omitempty"`
-	Obstacle      *Obstacle `protobuf:"bytes,13,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
+	// Of a given object: its status without the conditions, in JSON. Empty if it has no status.
+	Status   string    `protobuf:"bytes,12,opt,name=status,proto3" json:"status,omitempty"`
+	Obstacle *Obstacle `protobuf:"bytes,13,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
+	// Whether Campaign.apply has it, or a workload step applies or patches it.
+	IsGiven       bool   `protobuf:"varint,14,opt,name=is_given,json=isGiven,proto3" json:"is_given,omitempty"`
+	Spec          string `protobuf:"bytes,15,opt,name=spec,proto3" json:"spec,omitempty"` // Of a given custom resource, in JSON.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2516,7 +2596,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2529,7 +2609,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -2602,13 +2682,6 @@ func (x *ObjectView) GetConditions() []*Condition {
 	return nil
 }
 
-func (x *ObjectView) GetPhase() string {
-	if x != nil {
-		return x.Phase
-	}
-	return ""
-}
-
 func (x *ObjectView) GetStatus() string {
 	if x != nil {
 		return x.Status
@@ -2621,6 +2694,20 @@ func (x *ObjectView) GetObstacle() *Obstacle {
 		return x.Obstacle
 	}
 	return nil
+}
+
+func (x *ObjectView) GetIsGiven() bool {
+	if x != nil {
+		return x.IsGiven
+	}
+	return false
+}
+
+func (x *ObjectView) GetSpec() string {
+	if x != nil {
+		return x.Spec
+	}
+	return ""
 }
 
 // A field of the condition that is not a string is converted to one.
@@ -2637,7 +2724,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2649,7 +2736,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2662,7 +2749,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Condition) GetType() string {
@@ -2712,7 +2799,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2724,7 +2811,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2737,7 +2824,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -2773,7 +2860,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +2872,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2885,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -2833,7 +2920,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2845,7 +2932,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2858,7 +2945,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -2889,7 +2976,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2901,7 +2988,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2914,7 +3001,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -2959,7 +3046,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2971,7 +3058,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2984,7 +3071,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -3021,7 +3108,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3033,7 +3120,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3046,7 +3133,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -3095,7 +3182,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3107,7 +3194,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3120,7 +3207,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -3197,7 +3284,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3209,7 +3296,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3222,7 +3309,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -3275,7 +3362,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3287,7 +3374,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3300,7 +3387,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -3434,7 +3521,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3446,7 +3533,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3459,7 +3546,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -3511,7 +3598,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3610,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3623,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -3673,7 +3760,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3685,7 +3772,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3698,7 +3785,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -3772,7 +3859,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3784,7 +3871,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3797,7 +3884,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -3855,7 +3942,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3867,7 +3954,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3880,7 +3967,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -3940,7 +4027,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4039,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4052,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -4079,7 +4166,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4091,7 +4178,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4104,7 +4191,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -4166,7 +4253,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4178,7 +4265,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4191,7 +4278,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -4297,7 +4384,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4309,7 +4396,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4322,7 +4409,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -4351,7 +4438,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4363,7 +4450,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4376,7 +4463,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -4411,7 +4498,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4423,7 +4510,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4436,7 +4523,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -4652,7 +4739,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xad\x05\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xde\x05\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
 	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
@@ -4667,13 +4754,20 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\fblocked_step\x18\n" +
 	" \x01(\v2\x1a.try_.protocol.BlockedStepR\vblockedStep\x12 \n" +
 	"\vunreachable\x18\v \x03(\tR\vunreachable\x120\n" +
-	"\x15app_stub_has_no_files\x18\f \x01(\bR\x11appStubHasNoFiles\"\xf9\x01\n" +
+	"\x15app_stub_has_no_files\x18\f \x01(\bR\x11appStubHasNoFiles\x12/\n" +
+	"\x13application_refused\x18\r \x01(\bR\x12applicationRefused\"\xaa\x02\n" +
 	"\vClusterView\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x05R\x04step\x12)\n" +
 	"\x10follows_deletion\x18\x02 \x01(\bR\x0ffollowsDeletion\x123\n" +
 	"\aobjects\x18\x03 \x03(\v2\x19.try_.protocol.ObjectViewR\aobjects\x124\n" +
 	"\x05unmet\x18\x04 \x03(\v2\x1e.try_.protocol.InvariantResultR\x05unmet\x12@\n" +
-	"\rblocked_write\x18\x05 \x01(\v2\x1b.try_.protocol.BlockedWriteR\fblockedWrite\"\xa4\x03\n" +
+	"\rblocked_write\x18\x05 \x01(\v2\x1b.try_.protocol.BlockedWriteR\fblockedWrite\x12/\n" +
+	"\x03met\x18\x06 \x03(\v2\x1d.try_.protocol.MetExpectationR\x03met\"Y\n" +
+	"\x0eMetExpectation\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1f\n" +
+	"\vis_achieved\x18\x03 \x01(\bR\n" +
+	"isAchieved\"\xbd\x03\n" +
 	"\n" +
 	"ObjectView\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x12\n" +
@@ -4693,10 +4787,11 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"conditions\x18\n" +
 	" \x03(\v2\x18.try_.protocol.ConditionR\n" +
-	"conditions\x12\x14\n" +
-	"\x05phase\x18\v \x01(\tR\x05phase\x12\x16\n" +
+	"conditions\x12\x16\n" +
 	"\x06status\x18\f \x01(\tR\x06status\x123\n" +
-	"\bobstacle\x18\r \x01(\v2\x17.try_.protocol.ObstacleR\bobstacle\"\x9a\x01\n" +
+	"\bobstacle\x18\r \x01(\v2\x17.try_.protocol.ObstacleR\bobstacle\x12\x19\n" +
+	"\bis_given\x18\x0e \x01(\bR\aisGiven\x12\x12\n" +
+	"\x04spec\x18\x0f \x01(\tR\x04spec\"\x9a\x01\n" +
 	"\tCondition\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x16\n" +
@@ -4919,7 +5014,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -4948,42 +5043,43 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Answer)(nil),                 // 24: try_.protocol.Answer
 	(*Observations)(nil),           // 25: try_.protocol.Observations
 	(*ClusterView)(nil),            // 26: try_.protocol.ClusterView
-	(*ObjectView)(nil),             // 27: try_.protocol.ObjectView
-	(*Condition)(nil),              // 28: try_.protocol.Condition
-	(*Obstacle)(nil),               // 29: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 30: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 31: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 32: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 33: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 34: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 35: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 36: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 37: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 38: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 39: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 40: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 41: try_.protocol.Controlled
-	(*Failure)(nil),                // 42: try_.protocol.Failure
-	(*Snapshot)(nil),               // 43: try_.protocol.Snapshot
-	(*ExecRecord)(nil),             // 44: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 45: try_.protocol.Facts
-	nil,                            // 46: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 47: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 48: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 49: try_.protocol.ControlRequest.Cluster
-	nil,                            // 50: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 51: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 52: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 53: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 54: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 55: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 56: try_.config.Campaign
-	(*Step)(nil),                   // 57: try_.config.Step
+	(*MetExpectation)(nil),         // 27: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 28: try_.protocol.ObjectView
+	(*Condition)(nil),              // 29: try_.protocol.Condition
+	(*Obstacle)(nil),               // 30: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 31: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 32: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 33: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 34: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 35: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 36: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 37: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 38: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 39: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 40: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 41: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 42: try_.protocol.Controlled
+	(*Failure)(nil),                // 43: try_.protocol.Failure
+	(*Snapshot)(nil),               // 44: try_.protocol.Snapshot
+	(*ExecRecord)(nil),             // 45: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 46: try_.protocol.Facts
+	nil,                            // 47: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 48: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 49: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 50: try_.protocol.ControlRequest.Cluster
+	nil,                            // 51: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 52: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 53: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 54: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 55: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 56: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 57: try_.config.Campaign
+	(*Step)(nil),                   // 58: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	11, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	12, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	39, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	40, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	14, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
 	24, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
@@ -4991,65 +5087,66 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	20, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
 	21, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
 	23, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	37, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	42, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	41, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	38, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	43, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	42, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	15, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	13, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
-	56, // 15: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	46, // 16: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	47, // 17: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	57, // 15: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	47, // 16: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	48, // 17: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	17, // 18: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	57, // 19: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	58, // 19: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	0,  // 20: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
 	16, // 21: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
 	19, // 22: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 23: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	38, // 24: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	38, // 25: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	39, // 24: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	39, // 25: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
 	22, // 26: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
 	26, // 27: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
 	26, // 28: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	31, // 29: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	30, // 30: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	33, // 31: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	34, // 32: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	35, // 33: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	35, // 34: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	36, // 35: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	27, // 36: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	38, // 37: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	35, // 38: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	28, // 39: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	29, // 40: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 41: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 42: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	30, // 43: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	32, // 44: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 45: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	32, // 46: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 47: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	25, // 48: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	48, // 49: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	40, // 50: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	40, // 51: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	49, // 52: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	40, // 53: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	40, // 54: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	50, // 55: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	51, // 56: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 57: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	52, // 58: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	53, // 59: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	44, // 60: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	54, // 61: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	55, // 62: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 63: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	64, // [64:64] is the sub-list for method output_type
-	64, // [64:64] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	32, // 29: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	31, // 30: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	34, // 31: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	35, // 32: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	36, // 33: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	36, // 34: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	37, // 35: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	28, // 36: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	39, // 37: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	36, // 38: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	27, // 39: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	29, // 40: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	30, // 41: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 42: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 43: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	31, // 44: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	33, // 45: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 46: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	33, // 47: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 48: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	25, // 49: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	49, // 50: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	41, // 51: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	41, // 52: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	50, // 53: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	41, // 54: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	41, // 55: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	51, // 56: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	52, // 57: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 58: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	53, // 59: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	54, // 60: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	45, // 61: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	55, // 62: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	56, // 63: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 64: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	65, // [65:65] is the sub-list for method output_type
+	65, // [65:65] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -5081,7 +5178,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[31].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[32].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -5096,7 +5193,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   48,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -22,13 +22,29 @@ func (r *run) addView() {
 	view := &protocol.ClusterView{
 		Step:            r.state.StepsDone,
 		FollowsDeletion: s.workload.IsDeletion(step),
-		Objects:         health.ViewsOf(s.snapshots.Objects()),
+		Objects:         health.ViewsOf(s.snapshots.Objects(), s.given.Has),
 		BlockedWrite:    r.errors.BlockedWrite(),
 	}
-	if expected := s.expectationsAfter(step); len(expected) > 0 {
-		view.Unmet = unmetExpectations(expected, r.expressionState())
-	}
 	r.views = append(r.views, view)
+	if r.achievements.IsEmpty() {
+		return
+	}
+	state := r.expressionState()
+	r.achievements.Reached(state)
+	for _, one := range s.expectationsAfter(step) {
+		if result := one.Require(state); result.Holds {
+			view.Met = append(view.Met, &protocol.MetExpectation{Text: one.Text, Kind: one.Kind, IsAchieved: r.achievements.Has(one)})
+		} else {
+			view.Unmet = append(view.Unmet, result)
+		}
+	}
+}
+
+// noteGivenState follows the start of the run and each write of the user.
+func (r *run) noteGivenState() {
+	if !r.achievements.IsEmpty() {
+		r.achievements.Given(r.expressionState())
+	}
 }
 
 // hasWorkLeft asks the client, because only its oracles decide what a status means.
@@ -58,20 +74,11 @@ func (s *sandbox) expectationsAfter(step int) []*invariant.Invariant {
 	return s.checks.StepExpectations[step]
 }
 
-func unmetExpectations(expected []*invariant.Invariant, state invariant.State) (unmet []*protocol.InvariantResult) {
-	for _, expectation := range expected {
-		if result := expectation.Require(state); !result.Holds {
-			unmet = append(unmet, result)
-		}
-	}
-	return unmet
-}
-
 // observations returns the value of Ended.observations.
 func (r *run) observations() *protocol.Observations {
 	all := r.errors.Observations()
 	all.Views = r.views
-	all.Unreachable = r.unreachable
+	all.Unreachable, all.ApplicationRefused = r.unreachable, r.applicationRefused
 	all.AppStubHasNoFiles = r.stubs.AppHasNoFiles()
 	if r.steps.Left() > 0 {
 		all.BlockedStep = &protocol.BlockedStep{Number: r.state.StepsDone + 1, Error: r.steps.Obstacle()}

@@ -56,9 +56,13 @@ type run struct {
 	stage      convergence.Stage
 	log        runLog
 
-	errors      *health.Errors
-	views       []*protocol.ClusterView
-	unreachable []string // see Observations
+	errors       *health.Errors
+	views        []*protocol.ClusterView
+	achievements *invariant.Achievements
+
+	// See Observations.
+	unreachable        []string
+	applicationRefused bool
 }
 
 // ending is the cause of a run that ends without a failure of the sandbox.
@@ -135,13 +139,14 @@ func begin(s *sandbox, q *protocol.RunRequest, isCautious bool) (*run, error) {
 	s.world.Set(time.UnixMilli(state.TimeMs).Add(skipped)) // the stubs may have taken time to start
 	r := &run{
 		sandbox: s, request: q, began: s.world.Now(), state: state, name: q.Snapshot, activity: convergence.NewActivity(),
-		errors: health.NewErrors(),
+		errors: health.NewErrors(), achievements: s.checks.NewAchievements(),
 	}
 	r.ctx, r.stop = context.WithCancelCause(context.Background())
 	r.startWatchdog()
 	r.connectReplicas(objects, isCautious)
 	r.connectActors(objects, staleVersion)
 	s.current, s.proxy.Session = r, r.session
+	r.noteGivenState()
 	r.faults.beforeStart()
 	r.beginStage()
 	if err := r.replicas.Add(); err != nil {
@@ -319,7 +324,7 @@ func (r *run) end() {
 	}
 	r.watchdog.Stop()
 	r.stop(nil)
-	r.unreachable = s.network.Unreachable(s.snapshots.Objects())
+	r.unreachable, r.applicationRefused = s.network.Unreachable(s.snapshots.Objects())
 	s.endWorld()
 }
 

@@ -94,6 +94,7 @@ type campaign struct {
 	stubs     *stubs.Stubs
 	cluster   *builtin.Cluster
 	workload  workload.Steps
+	given     workload.Given
 	start     string // ID of the initial snapshot
 }
 

@@ -189,6 +189,7 @@ func (u *setUp) populate() (err error) {
 	if u.initial, err = planner.PlanInitial(s.upstream.Admin, s.input, s.pods.Namespace); err != nil {
 		return err
 	}
+	s.given = workload.NewGiven(u.initial, s.workload)
 	if err := u.aggregateRoles(); err != nil {
 		return err
 	}

@@ -93,6 +93,9 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	if checks := r.sandbox.checks; checks.HasWriteChecks() {
 		checks.CheckWrite(w, r.expressionState(r.journal.Versions()...))
 	}
+	if w.By == protocol.WriteRecord_USER {
+		r.noteGivenState()
+	}
 	if w.By != protocol.WriteRecord_CONTROLLER {
 		return
 	}

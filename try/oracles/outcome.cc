@@ -1,0 +1,231 @@
+#include "try/oracles/outcome.h"
+
+#include <map>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "try/oracles/json.h"
+#include "try/oracles/readiness.h"
+#include "try/oracles/text.h"
+
+namespace try_ {
+namespace {
+
+using protocol::ClusterView;
+using protocol::ObjectView;
+
+struct OutcomeFact {
+  std::string text;           // For the user. Empty if the fact only guards the others.
+  std::string expression;     // In CEL, about `object`. Empty if it is not worth expecting.
+  bool repeats_spec = false;  // If so, it may say nothing about the outcome.
+};
+using OutcomeFacts = std::vector<OutcomeFact>;
+
+struct StatusFacts {
+  OutcomeFacts states, values;  // The two levels of outcome.h, without children.
+  OutcomeFacts currency;        // That the status is about the current spec.
+  OutcomeFacts messages;        // The values with several words. They may explain a failure.
+};
+
+// Other keys are data, such as the names of Pods.
+bool IsFieldName(const std::string& key) {
+  const auto is_part = [](char c) { return absl::ascii_isalnum(c) || c == '_'; };
+  return !key.empty() && absl::ascii_isalpha(key[0]) && absl::c_all_of(key, is_part) &&
+         !IsOneOf(key, {"in", "true", "false", "null"});  // CEL cannot select these.
+}
+
+// Returns whether the value looks like one of an enumeration, and not like a name or a message.
+bool IsStateWord(const std::string& value, const ObjectView& sample) {
+  constexpr size_t kBytesMax = 40;
+  const auto is_part = [](char c) { return absl::ascii_isalpha(c) || absl::StrContains(" _-", c); };
+  const bool is_name = WithWord(value, sample.name(), "") != value;
+  return !value.empty() && value.size() <= kBytesMax && absl::c_all_of(value, is_part) && !is_name;
+}
+
+void AddFieldFacts(const std::string& path, const Json& value, const ObjectView& sample,
+                   StatusFacts& facts) {
+  if (value.is_object()) {
+    for (const auto& [key, member] : value.items()) {
+      if (IsFieldName(key)) AddFieldFacts(absl::StrCat(path, ".", key), member, sample, facts);
+    }
+    return;
+  }
+  const std::string field = "object." + path;
+  const std::string shown = value.is_string() ? value.get<std::string>() : PrintJson(value);
+  const std::string text = absl::StrCat(path, ": ", shown);
+  if (path == "status.observedGeneration" && value == sample.generation()) {
+    facts.currency.push_back({"", field + " == object.metadata.generation"});
+  } else if (value.is_boolean() || (value.is_string() && IsStateWord(shown, sample))) {
+    facts.states.push_back(
+        {.text = text,
+         .expression = absl::StrCat(field, " == ", PrintJson(value)),
+         .repeats_spec = value.is_string() && absl::StrContains(sample.spec(), PrintJson(value))});
+  } else if (value.is_number()) {  // A count changes if the sample is scaled.
+    facts.values.push_back({text, value > 0 ? field + " > 0" : ""});
+  } else if (!value.empty() && !shown.empty()) {
+    facts.values.push_back({text, absl::StrCat("has(", field, ")")});
+    if (absl::StrContains(shown, ' ')) facts.messages.push_back(facts.values.back());
+  }
+}
+
+std::string HasConditionInCel(const std::string& variable, const protocol::Condition& condition) {
+  return absl::StrCat(variable,
+                      ".status.conditions.exists(c, c.type == ", PrintJson(condition.type()),
+                      " && string(c.status) == ", PrintJson(condition.status()), ")");
+}
+
+StatusFacts StatusFactsOf(const ObjectView& sample) {
+  StatusFacts facts;
+  AddFieldFacts("status", ParseJson(sample.status()).value_or(Json::object()), sample, facts);
+  const auto is_true = [](const protocol::Condition& condition) {
+    return absl::EqualsIgnoreCase(condition.status(), "true");
+  };
+  const bool has_true_one = absl::c_any_of(sample.conditions(), is_true);
+  for (const protocol::Condition& condition : sample.conditions()) {
+    const bool is_expected = is_true(condition) || !has_true_one;
+    facts.states.push_back({ConditionText(sample, condition),
+                            is_expected ? HasConditionInCel("object", condition) : ""});
+  }
+  return facts;
+}
+
+// Returns a fact for each kind of child, with the condition that states the success of one.
+OutcomeFacts ChildFactsOf(const ObjectView& sample, const ClusterView& view) {
+  std::map<std::string, const protocol::Condition*> kinds;
+  for (const ObjectView& child : view.objects()) {
+    if (!Owns(sample, child)) continue;
+    const protocol::Condition*& condition = kinds[child.kind()];
+    if (StatesSuccess(child)) condition = SuccessConditionOf(child);
+  }
+  OutcomeFacts facts;
+  for (const auto& [kind, condition] : kinds) {
+    const bool has_condition = condition != nullptr;
+    facts.push_back(
+        {absl::StrCat("child ", kind, has_condition ? " (" + condition->type() + ")" : ""),
+         absl::StrCat("objects.exists(o, o.kind == ", PrintJson(kind),
+                      " && o.metadata.ownerReferences.exists(r, r.uid == object.metadata.uid)",
+                      has_condition ? " && " + HasConditionInCel("o", *condition) : "", ")")});
+  }
+  return facts;
+}
+
+// An owner reference cannot cross namespaces, so such a child is only named after its sample.
+OutcomeFacts NamesakeFactsOf(const ObjectView& sample, const RunRecord& run, int32_t step) {
+  std::set<Subject> created;
+  for (const WriteRecord& write : run.writes) {
+    if (write.step() > step || !write.changed()) continue;
+    const Subject object = ObjectNamed(write.kind(), write.namespace_(), write.name());
+    const bool is_namesake =
+        WithWord(write.name(), sample.name(), "") != write.name() && object != SubjectOf(sample);
+    const bool creates = write.by() == WriteRecord::CONTROLLER && !write.election() &&
+                         IsOneOf(write.verb(), {"create", "apply"});
+    if (creates && is_namesake) created.insert(object);
+    if (write.verb() == "delete") created.erase(object);
+  }
+  OutcomeFacts facts;
+  for (const Subject& object : created) {
+    facts.push_back({"", absl::StrCat("objects.exists(o, o.kind == ", PrintJson(object.kind),
+                                      " && o.metadata.name == ", PrintJson(object.name), ")")});
+  }
+  return facts;
+}
+
+OutcomeFacts Joined(OutcomeFacts facts, const OutcomeFacts& more) {
+  facts.insert(facts.end(), more.begin(), more.end());
+  return facts;
+}
+
+bool OnlyRepeatsSpec(const OutcomeFacts& facts) {
+  return absl::c_all_of(facts, [](const OutcomeFact& fact) { return fact.repeats_spec; });
+}
+
+// Returns the view in which Campaign.expect is checked, or null.
+const ClusterView* ViewBeforeFinalDeletions(const RunRecord& run) {
+  const ClusterView* last = nullptr;
+  for (const ClusterView& view : run.observations.views()) {
+    if (!view.follows_deletion()) last = &view;
+  }
+  return last;
+}
+
+// Returns the expressions that hold in all runs.
+std::vector<std::string> ExpressionsAbout(const Subject& subject,
+                                          const std::vector<const RunRecord*>& runs) {
+  struct Levels {
+    OutcomeFacts states, others, currency;
+  };
+  std::vector<Levels> all;
+  for (const RunRecord* run : runs) {
+    const ClusterView* view = ViewBeforeFinalDeletions(*run);
+    if (view == nullptr) return {};
+    const auto sample = absl::c_find_if(
+        view->objects(), [&](const ObjectView& object) { return SubjectOf(object) == subject; });
+    if (sample == view->objects().end()) return {};
+    OutcomeFacts children = ChildFactsOf(*sample, *view);
+    if (children.empty()) children = NamesakeFactsOf(*sample, *run, view->step());
+    const StatusFacts status = StatusFactsOf(*sample);
+    all.push_back({status.states, Joined(status.values, children), status.currency});
+  }
+  OutcomeFacts common;
+  const auto add_common = [&](OutcomeFacts Levels::* level) {
+    for (const OutcomeFact& fact : all[0].*level) {
+      const auto is_same = [&](const OutcomeFact& one) {
+        return one.expression == fact.expression;
+      };
+      const auto has_it = [&](const Levels& run) { return absl::c_any_of(run.*level, is_same); };
+      if (!fact.expression.empty() && absl::c_all_of(all, has_it)) common.push_back(fact);
+    }
+  };
+  add_common(&Levels::states);
+  if (OnlyRepeatsSpec(common)) add_common(&Levels::others);
+  add_common(&Levels::currency);
+  std::vector<std::string> expressions;
+  for (const OutcomeFact& fact : common) expressions.push_back(fact.expression);
+  return expressions;
+}
+
+}  // namespace
+
+std::string DescribeOutcome(const ObjectView& sample, const ClusterView& view) {
+  const StatusFacts status = StatusFactsOf(sample);
+  const OutcomeFacts facts =
+      Joined(status.states, OnlyRepeatsSpec(status.states)
+                                ? Joined(status.values, ChildFactsOf(sample, view))
+                                : status.messages);
+  std::vector<std::string> texts;
+  if (sample.status().empty() && sample.conditions().empty()) texts.emplace_back("no status");
+  for (const OutcomeFact& fact : facts) texts.push_back(fact.text);
+  return texts.empty() ? "status: " + sample.status() : absl::StrJoin(texts, ", ");
+}
+
+std::vector<std::string> ExpectationsOf(const std::set<Subject>& samples,
+                                        const std::vector<const RunRecord*>& runs) {
+  STOPGAP_CHECK(!runs.empty(), "an outcome needs a run");
+  const ClusterView* view = ViewBeforeFinalDeletions(*runs[0]);
+  std::vector<std::string> expectations;
+  for (const Subject& sample : samples) {
+    for (const std::string& expression : ExpressionsAbout(sample, runs)) {
+      // `KIND:` applies to every object of the kind, also to those that Kubernetes creates.
+      const auto is_other = [&](const ObjectView& object) {
+        return object.kind() == sample.kind && SubjectOf(object) != sample;
+      };
+      const auto is_custom = [&](const ObjectView& object) {
+        return object.is_custom() && SubjectOf(object) == sample;
+      };
+      const bool is_only_one =
+          absl::c_none_of(view->objects(), is_other) && absl::c_any_of(view->objects(), is_custom);
+      const std::string guard =
+          is_only_one ? ""
+                      : absl::StrCat("object.metadata.name != ", PrintJson(sample.name), " || ");
+      expectations.push_back(absl::StrCat(sample.kind, ": ", guard, expression));
+    }
+  }
+  return expectations;
+}
+
+}  // namespace try_

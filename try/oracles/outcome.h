@@ -1,0 +1,32 @@
+// Summarizes the state in which the controller has left a sample, for the user to judge. The same
+// facts become the `expect` of `stopgap check --confirm`. No field is chosen by its name.
+//
+// The facts have two levels:
+//   1. Its conditions, and the Booleans and words in its status: "Running", but not "10.0.0.1".
+//   2. The other values in its status, and its children. These count only if the first level is
+//      empty or merely repeats words of the spec.
+
+#ifndef TRY_ORACLES_OUTCOME_H_
+#define TRY_ORACLES_OUTCOME_H_
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "try/oracles/subject.h"
+#include "try/sandbox/run.h"
+
+namespace try_ {
+
+// Returns a text such as "status.phase: Failed", or "no status, child Job (Complete)".
+std::string DescribeOutcome(const protocol::ObjectView& sample, const protocol::ClusterView& view);
+
+// Returns values of `expect` that state the outcome of `samples` before the final deletions, or
+// none for a sample that is gone by then. They hold in all `runs`, which must not be empty, have
+// converged, and differ only in their random numbers.
+std::vector<std::string> ExpectationsOf(const std::set<Subject>& samples,
+                                        const std::vector<const RunRecord*>& runs);
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_OUTCOME_H_

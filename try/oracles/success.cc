@@ -1,0 +1,225 @@
+#include "try/oracles/success.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "try/oracles/outcome.h"
+#include "try/oracles/readiness.h"
+
+namespace try_ {
+namespace {
+
+using protocol::ClusterView;
+using protocol::ObjectView;
+
+// One generation of a given object, in the last view that has it.
+struct Generation {
+  const ObjectView* object;
+  const ClusterView* view;
+  int32_t first_step;  // Of the first view that has it.
+};
+
+// The generations of each given object, oldest first. One that is created again continues its list.
+using GivenObjects = std::map<Subject, std::vector<Generation>>;
+
+// Ignores what follows a deletion, which may rightly undo the success of other objects.
+GivenObjects GivenObjectsIn(const ClusterViews& views) {
+  GivenObjects given;
+  for (const ClusterView& view : views) {
+    if (view.follows_deletion()) continue;
+    for (const ObjectView& object : view.objects()) {
+      if (!object.is_given() || object.is_terminating()) continue;
+      std::vector<Generation>& all = given[SubjectOf(object)];
+      const bool is_same = !all.empty() && all.back().object->uid() == object.uid() &&
+                           all.back().object->generation() == object.generation();
+      if (!is_same) all.push_back({.object = &object, .view = &view, .first_step = view.step()});
+      all.back().object = &object;
+      all.back().view = &view;
+    }
+  }
+  return given;
+}
+
+// The changes that the controller makes in a run, apart from leader election.
+struct OwnChanges {
+  std::set<Subject> objects, statuses;
+  std::set<int32_t> steps;  // With a change that is not periodic.
+
+  explicit OwnChanges(const RunRecord& run) {
+    for (const WriteRecord& write : run.writes) {
+      if (write.by() != WriteRecord::CONTROLLER || !write.changed() || write.election()) continue;
+      const Subject object = ObjectNamed(write.kind(), write.namespace_(), write.name());
+      objects.insert(object);
+      if (write.subresource() == "status") statuses.insert(object);
+      if (!write.periodic()) steps.insert(write.step());
+    }
+  }
+
+  bool HasAnyWhileCurrent(const Generation& generation) const {
+    const auto next = steps.lower_bound(generation.first_step);
+    return next != steps.end() && *next <= generation.view->step();
+  }
+};
+
+// Returns the given objects that the controller writes to, whose child it writes to, or to which it
+// reacts in a step that changes no other one.
+std::set<Subject> TouchedObjects(const GivenObjects& given, const ClusterViews& views,
+                                 const OwnChanges& changes) {
+  std::set<std::string> parent_uids;
+  for (const ClusterView& view : views) {
+    for (const ObjectView& object : view.objects()) {
+      if (changes.objects.contains(SubjectOf(object)))
+        parent_uids.insert(object.owner_uids().begin(), object.owner_uids().end());
+    }
+  }
+  std::set<Subject> touched;
+  std::map<int32_t, std::set<Subject>> changed_by_step;
+  for (const auto& [subject, generations] : given) {
+    if (changes.objects.contains(subject)) touched.insert(subject);
+    for (const Generation& one : generations) {
+      if (parent_uids.contains(one.object->uid())) touched.insert(subject);
+      changed_by_step[one.first_step].insert(subject);
+    }
+  }
+  for (const auto& [step, changed] : changed_by_step) {
+    const bool is_reaction = step > 0 && changed.size() == 1 && changes.steps.contains(step);
+    if (is_reaction) touched.insert(*changed.begin());
+  }
+  return touched;
+}
+
+// Returns whether another given resource has the name, also in the form NAMESPACE/NAME, as a value.
+bool IsReferredTo(const Subject& subject, const GivenObjects& given) {
+  const auto refers = [&](const Generation& one) {
+    const std::string json = one.object->spec() + one.object->status();
+    return absl::StrContains(json, absl::StrCat("\"", subject.name, "\"")) ||
+           absl::StrContains(json, absl::StrCat("\"", subject.name_space, "/", subject.name, "\""));
+  };
+  return absl::c_any_of(given, [&](const auto& other) {
+    return other.first != subject && other.second[0].object->is_custom() &&
+           absl::c_any_of(other.second, refers);
+  });
+}
+
+// Returns the touched samples, and adds a problem for each other one. A resource that another one
+// refers to may be a mere input, such as a class or an issuer.
+GivenObjects TouchedSamples(const GivenObjects& given, const std::set<Subject>& touched,
+                            Problems& untouched) {
+  GivenObjects custom, built_in;
+  for (const auto& [subject, generations] : given) {
+    if (touched.contains(subject))
+      (generations[0].object->is_custom() ? custom : built_in)[subject] = generations;
+  }
+  for (const auto& [subject, generations] : given) {
+    if (!generations[0].object->is_custom() || touched.contains(subject)) continue;
+    const bool is_input = !custom.empty() && IsReferredTo(subject, given);
+    if (is_input) continue;
+    untouched.push_back({.kind = Problem::Kind::kUnready,
+                         .object = subject,
+                         .text = absl::StrCat("the controller never touches ", TitleOf(subject),
+                                              ": it writes neither to it nor to a child of it")});
+  }
+  return custom.empty() ? built_in : custom;
+}
+
+// An expectation speaks for the steps up to its own. One about the kind of a sample speaks only for
+// that kind.
+bool IsExpected(const Generation& generation, const GivenObjects& samples,
+                const ClusterViews& views) {
+  const auto speaks_for_it = [&](const protocol::MetExpectation& met) {
+    const bool is_about_sample =
+        absl::c_any_of(samples, [&](const auto& one) { return one.first.kind == met.kind(); });
+    return met.is_achieved() && (!is_about_sample || met.kind() == generation.object->kind());
+  };
+  return absl::c_any_of(views, [&](const ClusterView& view) {
+    return view.step() >= generation.first_step && absl::c_any_of(view.met(), speaks_for_it);
+  });
+}
+
+// The simulated cluster sets the conditions of built-in objects, and a sample may bring its own.
+bool IsConditionOfController(const ObjectView& object, const OwnChanges& changes) {
+  return (object.is_custom() ? changes.objects : changes.statuses).contains(SubjectOf(object));
+}
+
+Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges& changes) {
+  const ObjectView& object = *generation.object;
+  const int32_t step = generation.view->step();
+  const std::string when = is_last     ? " ended"
+                           : step == 0 ? " began"
+                                       : absl::StrCat(" ended step ", step);
+  std::string text = absl::StrCat(TitleOf(SubjectOf(object)), when, " with  ",
+                                  DescribeOutcome(object, *generation.view));
+  if (!changes.HasAnyWhileCurrent(generation)) {
+    absl::StrAppend(&text, "; the controller changed nothing after step ", generation.first_step);
+  } else if (StatesSuccess(object)) {
+    text += "; the controller did not write that condition";
+  }
+  if (const auto cause = StuckDependentOf(object, *generation.view)) text += "; it " + *cause;
+  return {SubjectOf(object), OneLine(text)};
+}
+
+// Adds the last generation without evidence, and each earlier one with another outcome.
+void AddSample(const std::vector<Generation>& generations, const GivenObjects& samples,
+               const ClusterViews& views, const OwnChanges& changes, Success& success) {
+  std::vector<Unproven> unproven;
+  std::set<std::string> outcomes;
+  for (size_t at = generations.size(); at-- > 0;) {
+    const Generation& one = generations[at];
+    // Without observedGeneration, a condition cannot show that it is about an earlier spec.
+    const bool is_left_over = !changes.HasAnyWhileCurrent(one);
+    if (is_left_over && one.first_step > 0) success.ignored_steps.push_back(one.first_step);
+    const bool has_condition = StatesSuccess(*one.object) && !is_left_over &&
+                               IsConditionOfController(*one.object, changes);
+    if (has_condition || IsExpected(one, samples, views)) {
+      success.has_evidence = true;
+      continue;
+    }
+    if (outcomes.insert(DescribeOutcome(*one.object, *one.view)).second)
+      unproven.push_back(UnprovenAt(one, /*is_last=*/at + 1 == generations.size(), changes));
+  }
+  success.unproven.insert(success.unproven.end(), unproven.rbegin(), unproven.rend());
+}
+
+}  // namespace
+
+Success SuccessOf(const RunRecord& run) {
+  const ClusterViews& views = run.observations.views();
+  const GivenObjects given = GivenObjectsIn(views);
+  const OwnChanges changes(run);
+  Success success;
+  const GivenObjects samples =
+      TouchedSamples(given, TouchedObjects(given, views, changes), success.untouched);
+  for (const auto& [subject, generations] : samples)
+    AddSample(generations, samples, views, changes, success);
+  std::set<std::string> vacuous;
+  for (const ClusterView& view : views) {
+    for (const protocol::MetExpectation& met : view.met()) {
+      if (met.is_achieved()) {
+        success.has_evidence = true;
+      } else {
+        vacuous.insert(met.text());
+      }
+    }
+  }
+  success.vacuous.assign(vacuous.begin(), vacuous.end());
+  const std::set<int32_t> ignored(success.ignored_steps.begin(), success.ignored_steps.end());
+  success.ignored_steps.assign(ignored.begin(), ignored.end());
+  return success;
+}
+
+std::vector<std::string> MissingEvidence(const Success& success) {
+  if (success.IsProven()) return {};
+  std::vector<std::string> lines;
+  for (const Unproven& one : success.unproven) lines.push_back(one.text);
+  if (lines.empty())
+    lines.emplace_back("No resource of the workload has a result; state one with `expect`.");
+  for (const std::string& text : success.vacuous)
+    lines.push_back(OneLine(absl::StrCat("expect '", text, "' also holds without a controller")));
+  return lines;
+}
+
+}  // namespace try_

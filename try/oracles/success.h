@@ -1,0 +1,49 @@
+// Looks for evidence that the workload of a run without faults has succeeded. A pass needs it,
+// because a controller that gives up silently also does so after every fault.
+//
+// A *sample* is a custom resource that the user gives. If there is none, the given built-in objects
+// that the controller touches are the samples. Each generation of each sample needs evidence: a
+// true and current condition (readiness.h), or an expectation that the controller has achieved.
+// See: "Evidence of success" in docs/try/debugging.md
+
+#ifndef TRY_ORACLES_SUCCESS_H_
+#define TRY_ORACLES_SUCCESS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "try/oracles/problem.h"
+#include "try/sandbox/run.h"
+
+namespace try_ {
+
+// A sample without evidence.
+struct Unproven {
+  Subject object;
+  std::string text;  // One line: "App shop/a ended with  status.phase: Failed".
+};
+
+struct Success {
+  // A problem of the kind kUnready for each sample that the controller never touches.
+  Problems untouched = {};
+  std::vector<Unproven> unproven = {};  // By object and step.
+  // Whether there is any evidence at all. There may be none even without a sample.
+  bool has_evidence = false;
+  // The expectations that hold, but not because of the controller.
+  std::vector<std::string> vacuous = {};
+  // The steps, from 1, that change a sample and after which the controller changes nothing.
+  std::vector<int32_t> ignored_steps = {};
+
+  bool IsProven() const { return has_evidence && unproven.empty(); }
+};
+
+// `run` starts from the initial snapshot and has converged.
+Success SuccessOf(const RunRecord& run);
+
+// Returns lines for the user that say what lacks evidence; none if `success` is proven.
+std::vector<std::string> MissingEvidence(const Success& success);
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_SUCCESS_H_
