@@ -175,6 +175,7 @@ Result PartOf(Result part) {
   if (shard.number() > 1 && part.has_campaign()) {
     part.mutable_campaign()->clear_writes();
     part.mutable_campaign()->clear_conditions();
+    part.mutable_campaign()->clear_unplanned();
     erase(*part.mutable_figures(), [](const Figure& one) { return one.name() == kWritesFigure; });
   }
   if (part.has_campaign()) part.mutable_campaign()->clear_verdict();

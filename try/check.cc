@@ -38,6 +38,8 @@ reports::Result ShowReference(Search& search, const Environment& environment,
   } else if (search.has_begun()) {
     const PlanSummary plan = search.Preview();
     absl::StrAppend(&text, "plan: ", plan.Text(), "\n");
+    for (const std::string& line : search.unplanned())
+      absl::StrAppend(&text, "not planned: ", line, "\n");
     const std::string writes = reports::Plural(search.labels().size(), "write");
     reports::SetVerdict(reports::CampaignReport::passed,
                         absl::StrCat("ready; ", writes, "; ", plan.size), result);

@@ -49,6 +49,18 @@ void AddMasked(const Result& result, std::vector<std::string>& lines) {
   }
 }
 
+// Counts the planned runs whose situation cannot arise, by their kind of fault.
+void AddImpossible(const Result& result, std::vector<std::string>& lines) {
+  std::map<std::string, uint64_t> counts;
+  for (const Check& check : result.checks()) {
+    if (check.untested() && check.status() == Check::skipped) ++counts[check.fault()];
+  }
+  for (const auto& [fault, count] : counts) {
+    lines.push_back(absl::StrCat("not injected: ", fault, ", in ", Plural(count, "run"),
+                                 ": the situation cannot arise"));
+  }
+}
+
 }  // namespace
 
 std::vector<Detail> DetailsOf(const CauseReport& cause) {
@@ -98,6 +110,9 @@ std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) 
     lines.push_back("condition: " + line);
   }
   AddMasked(result, lines);
+  for (const std::string& line : result.campaign().unplanned())
+    lines.push_back("not planned: " + line);
+  AddImpossible(result, lines);
   const auto& untested = result.campaign().untested();
   for (int at = 0; at < std::min(untested.size(), kListedMax); ++at)
     lines.push_back("untested: " + untested[at]);

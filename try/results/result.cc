@@ -174,14 +174,22 @@ void AddCounts(const Search& search, reports::Result& result) {
   reports::AddFigure(reports::kRunsFigure, search.results().size() - 1, result);
 }
 
-void AddNotes(Search& search, reports::Result& result) {
-  const auto& kinds = search.campaign().faults();
-  const bool selects_stale_state =
-      kinds.empty() || absl::c_linear_search(kinds, DefinitionOf(Fault::Kind::kStaleState).key);
-  if (selects_stale_state && search.reference().stale_readable.empty() && search.plan_size() > 0) {
+void AddUpgradeNotes(const UpgradeEffects& effects, reports::Result& result) {
+  const auto add = [&](const char* verb, const std::vector<Subject>& objects) {
+    if (objects.empty()) return;
+    const auto title = [](std::string* text, const Subject& one) { *text += TitleOf(one); };
     result.add_notes(
-        "restarts with stale state were not tested, because no read permits a stale response");
-  }
+        absl::StrCat("an upgrade without faults ", verb, " ", absl::StrJoin(objects, ", ", title)));
+  };
+  add("deletes", effects.deleted);
+  add("rolls the Pods of", effects.rolled);
+  if (effects.deleted.empty() && effects.rolled.empty())
+    result.add_notes("an upgrade without faults deletes and rolls nothing");
+}
+
+void AddNotes(Search& search, reports::Result& result) {
+  for (const std::string& line : search.unplanned()) result.mutable_campaign()->add_unplanned(line);
+  if (search.upgrade_effects()) AddUpgradeNotes(*search.upgrade_effects(), result);
   for (const auto& [label, write] : RejectedWrites(search.reference(), search.snapshots())) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",
                                   write->code(), " ", write->message(), ")"));

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/temp_directory.h"
@@ -62,15 +64,40 @@ class SearchResultTest : public testing::Test {
   std::string text_, table_;
 };
 
-TEST_F(SearchResultTest, StaleReadsNeedNoNote) {
-  Run("cached");
-  EXPECT_TRUE(result_.notes().empty());
+TEST_F(SearchResultTest, NamesEachKindOfFaultThatIsNotPlanned) {
+  Run("good");
+  for (const FaultDefinition& kind : FaultDefinitions()) {
+    if (kind.kind == Fault::Kind::kNoClusterFaults) continue;
+    const bool is_injected = absl::c_any_of(
+        result_.campaign().faults(), [&](const auto& one) { return one.name() == kind.plural; });
+    const bool is_named = absl::c_any_of(result_.campaign().unplanned(), [&](const auto& line) {
+      return absl::StrContains(line.substr(0, line.find(':')), kind.key);
+    });
+    EXPECT_NE(is_injected, is_named) << kind.key;
+  }
+  for (const char* line :
+       {"stale-state: no read permits a stale response",
+        "paused-leader, lost-lease: no work under a leader election lock",
+        "second-process, busy-cluster: only with --thorough", "upgrade: `upgrade-from` is not set"})
+    EXPECT_THAT(text_, HasSubstr(absl::StrCat("not planned: ", line)));
+  options_.sample = 1;
+  Run("good");
+  EXPECT_THAT(text_, testing::ContainsRegex("not planned: lost-response, .*: not in the sample"));
+}
+
+TEST_F(SearchResultTest, ListsWhatAnUpgradeWithoutFaultsDeletes) {
+  CampaignIn(options_).add_faults("crash");
+  CampaignIn(options_).set_upgrade_from("phases");
+  Run("good");
+  EXPECT_THAT(text_, HasSubstr("note: an upgrade without faults deletes and rolls nothing"));
+  Run("tidy");
+  EXPECT_THAT(text_, HasSubstr("note: an upgrade without faults deletes ConfigMap default/copy\n"));
 }
 
 TEST_F(SearchResultTest, CorrectControllerPasses) {
   Run("good");
   EXPECT_EQ(result_.verdict(), "passed");
-  EXPECT_THAT(result_.notes(), ::testing::ElementsAre(HasSubstr("stale state were not tested")));
+  EXPECT_THAT(result_.notes(), testing::IsEmpty());
   EXPECT_THAT(text_, HasSubstr("Reference run: 2 writes.\nFaults injected: "));
   EXPECT_THAT(text_, HasSubstr("verdict: no bugs"));
 }

@@ -220,7 +220,8 @@ Result Labelled(Result result, const Result& all) {
   reports::CampaignReport& campaign = *result.mutable_campaign();
   for (auto* lines :
        {result.mutable_incomplete(), result.mutable_inconclusive(), result.mutable_notes(),
-        campaign.mutable_writes(), campaign.mutable_conditions(), campaign.mutable_untested()}) {
+        campaign.mutable_writes(), campaign.mutable_conditions(), campaign.mutable_untested(),
+        campaign.mutable_unplanned()}) {
     for (std::string& line : *lines) line.insert(0, prefix);
   }
   for (const auto& [findings, earlier] :

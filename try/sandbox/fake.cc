@@ -17,6 +17,7 @@
 //   second-crash     after a crash, makes an extra write after which it cannot recover
 //   phases           omits a ConfigMap after a crash in its first phase
 //   phases-worse     also deletes it after a crash in its second phase
+//   tidy             deletes the ConfigMap of `phases`
 //   counter          counts its starts in the Task's status
 //   phases-counter   combines the two
 //   heartbeat        is correct, takes a Lease and writes periodically
@@ -251,6 +252,8 @@ class FakeRun {
       SetStatus("starts", objects_[kTask].value("/status/starts"_json_pointer, 0) + 1);
     }
     if (variant_.starts_with("phases")) GoThroughPhases();
+    if (variant_ == "tidy" && objects_.contains("/copy"))
+      Store("delete", "/copy", Json(objects_["/copy"]));
     if (variant_ == "racy" && fault_.order() == 2) CreateAll("a");
     if (variant_ == "noisy") log_.push_back("read " + UniqueId());
     for (char n = '1'; variant_ == "many" && n <= '5'; ++n) {

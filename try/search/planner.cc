@@ -1,12 +1,14 @@
 #include "try/search/planner.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "base/hash.h"
 #include "try/oracles/permitted.h"
 #include "try/search/targets.h"
@@ -162,6 +164,58 @@ bool Planner::Selects(Fault::Kind kind) const {
   if (!options_.faults.empty()) return options_.faults.contains(DefinitionOf(kind).key);
   if (kind == kBusyCluster && options_.busy) return true;
   return options_.thorough || (kind != kSecondProcess && kind != kBusyCluster);
+}
+
+std::string Planner::WhyUnplanned(Fault::Kind kind, const RunRecord& reference) const {
+  using enum Fault::Kind;
+  if (!Selects(kind))
+    return options_.faults.empty() ? "only with --thorough" : "not selected by `faults`";
+  const bool needs_all_writes =
+      absl::c_linear_search(std::array{kStaleState, kRace, kFailedRead, kDelayedWatch,
+                                       kDisconnectedWatch, kMissedSteps, kLostLease},
+                            kind);
+  if (needs_all_writes && IsFocused(reference)) return "excluded by `focus`";
+  switch (kind) {
+    case kNone:
+    case kLostResponse:
+    case kLostRequest:
+    case kRejectedWrite:
+    case kTermination:
+      return "the controller makes no change that is in focus and not periodic";
+    case kStaleState:
+      return reference.stale_readable.empty() ? "no read permits a stale response"
+                                              : "no kind that may be read stale ever changes";
+    case kEarlyStep:
+      return "the workload has no steps";
+    case kMissedSteps:
+      if (reference.watched.empty()) return "the controller watches nothing";
+      return options_.workload.empty() ? "the workload has no steps"
+                                       : "the workload has only one step";
+    case kDowntime:
+    case kBusyCluster:
+      return "no write leaves work to the built-in controllers";
+    case kFailedRead:
+      return "the controller reads only through informers";
+    case kDelayedWatch:
+      return "no watched object changes";
+    case kDisconnectedWatch:
+      return "no watched object changes twice in one step";
+    case kPausedLeader:
+    case kSecondProcess:
+    case kLostLease:
+      return WorksAsLeader(reference) ? "two processes cannot share the host's network"
+                                      : "no work under a leader election lock was seen";
+    case kConflict:
+      return "no targeted write names a resourceVersion";
+    case kDeletedChild:
+      return "the controller creates no lasting object";
+    case kUndoneWrite:
+      return "the controller updates no lasting object of its own";
+    case kRace:
+    case kNoClusterFaults:
+      break;
+  }
+  STOPGAP_UNREACHABLE("a kind of fault is missing from the plan for no reason");
 }
 
 std::vector<RunRequest> Planner::RunsAfter(const History& history,

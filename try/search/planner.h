@@ -46,6 +46,9 @@ class Planner {
   // restart counts as the fault that precedes it.
   std::vector<RunRequest> RunsAfter(const History& history, const RunRecord& reference) const;
 
+  // Returns why a plan for `reference` has no run of this kind, as a clause.
+  std::string WhyUnplanned(Fault::Kind kind, const RunRecord& reference) const;
+
   const PlannerOptions& options() const { return options_; }
 
  private:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -320,6 +321,27 @@ void Search::CheckDeterminism() {
   }
 }
 
+// `sample` has the runs of `plan` that are executed.
+void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& sample) {
+  const Planner planner(snapshots_, PlannerOptionsOf());
+  std::vector<std::string> reasons;  // In the order of their first kind.
+  std::map<std::string, std::vector<std::string>> kinds;
+  for (const FaultDefinition& definition : FaultDefinitions()) {
+    const auto has_kind = [&](const PlannedRun& run) { return KindOf(run) == definition.kind; };
+    const bool is_fault = definition.kind != Fault::Kind::kNoClusterFaults;
+    if (!is_fault || absl::c_any_of(sample, has_kind)) continue;
+    const std::string reason = absl::c_any_of(plan.first(), has_kind)
+                                   ? "not in the sample"
+                                   : planner.WhyUnplanned(definition.kind, *reference_);
+    if (!kinds.contains(reason)) reasons.push_back(reason);
+    kinds[reason].emplace_back(definition.key);
+  }
+  unplanned_.clear();
+  for (const std::string& reason : reasons)
+    unplanned_.push_back(absl::StrCat(absl::StrJoin(kinds[reason], ", "), ": ", reason));
+  if (old_version_ == nullptr) unplanned_.emplace_back("upgrade: `upgrade-from` is not set");
+}
+
 // Queues this shard's part of the plan or of its sample.
 PlanSummary Search::Select(const Plan& plan) {
   plan_size_ = plan.first().size();
@@ -327,6 +349,7 @@ PlanSummary Search::Select(const Plan& plan) {
   std::vector<PlannedRun> runs =
       Interleave(plan.first(), options_.sample ? std::optional(seed) : std::nullopt);
   runs.resize(std::min(runs.size(), options_.sample.value_or(runs.size())));
+  ExplainUnplanned(plan, runs);
   // Dealing the runs out by kind gives each shard its part of the slow and the fast ones.
   std::vector<uint32_t> by_kind(runs.size()), shards(runs.size());
   absl::c_iota(by_kind, 0);
@@ -382,6 +405,8 @@ void Search::Explore() {
   const Planner planner(snapshots_, PlannerOptionsOf());
   Plan plan(planner, *oracle_, snapshots_, *reference_, old_version_);
   Check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)}, {});
+  if (old_version_ != nullptr)
+    upgrade_effects_ = EffectsOfUpgrade(*old_version_, pool_, snapshots_);
   const PlanSummary summary = Select(plan);
   if (!pending_.empty()) options_.announce("plan: " + summary.Text());
   if (plan_size_ == 0)

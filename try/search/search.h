@@ -22,6 +22,7 @@
 #include "try/search/horizon.h"
 #include "try/search/plan.h"
 #include "try/search/schedule.pb.h"
+#include "try/search/upgrade.h"
 #include "try/search/worker_pool.h"
 
 namespace try_ {
@@ -146,6 +147,10 @@ class Search {
   size_t plan_size() const { return plan_size_; }
   const std::vector<std::string>& planned() const { return planned_; }
   const std::vector<std::string>& taken() const { return taken_; }
+  // After Preview or Explore, the kinds of fault that no shard injects: "KIND, KIND: REASON".
+  const std::vector<std::string>& unplanned() const { return unplanned_; }
+  // After Explore, what an upgrade without faults does, if there is one and it converges.
+  const std::optional<UpgradeEffects>& upgrade_effects() const { return upgrade_effects_; }
   bool was_interrupted() const;
 
  private:
@@ -159,6 +164,7 @@ class Search {
   void CheckDeterminism();
   absl::Status CheckReference(const RunRecord* reference);
   PlanSummary Select(const Plan& plan);
+  void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& sample);
   void Enqueue(PlannedRun run, std::vector<uint32_t> position);
   std::optional<History> RunUntilFired(const Pending& next);
   void SetHealth(Health health, const RunRecord& without_faults);
@@ -179,7 +185,8 @@ class Search {
   const RunRecord* old_version_ = nullptr;
   std::string nondeterminism_;
   size_t plan_size_ = 0;
-  std::vector<std::string> planned_, taken_;
+  std::vector<std::string> planned_, taken_, unplanned_;
+  std::optional<UpgradeEffects> upgrade_effects_;
   std::deque<Pending> pending_;
   size_t done_ = 0;
   std::vector<RunResult> results_;  // By the length of the position, and then by position.
