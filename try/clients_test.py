@@ -86,7 +86,8 @@ class ClientsTest(unittest.TestCase):
         built = build("node", "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund",
                       f"--cache={STATE}/clients/npm")
         self.check([TOOLCHAINS / "node", built / "controller.js"],
-                   "Missing ConfigMap default/backup", 'Task: object.status.phase == "Ready"')
+                   "Task default/backup: status.phase is InProgress instead of Ready",
+                   'Task: object.status.phase == "Ready"')
 
     def test_java_operator_sdk(self):
         # Maven does not remove the libraries of an earlier build.

@@ -114,12 +114,6 @@ absl::Status Project::Accept(const std::vector<reports::Result>& results,
   }
   if (matches.empty()) return absl::OkStatus();
   std::fflush(stdout);
-  if (reason.empty()) {
-    base::Warn(
-        "--accept REASON adds these rules; remove `fault` from one whose difference is always "
-        "harmless");
-    return absl::OkStatus();
-  }
   ASSIGN_OR_RETURN(std::string text, base::ReadFile(file_.name));
   ASSIGN_OR_RETURN(text, config::WithRules(text, file_.name, matches, reason));
   RETURN_IF_ERROR(base::WriteFile(file_.name, text));

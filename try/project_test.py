@@ -486,6 +486,9 @@ class RulesTest(ProjectTestCase):
         output = self.stopgap(1, "try", "--accept", "It's: #1", "--json=r.json", "--junit=r.xml")
         self.assertIn("verdict: 1 bug in 2 of 2 workloads", output)
         self.assertIn("# Kept.", self.read())
+        saved = yaml.safe_load(self.read(re.search(r"copy the rules in (\S+)", output)[1]))["rules"]
+        added = yaml.safe_load(self.read())["rules"]
+        self.assertIn(saved[0]["match"], [one["match"] for one in added])
         causes = json.loads(self.read("r.json"))["causes"]
         self.assertEqual([(one["number"], one["title"][:8]) for one in causes],
                          [(1, "a: Job d"), (2, "b: Job d")])
@@ -610,8 +613,8 @@ class ConfirmTest(ProjectTestCase):
         self.assertEqual(*verdicts)
 
     def test_init_asks_on_a_terminal(self):
-        self.write({"all.yaml": CRD + "---\n" + re.sub(r"\[/manager.*ARGS", "[good, silent]", OPERATOR),
-                    "examples/task.yaml": TASK})
+        operator = re.sub(r"\[/manager.*ARGS", "[good, silent]", OPERATOR)
+        self.write({"all.yaml": CRD + "---\n" + operator, "examples/task.yaml": TASK})
         self.assertRegex(self.stopgap(3, "init"), "(?s)status.stage: Over.*check --confirm")
         for answer, code, expected in (b"n\n", 3, None), (b"y\n", 0, [self.EXPECTED]):
             user, terminal = os.openpty()

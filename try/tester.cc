@@ -90,6 +90,7 @@ void ExpandPatterns(const Environment& environment, config::FaultMatch& match) {
   if (match.has_object()) match.set_object(environment.Expand(match.object()));
   if (match.has_subresource()) match.set_subresource(environment.Expand(match.subresource()));
   if (match.has_sets()) match.set_sets(environment.Expand(match.sets()));
+  if (match.has_in_step()) match.set_in_step(environment.Expand(match.in_step()));
   if (match.has_then()) ExpandPatterns(environment, *match.mutable_then());
 }
 

@@ -145,7 +145,7 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
     results.push_back(std::move(result));
   }
   const int code = Finish(results, options.outputs, project.UnusedRules(results), tester.shard());
-  if (can_accept) RETURN_IF_ERROR(project.Accept(results, options.accept));
+  if (!options.accept.empty()) RETURN_IF_ERROR(project.Accept(results, options.accept));
   return base::FinalExitCode(code, has_tables);
 }
 

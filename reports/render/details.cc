@@ -49,6 +49,13 @@ void AddMasked(const Result& result, std::vector<std::string>& lines) {
   }
 }
 
+// The faults of an accepted bug may fill several lines, and its start suffices to find the rule.
+std::string StartOfMatch(const std::string& match) {
+  constexpr size_t kBytesMax = 100;
+  if (match.size() <= kBytesMax) return match;
+  return match.substr(0, match.rfind(' ', kBytesMax)) + " ...";
+}
+
 // Counts the planned runs whose situation cannot arise, by their kind of fault.
 void AddImpossible(const Result& result, std::vector<std::string>& lines) {
   std::map<std::string, uint64_t> counts;
@@ -86,12 +93,13 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   add(cause.id().empty() ? "also fails" : "elsewhere",
       absl::StrJoin(cause.also_violates(), cause.id().empty() ? ", " : "; "));
   add("id", cause.id());
-  constexpr int kRulesMax = 2;
-  for (int at = 0; at < std::min(cause.matches_size(), kRulesMax); ++at)
-    add("to accept", "{match: " + cause.matches(at) + ", action: ignore, reason: WHY}",
+  if (!cause.rules_file().empty()) {
+    const bool is_bug = cause.severity() == CauseReport::error;  // --accept leaves warnings.
+    add("to accept",
+        absl::StrCat(is_bug ? "pass --accept REASON, or " : "", "copy the rules in ",
+                     cause.rules_file()),
         /*is_command=*/true);
-  if (cause.matches_size() > kRulesMax)
-    add("to accept", absl::StrCat("and ", cause.matches_size() - kRulesMax, " more", kWholeList));
+  }
   add("replay", cause.replay(), /*is_command=*/true);
   if (!cause.saved_file().empty()) add("log", cause.saved_file(0), /*is_command=*/true);
   add("explain", cause.explain(), /*is_command=*/true);
@@ -127,7 +135,7 @@ std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) 
   for (const RuleUse& rule : result.rules()) {
     lines.push_back(
         rule.runs() == 0
-            ? absl::StrCat("unused rule: ", rule.reason(), " ", rule.match())
+            ? absl::StrCat("unused rule: ", rule.reason(), " ", StartOfMatch(rule.match()))
             : absl::StrCat("rule used in ", Plural(rule.runs(), "run"), ": ", rule.reason()));
   }
   for (const std::string& note : result.notes()) lines.push_back("note: " + note);

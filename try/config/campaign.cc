@@ -1,6 +1,10 @@
 #include "try/config/campaign.h"
 
+#include <map>
+
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "base/sha256.h"
 
 namespace try_::config {
 
@@ -36,6 +40,25 @@ std::string LabelOf(const Step& step) {
       break;
   }
   return "";
+}
+
+std::vector<std::string> StepNamesOf(const Campaign& campaign) {
+  constexpr size_t kMergeBytesMax = 60, kDigestDigits = 8;
+  std::vector<std::string> names = {"initial"};
+  std::map<std::string, int> counts;
+  for (const Step& step : ChangesOf(campaign)) {
+    std::string name = LabelOf(step);
+    if (const Patch& patch = step.patch(); patch.has_file()) {
+      absl::StrAppend(&name, " ", patch.file());
+    } else if (patch.merge().size() > kMergeBytesMax) {
+      absl::StrAppend(&name, " ", base::Sha256Hex(patch.merge()).substr(0, kDigestDigits));
+    } else if (patch.has_merge()) {
+      absl::StrAppend(&name, " ", patch.merge());
+    }
+    const int count = ++counts[name];
+    names.push_back(count == 1 ? name : absl::StrCat(name, " (", count, ")"));
+  }
+  return names;
 }
 
 }  // namespace try_::config

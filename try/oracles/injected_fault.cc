@@ -64,7 +64,7 @@ bool FitsWrite(const config::FaultMatch& match, const InjectedFault& fault) {
 bool FitsFault(const config::FaultMatch& match, const InjectedFault& fault) {
   if (match.has_at() && match.at() != PointNameOf(fault)) return false;
   if (match.has_object() && !(fault.object && Selects(match.object(), *fault.object))) return false;
-  if (match.has_step() && match.step() != fault.step) return false;
+  if (match.has_in_step() && !MatchesGlob(match.in_step(), fault.in_step)) return false;
   if (match.has_code() && match.code() != fault.code) return false;
   return FitsKind(match, fault) && FitsWrite(match, fault);
 }
@@ -100,7 +100,7 @@ config::FaultMatch MatchFor(const InjectedFault& fault) {
   if (fault.object) match.set_object(SelectorOf(*fault.object));
   if (!fault.subresource.empty()) match.set_subresource(fault.subresource);
   if (!fault.sets.empty()) match.set_sets(fault.sets);
-  match.set_step(static_cast<uint32_t>(fault.step));
+  match.set_in_step(fault.in_step);
   STOPGAP_CHECK(FitsFault(match, fault), "a fault does not fit its own match");
   return match;
 }

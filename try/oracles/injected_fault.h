@@ -28,8 +28,9 @@ struct InjectedFault {
   Point point = Point::kUnspecific;
   // The written object, or the kind whose reads or watches are affected.
   std::optional<Subject> object = {};
-  int64_t step = 0;   // The workload steps that precede it.
-  uint32_t code = 0;  // As in Fault.
+  int64_t step = 0;          // The workload steps that precede it, or that it is part of.
+  std::string in_step = {};  // The name of the last of them; see config::StepNamesOf.
+  uint32_t code = 0;         // As in Fault.
 
   // These are set only at Point::kWrite. All but `sets` are as in WriteTarget.
   protocol::WriteRecord::Writer by = protocol::WriteRecord::CONTROLLER;

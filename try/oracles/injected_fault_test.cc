@@ -1,9 +1,12 @@
 #include "try/oracles/injected_fault.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
+#include "absl/strings/str_cat.h"
+#include "try/config/campaign.h"
 #include "try/config/edit.h"
 #include "try/config/file.h"
 
@@ -19,7 +22,7 @@ InjectedFault AtStatusWrite(Fault::Kind kind) {
   return {.kind = kind,
           .point = InjectedFault::Point::kWrite,
           .object = ObjectNamed("Task", "default", "a"),
-          .step = 2,
+          .in_step = "apply a.yaml",
           .code = kind == Fault::Kind::kRejectedWrite ? 429u : 0u,
           .verb = "update",
           .subresource = "status",
@@ -34,13 +37,30 @@ TEST(InjectedFaultTest, EachKeyNarrowsAMatch) {
   };
   for (const char* keys :
        {"object: Task", "object: Task */a", "verb: update, subresource: status", "by: controller",
-        "sets: status.phase=Copy*", "step: 2", "occurrence: 3", "code: 429"})
+        "sets: status.phase=Copy*", "in-step: apply a.yaml", "occurrence: 3", "code: 429"})
     EXPECT_TRUE(fits(keys)) << keys;
-  for (const char* keys : {"object: Job", "object: Task */b", "verb: patch, subresource: status",
-                           "verb: update", "by: user", "sets: status.phase=Copied", "step: 0",
-                           "occurrence: 1", "code: 500", "at: idle", "then: {kind: [crash]}"})
+  for (const char* keys :
+       {"object: Job", "object: Task */b", "verb: patch, subresource: status", "verb: update",
+        "by: user", "sets: status.phase=Copied", "in-step: initial", "occurrence: 1", "code: 500",
+        "at: idle", "then: {kind: [crash]}"})
     EXPECT_FALSE(fits(keys)) << keys;
   EXPECT_FALSE(Fits("{kind: [crash]}", faults));
+}
+
+TEST(InjectedFaultTest, AMisspelledVerbIsInvalid) {
+  const std::string file = "rules: [{match: {fault: [{kind: [crash], verb: craete}]}}]";
+  EXPECT_NE(config::ParseFile(file, "").status().message().find("verb: expected one of create"),
+            std::string::npos);
+}
+
+TEST(InjectedFaultTest, AStepIsNamedByItsContent) {
+  const std::string file = absl::StrCat(
+      "steps: [delete: A/a, expect: x, patch: {object: A/a, merge: {b: 1}}, delete: A/a, ",
+      "patch: {object: A/a, merge: {b: ", std::string(60, 'c'), "}}]");
+  EXPECT_THAT(
+      config::StepNamesOf(config::ParseFile(file, "").value().campaign),
+      testing::ElementsAre("initial", "delete A/a", R"(patch A/a {"b":1})", "delete A/a (2)",
+                           testing::MatchesRegex("patch A/a [0-9a-f]{8}")));
 }
 
 TEST(InjectedFaultTest, AVerbAloneIsNoWriteOfTheUser) {
@@ -73,7 +93,7 @@ TEST(InjectedFaultTest, AKnownBugIsAcceptedInItsStepWithAnyCode) {
   *match.add_fault() = MatchFor(AtStatusWrite(Fault::Kind::kRejectedWrite));
   EXPECT_EQ(config::MatchText(match),
             "{fault: [{kind: [rejected-write], verb: update, object: Task default/a, "
-            "subresource: status, sets: status.phase=Copying, step: 2}]}");
+            "subresource: status, sets: status.phase=Copying, in-step: apply a.yaml}]}");
 }
 
 TEST(InjectedFaultTest, EveryKindThatCanBeSelectedCanBeMatched) {

@@ -1,7 +1,6 @@
 #include "try/results/acceptance.h"
 
 #include <compare>
-#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -17,8 +16,7 @@ using reports::ShardFinding;
 
 // A ShardFinding::Fault that can be compared.
 struct FaultPattern {
-  std::string kind, at, verb, by, object, subresource, sets;
-  uint32_t step;
+  std::string kind, at, verb, by, object, subresource, sets, in_step;
   friend auto operator<=>(const FaultPattern&, const FaultPattern&) = default;
 };
 
@@ -53,7 +51,7 @@ ShardFinding::Fault ShardFaultOf(const InjectedFault& injected) {
   fault.set_object(match.object());
   fault.set_subresource(match.subresource());
   fault.set_sets(match.sets());
-  fault.set_step(match.step());
+  fault.set_in_step(match.in_step());
   return fault;
 }
 
@@ -67,7 +65,7 @@ Trigger TriggerOf(const ShardFinding::Symptom& symptom) {
                        .object = fault.object(),
                        .subresource = fault.subresource(),
                        .sets = fault.sets(),
-                       .step = fault.step()});
+                       .in_step = fault.in_step()});
   }
   return trigger;
 }
@@ -80,7 +78,7 @@ void SetKeys(const FaultPattern& fault, config::FaultMatch& match) {
   if (!fault.object.empty()) match.set_object(fault.object);
   if (!fault.subresource.empty()) match.set_subresource(fault.subresource);
   if (!fault.sets.empty()) match.set_sets(fault.sets);
-  match.set_step(fault.step);
+  match.set_in_step(fault.in_step);
 }
 
 // Omits the triggers that contain another one, since its match covers them.

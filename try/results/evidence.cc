@@ -189,6 +189,14 @@ std::string ObjectsFile(const std::vector<std::string>& texts, const Environment
   return list.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
+// Returns the rules that would accept a finding, as a part of stopgap.yaml.
+std::string RulesFileOf(const reports::CauseReport& finding) {
+  std::string text = "rules:\n";
+  for (const std::string& match : finding.matches())
+    absl::StrAppend(&text, "  - match: ", match, "\n    action: ignore\n    reason: WHY\n");
+  return text;
+}
+
 }  // namespace
 
 Environment WithSecretsOf(Search& search, Environment environment) {
@@ -311,6 +319,7 @@ void SaveFindings(const std::string& schedule_dir, reports::Result& result) {
       finding.set_schedule_file(saved);
       finding.set_replay(base::ReplayCommand(saved));
       finding.clear_saved_file();
+      finding.clear_rules_file();
       if (!saved.empty()) {
         if (result.campaign().host_network())
           finding.mutable_replay()->append(" --allow-host-network");
@@ -318,6 +327,9 @@ void SaveFindings(const std::string& schedule_dir, reports::Result& result) {
           const std::string path = std::filesystem::path(saved).replace_extension(file.suffix());
           if (reports::WriteOrWarn(path, file.content())) finding.add_saved_file(path);
         }
+        const std::string rules = std::filesystem::path(saved).replace_extension(".rules.yaml");
+        if (!finding.matches().empty() && reports::WriteOrWarn(rules, RulesFileOf(finding)))
+          finding.set_rules_file(rules);
       }
       if (result.has_shard()) continue;
       if (!saved.empty()) finding.clear_schedule();

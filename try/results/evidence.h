@@ -33,9 +33,9 @@ SavedReference SaveReference(const std::string& schedule_dir, Search& search,
 // Prints the hosts and ports that the controller could not reach in the reference run, if any.
 void WarnOfUnreachable(Search& search, const Environment& environment);
 
-// Saves each finding's `schedule` and `files` in a new directory under `schedule_dir`, and sets
-// their paths and the replay command. Prints a warning for a file that cannot be written. Only a
-// shard's result keeps the contents.
+// Saves each finding's `schedule`, `files` and rules in a new directory under `schedule_dir`, and
+// sets their paths and the replay command. Prints a warning for a file that cannot be written. Only
+// a shard's result keeps the contents.
 void SaveFindings(const std::string& schedule_dir, reports::Result& result);
 
 }  // namespace try_

@@ -58,7 +58,10 @@ std::optional<Clause> OnlyFaultOf(const History& history, SnapshotStore& snapsho
 
 reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
   reports::CauseReport report;
-  const Differences& differences = search.results()[cause.results[0]].differences;
+  const RunResult& run = search.results()[cause.results[0]];
+  Differences differences = run.differences;
+  const auto lead = differences.begin() + static_cast<std::ptrdiff_t>(run.lead.index);
+  std::rotate(differences.begin(), lead, lead + 1);
   report.set_title(TitleOf(differences[0]));
   report.set_severity(cause.IsBug() ? reports::CauseReport::error : reports::CauseReport::warning);
   report.set_property(NameOf(OracleOf(differences[0])));
@@ -71,8 +74,7 @@ reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
     added->set_actual(Redacted(difference).found);
     added->set_text(LineOf(difference));
   }
-  for (const std::string& fault : FaultsIn(search.results()[cause.results[0]].history))
-    report.add_injected_faults(fault);
+  for (const std::string& fault : FaultsIn(run.history)) report.add_injected_faults(fault);
   report.set_faults(report.injected_faults_size());
   return report;
 }
@@ -364,7 +366,7 @@ std::string WriteTable(Search& search) {
     std::vector<std::string> bugs;
     for (const Cause& cause : search.causes()) {
       if (cause.IsBug() && std::count(cause.results.begin(), cause.results.end(), i) > 0)
-        bugs.push_back(TitleOf(search.results()[cause.results[0]].differences[0]));
+        bugs.push_back(TitleOf(search.results()[cause.results[0]].Leading()));
     }
     for (const size_t at : run.rules)
       bugs.push_back("accepted: " + search.campaign().rules(static_cast<int>(at)).reason());

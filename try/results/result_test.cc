@@ -116,8 +116,9 @@ TEST_F(SearchResultTest, ReportsABugWithItsFault) {
   EXPECT_THAT(result_.checks(), testing::Contains(testing::Property(&reports::Check::status,
                                                                     reports::Check::failed)));
   EXPECT_THAT(text_, HasSubstr("BUG 1  Job default/a-* was run more than once\n"));
-  EXPECT_THAT(text_,
-              HasSubstr("{match: {check: [extra, repeated], object: [Job default/a-*], fault: ["));
+  EXPECT_THAT(result_.causes(0).matches(0),
+              HasSubstr("{check: [extra, repeated], object: [Job default/a-*], fault: ["));
+  EXPECT_THAT(text_, testing::Not(HasSubstr("fault: [")));
   EXPECT_THAT(table_,
               HasSubstr("| create Job default/a-* | Job default/a-* was run more than once; "));
 }
@@ -128,30 +129,34 @@ TEST_F(SearchResultTest, ARuleNamesOnlyTheFaultsOfItsOwnSymptom) {
   std::vector<std::string> rules;
   for (const auto& bug : result_.causes())
     rules.insert(rules.end(), bug.matches().begin(), bug.matches().end());
-  EXPECT_THAT(rules, testing::ElementsAre(HasSubstr("sets: status.phase=Copying, step: 0}]}"),
-                                          HasSubstr("sets: status.phase=Copied, step: 0}]}")));
+  EXPECT_THAT(rules,
+              testing::ElementsAre(HasSubstr("sets: status.phase=Copying, in-step: initial}]}"),
+                                   HasSubstr("sets: status.phase=Copied, in-step: initial}]}")));
 }
 
-TEST_F(SearchResultTest, AnAcceptedRuleCoversOnlyTheStepsOfItsFaults) {
-  AddStep(options_);
-  Run("random-name");
-  ASSERT_EQ(result_.verdict(), "failed");
-  std::string file = "rules:\n";
-  for (const reports::CauseReport& bug : result_.causes()) {
-    for (const std::string& match : bug.matches())
-      absl::StrAppend(&file, "- {match: ", match, ", action: ignore, reason: Known.}\n");
-  }
-  CampaignIn(options_).MergeFrom(config::ParseFile(file, "").value().campaign);
-  Run("random-name");
-  EXPECT_EQ(result_.verdict(), "passed") << file << text_;
-  for (config::Rule& rule : *CampaignIn(options_).mutable_rules()) {
-    for (config::FaultMatch& fault : *rule.mutable_match()->mutable_fault()) {
-      ASSERT_TRUE(fault.has_step()) << file;
-      fault.set_step(fault.step() + 1);
+TEST_F(SearchResultTest, AnAcceptedRuleFollowsItsStepAndCoversNoOther) {
+  // Returns the rules for the bugs of a workload, which the earlier rules do not accept.
+  const auto rules_for = [&](const std::string& steps, const std::string& earlier) {
+    CampaignIn(options_) =
+        config::ParseFile(
+            absl::StrCat("faults: [crash]\nsteps: ", steps, "\nrules: [", earlier, "]"), "")
+            .value()
+            .campaign;
+    Run("leaky-edit");
+    std::string rules;
+    for (const reports::CauseReport& bug : result_.causes()) {
+      for (const std::string& match : bug.matches())
+        absl::StrAppend(&rules, "{match: ", match, ", action: ignore, reason: Known.},");
     }
-  }
-  Run("random-name");
-  EXPECT_EQ(result_.verdict(), "failed") << file << text_;
+    return rules;
+  };
+  const std::string known = rules_for("[apply: a]", "");
+  EXPECT_THAT(known, HasSubstr("in-step: apply a}"));
+  EXPECT_EQ(rules_for("[apply: a]", known), "");
+  const std::string inserted = rules_for("[apply: b, apply: a]", known);
+  EXPECT_THAT(inserted, HasSubstr("in-step: apply b}"));
+  EXPECT_THAT(inserted, testing::Not(HasSubstr("apply a")));
+  EXPECT_THAT(rules_for("[apply: a, apply: a]", known), HasSubstr("apply a (2)"));
 }
 
 TEST_F(SearchResultTest, SummarizesTheOtherFaultsOfABug) {

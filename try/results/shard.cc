@@ -110,7 +110,7 @@ void AddRoots(const Search& search, const Cause& cause, const Environment& redac
     added.set_id(IdOf(RedactedRoot(root, redactor)));
   }
   Texts titles;
-  for (const size_t at : cause.results) titles.insert(TitleOf(search.results()[at].differences[0]));
+  for (const size_t at : cause.results) titles.insert(TitleOf(search.results()[at].Leading()));
   finding.mutable_titles()->Assign(titles.begin(), titles.end());
   for (const uint32_t part : ComplexityOf(search.results()[cause.results[0]]))
     finding.add_complexity(part);

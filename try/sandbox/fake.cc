@@ -11,6 +11,7 @@
 //   slow-status      after a crash, corrects the status only after five minutes
 //   unlucky          after a crash, writes a wrong status with an odd seed
 //   two-leaks        leaks one ConfigMap after a lost response, and two after a crash
+//   leaky-edit       leaks a ConfigMap if it crashes right after a workload step
 //   racy             leaks a ConfigMap if events are reordered
 //   noisy            is correct but not deterministic, and its first fault misses
 //   many             is correct, and first creates five numbered ConfigMaps
@@ -156,6 +157,7 @@ class FakeRun {
       while (variant_ != "idle" && !HasStatus("job") && !IsTerminated()) Reconcile();
       if (variant_ == "two-leaks" && fired_ && fault_.kind() == Fault::LOST_RESPONSE)
         CreateAll("a");
+      if (variant_ == "leaky-edit" && steps_done_ > SeenSteps()) SetStatus("seen", steps_done_);
       RestartJob();
       const bool is_stuck = recovering && (variant_ == "stuck" || variant_ == "preempted");
       if (variant_ == "never-idle" || is_stuck) return End(Ended::TIMEOUT);
@@ -220,6 +222,7 @@ class FakeRun {
   bool HasStatus(const char* field) const {
     return objects_.at(kTask).value("status", Json::object()).contains(field);
   }
+  int SeenSteps() const { return objects_.at(kTask).value("/status/seen"_json_pointer, 0); }
   bool IsTerminated() const { return fired_ && fault_.kind() == Fault::TERMINATION; }
 
   // Retries the write until it receives a response.
@@ -254,6 +257,7 @@ class FakeRun {
     if (variant_.starts_with("phases")) GoThroughPhases();
     if (variant_ == "tidy" && objects_.contains("/copy"))
       Store("delete", "/copy", Json(objects_["/copy"]));
+    if (variant_ == "leaky-edit" && steps_done_ > SeenSteps()) CreateAll("a");
     if (variant_ == "racy" && fault_.order() == 2) CreateAll("a");
     if (variant_ == "noisy") log_.push_back("read " + UniqueId());
     for (char n = '1'; variant_ == "many" && n <= '5'; ++n) {

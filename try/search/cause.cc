@@ -5,9 +5,21 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 
 namespace try_ {
+namespace {
+
+// Returns the word in a JSON string such as "Failed", or "" for any other value.
+std::string WordIn(const std::string& value) {
+  if (value.size() < 2 || value.front() != '"' || value.back() != '"') return "";
+  const std::string text = value.substr(1, value.size() - 2);
+  const auto is_part = [](char c) { return absl::ascii_isalpha(c) || c == '_'; };
+  return absl::c_all_of(text, is_part) ? text : "";
+}
+
+}  // namespace
 
 std::string LineOf(const Difference& difference) {
   return absl::StrCat(
@@ -29,6 +41,9 @@ std::string TitleOf(const Difference& difference) {
   }
   if (family == ExternalState()) return "The external state differs";
   const std::string field = difference.field.substr(0, difference.field.find("[#"));
+  const std::string found = WordIn(difference.found), expected = WordIn(difference.expected);
+  if (IsInStatus(difference) && !found.empty() && !expected.empty())
+    return absl::StrCat(TitleOf(family), ": ", field, " is ", found, " instead of ", expected);
   return absl::StrCat(TitleOf(family), ": ", field, " differs");
 }
 
@@ -37,12 +52,13 @@ std::vector<uint32_t> ComplexityOf(const RunResult& result) {
   const size_t faults = absl::c_count_if(history, [](const Segment& segment) {
     return segment.request.fault.kind != Fault::Kind::kNone;
   });
-  const size_t effect =
-      result.differences.empty() ? 0 : static_cast<size_t>(result.differences[0].kind);
+  const bool differs = !result.differences.empty();
+  const size_t harm = differs ? static_cast<size_t>(result.lead.harm) : 0;
+  const size_t effect = differs ? static_cast<size_t>(result.Leading().kind) : 0;
   const size_t writes_before_crash = history[0].crashed ? history[0].writes : 0;
   std::vector<uint32_t> key;
-  for (const size_t part :
-       {faults + history.size(), effect, faults, writes_before_crash, result.position.size()}) {
+  for (const size_t part : {faults + history.size(), harm, effect, faults, writes_before_crash,
+                            result.position.size()}) {
     key.push_back(static_cast<uint32_t>(part));
   }
   key.insert(key.end(), result.position.begin(), result.position.end());

@@ -10,6 +10,7 @@
 
 #include "try/oracles/difference.h"
 #include "try/oracles/injected_fault.h"
+#include "try/search/harm.h"
 #include "try/search/root.h"
 
 namespace try_ {
@@ -23,6 +24,10 @@ struct RunResult {
   InjectedFaults faults = {};
   // The index of its first fault in the whole plan, and then among the runs that followed each run.
   std::vector<uint32_t> position = {};
+  Lead lead = {};
+
+  // Returns the difference that gives the title. There must be one.
+  const Difference& Leading() const { return differences.at(lead.index); }
 };
 
 // Runs of one severity that are connected by common roots.
@@ -37,11 +42,12 @@ struct Cause {
 // Returns the object and the description of a difference, with its step.
 std::string LineOf(const Difference& difference);
 
-// Returns a one-line title without values or the numbers of generated names.
+// Returns a one-line title without the numbers of generated names. Its only values are the words of
+// a status.
 std::string TitleOf(const Difference& difference);
 
-// Returns a sort key that puts the history to show first: fewest faults, then the most serious
-// effect, then the earliest crash, then the order of the plan.
+// Returns a sort key that puts the history to show first: fewest faults, then the gravest
+// harm, then the earliest crash, then the order of the plan.
 std::vector<uint32_t> ComplexityOf(const RunResult& result);
 
 // Returns the indexes of the sets that are connected by common elements, each in ascending order.

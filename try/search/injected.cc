@@ -34,7 +34,7 @@ void SetWrite(const WriteTarget& write, InjectedFault& fault) {
   if (write.by != WriteRecord::EXTERNAL)
     fault.object = ObjectNamed(write.kind, write.name_space, write.name);
   fault.subresource = write.subresource;
-  fault.step = write.step;
+  fault.step = write.by == WriteRecord::USER ? write.step + 1 : write.step;
   fault.occurrence = write.occurrence;
 }
 
@@ -54,7 +54,9 @@ InjectedFault RequestedFaultOf(const Segment& segment, const Segment& reference,
   const int64_t step =
       std::max<int64_t>(snapshots.Get(segment.request.snapshot).steps_done, fault.write.step);
   InjectedFault injected = {.kind = fault.kind, .step = step, .code = fault.code};
-  if (AffectsReads(fault)) {
+  if (fault.kind == Fault::Kind::kEarlyStep || fault.kind == Fault::Kind::kMissedSteps) {
+    injected.step += fault.steps;
+  } else if (AffectsReads(fault)) {
     if (!fault.target.empty()) injected.object = Subject{.kind = TargetKindOf(fault)};
   } else if (!fault.write.verb.empty()) {
     SetWrite(fault.write, injected);
@@ -91,7 +93,9 @@ InjectedFault StopOf(const Segment& segment, SnapshotStore& snapshots) {
 }  // namespace
 
 InjectedFaults InjectedFaultsOf(const History& history, const Segment& reference,
-                                const std::vector<WriteTarget>& targets, SnapshotStore& snapshots) {
+                                const std::vector<WriteTarget>& targets,
+                                const std::vector<std::string>& step_names,
+                                SnapshotStore& snapshots) {
   InjectedFaults faults;
   for (const Segment& segment : history) {
     const Fault::Kind kind = segment.request.fault.kind;
@@ -99,6 +103,10 @@ InjectedFaults InjectedFaultsOf(const History& history, const Segment& reference
     if (kind != Fault::Kind::kNone && !is_shut_down)
       faults.push_back(RequestedFaultOf(segment, reference, targets, snapshots));
     if (segment.crashed || is_shut_down) faults.push_back(StopOf(segment, snapshots));
+  }
+  for (InjectedFault& fault : faults) {
+    // An edited schedule may ask for more steps than the workload has left.
+    fault.in_step = step_names[std::min<size_t>(fault.step, step_names.size() - 1)];
   }
   return faults;
 }

@@ -3,6 +3,7 @@
 #ifndef TRY_SEARCH_INJECTED_H_
 #define TRY_SEARCH_INJECTED_H_
 
+#include <string>
 #include <vector>
 
 #include "try/oracles/injected_fault.h"
@@ -11,9 +12,11 @@
 namespace try_ {
 
 // Returns the faults and crashes of `history`. `targets` are the TargetsOf the whole run
-// `reference`.
+// `reference`, and `step_names` are from config::StepNamesOf.
 InjectedFaults InjectedFaultsOf(const History& history, const Segment& reference,
-                                const std::vector<WriteTarget>& targets, SnapshotStore& snapshots);
+                                const std::vector<WriteTarget>& targets,
+                                const std::vector<std::string>& step_names,
+                                SnapshotStore& snapshots);
 
 }  // namespace try_
 

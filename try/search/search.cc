@@ -482,7 +482,8 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
 
 RunResult Search::ResultOf(const History& history) {
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
-  const InjectedFaults faults = InjectedFaultsOf(history, reference, targets_, snapshots_);
+  const InjectedFaults faults =
+      InjectedFaultsOf(history, reference, targets_, config::StepNamesOf(campaign()), snapshots_);
   Verdict verdict = oracle_->Check(history, faults);
   // The preemption itself may have caused a difference, by the time that it let pass or used up.
   const bool was_preempted =
@@ -498,7 +499,8 @@ RunResult Search::ResultOf(const History& history) {
           .differences = verdict.differences,
           .rules = verdict.rules,
           .roots = RootsOf(history, verdict.differences, {reference}, snapshots_),
-          .faults = faults};
+          .faults = faults,
+          .lead = LeadOf(history, verdict.differences)};
 }
 
 // Adds the result of a history, and returns whether it has any difference.
@@ -508,7 +510,7 @@ bool Search::Check(const History& history, const std::vector<uint32_t>& position
   if (!HasError(run.differences)) return !run.differences.empty();
   if (absl::c_none_of(run.roots, [&](const auto& root) { return announced_.contains(root); }))
     options_.announce(
-        absl::StrCat("found: ", TitleOf(run.differences[0]), ", when ", Describe(history)));
+        absl::StrCat("found: ", TitleOf(run.Leading()), ", when ", Describe(history)));
   announced_.insert(run.roots.begin(), run.roots.end());
   return true;
 }

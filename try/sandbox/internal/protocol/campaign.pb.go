@@ -1377,7 +1377,8 @@ type FaultMatch struct {
 	Kind []string `protobuf:"bytes,1,rep,name=kind" json:"kind,omitempty"`
 	// For a crash or an upgrade that follows no write: before the first one, or at convergence.
 	At *string `protobuf:"bytes,2,opt,name=at" json:"at,omitempty"`
-	// The verb of the fault's write, such as `create`, `exec` or `POST`.
+	// The verb of the fault's write. Those in capitals are calls, and `change` is one of the external
+	// state.
 	//
 	// For a crash, a shutdown or an upgrade, that is the last write that no built-in controller made.
 	Verb *string `protobuf:"bytes,3,opt,name=verb" json:"verb,omitempty"`
@@ -1389,8 +1390,13 @@ type FaultMatch struct {
 	Subresource *string `protobuf:"bytes,6,opt,name=subresource" json:"subresource,omitempty"`
 	// A pattern for the first word that a write to a status sets: `status.phase=Copying`.
 	Sets *string `protobuf:"bytes,7,opt,name=sets" json:"sets,omitempty"`
-	// The number of workload steps that precede the fault.
-	Step *uint32 `protobuf:"varint,8,opt,name=step" json:"step,omitempty"`
+	// A pattern for the workload step in which the fault occurs: `initial` before the first one, or
+	// its content, such as `delete App/shop`.
+	//
+	// A patch is followed by its file or its merge patch, or by a digest if that is long. The second
+	// of equal steps ends in ` (2)`. For `early-step` and `missed-steps`, it is the last step that
+	// the fault applies.
+	InStep *string `protobuf:"bytes,8,opt,name=in_step,json=inStep" json:"in_step,omitempty"`
 	// Which of the writes with the same verb, object and step it is.
 	Occurrence *uint32 `protobuf:"varint,9,opt,name=occurrence" json:"occurrence,omitempty"`
 	// The HTTP status of a rejected write.
@@ -1480,11 +1486,11 @@ func (x *FaultMatch) GetSets() string {
 	return ""
 }
 
-func (x *FaultMatch) GetStep() uint32 {
-	if x != nil && x.Step != nil {
-		return *x.Step
+func (x *FaultMatch) GetInStep() string {
+	if x != nil && x.InStep != nil {
+		return *x.InStep
 	}
-	return 0
+	return ""
 }
 
 func (x *FaultMatch) GetOccurrence() uint32 {
@@ -1662,20 +1668,20 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
 	"unfinishedR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\brevisionR\n" +
 	"cumulativeR\treorderedR\x04when\x12\x14\n" +
-	"\x05state\x18\b \x03(\tR\x05state\"\xac\x05\n" +
+	"\x05state\x18\b \x03(\tR\x05state\"\xf3\x05\n" +
 	"\n" +
 	"FaultMatch\x12\xaa\x02\n" +
 	"\x04kind\x18\x01 \x03(\tB\x95\x02\x82\xb5\x18\x90\x02\x18\x01R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
 	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +
 	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x0esecond-processR\fbusy-clusterR\aupgradeR\x04kind\x12!\n" +
-	"\x02at\x18\x02 \x01(\tB\x11\x82\xb5\x18\rR\x05startR\x04idleR\x02at\x12\x12\n" +
-	"\x04verb\x18\x03 \x01(\tR\x04verb\x120\n" +
+	"\x02at\x18\x02 \x01(\tB\x11\x82\xb5\x18\rR\x05startR\x04idleR\x02at\x12f\n" +
+	"\x04verb\x18\x03 \x01(\tBR\x82\xb5\x18NR\x06createR\x06updateR\x05patchR\x05applyR\x06deleteR\x04execR\x06changeR\x04POSTR\x03PUTR\x05PATCHR\x06DELETER\x04verb\x120\n" +
 	"\x02by\x18\x04 \x01(\tB \x82\xb5\x18\x1cR\n" +
 	"controllerR\x04userR\bexternalR\x02by\x12)\n" +
 	"\x06object\x18\x05 \x01(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12 \n" +
 	"\vsubresource\x18\x06 \x01(\tR\vsubresource\x12\x12\n" +
-	"\x04sets\x18\a \x01(\tR\x04sets\x12$\n" +
-	"\x04step\x18\b \x01(\rB\x10\x82\xb5\x18\fZ\x010b\a1000000R\x04step\x120\n" +
+	"\x04sets\x18\a \x01(\tR\x04sets\x12\x17\n" +
+	"\ain_step\x18\b \x01(\tR\x06inStep\x120\n" +
 	"\n" +
 	"occurrence\x18\t \x01(\rB\x10\x82\xb5\x18\fZ\x011b\a1000000R\n" +
 	"occurrence\x12\"\n" +

@@ -1,0 +1,85 @@
+#include "try/search/harm.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "try/oracles/mask.h"
+#include "try/oracles/readiness.h"
+#include "try/oracles/text.h"
+
+namespace try_ {
+namespace {
+
+using enum Difference::Kind;
+
+// What the runs of a history have observed.
+struct HarmContext {
+  Texts custom_kinds;
+  Texts unmet;  // The expectations.
+};
+
+HarmContext HarmContextOf(const History& history) {
+  HarmContext context;
+  for (const Segment& segment : history) {
+    for (const protocol::ClusterView& view : segment.record->observations.views()) {
+      for (const protocol::ObjectView& object : view.objects()) {
+        if (object.is_custom()) context.custom_kinds.insert(object.kind());
+      }
+      // The views of a crashed run go beyond its crash.
+      if (segment.crashed) continue;
+      for (const protocol::InvariantResult& one : view.unmet())
+        context.unmet.insert(one.invariant());
+    }
+  }
+  return context;
+}
+
+// Returns whether the user's expression names the difference's kind and field.
+bool IsNamedIn(const std::string& expression, const Difference& one) {
+  const bool names_kind = WithWord(expression, KindNameOf(one.object), "") != expression;
+  const bool has_no_path = one.field.empty() || one.object == ExternalState();
+  return names_kind && (has_no_path || absl::StrContains(expression, one.field));
+}
+
+bool IsSuccessCondition(const std::string& field) {
+  return absl::c_any_of(kSuccessTypes, [&](const char* type) {
+    const std::string condition = absl::StrCat("status.conditions[", type, "]");
+    return field == condition || field == condition + ".status";
+  });
+}
+
+Harm HarmOf(const Difference& one, const HarmContext& context) {
+  const auto is_one_of = [&](std::initializer_list<Difference::Kind> kinds) {
+    return absl::c_linear_search(kinds, one.kind);
+  };
+  if (is_one_of({kInvariant, kRepeated, kDeleted, kReplaced})) return Harm::kIrreversible;
+  if (is_one_of({kDeposed, kCrashLoop, kRejected, kNoConvergence, kTerminating}))
+    return Harm::kStuck;
+  if (OracleOf(one) != OracleKind::kState) return Harm::kOther;
+  const bool is_own_status =
+      one.kind == kField && IsInStatus(one) && context.custom_kinds.contains(one.object.kind);
+  const bool is_expected =
+      absl::c_any_of(context.unmet, [&](const std::string& text) { return IsNamedIn(text, one); });
+  if (is_expected || (is_own_status && IsSuccessCondition(one.field))) return Harm::kUnmetEvidence;
+  if (one.object == ExternalState()) return Harm::kExternalState;
+  return is_own_status ? Harm::kOwnStatus : Harm::kOther;
+}
+
+}  // namespace
+
+Lead LeadOf(const History& history, const Differences& differences) {
+  if (differences.empty()) return {};
+  const HarmContext context = HarmContextOf(history);
+  Lead lead;
+  for (size_t at = 0; at < differences.size(); ++at) {
+    if (differences[at].severity != differences[0].severity) break;
+    const Harm harm = HarmOf(differences[at], context);
+    if (harm < lead.harm) lead = {.index = at, .harm = harm};
+  }
+  return lead;
+}
+
+}  // namespace try_

@@ -1,0 +1,36 @@
+// Chooses the difference of a history that gives its finding the title: the one that matters most
+// to the user, which need not be the one that comes first.
+
+#ifndef TRY_SEARCH_HARM_H_
+#define TRY_SEARCH_HARM_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "try/oracles/difference.h"
+#include "try/sandbox/run.h"
+
+namespace try_ {
+
+// The gravest first.
+enum class Harm : uint8_t {
+  kIrreversible,   // Lost data, a repeated effect or a violated invariant.
+  kUnmetEvidence,  // In a condition that states success, or in what an unmet `expect` names.
+  kStuck,          // The controller or a deletion does not proceed.
+  kExternalState,
+  kOwnStatus,  // In the status of a custom resource.
+  kOther,
+};
+
+struct Lead {
+  size_t index = 0;  // Of the difference.
+  Harm harm = Harm::kOther;
+};
+
+// Returns the gravest of the differences that are as severe as the first, or the first of equal
+// ones. `differences` are those of `history`, in the order of Verdict.
+Lead LeadOf(const History& history, const Differences& differences);
+
+}  // namespace try_
+
+#endif  // TRY_SEARCH_HARM_H_
