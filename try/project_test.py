@@ -300,6 +300,12 @@ class FileTest(ProjectTestCase):
         for part in ("kind: CustomResourceDefinition", "namespace: 'own'", 'args: ["a","c"]'):
             self.assertIn(part, self.read(".bundle"))
 
+    def test_a_chart_for_a_newer_kubernetes_is_rendered_with_a_note(self):
+        self.write({**CHART, "chart/Chart.yaml": CHART["chart/Chart.yaml"].replace("34", "36"),
+                    "stopgap.yaml": GOOD + "install: {helm: chart}"})
+        self.assertRegex(self.stopgap(0, "try", "--sample=1"), "note: the chart .* for 1.36;")
+        self.assertIn("kind: Deployment", self.read(".bundle"))
+
     def test_helm_needs_no_download_of_subcharts(self):
         chart = CHART["chart/Chart.yaml"][:-1] + """, dependencies: [
             {name: remote, version: 1.0.0, repository: 'https://charts.example'},

@@ -202,6 +202,7 @@ Result Tester::Collect(Search& search, const Environment& environment,
   const Environment redactor = WithSecretsOf(search, environment);
   Result result =
       ResultOf(search, schedules, InputFile(project_.file(), search.campaign()), redactor);
+  if (!project_.bundle().note.empty()) result.add_notes(project_.bundle().note);
   redactor.RedactFields(result);
   result.set_workload(search.campaign().name());
   if (shard_) DescribeShard(search, environment, *result.mutable_shard() = *shard_);

@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "base/command.h"
 #include "base/component.h"
 #include "base/files.h"
@@ -90,15 +92,40 @@ absl::StatusOr<std::string> WithoutMissingSubcharts(const fs::path& chart,
   return copies[0].second.string();
 }
 
-std::vector<std::string> HelmCommand(const Campaign& campaign, const std::string& chart) {
+std::vector<std::string> HelmCommand(const Campaign& campaign, const std::string& chart,
+                                     const std::string& version) {
   const Install& install = campaign.install();
   std::vector<std::string> command = {"helm", "template",       install.release(),
                                       chart,  "--include-crds", "--skip-tests"};
   command.push_back("--namespace=" + campaign.namespace_());
-  command.push_back("--kube-version=" + campaign.kubernetes() + ".0");
+  command.push_back("--kube-version=" + version);
   for (const std::string& values : install.values()) command.push_back("--values=" + values);
   for (const std::string& pair : install.set()) command.push_back("--set=" + pair);
   return command;
+}
+
+// Renders a chart for the server's version, or else for the first later one that the chart accepts.
+// Returns Bundle::note. Errors: that of the server's version.
+absl::StatusOr<std::string> RenderChart(const Campaign& campaign, const std::string& chart,
+                                        const std::string& output) {
+  const std::string& server = campaign.kubernetes();
+  const absl::Status status = RunTool(HelmCommand(campaign, chart, server + ".0"), output);
+  if (status.ok()) return "";
+  const auto minor_of = [](const std::string& version) {
+    int minor = 0;
+    STOPGAP_CHECK(absl::SimpleAtoi(version.substr(version.find('.') + 1), &minor), version);
+    return minor;
+  };
+  constexpr int kFutureReleases = 6;  // Two years.
+  const int last = minor_of(Campaign().kubernetes()) + kFutureReleases;
+  for (int minor = minor_of(server) + 1; minor <= last; ++minor) {
+    const std::string version = absl::StrCat("1.", minor);
+    if (!RunTool(HelmCommand(campaign, chart, version + ".0"), output).ok()) continue;
+    return absl::StrCat("the chart does not accept Kubernetes ", server,
+                        ".0, so it is rendered for ", version,
+                        "; the API server may lack features that it uses");
+  }
+  return status;
 }
 
 }  // namespace
@@ -128,15 +155,19 @@ absl::StatusOr<Bundle> RenderBundle(const File& file, const std::string& directo
   };
   // Without "./", the tools could take the path for a remote repository or a flag.
   const std::string local = fs::path(".") / source;
-  std::vector<std::string> command = {tool, "build", local};
-  if (install.has_helm()) {
-    const absl::StatusOr<std::string> chart = WithoutMissingSubcharts(local, directory);
-    if (!chart.ok()) return fail(chart.status());
-    command = HelmCommand(file.campaign, *chart);
-  }
   const std::string output = directory + "/bundle.yaml";
-  if (const absl::Status status = RunTool(command, output); !status.ok()) return fail(status);
-  return Bundle{.paths = {output}, .title = absl::StrCat("output of ", tool, " for ", source)};
+  Bundle bundle = {.paths = {output}, .title = absl::StrCat("output of ", tool, " for ", source)};
+  if (!install.has_helm()) {
+    const absl::Status status = RunTool({tool, "build", local}, output);
+    if (!status.ok()) return fail(status);
+    return bundle;
+  }
+  const absl::StatusOr<std::string> chart = WithoutMissingSubcharts(local, directory);
+  if (!chart.ok()) return fail(chart.status());
+  const absl::StatusOr<std::string> note = RenderChart(file.campaign, *chart, output);
+  if (!note.ok()) return fail(note.status());
+  bundle.note = *note;
+  return bundle;
 }
 
 }  // namespace try_::config

@@ -17,6 +17,7 @@ bool RunShell(const std::string& command);
 struct Bundle {
   std::vector<std::string> paths;  // Files or directories.
   std::string title;               // If set, replaces the files' names in messages.
+  std::string note = {};           // For the report, if it is rendered for another Kubernetes.
 };
 
 // Returns the bundle of the key `install`; empty if there is none. Rendered manifests are written

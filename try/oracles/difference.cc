@@ -34,6 +34,7 @@ const Check& CheckOf(Difference::Kind kind) {
       {"deposed", OracleKind::kProgress, "writes after losing its leader election lock$detail"},
       {"crash-loop", OracleKind::kProgress, "is in a crash loop$detail"},
       {"rejected", OracleKind::kProgress, "cannot $field$detail"},
+      {"hot-loop", OracleKind::kProgress, "is in a hot loop$detail"},
       {"no-convergence", OracleKind::kProgress, "never converges$detail"},
       {"terminating", OracleKind::kState, "is stuck in deletion$detail"},
       {"missing", OracleKind::kState, "is missing"},

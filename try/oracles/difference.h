@@ -61,6 +61,7 @@ struct Difference {
     kDeposed,
     kCrashLoop,
     kRejected,
+    kHotLoop,
     kNoConvergence,
     kTerminating,
     kMissing,

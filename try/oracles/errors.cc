@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 
 namespace try_ {
@@ -216,6 +217,19 @@ Problems ErrorsIn(const RunRecord& run) {
   Append(BlockedClusterWrites(run.observations), problems);
   Append(LastingRefusals(run.observations), problems);
   return Sorted(std::move(problems));
+}
+
+std::string HotLoopText(const protocol::HotLoop& loop) {
+  const WriteRecord& write = loop.write();
+  const std::string text = absl::StrCat(
+      "it repeats \"", write.verb(), " ", write.kind(), " ",
+      JoinPath({write.namespace_(), write.name(), write.subresource()}), "\" without a pause");
+  if (!loop.paths().empty()) {
+    return OneLine(absl::StrCat(text, ", and ", absl::StrJoin(loop.paths(), ", "),
+                                loop.paths_size() == 1 ? " keeps" : " keep", " changing"));
+  }
+  if (!write.message().empty()) return OneLine(absl::StrCat(text, ", and gets: ", write.message()));
+  return write.changed() ? text : text + ", although that changes nothing";
 }
 
 Problems LastingRefusals(const Observations& observed) {

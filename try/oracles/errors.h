@@ -5,6 +5,8 @@
 #ifndef TRY_ORACLES_ERRORS_H_
 #define TRY_ORACLES_ERRORS_H_
 
+#include <string>
+
 #include "try/oracles/problem.h"
 #include "try/sandbox/run.h"
 
@@ -15,6 +17,10 @@ Problems ErrorsIn(const RunRecord& run);
 
 // Returns the problems of the kind kRefusal, sorted.
 Problems LastingRefusals(const protocol::Observations& observed);
+
+// Returns a clause such as `it repeats "update App shop/a" without a pause, and status.seen keeps
+// changing`.
+std::string HotLoopText(const protocol::HotLoop& loop);
 
 }  // namespace try_
 

@@ -47,7 +47,11 @@ Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_
   };
   if (run.end == RunRecord::End::kExited)
     add(kCrashLoop, "", run.output.empty() ? run.detail : run.output.back());
-  if (run.end == RunRecord::End::kTimeout) add(kNoConvergence, "", run.detail);
+  if (run.observations.has_hot_loop()) {
+    add(kHotLoop, "", HotLoopText(run.observations.hot_loop()));
+  } else if (run.end == RunRecord::End::kTimeout) {
+    add(kNoConvergence, "", run.detail);
+  }
   if (run.end == RunRecord::End::kConverged && has_steps_left) {
     const std::optional<Problem> step = BlockedStepIn(run.observations);
     add(kBlocked, "", step ? step->text : "");

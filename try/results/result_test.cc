@@ -265,6 +265,12 @@ TEST_F(SearchResultTest, ARuleIsNoEvidence) {
   EXPECT_EQ(result_.verdict(), "inconclusive");
 }
 
+TEST_F(SearchResultTest, AHotLoopIsReportedWithItsField) {
+  Run("gets-restless");
+  EXPECT_THAT(text_, HasSubstr("BUG 1  the controller is in a hot loop\n"));
+  EXPECT_THAT(result_.causes(0).differences(0).text(), HasSubstr("status.seen keeps changing"));
+}
+
 TEST_F(SearchResultTest, WarningDoesNotFail) {
   Run("counter");
   EXPECT_EQ(result_.verdict(), "passed") << text_;

@@ -31,6 +31,8 @@
 //   never-idle       never becomes idle
 //   stuck            never becomes idle if it finds a Job that the Task does not name
 //   preempted        the same, and is then preempted
+//   restless         is in a hot loop
+//   gets-restless    is in a hot loop if it finds a Job that the Task does not name
 //   exits            exits immediately
 //   idle             makes no writes
 //   elsewhere        creates the Job in a namespace that does not exist
@@ -161,6 +163,8 @@ class FakeRun {
       RestartJob();
       const bool is_stuck = recovering && (variant_ == "stuck" || variant_ == "preempted");
       if (variant_ == "never-idle" || is_stuck) return End(Ended::TIMEOUT);
+      if (variant_ == "restless" || (variant_ == "gets-restless" && recovering))
+        return End(Ended::TIMEOUT);
       if (IsTerminated()) return End(Ended::TERMINATED);
       Converge();
       if (steps_done_ == steps_) return End(Ended::FINISHED);
@@ -204,6 +208,10 @@ class FakeRun {
       ready.set_type("Ready");
       ready.set_status("True");
       if (!error_.empty()) observed.add_panics(error_);
+    }
+    if (reason == Ended::TIMEOUT && variant_.ends_with("restless")) {
+      *observed.mutable_hot_loop()->mutable_write() = NewWrite("update", "Task", objects_[kTask]);
+      observed.mutable_hot_loop()->add_paths("status.seen");
     }
     ended.set_fault_fired(fired_ || fault_.write().occurrence() == 0);
     ended.add_watched("/Job");

@@ -56,7 +56,7 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
     return absl::c_linear_search(kinds, one.kind);
   };
   if (is_one_of({kInvariant, kRepeated, kDeleted, kReplaced})) return Harm::kIrreversible;
-  if (is_one_of({kDeposed, kCrashLoop, kRejected, kNoConvergence, kTerminating}))
+  if (is_one_of({kDeposed, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating}))
     return Harm::kStuck;
   if (OracleOf(one) != OracleKind::kState) return Harm::kOther;
   const bool is_own_status =

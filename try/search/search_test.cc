@@ -527,6 +527,9 @@ TEST_F(SearchTest, ExplainsAFailedReferenceRun) {
             "exits",
             "exited with code 7: the sandbox does not run its init container a\n  no such flag"),
         std::pair("never-idle", "did not converge"), std::pair("idle", "made no writes"),
+        std::pair("restless",
+                  "is in a hot loop: it repeats \"update Task default/a/status\" without a pause, "
+                  "and status.seen keeps changing"),
         std::pair("invalid-job", "could not create Job default/a: no image"),
         std::pair("misnamed", "there is no Task default/b to delete")}) {
     SearchOptions options = Options(controller);

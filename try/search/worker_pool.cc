@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
+#include "try/oracles/errors.h"
 #include "try/oracles/readiness.h"
 
 namespace try_ {
@@ -71,6 +72,11 @@ absl::Status RunError(const RunRecord& record) {
       return absl::InvalidArgumentError(
           absl::StrCat("the controller exited with code ", record.code, detail, output));
     case RunRecord::End::kTimeout:
+      if (record.observations.has_hot_loop()) {
+        return absl::InvalidArgumentError(absl::StrCat(
+            "the controller is in a hot loop: ", HotLoopText(record.observations.hot_loop()),
+            record.detail.empty() ? "" : "; ", record.detail, output));
+      }
       return absl::InvalidArgumentError(
           absl::StrCat("the controller did not converge", detail, output));
     default:

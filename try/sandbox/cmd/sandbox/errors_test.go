@@ -36,7 +36,9 @@ func TestStartupErrorsStateWhatWasObserved(t *testing.T) {
 func TestAHotLoopIsATimeout(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "restless")
-	if s.ended.GetReason() != protocol.Ended_TIMEOUT || !strings.Contains(s.ended.GetDetail(), "update ConfigMap task") {
+	hot := s.ended.GetObservations().GetHotLoop()
+	isDescribed := hot.GetWrite().GetName() == "task" && slices.Equal(hot.GetPaths(), []string{"metadata.annotations.seen"})
+	if s.ended.GetReason() != protocol.Ended_TIMEOUT || !isDescribed {
 		t.Errorf("%+v", s.ended)
 	}
 }

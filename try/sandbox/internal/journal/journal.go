@@ -69,6 +69,7 @@ type Journal struct {
 	flushed uint32
 	own     []string       // the controller's writes
 	repeats map[string]int // of these, since the controller was last idle
+	loops   loops
 }
 
 type heldWrite struct {
@@ -78,7 +79,7 @@ type heldWrite struct {
 
 // New returns an empty journal.
 func New(c Config) *Journal {
-	j := &Journal{locks: c.Locks, tracker: c.Tracker, horizon: c.Horizon, objects: c.Objects, repeats: map[string]int{}}
+	j := &Journal{locks: c.Locks, tracker: c.Tracker, horizon: c.Horizon, objects: c.Objects, repeats: map[string]int{}, loops: loops{}}
 	j.NextStep(c.Now)
 	return j
 }
@@ -173,6 +174,7 @@ func (j *Journal) observeObject(w *protocol.WriteRecord, before, after *unstruct
 // It reports whether the write has restarted the horizon.
 func (j *Journal) Commit(w *protocol.WriteRecord, now time.Time) (isRelevant bool) {
 	w.Shape = shapeOf(w, j.changes)
+	j.loops.add(w, j.changes)
 	var effect convergence.Write
 	if j.HasChanges() {
 		effect = j.tracker.Observe(now, j.changes)
@@ -227,7 +229,10 @@ func (j *Journal) CountOwn(w *protocol.WriteRecord, stepCluster func() bool) (is
 func (j *Journal) Idle() { clear(j.repeats) }
 
 // Jumped records a clock jump.
-func (j *Journal) Jumped(length time.Duration) { j.attempts.Jumped(length) }
+func (j *Journal) Jumped(length time.Duration) {
+	j.attempts.Jumped(length)
+	clear(j.loops)
+}
 
 // NextStep forgets which writes have been attempted without an effect.
 func (j *Journal) NextStep(now time.Time) { j.attempts = convergence.NewTracker(j.horizon, now) }

@@ -172,6 +172,26 @@ func TestAHotLoopNeedsRepeatsDuringWhichNothingElseHappens(t *testing.T) {
 	}
 }
 
+func TestAHotLoopHasTheFieldsThatKeepChanging(t *testing.T) {
+	f := newFixture()
+	for n := range repeatsAtTimeout {
+		if f.HotLoop() != nil {
+			t.Fatalf("a hot loop after %d writes", n)
+		}
+		f.AddChange(convergence.Change{Path: "status.seen"})
+		if n == 0 {
+			f.AddChange(convergence.Change{Path: "status.phase"})
+		}
+		f.Commit(update(), f.clock.Now())
+	}
+	if hot := f.HotLoop(); hot.GetCount() != repeatsAtTimeout || !slices.Equal(hot.GetPaths(), []string{"status.seen"}) {
+		t.Error(hot)
+	}
+	if f.Jumped(time.Minute); f.HotLoop() != nil {
+		t.Error("a loop continues across a jump")
+	}
+}
+
 func TestTheSummaryNamesTheLastThreeWrites(t *testing.T) {
 	f := newFixture()
 	if got := f.Summary(); got != "made no writes" {

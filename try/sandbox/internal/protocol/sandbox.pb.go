@@ -273,7 +273,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -326,7 +326,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
 }
 
 type Streak_End int32
@@ -375,7 +375,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26, 0}
 }
 
 type Ended_Reason int32
@@ -430,7 +430,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type Failure_Source int32
@@ -485,7 +485,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
 }
 
 type Facts_Field_Type int32
@@ -534,7 +534,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0, 0}
 }
 
 type Request struct {
@@ -2285,8 +2285,9 @@ type Observations struct {
 	// connection, such as "port 6379 of Pod default/cache-0". Sorted.
 	Unreachable []string `protobuf:"bytes,11,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
 	// Whether Campaign.app_stub has had a mutating call, but no file at any time in this run.
-	AppStubHasNoFiles  bool `protobuf:"varint,12,opt,name=app_stub_has_no_files,json=appStubHasNoFiles,proto3" json:"app_stub_has_no_files,omitempty"`
-	ApplicationRefused bool `protobuf:"varint,13,opt,name=application_refused,json=applicationRefused,proto3" json:"application_refused,omitempty"` // Whether a Pod or a Service is among `unreachable`.
+	AppStubHasNoFiles  bool     `protobuf:"varint,12,opt,name=app_stub_has_no_files,json=appStubHasNoFiles,proto3" json:"app_stub_has_no_files,omitempty"`
+	ApplicationRefused bool     `protobuf:"varint,13,opt,name=application_refused,json=applicationRefused,proto3" json:"application_refused,omitempty"` // Whether a Pod or a Service is among `unreachable`.
+	HotLoop            *HotLoop `protobuf:"bytes,14,opt,name=hot_loop,json=hotLoop,proto3" json:"hot_loop,omitempty"`                                   // Only after a TIMEOUT, if there is one.
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2412,6 +2413,74 @@ func (x *Observations) GetApplicationRefused() bool {
 	return false
 }
 
+func (x *Observations) GetHotLoop() *HotLoop {
+	if x != nil {
+		return x.HotLoop
+	}
+	return nil
+}
+
+// A write that the controller repeats with only short timers in between.
+type HotLoop struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Write         *WriteRecord           `protobuf:"bytes,1,opt,name=write,proto3" json:"write,omitempty"` // The last of them.
+	Count         uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	Paths         []string               `protobuf:"bytes,3,rep,name=paths,proto3" json:"paths,omitempty"` // The fields that at least half of them change. Sorted.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HotLoop) Reset() {
+	*x = HotLoop{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HotLoop) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HotLoop) ProtoMessage() {}
+
+func (x *HotLoop) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
+func (*HotLoop) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *HotLoop) GetWrite() *WriteRecord {
+	if x != nil {
+		return x.Write
+	}
+	return nil
+}
+
+func (x *HotLoop) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *HotLoop) GetPaths() []string {
+	if x != nil {
+		return x.Paths
+	}
+	return nil
+}
+
 // The cluster at a time when it is idle.
 type ClusterView struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -2429,7 +2498,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2510,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2523,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -2511,7 +2580,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2592,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2605,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -2584,7 +2653,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2596,7 +2665,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2609,7 +2678,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -2724,7 +2793,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +2805,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +2818,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Condition) GetType() string {
@@ -2799,7 +2868,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2811,7 +2880,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2824,7 +2893,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -2860,7 +2929,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2872,7 +2941,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2885,7 +2954,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -2920,7 +2989,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3001,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3014,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -2976,7 +3045,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2988,7 +3057,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3001,7 +3070,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -3046,7 +3115,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3058,7 +3127,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3071,7 +3140,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -3108,7 +3177,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3120,7 +3189,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3133,7 +3202,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -3182,7 +3251,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3263,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3276,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -3284,7 +3353,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3296,7 +3365,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3309,7 +3378,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -3362,7 +3431,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3374,7 +3443,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3387,7 +3456,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -3521,7 +3590,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3533,7 +3602,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3546,7 +3615,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -3598,7 +3667,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3610,7 +3679,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3623,7 +3692,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -3760,7 +3829,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +3841,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +3854,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -3859,7 +3928,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3871,7 +3940,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3884,7 +3953,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -3942,7 +4011,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3954,7 +4023,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4036,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -4027,7 +4096,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4039,7 +4108,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4052,7 +4121,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -4166,7 +4235,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4178,7 +4247,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4191,7 +4260,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -4253,7 +4322,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4265,7 +4334,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4278,7 +4347,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -4384,7 +4453,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4396,7 +4465,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4409,7 +4478,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -4438,7 +4507,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4450,7 +4519,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4463,7 +4532,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -4498,7 +4567,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4510,7 +4579,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4523,7 +4592,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -4739,7 +4808,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xde\x05\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\x91\x06\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
 	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
@@ -4755,7 +4824,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x01(\v2\x1a.try_.protocol.BlockedStepR\vblockedStep\x12 \n" +
 	"\vunreachable\x18\v \x03(\tR\vunreachable\x120\n" +
 	"\x15app_stub_has_no_files\x18\f \x01(\bR\x11appStubHasNoFiles\x12/\n" +
-	"\x13application_refused\x18\r \x01(\bR\x12applicationRefused\"\xaa\x02\n" +
+	"\x13application_refused\x18\r \x01(\bR\x12applicationRefused\x121\n" +
+	"\bhot_loop\x18\x0e \x01(\v2\x16.try_.protocol.HotLoopR\ahotLoop\"g\n" +
+	"\aHotLoop\x120\n" +
+	"\x05write\x18\x01 \x01(\v2\x1a.try_.protocol.WriteRecordR\x05write\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
+	"\x05paths\x18\x03 \x03(\tR\x05paths\"\xaa\x02\n" +
 	"\vClusterView\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x05R\x04step\x12)\n" +
 	"\x10follows_deletion\x18\x02 \x01(\bR\x0ffollowsDeletion\x123\n" +
@@ -5014,7 +5088,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -5042,44 +5116,45 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Question)(nil),               // 23: try_.protocol.Question
 	(*Answer)(nil),                 // 24: try_.protocol.Answer
 	(*Observations)(nil),           // 25: try_.protocol.Observations
-	(*ClusterView)(nil),            // 26: try_.protocol.ClusterView
-	(*MetExpectation)(nil),         // 27: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 28: try_.protocol.ObjectView
-	(*Condition)(nil),              // 29: try_.protocol.Condition
-	(*Obstacle)(nil),               // 30: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 31: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 32: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 33: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 34: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 35: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 36: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 37: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 38: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 39: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 40: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 41: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 42: try_.protocol.Controlled
-	(*Failure)(nil),                // 43: try_.protocol.Failure
-	(*Snapshot)(nil),               // 44: try_.protocol.Snapshot
-	(*ExecRecord)(nil),             // 45: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 46: try_.protocol.Facts
-	nil,                            // 47: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 48: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 49: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 50: try_.protocol.ControlRequest.Cluster
-	nil,                            // 51: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 52: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 53: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 54: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 55: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 56: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 57: try_.config.Campaign
-	(*Step)(nil),                   // 58: try_.config.Step
+	(*HotLoop)(nil),                // 26: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 27: try_.protocol.ClusterView
+	(*MetExpectation)(nil),         // 28: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 29: try_.protocol.ObjectView
+	(*Condition)(nil),              // 30: try_.protocol.Condition
+	(*Obstacle)(nil),               // 31: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 32: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 33: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 34: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 35: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 36: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 37: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 38: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 39: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 40: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 41: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 42: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 43: try_.protocol.Controlled
+	(*Failure)(nil),                // 44: try_.protocol.Failure
+	(*Snapshot)(nil),               // 45: try_.protocol.Snapshot
+	(*ExecRecord)(nil),             // 46: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 47: try_.protocol.Facts
+	nil,                            // 48: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 49: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 50: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 51: try_.protocol.ControlRequest.Cluster
+	nil,                            // 52: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 53: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 54: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 55: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 56: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 57: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 58: try_.config.Campaign
+	(*Step)(nil),                   // 59: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	11, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	12, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	40, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	41, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	14, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
 	24, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
@@ -5087,66 +5162,68 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	20, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
 	21, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
 	23, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	38, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	43, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	42, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	39, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	44, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	43, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	15, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	13, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
-	57, // 15: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	47, // 16: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	48, // 17: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	58, // 15: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	48, // 16: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	49, // 17: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	17, // 18: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	58, // 19: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	59, // 19: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	0,  // 20: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
 	16, // 21: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
 	19, // 22: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 23: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	39, // 24: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	39, // 25: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	40, // 24: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	40, // 25: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
 	22, // 26: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	26, // 27: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	26, // 28: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	32, // 29: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	31, // 30: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	34, // 31: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	35, // 32: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	36, // 33: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	36, // 34: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	37, // 35: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	28, // 36: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	39, // 37: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	36, // 38: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	27, // 39: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	29, // 40: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	30, // 41: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 42: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 43: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	31, // 44: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	33, // 45: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 46: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	33, // 47: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 48: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	25, // 49: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	49, // 50: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	41, // 51: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	41, // 52: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	50, // 53: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	41, // 54: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	41, // 55: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	51, // 56: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	52, // 57: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 58: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	53, // 59: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	54, // 60: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	45, // 61: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	55, // 62: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	56, // 63: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 64: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	65, // [65:65] is the sub-list for method output_type
-	65, // [65:65] is the sub-list for method input_type
-	65, // [65:65] is the sub-list for extension type_name
-	65, // [65:65] is the sub-list for extension extendee
-	0,  // [0:65] is the sub-list for field type_name
+	27, // 27: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	27, // 28: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	33, // 29: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	32, // 30: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	35, // 31: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	36, // 32: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	37, // 33: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	37, // 34: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	38, // 35: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	26, // 36: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	20, // 37: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	29, // 38: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	40, // 39: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	37, // 40: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	28, // 41: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	30, // 42: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	31, // 43: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 44: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 45: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	32, // 46: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	34, // 47: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 48: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	34, // 49: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 50: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	25, // 51: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	50, // 52: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	42, // 53: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	42, // 54: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	51, // 55: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	42, // 56: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	42, // 57: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	52, // 58: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	53, // 59: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 60: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	54, // 61: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	55, // 62: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	46, // 63: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	56, // 64: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	57, // 65: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 66: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	67, // [67:67] is the sub-list for method output_type
+	67, // [67:67] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -5178,7 +5255,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[32].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[33].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -5193,7 +5270,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   49,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

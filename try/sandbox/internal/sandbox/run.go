@@ -55,6 +55,7 @@ type run struct {
 	activity   convergence.Activity
 	stage      convergence.Stage
 	log        runLog
+	isHotLoop  bool // that has ended the run, and not the watchdog
 
 	errors       *health.Errors
 	views        []*protocol.ClusterView
@@ -356,6 +357,12 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		ended.Output = first.Output.Summary(outputLines)
 		ended.Detail = s.pods.InitNote()
 	case protocol.Ended_TIMEOUT:
+		if s.interrupted.Err() == nil {
+			ended.Observations.HotLoop = r.journal.HotLoop()
+		}
+		if r.isHotLoop && ended.Observations.HotLoop != nil {
+			break // no limit of real time was reached
+		}
 		ended.WasPreempted = ended.WasPreempted || s.world.HasSpun // which may have used up the real time
 		ended.Detail = timeoutReport{
 			limit:          r.timeout(),

@@ -101,6 +101,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	}
 	r.activity.Wrote(now, journal.OperationOf(w), convergence.Outcome{NeedsRetry: needsRetry(w), IsRelevant: isRelevant})
 	if isHotLoop := r.journal.CountOwn(w, r.builtIn.Step); isHotLoop {
+		r.isHotLoop = true
 		r.stop(ending(protocol.Ended_TIMEOUT))
 	}
 }
