@@ -1,8 +1,8 @@
 """Lets the `stopgap` commands of one test share sandboxes, as the workloads of one command do.
 
-Starting an API server takes longer than most campaigns of the tests. After start(), $STOPGAP_SANDBOX
-is a small program that hands its standard input and output to this process, which connects them to
-an idle sandbox. A test that is about the start or the end of a sandbox must use unshared().
+Starting an API server takes longer than most campaigns of the tests. After start(),
+$STOPGAP_SANDBOX is a small program that hands its standard input and output to this process, which
+connects them to an idle sandbox. A test of the start or the end of a sandbox must use unshared().
 """
 
 import atexit

@@ -153,6 +153,7 @@ std::string WorkloadText(const Sample& sample, const std::string& margin) {
   if (!sample.needs.empty())
     absl::StrAppend(&text, margin, "  apply: ", FlowList(sample.needs), "\n");
   if (!sample.scale.empty()) absl::StrAppend(&text, margin, "  scale: ", sample.scale, "\n");
+  if (!sample.version.empty()) absl::StrAppend(&text, margin, "  version: ", sample.version, "\n");
   return text;
 }
 
@@ -160,8 +161,10 @@ std::string WorkloadText(const Sample& sample, const std::string& margin) {
 std::string WorkloadsText(const Survey& survey, const Attempts& attempts) {
   const Attempt& best = attempts.best;
   std::string text =
-      "# Each sample is created, deleted and recreated. It is also scaled and has an option\n"
-      "# switched if it has such fields, or if `scale:` and `toggle:` name them.\nworkloads:\n";
+      "# Each sample is created, deleted and recreated. It is also scaled, switched and given a "
+      "new\n"
+      "# version if it has such fields, or if `scale:`, `toggle:` and `version:` name "
+      "them.\nworkloads:\n";
   if (best.sample == nullptr)
     return text +
            "  # Uncertain: no sample was found; write one.\n  basic:\n    sample: sample.yaml\n";

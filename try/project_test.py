@@ -336,6 +336,13 @@ class GenerateTest(ProjectTestCase):
              [{"a": {"enabled": False}}, {"a": {"enabled": True}}]])
         self.assertEqual(len(self.steps("{size: 1Gi}")), 3)
 
+    def test_the_next_version(self):
+        for old, new in (("7.2.9", "7.2.10"), ("v1.4-alpine3", "v1.5-alpine3"), ("db", "db:2"),
+                         ("host:5000/db2", "host:5000/db2:2"), ("db:latest", "db:2"),
+                         ("a/db:16@sha256:01", "a/db:17"), (None, "registry.example/app:2")):
+            keys = "generate: [version]" + ("" if old else ", version: spec.image")
+            self.assertEqual(self.steps(json.dumps({"image": old}), keys), [[{"image": new}]])
+
     def test_unset_fields_go_up_first(self):
         self.assertEqual(
             self.steps("{}", "generate: [scale, toggle], scale: spec.count, toggle: spec.a.b"),

@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "base/command.h"
@@ -95,6 +96,41 @@ std::vector<Yaml> ToggleValues(const Yaml& value) {
   return {value == true ? Yaml(false) : Yaml(), value};
 }
 
+// Returns the next version, or none if the field has the wrong type. That raises the last number
+// of the version or of an image's tag, up to a suffix such as "-alpine3".
+std::vector<Yaml> VersionValues(const Yaml& value) {
+  if (value.is_number_integer()) return {Yaml(value.get<int64_t>() + 1)};
+  if (!value.is_null() && !value.is_string()) return {};
+  std::string text = value.is_null() ? "registry.example/app" : value.get<std::string>();
+  text = text.substr(0, text.find('@'));  // The digest is that of the old image.
+  const size_t colon = text.find(':', text.rfind('/') + 1);
+  const bool has_tag = colon != std::string::npos;
+  if (!has_tag && absl::StrContains(text, '/')) return {Yaml(text + ":2")};
+  const size_t tag = has_tag ? colon + 1 : 0;
+  const size_t first = text.find_first_of("0123456789", tag);
+  if (first == std::string::npos) return {Yaml(text.substr(0, colon) + ":2")};
+  const size_t last = text.find_last_of("0123456789", text.find_first_not_of("0123456789.", first));
+  const size_t begin = text.find_last_not_of("0123456789", last) + 1;
+  uint64_t number = 0;
+  if (!absl::SimpleAtoi(text.substr(begin, last + 1 - begin), &number)) return {};
+  return {Yaml(absl::StrCat(text.substr(0, begin), number + 1, text.substr(last + 1)))};
+}
+
+// A workload that changes one field of the sample.
+struct FieldShape {
+  const char* name;  // Also the key that names the field.
+  const std::string& (Campaign::*given_field)() const;
+  std::string (*find_field)(const Yaml& sample);
+  std::vector<Yaml> (*values)(const Yaml& value);
+  const char* type;  // Of the field.
+};
+
+constexpr FieldShape kFieldShapes[] = {
+    {"scale", &Campaign::scale, ScaleFieldOf, ScaleValues, "integer"},
+    {"toggle", &Campaign::toggle, ToggleFieldOf, ToggleValues, "option"},
+    {"version", &Campaign::version, VersionFieldOf, VersionValues, "image or version"},
+};
+
 absl::StatusOr<Yaml> ReadSample(const std::string& path) {
   ASSIGN_OR_RETURN(const std::string text, base::ReadFile(path));
   ASSIGN_OR_RETURN(const std::vector<Yaml> objects, ParseYaml(text, path));
@@ -148,6 +184,12 @@ std::string ToggleFieldOf(const Yaml& sample) {
   });
 }
 
+std::string VersionFieldOf(const Yaml& sample) {
+  return FindField(sample, [](const std::string& key, const Yaml& value) {
+    return value.is_string() && (key == "image" || key == "version" || key == "tag");
+  });
+}
+
 absl::StatusOr<std::vector<Generated>> GenerateSteps(const File& file, const std::string& path,
                                                      const Campaign& workload) {
   const std::string& source = workload.sample();
@@ -160,26 +202,27 @@ absl::StatusOr<std::vector<Generated>> GenerateSteps(const File& file, const std
   creation.set_apply(source);
   std::vector<Generated> all = {
       {"create", {}}, {"delete", {deletion}}, {"recreate", {deletion, creation}}};
-  for (const std::string shape : {"scale", "toggle"}) {
-    const bool scales = shape == "scale";
-    std::string name = scales ? workload.scale() : workload.toggle();
-    if (name.empty()) name = (scales ? ScaleFieldOf : ToggleFieldOf)(*sample);
+  for (const FieldShape& one : kFieldShapes) {
+    const std::string shape = one.name;
+    std::string name = (workload.*one.given_field)();
+    if (name.empty()) name = one.find_field(*sample);
     if (name.empty()) continue;
     const SampleField field(*sample, name);
-    const std::vector<Yaml> values = (scales ? ScaleValues : ToggleValues)(field.value());
+    const std::vector<Yaml> values = one.values(field.value());
     if (!field.IsSettable())
       return file.Error(KeyPath(path, shape),
                         absl::StrCat(source, " cannot have the field ", name));
     if (values.empty())
-      return file.Error(KeyPath(path, shape), absl::StrCat(name, " is no integer in ", source));
+      return file.Error(KeyPath(path, shape),
+                        absl::StrCat(name, " is no ", one.type, " in ", source));
     all.push_back({shape, field.Steps(object, values)});
   }
   if (workload.generate().empty()) return all;
   for (const std::string& shape : workload.generate()) {
     if (absl::c_any_of(all, [&](const Generated& one) { return one.shape == shape; })) continue;
     return file.Error(KeyPath(path, "generate"),
-                      absl::StrCat("found no field to ", shape, " in ", source, "; name one with `",
-                                   shape, ": spec.FIELD`"));
+                      absl::StrCat("found no field for ", shape, " in ", source,
+                                   "; name one with `", shape, ": spec.FIELD`"));
   }
   std::erase_if(all, [&](const Generated& one) {
     return !absl::c_linear_search(workload.generate(), one.shape);

@@ -17,10 +17,11 @@ namespace try_::config {
 // Returns whether an object's group is not one of Kubernetes' own.
 bool IsCustomResource(const Yaml& object);
 
-// These return the path of the sample's outermost replica count or switch, such as "spec.replicas"
-// or "spec.tls.enabled"; empty if it has none.
+// These return the path of the sample's outermost replica count, switch or version, such as
+// "spec.replicas", "spec.tls.enabled" or "spec.image"; empty if it has none.
 std::string ScaleFieldOf(const Yaml& sample);
 std::string ToggleFieldOf(const Yaml& sample);
+std::string VersionFieldOf(const Yaml& sample);
 
 struct Generated {
   std::string shape;  // A value of the key `generate`.

@@ -222,6 +222,8 @@ std::vector<std::vector<Sample>> FindSamples(const Repository& files, const std:
     const Yaml& fields = SpecFieldsOf(*first, crds);
     if (ScaleFieldOf(*first).empty() && TextAt(fields, {"replicas", "type"}) == "integer")
       sample.scale = "spec.replicas";
+    if (VersionFieldOf(*first).empty() && TextAt(fields, {"image", "type"}) == "string")
+      sample.version = "spec.image";
     sample.describes_pods =
         absl::c_any_of(std::array{"replicas", "image", "nodeSelector", "podTemplate", "deployment"},
                        [&](const char* name) { return fields.contains(name); });

@@ -12,8 +12,9 @@ namespace try_::config {
 
 struct Sample {
   std::string file;
-  std::string kind;   // Of its first custom resource.
-  std::string scale;  // The replica count, if the CRD has one and the sample does not set it.
+  std::string kind;     // Of its first custom resource.
+  std::string scale;    // The replica count, if the CRD has one and the sample does not set it.
+  std::string version;  // The same for the image.
   std::vector<std::string> needs;    // Other files, with the objects that it refers to.
   std::vector<std::string> missing;  // The names of such objects that no file has.
   bool describes_pods = false;       // Whether its kind has fields such as `image` or `replicas`.

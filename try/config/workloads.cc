@@ -18,6 +18,7 @@ absl::StatusOr<std::vector<Campaign>> Expand(const File& file, const std::string
   if (!workload.has_sample()) {
     const char* key = workload.has_scale()            ? "scale"
                       : workload.has_toggle()         ? "toggle"
+                      : workload.has_version()        ? "version"
                       : workload.generate_size() != 0 ? "generate"
                                                       : nullptr;
     if (key != nullptr) return file.Error(KeyPath(path, key), "needs the key sample");
@@ -31,6 +32,7 @@ absl::StatusOr<std::vector<Campaign>> Expand(const File& file, const std::string
   workload.clear_generate();
   workload.clear_scale();
   workload.clear_toggle();
+  workload.clear_version();
   std::vector<Campaign> campaigns;
   for (const Generated& generated : all) {
     Campaign& campaign = campaigns.emplace_back(workload);

@@ -20,7 +20,9 @@ rules:
   - match:
       check: [effects]
       when: [unfinished]
-      fault: [{kind: [early-step, missed-steps, upgrade]}]
+      fault:
+        - kind: &early [early-step, missed-steps, step-after-write, step-during-retry, step-during-delay]
+        - kind: [upgrade]
     action: ignore
     reason: A later step or version has superseded it.
   - match: {check: [deleted], when: [unfinished], owner: [Deployment, StatefulSet, DaemonSet, Job]}
@@ -56,7 +58,7 @@ rules:
       object: [Deployment, StatefulSet]
       field: [spec.replicas]
       when: [established]
-      fault: [{kind: [early-step, missed-steps]}]
+      fault: [{kind: *early}]
     action: fail
     reason: A level-triggered controller derives a size from the current spec.
   - match:

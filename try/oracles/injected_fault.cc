@@ -85,9 +85,11 @@ bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults) {
 
 std::optional<std::string> ContradictionIn(const config::FaultMatch& match) {
   if (match.has_at() && NamesWrite(match)) return "a fault with `at` has no write";
-  const bool may_be_rejection =
-      absl::c_linear_search(match.kind(), DefinitionOf(Fault::Kind::kRejectedWrite).key);
-  if (match.has_code() && !may_be_rejection) return "only a rejected-write has a `code`";
+  const bool may_have_code =
+      absl::c_linear_search(match.kind(), DefinitionOf(Fault::Kind::kRejectedWrite).key) ||
+      absl::c_linear_search(match.kind(), DefinitionOf(Fault::Kind::kFailedRead).key);
+  if (match.has_code() && !may_have_code)
+    return "only a rejected-write or a failed-read has a `code`";
   return match.has_then() ? ContradictionIn(match.then()) : std::nullopt;
 }
 

@@ -376,15 +376,21 @@ class FakeRun {
     Objects after = objects_;
     after[key] = object;
     if (verb == "delete") after.erase(key);
+    if (key == kTask) after[key]["spec"] = objects_[kTask]["spec"];  // It writes only the status.
     write.set_changed(write.code() == 200 && after != objects_);
     write.set_faulted(Hits(write));
     fired_ = fired_ || write.faulted();
     const bool fails =
         fault_.kind() == Fault::LOST_REQUEST || fault_.kind() == Fault::REJECTED_WRITE;
     if (write.faulted() && fails) return false;
+    if (write.faulted() && fault_.kind() == Fault::STEP_DURING_RETRY) {
+      ApplySteps(fault_.steps());
+      return false;
+    }
     if (write.changed()) objects_ = after;
     write.set_cluster_pending(verb == "create");
     Report(write);
+    if (write.faulted() && fault_.kind() == Fault::STEP_AFTER_WRITE) ApplySteps(fault_.steps());
     return !write.faulted() || fault_.kind() != Fault::LOST_RESPONSE;
   }
 

@@ -23,20 +23,29 @@ constexpr FaultDefinition kDefinitions[] = {
     {Kind::kLostRequest, protocol::Fault::LOST_REQUEST, "lost-request", "lost request",
      "lost requests", "the request $write is lost"},
     {Kind::kEarlyStep, protocol::Fault::EARLY_STEP, "early-step", "workload step during downtime",
-     "workload steps during downtime", "the user applies $target while the controller is down"},
+     "workload steps during downtime", "the user applies $steps while the controller is down"},
+    {Kind::kStepDuringRetry, protocol::Fault::STEP_DURING_RETRY, "step-during-retry",
+     "workload step during a retry", "workload steps during a retry",
+     "the request $write is lost, and the user applies $steps before its retry"},
+    {Kind::kStepAfterWrite, protocol::Fault::STEP_AFTER_WRITE, "step-after-write",
+     "workload step after a write", "workload steps after a write",
+     "just after $write, the user applies $steps"},
+    {Kind::kStepDuringDelay, protocol::Fault::STEP_DURING_DELAY, "step-during-delay",
+     "workload step during a delay", "workload steps during a delay",
+     "the user applies $steps while watch events for $kind are delayed"},
     {Kind::kDowntime, protocol::Fault::DOWNTIME, "downtime", "delayed restart", "delayed restarts",
      "the cluster proceeds while the controller is down for $duration"},
     {Kind::kRace, protocol::Fault::RACE, "race", "race", "races",
      "requests, events and threads are reordered"},
     {Kind::kFailedRead, protocol::Fault::FAILED_READ, "failed-read", "failed read", "failed reads",
-     "reads of $kind objects time out once"},
+     "reads of $kind objects fail once$code"},
     {Kind::kDelayedWatch, protocol::Fault::DELAYED_WATCH, "delayed-watch", "delayed watch",
      "delayed watches", "watch events for $kind are delayed by up to $duration"},
     {Kind::kDisconnectedWatch, protocol::Fault::DISCONNECTED_WATCH, "disconnected-watch",
      "disconnected watch", "disconnected watches",
      "the watch on $kind is disconnected before $write and misses events"},
     {Kind::kMissedSteps, protocol::Fault::MISSED_STEPS, "missed-steps", "missed intermediate state",
-     "missed intermediate states", "the watches are disconnected during $target"},
+     "missed intermediate states", "the watches are disconnected during $steps"},
     {Kind::kTermination, protocol::Fault::TERMINATION, "shutdown", "graceful shutdown",
      "graceful shutdowns", "the controller receives SIGTERM after $write"},
     {Kind::kPausedLeader, protocol::Fault::PAUSED_LEADER, "paused-leader", "paused leader",
@@ -80,7 +89,7 @@ std::string ActionOf(const WriteTarget& write) {
 std::string Expanded(absl::string_view text, const Fault& fault) {
   const std::string kind = TargetKindOf(fault);
   return absl::StrReplaceAll(
-      text, {{"$target", fault.target},
+      text, {{"$steps", fault.step_labels},
              {"$kind", kind},
              {"$point", fault.write.step == 0 ? "the first convergence"
                                               : absl::StrCat("step ", fault.write.step)},
@@ -113,6 +122,11 @@ const FaultDefinition& DefinitionOf(Kind kind) {
     if (definition.kind == kind) return definition;
   }
   STOPGAP_UNREACHABLE("a fault kind has no definition");
+}
+
+bool AppliesSteps(Kind kind) {
+  return kind == Kind::kEarlyStep || kind == Kind::kMissedSteps || kind == Kind::kStepAfterWrite ||
+         kind == Kind::kStepDuringRetry || kind == Kind::kStepDuringDelay;
 }
 
 std::string TargetKindOf(const Fault& fault) {
@@ -153,11 +167,8 @@ protocol::Fault ToProto(const Fault& fault) {
     write.set_step(fault.write.step);
     write.set_occurrence(fault.write.occurrence);
   }
-  if (fault.kind == Kind::kEarlyStep || fault.kind == Kind::kMissedSteps) {
-    message.set_steps(fault.steps);
-  } else {
-    message.set_group_kind(fault.target);
-  }
+  if (AppliesSteps(fault.kind)) message.set_steps(fault.steps);
+  message.set_group_kind(fault.target);
   message.set_snapshot(fault.snapshot);
   message.set_code(static_cast<int32_t>(fault.code));
   if (fault.kind == Kind::kRejectedWrite) message.set_max_rejections(fault.rejections);

@@ -51,14 +51,18 @@ struct Fault {
     kDeletedChild,
     kUndoneWrite,
     kLostLease,
+    kStepAfterWrite,
+    kStepDuringRetry,
+    kStepDuringDelay,
   };
   Kind kind = Kind::kNone;
-  WriteTarget write = {};     // For kStaleState, the first write that the stale state lacks.
-  std::string target = {};    // The affected kind ("apps/StatefulSet"), or the labels of `steps`.
-  std::string snapshot = {};  // The older snapshot that kStaleState serves.
-  uint32_t code = 0;          // The HTTP status of kRejectedWrite.
-  uint32_t seconds = 0;       // The duration of kDowntime, or the bound of kDelayedWatch.
-  uint32_t steps = 1;         // The number of workload steps in kEarlyStep and kMissedSteps.
+  WriteTarget write = {};        // For kStaleState, the first write that the stale state lacks.
+  std::string target = {};       // The affected kind ("apps/StatefulSet").
+  std::string snapshot = {};     // The older snapshot that kStaleState serves.
+  uint32_t code = 0;             // The HTTP status of kRejectedWrite or kFailedRead.
+  uint32_t seconds = 0;          // The duration of kDowntime, or the bound of kDelayedWatch.
+  uint32_t steps = 1;            // The number of workload steps, if the kind AppliesSteps.
+  std::string step_labels = {};  // Describes them.
   uint32_t order = 0;  // With any kind, seeds the order of inputs and threads. kRace needs it.
   bool refuses_streaming = false;  // Whether kStaleState makes the client give up streaming lists.
   bool at_convergence = false;     // Postpones kDeletedChild or kUndoneWrite.
@@ -83,6 +87,9 @@ struct FaultDefinition {
 absl::Span<const FaultDefinition> FaultDefinitions();
 
 const FaultDefinition& DefinitionOf(Fault::Kind kind);
+
+// Returns whether faults of this kind apply workload steps without waiting for the controller.
+bool AppliesSteps(Fault::Kind kind);
 
 // The description of a fault. Those that differ only in `detail` can share a line of a report.
 struct Clause {

@@ -50,6 +50,8 @@ struct RunRecord {
   std::vector<std::string> watched = {};            // Watched kinds, formatted as by KindOf.
   std::vector<std::string> stale_readable = {};     // Kinds whose reads permitted a stale response.
   std::vector<std::string> read_directly = {};      // Kinds read other than by an informer.
+  std::vector<std::string> listed_custom = {};      // Those of them that are custom, and listed.
+  std::vector<std::string> locks = {};              // See protocol::Ended.
   std::vector<std::string> notified = {};           // Watched kinds that had an event.
   bool streams_lists = false;
   bool was_preempted = false;

@@ -43,7 +43,7 @@ void SetWrite(const WriteTarget& write, InjectedFault& fault) {
 bool AffectsReads(const Fault& fault) {
   using enum Fault::Kind;
   return fault.kind == kStaleState || fault.kind == kFailedRead || fault.kind == kDelayedWatch ||
-         fault.kind == kDisconnectedWatch;
+         fault.kind == kDisconnectedWatch || fault.kind == kStepDuringDelay;
 }
 
 // Returns the fault that the segment's request injects.
@@ -54,9 +54,7 @@ InjectedFault RequestedFaultOf(const Segment& segment, const Segment& reference,
   const int64_t step =
       std::max<int64_t>(snapshots.Get(segment.request.snapshot).steps_done, fault.write.step);
   InjectedFault injected = {.kind = fault.kind, .step = step, .code = fault.code};
-  if (fault.kind == Fault::Kind::kEarlyStep || fault.kind == Fault::Kind::kMissedSteps) {
-    injected.step += fault.steps;
-  } else if (AffectsReads(fault)) {
+  if (AffectsReads(fault)) {
     if (!fault.target.empty()) injected.object = Subject{.kind = TargetKindOf(fault)};
   } else if (!fault.write.verb.empty()) {
     SetWrite(fault.write, injected);
@@ -64,6 +62,7 @@ InjectedFault RequestedFaultOf(const Segment& segment, const Segment& reference,
     if (target != targets.end())
       injected.sets = WordSetBy(reference, target - targets.begin(), snapshots);
   }
+  if (AppliesSteps(fault.kind)) injected.step += fault.steps;
   return injected;
 }
 

@@ -79,8 +79,11 @@ bool IsFocused(const RunRecord& record) {
 void AddFailedReads(const RunRecord& reference, std::vector<Fault>& faults) {
   if (IsFocused(reference)) return;
   for (const std::string& kind : reference.read_directly) {
-    faults.push_back({.kind = Fault::Kind::kFailedRead, .target = kind});
+    for (const uint32_t code : {504u, 403u})
+      faults.push_back({.kind = Fault::Kind::kFailedRead, .target = kind, .code = code});
   }
+  for (const std::string& kind : reference.listed_custom)
+    faults.push_back({.kind = Fault::Kind::kFailedRead, .target = kind, .code = 404});
 }
 
 std::string FaultTextOf(const Fault& fault) {
@@ -163,17 +166,17 @@ bool Planner::Selects(Fault::Kind kind) const {
   using enum Fault::Kind;
   if (!options_.faults.empty()) return options_.faults.contains(DefinitionOf(kind).key);
   if (kind == kBusyCluster && options_.busy) return true;
-  return options_.thorough || (kind != kSecondProcess && kind != kBusyCluster);
+  return options_.thorough || kind != kBusyCluster;
 }
 
 std::string Planner::WhyUnplanned(Fault::Kind kind, const RunRecord& reference) const {
   using enum Fault::Kind;
   if (!Selects(kind))
     return options_.faults.empty() ? "only with --thorough" : "not selected by `faults`";
-  const bool needs_all_writes =
-      absl::c_linear_search(std::array{kStaleState, kRace, kFailedRead, kDelayedWatch,
-                                       kDisconnectedWatch, kMissedSteps, kLostLease},
-                            kind);
+  const bool needs_all_writes = absl::c_linear_search(
+      std::array{kStaleState, kRace, kFailedRead, kDelayedWatch, kDisconnectedWatch, kMissedSteps,
+                 kLostLease, kStepDuringDelay},
+      kind);
   if (needs_all_writes && IsFocused(reference)) return "excluded by `focus`";
   switch (kind) {
     case kNone:
@@ -187,10 +190,16 @@ std::string Planner::WhyUnplanned(Fault::Kind kind, const RunRecord& reference) 
                                               : "no kind that may be read stale ever changes";
     case kEarlyStep:
       return "the workload has no steps";
-    case kMissedSteps:
-      if (reference.watched.empty()) return "the controller watches nothing";
+    case kStepAfterWrite:
+    case kStepDuringRetry:
       return options_.workload.empty() ? "the workload has no steps"
-                                       : "the workload has only one step";
+                                       : "the controller writes only after the last step";
+    case kStepDuringDelay:
+      return options_.workload.empty() ? "the workload has no steps"
+                                       : "no watched object changes before the last step";
+    case kMissedSteps:
+      return options_.workload.empty() ? "the workload has no steps"
+                                       : "the controller watches nothing";
     case kDowntime:
     case kBusyCluster:
       return "no write leaves work to the built-in controllers";
@@ -267,6 +276,7 @@ void Planner::AddWriteFaults(const RunRecord& reference, std::vector<Fault>& fau
   for (const size_t i : changes) {
     faults.push_back({.kind = Fault::Kind::kLostResponse, .write = targets[i]});
     faults.push_back({.kind = Fault::Kind::kLostRequest, .write = targets[i]});
+    AddBusySteps(reference, targets[i], faults);
   }
   std::set<std::string> groups;
   for (const size_t i : changes) {
@@ -277,6 +287,20 @@ void Planner::AddWriteFaults(const RunRecord& reference, std::vector<Fault>& fau
   for (const size_t i : options_.thorough ? changes : Spread(changes, kTerminationsMax)) {
     faults.push_back({.kind = Fault::Kind::kTermination, .write = targets[i]});
   }
+}
+
+// Adds the faults in which the next step meets a controller that still remembers its work on the
+// last one. A deletion is also followed at once by the step after it, which may reuse the name.
+void Planner::AddBusySteps(const RunRecord& reference, const WriteTarget& target,
+                           std::vector<Fault>& faults) const {
+  const auto next = static_cast<size_t>(target.step);
+  AddSteps({.kind = Fault::Kind::kStepAfterWrite, .write = target}, next, faults);
+  AddSteps({.kind = Fault::Kind::kStepDuringRetry, .write = target}, next, faults);
+  const bool next_deletes = absl::c_any_of(reference.writes, [&](const WriteRecord& one) {
+    return one.by() == WriteRecord::USER && one.step() == target.step && one.verb() == "delete";
+  });
+  if (next_deletes || options_.thorough)
+    AddSteps({.kind = Fault::Kind::kStepAfterWrite, .write = target, .steps = 2}, next, faults);
 }
 
 // Adds the faults that are injected once for each group of writes.
@@ -322,7 +346,7 @@ void Planner::AddWatchFaults(const RunRecord& reference, std::vector<Fault>& fau
   const std::vector<WriteTarget> targets = TargetsOf(reference, snapshots_);
   std::map<int32_t, WriteTarget> first;  // The controller's first write, by step.
   std::set<std::string> changed_objects;
-  std::set<Fault> found;
+  std::set<Fault> found, delays_in_steps;
   for (size_t i = 0; i < targets.size(); ++i) {
     const WriteRecord& write = reference.writes[i];
     if (!IsSignificant(write)) continue;
@@ -331,7 +355,12 @@ void Planner::AddWatchFaults(const RunRecord& reference, std::vector<Fault>& fau
     if (!absl::c_linear_search(reference.notified, kind)) continue;
     found.insert(
         {.kind = Fault::Kind::kDelayedWatch, .target = kind, .seconds = kWatchDelaySeconds});
-    if (write.by() == WriteRecord::USER || !first.contains(write.step())) continue;
+    if (write.by() == WriteRecord::USER) continue;
+    delays_in_steps.insert({.kind = Fault::Kind::kStepDuringDelay,
+                            .write = {.step = write.step()},
+                            .target = kind,
+                            .seconds = kWatchDelaySeconds});
+    if (!first.contains(write.step())) continue;
     const std::string object =
         absl::StrCat(write.step(), " ", kind, " ", write.namespace_(), "/", write.name());
     const bool is_first_change = changed_objects.insert(object).second;
@@ -340,9 +369,12 @@ void Planner::AddWatchFaults(const RunRecord& reference, std::vector<Fault>& fau
         {.kind = Fault::Kind::kDisconnectedWatch, .write = first[write.step()], .target = kind});
   }
   faults.insert(faults.end(), found.begin(), found.end());
+  for (const Fault& fault : delays_in_steps)
+    AddSteps(fault, static_cast<size_t>(fault.write.step), faults);
   for (size_t step = 0; step < options_.workload.size() && !reference.watched.empty(); ++step) {
     const WriteTarget point = {.step = static_cast<int32_t>(step)};
-    AddSteps({.kind = Fault::Kind::kMissedSteps, .write = point, .steps = 2}, step, faults);
+    for (const uint32_t steps : {1u, 2u})
+      AddSteps({.kind = Fault::Kind::kMissedSteps, .write = point, .steps = steps}, step, faults);
   }
 }
 
@@ -436,7 +468,7 @@ void Planner::AddStaleStates(const Segment& past, std::vector<Fault>& faults) co
 // Adds `fault` for the workload steps that start at index `first`, if enough of them remain.
 void Planner::AddSteps(Fault fault, size_t first, std::vector<Fault>& faults) const {
   if (first + fault.steps > options_.workload.size()) return;
-  fault.target = DescribeSteps(options_.workload, first, fault.steps);
+  fault.step_labels = DescribeSteps(options_.workload, first, fault.steps);
   faults.push_back(std::move(fault));
 }
 

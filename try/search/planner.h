@@ -55,6 +55,8 @@ class Planner {
   bool Selects(Fault::Kind kind) const;
   std::vector<size_t> TargetsIn(const RunRecord& record) const;
   void AddWriteFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
+  void AddBusySteps(const RunRecord& reference, const WriteTarget& target,
+                    std::vector<Fault>& faults) const;
   void AddGroupFaults(const RunRecord& reference, size_t index, const WriteTarget& target,
                       std::vector<Fault>& faults) const;
   const Object* ChildWrittenBy(const RunRecord& reference, size_t index) const;
@@ -83,7 +85,8 @@ std::string Describe(const PlannedRun& run);
 // Returns whether `history` is a prefix of a run of the current version without faults.
 bool IsReferencePrefix(const History& history);
 
-// Returns the value of Fault::target for `count` steps of `workload` from the index `first` on.
+// Returns the value of Fault::step_labels for `count` steps of `workload` from the index `first`
+// on.
 std::string DescribeSteps(const std::vector<std::string>& workload, size_t first, size_t count);
 
 // Returns WholeRun(request, record) with the description of its fault.

@@ -106,6 +106,7 @@ schedule::Schedule RecordedScheduleOf(const History& history, const RunRecord& r
         RecordingOf(history[at], history[0], snapshots);
   }
   schedule.set_longest_wait_ms(pool.longest_wait_ms());
+  schedule.mutable_locks()->Assign(pool.locks().begin(), pool.locks().end());
   if (history[0].record != &reference)
     schedule.set_reference_trace(DigestsOf(snapshots.TraceOf(reference)));
   return schedule;
@@ -115,6 +116,7 @@ absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const Planner
                                WorkerPool& pool, SnapshotStore& snapshots) {
   STOPGAP_CHECK(!schedule.runs().empty(), "a schedule has at least one run");
   pool.set_longest_wait_ms(schedule.longest_wait_ms());
+  pool.set_locks({schedule.locks().begin(), schedule.locks().end()});
   History history;
   for (const schedule::Run& run : schedule.runs()) {
     ASSIGN_OR_RETURN(const RunRequest request, RecordedRequest(run, history, options));

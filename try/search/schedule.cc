@@ -34,14 +34,10 @@ WriteTarget WriteTargetOf(const schedule::Write& write) {
           .occurrence = write.occurrence()};
 }
 
-bool AppliesSteps(Fault::Kind kind) {
-  return kind == Fault::Kind::kEarlyStep || kind == Fault::Kind::kMissedSteps;
-}
-
 // Returns the number of workload steps that precede those of the request's fault.
 uint32_t StepsBeforeFault(const RunRequest& request, SnapshotStore& snapshots) {
   STOPGAP_CHECK(AppliesSteps(request.fault.kind), "the fault has no workload steps");
-  if (request.fault.kind == Fault::Kind::kMissedSteps)
+  if (request.fault.kind != Fault::Kind::kEarlyStep)
     return static_cast<uint32_t>(request.fault.write.step);
   return static_cast<uint32_t>(snapshots.Get(request.snapshot).steps_done);
 }
@@ -78,9 +74,8 @@ schedule::Run ScheduledStartOf(const RunRequest& request, SnapshotStore& snapsho
   if (AppliesSteps(fault.kind)) {
     const uint32_t before = StepsBeforeFault(request, snapshots);
     for (uint32_t step = 1; step <= fault.steps; ++step) saved.add_steps(before + step);
-  } else {
-    saved.set_group_kind(fault.target);
   }
+  saved.set_group_kind(fault.target);
   saved.set_code(fault.code);
   saved.set_seconds(fault.seconds);
   saved.set_order(fault.order);
@@ -138,7 +133,7 @@ Fault FaultOf(const schedule::Run& run, const std::vector<std::string>& workload
                  .at_convergence = saved.at_convergence()};
   if (AppliesSteps(fault.kind)) {
     fault.steps = static_cast<uint32_t>(saved.steps_size());
-    fault.target = DescribeSteps(workload, saved.steps(0) - 1, fault.steps);
+    fault.step_labels = DescribeSteps(workload, saved.steps(0) - 1, fault.steps);
   }
   return fault;
 }

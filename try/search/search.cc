@@ -144,7 +144,7 @@ bool MayBeImpossible(const PlannedRun& run) {
   using enum Fault::Kind;
   const Fault::Kind kind = run.request.fault.kind;
   const bool reads_after_restart = kind == kFailedRead && !run.before.empty();
-  return kind == kEarlyStep || kind == kMissedSteps || kind == kLostLease || reads_after_restart;
+  return AppliesSteps(kind) || kind == kLostLease || reads_after_restart;
 }
 
 std::vector<config::Rule> RulesOf(const config::Campaign& campaign) {
@@ -251,6 +251,7 @@ absl::Status Search::Begin() {
   const RunRecord* reference = pool_.Run(RunWithoutShortcuts(opened_.snapshot()));
   if (reference != nullptr && reference->end == RunRecord::End::kConverged) {
     pool_.set_longest_wait_ms(reference->longest_wait_ms);
+    pool_.set_locks(reference->locks);
     if (has_cluster_faults) pool_.Prefetch(without_faults, 1);
     PrefetchExperiments(opened_.snapshot(), pool_);
     reference = pool_.Run({.snapshot = opened_.snapshot()});

@@ -207,9 +207,7 @@ TEST_F(SearchTest, RewordingAFaultChangesNoIdAndNoEffectOfARule) {
     History reworded = result.history;
     for (Segment& segment : reworded) {
       segment.fault_text = segment.crash_text = "other words";
-      Fault& fault = segment.request.fault;
-      if (fault.kind == Fault::Kind::kEarlyStep || fault.kind == Fault::Kind::kMissedSteps)
-        fault.target = "other steps";
+      segment.request.fault.step_labels = "other steps";
     }
     const RunResult again = search.ResultOf(reworded);
     EXPECT_EQ(again.faults, result.faults);
@@ -454,8 +452,8 @@ TEST_F(SearchTest, EveryScheduleDescribesItsFaultsAsTheSearchDoes) {
     }
   }
   using enum Fault::Kind;
-  EXPECT_THAT(kinds,
-              testing::IsSupersetOf({kStaleState, kEarlyStep, kMissedSteps, kRejectedWrite}));
+  EXPECT_THAT(kinds, testing::IsSupersetOf({kStaleState, kEarlyStep, kMissedSteps, kRejectedWrite,
+                                            kStepAfterWrite, kStepDuringRetry, kStepDuringDelay}));
 }
 
 TEST_F(SearchTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {
@@ -490,7 +488,9 @@ TEST_F(SearchTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
 TEST_F(SearchTest, HidesTheStateBetweenConsecutiveSteps) {
   Explore(Options("good", 2));
   const auto both = HasSubstr("step 1 (apply edit) and step 2 (apply edit)");
-  EXPECT_THAT(Injected(Fault::Kind::kMissedSteps), ElementsAre(both));
+  EXPECT_THAT(Injected(Fault::Kind::kMissedSteps),
+              ElementsAre(testing::EndsWith("during step 1 (apply edit)"), both,
+                          testing::EndsWith("during step 2 (apply edit)")));
   EXPECT_THAT(Injected(Fault::Kind::kEarlyStep), Contains(both));
   EXPECT_TRUE(search_->causes().empty());
 }
@@ -516,7 +516,8 @@ TEST_F(SearchTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
 TEST_F(SearchTest, InjectsNoFaultsIntoNoOpPeriodicOrElectionWrites) {
   const size_t runs = Explore(Options("good")).results().size();
   EXPECT_EQ(Explore(Options("repetitive")).results().size(), runs);
-  EXPECT_EQ(Explore(Options("heartbeat")).results().size(), runs + 2);
+  EXPECT_EQ(Explore(Options("heartbeat")).results().size(), runs + 3);
+  EXPECT_EQ(Injected(Fault::Kind::kSecondProcess).size(), 1u);
   EXPECT_EQ(Injected(Fault::Kind::kPausedLeader).size(), 1u);
   EXPECT_TRUE(search_->untested().empty());
 }

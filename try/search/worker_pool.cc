@@ -53,6 +53,8 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.watched.assign(ended.watched().begin(), ended.watched().end());
   record.stale_readable.assign(ended.stale_readable().begin(), ended.stale_readable().end());
   record.read_directly.assign(ended.read_directly().begin(), ended.read_directly().end());
+  record.listed_custom.assign(ended.listed_custom().begin(), ended.listed_custom().end());
+  record.locks.assign(ended.locks().begin(), ended.locks().end());
   record.notified.assign(ended.notified().begin(), ended.notified().end());
   record.streams_lists = ended.streams_lists();
   record.was_preempted = ended.was_preempted();
@@ -298,6 +300,7 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   run.mutable_fault()->set_skipped_seconds(request.skipped_seconds);
   run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);
   run.set_longest_wait_ms(request.avoids_shortcuts ? 0 : longest_wait_ms_);
+  if (!request.avoids_shortcuts) run.mutable_locks()->Assign(locks_.begin(), locks_.end());
   run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
   return run;
 }

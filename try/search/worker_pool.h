@@ -86,6 +86,10 @@ class WorkerPool final : public Runner {
   void set_longest_wait_ms(int64_t longest_wait_ms) { longest_wait_ms_ = longest_wait_ms; }
   int64_t longest_wait_ms() const { return longest_wait_ms_; }
 
+  // The same for protocol::RunRequest::locks.
+  void set_locks(std::vector<std::string> locks) { locks_ = std::move(locks); }
+  const std::vector<std::string>& locks() const { return locks_; }
+
   // The record so far of the first sandbox's run; null if it has none.
   const RunRecord* current() const;
   uint64_t runs_done() const { return runs_done_; }
@@ -142,6 +146,7 @@ class WorkerPool final : public Runner {
   int64_t busy_ms_ = 0;  // The real duration of the completed runs.
   int64_t last_run_ms_ = 0;
   int64_t longest_wait_ms_ = 0;
+  std::vector<std::string> locks_;
   std::optional<protocol::Opened> opened_;
   std::optional<protocol::Failure> failed_;  // Why a sandbox failed to open.
   uint32_t lost_in_a_row_ = 0;               // Sandboxes lost since one last opened.

@@ -16,7 +16,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-const annotation = "control-plane.alpha.kubernetes.io/leader"
+const (
+	leaseKind  = "coordination.k8s.io/Lease"
+	annotation = "control-plane.alpha.kubernetes.io/leader"
+)
 
 // Lock is the state of a Lease, or of a ConfigMap or Endpoints object with a leader annotation.
 type Lock struct {
@@ -31,7 +34,7 @@ func Parse(o *unstructured.Unstructured) (Lock, bool) {
 	var text []byte
 	switch {
 	case o == nil:
-	case KeyOf(o).GroupKind == "coordination.k8s.io/Lease":
+	case KeyOf(o).GroupKind == leaseKind:
 		text, _ = json.Marshal(o.Object["spec"])
 	case KeyOf(o).GroupKind == "/ConfigMap", KeyOf(o).GroupKind == "/Endpoints":
 		text = []byte(o.GetAnnotations()[annotation])
@@ -73,6 +76,7 @@ const (
 // Locks tracks the locks of one run. It is not safe for concurrent use.
 type Locks struct {
 	hostname string
+	expected []string // see Expect
 	known    map[Key]Lock
 	awaited  map[Key]time.Time // locks of a dead process, and when to stop waiting for each
 	renewals map[Key]int       // of Leases that the process acquired before doing any work
@@ -88,6 +92,21 @@ func NewLocks(hostname string, stored []*unstructured.Unstructured) *Locks {
 		}
 	}
 	return l
+}
+
+// Expect makes Leases count as locks from their first write on. names are the Leases of an earlier run,
+// in which it may have taken two renewals to recognize them.
+func (l *Locks) Expect(names []string) { l.expected = names }
+
+// Leases returns NAMESPACE/NAME for each Lease that is known to be a lock, sorted.
+func (l *Locks) Leases() (names []string) {
+	for key := range l.known {
+		if key.GroupKind == leaseKind {
+			names = append(names, key.Namespace+"/"+key.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // Observe classifies the controller's write to an object. Either version may be nil. objects is the
@@ -141,7 +160,8 @@ func (l *Locks) electsLeader(o *unstructured.Unstructured, old, lock Lock, objec
 	isPlain := len(o.GetLabels())+len(o.GetAnnotations()) == 0
 	isFromLibrary := lock.isComplete && (isPlain || strings.HasPrefix(lock.Holder, l.hostname))
 	keepsRenewing := l.renewals[key] >= 2
-	return lockName.MatchString(key.Name) || isFromLibrary || keepsRenewing
+	isExpected := slices.Contains(l.expected, key.Namespace+"/"+key.Name)
+	return isExpected || lockName.MatchString(key.Name) || isFromLibrary || keepsRenewing
 }
 
 // belongsToObject reports whether a Lease is owned or held by something other than a process.

@@ -70,6 +70,9 @@ func (l *Leadership) IsElected() bool { return l.term.isElected }
 // Has reports whether an object is known to be a lock.
 func (l *Leadership) Has(key election.Key) bool { return l.config.Locks.Has(key) }
 
+// Leases returns the value of protocol.Ended.locks.
+func (l *Leadership) Leases() []string { return l.config.Locks.Leases() }
+
 // Forget records that an object is no longer a lock.
 func (l *Leadership) Forget(key election.Key) { l.config.Locks.Forget(key) }
 

@@ -205,12 +205,13 @@ type Campaign struct {
 	Scale *string `protobuf:"bytes,15,opt,name=scale" json:"scale,omitempty"`
 	// The field of `sample` to switch off and on, such as `spec.tls.enabled`.
 	Toggle *string `protobuf:"bytes,16,opt,name=toggle" json:"toggle,omitempty"`
+	// The field of `sample` with an image or a version to change, such as `spec.image`.
+	Version *string `protobuf:"bytes,70,opt,name=version" json:"version,omitempty"`
 	// Inject each fault at every write instead of the first and last of its group. Also inject any
-	// number of crashes per run, concurrent controllers, a busy cluster, long downtime and more
-	// races. This is much slower.
+	// number of crashes per run, a busy cluster, long downtime and more races.
+	// This is much slower.
 	Thorough *bool `protobuf:"varint,20,opt,name=thorough" json:"thorough,omitempty"`
-	// The kinds of fault to inject. By default, all but `second-process` and `busy-cluster`, which
-	// `thorough` adds.
+	// The kinds of fault to inject. By default, all but `busy-cluster`, which `thorough` adds.
 	Faults []string `protobuf:"bytes,25,rep,name=faults" json:"faults,omitempty"`
 	// Decides all random choices: those of the controller, the stubs and the API server, the orders
 	// in races, and a sample. The same seed gives the same runs.
@@ -422,6 +423,13 @@ func (x *Campaign) GetScale() string {
 func (x *Campaign) GetToggle() string {
 	if x != nil && x.Toggle != nil {
 		return *x.Toggle
+	}
+	return ""
+}
+
+func (x *Campaign) GetVersion() string {
+	if x != nil && x.Version != nil {
+		return *x.Version
 	}
 	return ""
 }
@@ -1394,12 +1402,11 @@ type FaultMatch struct {
 	// its content, such as `delete App/shop`.
 	//
 	// A patch is followed by its file or its merge patch, or by a digest if that is long. The second
-	// of equal steps ends in ` (2)`. For `early-step` and `missed-steps`, it is the last step that
-	// the fault applies.
+	// of equal steps ends in ` (2)`. For a fault that applies steps, it is the last of them.
 	InStep *string `protobuf:"bytes,8,opt,name=in_step,json=inStep" json:"in_step,omitempty"`
 	// Which of the writes with the same verb, object and step it is.
 	Occurrence *uint32 `protobuf:"varint,9,opt,name=occurrence" json:"occurrence,omitempty"`
-	// The HTTP status of a rejected write.
+	// The HTTP status of a rejected write or a failed read.
 	Code *uint32 `protobuf:"varint,10,opt,name=code" json:"code,omitempty"`
 	// The next fault of the same run.
 	Then          *FaultMatch `protobuf:"bytes,11,opt,name=then" json:"then,omitempty"`
@@ -1551,7 +1558,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\x85\x12\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\x9e\x13\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1568,16 +1575,17 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x05apply\x18\v \x03(\tB\f\x82\xb5\x18\b\n" +
 	"\x04PATH(\x01R\x05apply\x12'\n" +
 	"\x05steps\x18\f \x03(\v2\x11.try_.config.StepR\x05steps\x12\x1e\n" +
-	"\x06sample\x18\r \x01(\tB\x06\x82\xb5\x18\x02(\x01R\x06sample\x12I\n" +
-	"\bgenerate\x18\x0e \x03(\tB-\x82\xb5\x18)R\x06createR\x06deleteR\brecreateR\x05scaleR\x06toggleR\bgenerate\x12R\n" +
+	"\x06sample\x18\r \x01(\tB\x06\x82\xb5\x18\x02(\x01R\x06sample\x12R\n" +
+	"\bgenerate\x18\x0e \x03(\tB6\x82\xb5\x182R\x06createR\x06deleteR\brecreateR\x05scaleR\x06toggleR\aversionR\bgenerate\x12R\n" +
 	"\x05scale\x18\x0f \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x05scale\x12T\n" +
-	"\x06toggle\x18\x10 \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x06toggle\x12\"\n" +
+	"\x06toggle\x18\x10 \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x06toggle\x12V\n" +
+	"\aversion\x18F \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\aversion\x12\"\n" +
 	"\bthorough\x18\x14 \x01(\bB\x06\x82\xb5\x18\x02\n" +
-	"\x00R\bthorough\x12\xad\x02\n" +
-	"\x06faults\x18\x19 \x03(\tB\x94\x02\x82\xb5\x18\x8f\x02\n" +
+	"\x00R\bthorough\x12\xe5\x02\n" +
+	"\x06faults\x18\x19 \x03(\tB\xcc\x02\x82\xb5\x18\xc7\x02\n" +
 	"\bKIND,...R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
 	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +
-	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x0esecond-processR\fbusy-clusterR\x06faults\x12-\n" +
+	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x10step-after-writeR\x11step-during-retryR\x11step-during-delayR\x0esecond-processR\fbusy-clusterR\x06faults\x12-\n" +
 	"\x04seed\x18\x1b \x01(\r:\x011B\x16\x82\xb5\x18\x12\n" +
 	"\x01NZ\x010b\n" +
 	"1000000000R\x04seed\x12\x1f\n" +
@@ -1668,12 +1676,12 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
 	"unfinishedR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\brevisionR\n" +
 	"cumulativeR\treorderedR\x04when\x12\x14\n" +
-	"\x05state\x18\b \x03(\tR\x05state\"\xf3\x05\n" +
+	"\x05state\x18\b \x03(\tR\x05state\"\xab\x06\n" +
 	"\n" +
-	"FaultMatch\x12\xaa\x02\n" +
-	"\x04kind\x18\x01 \x03(\tB\x95\x02\x82\xb5\x18\x90\x02\x18\x01R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
+	"FaultMatch\x12\xe2\x02\n" +
+	"\x04kind\x18\x01 \x03(\tB\xcd\x02\x82\xb5\x18\xc8\x02\x18\x01R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
 	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +
-	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x0esecond-processR\fbusy-clusterR\aupgradeR\x04kind\x12!\n" +
+	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x10step-after-writeR\x11step-during-retryR\x11step-during-delayR\x0esecond-processR\fbusy-clusterR\aupgradeR\x04kind\x12!\n" +
 	"\x02at\x18\x02 \x01(\tB\x11\x82\xb5\x18\rR\x05startR\x04idleR\x02at\x12f\n" +
 	"\x04verb\x18\x03 \x01(\tBR\x82\xb5\x18NR\x06createR\x06updateR\x05patchR\x05applyR\x06deleteR\x04execR\x06changeR\x04POSTR\x03PUTR\x05PATCHR\x06DELETER\x04verb\x120\n" +
 	"\x02by\x18\x04 \x01(\tB \x82\xb5\x18\x1cR\n" +

@@ -77,8 +77,8 @@ const (
 	// At the convergence point after `write.step` steps, disconnect all watches and apply `steps`
 	// steps as EARLY_STEP does. Then respond to reconnection attempts with 410 Gone.
 	Fault_MISSED_STEPS Fault_Kind = 15
-	// In each workload step, respond with 504 Timeout to the first three distinct gets or lists of
-	// `group_kind` that would succeed. Informers' lists are exempt.
+	// In each workload step, respond with `code` to the first three distinct gets or lists of
+	// `group_kind` that would succeed; with 404, only to lists. Informers' lists are exempt.
 	Fault_FAILED_READ Fault_Kind = 16
 	// Only `order`.
 	Fault_RACE Fault_Kind = 17
@@ -91,6 +91,14 @@ const (
 	// At the convergence point after `write.step` steps, fail all requests for the leader's lock
 	// for three lease durations. The next step is applied after two of them.
 	Fault_LOST_LEASE Fault_Kind = 21
+	// The next three apply `steps` steps as EARLY_STEP does, while the controller is busy.
+	// After storing `write`, and before the response.
+	Fault_STEP_AFTER_WRITE Fault_Kind = 22
+	// As LOST_REQUEST. The steps follow as soon as the controller waits, before any timer fires.
+	Fault_STEP_DURING_RETRY Fault_Kind = 23
+	// As DELAYED_WATCH. The steps follow when the controller first waits for held events in step
+	// `write.step`.
+	Fault_STEP_DURING_DELAY Fault_Kind = 24
 )
 
 // Enum value maps for Fault_Kind.
@@ -118,6 +126,9 @@ var (
 		19: "DELETED_CHILD",
 		20: "UNDONE_WRITE",
 		21: "LOST_LEASE",
+		22: "STEP_AFTER_WRITE",
+		23: "STEP_DURING_RETRY",
+		24: "STEP_DURING_DELAY",
 	}
 	Fault_Kind_value = map[string]int32{
 		"NONE":               0,
@@ -142,6 +153,9 @@ var (
 		"DELETED_CHILD":      19,
 		"UNDONE_WRITE":       20,
 		"LOST_LEASE":         21,
+		"STEP_AFTER_WRITE":   22,
+		"STEP_DURING_RETRY":  23,
+		"STEP_DURING_DELAY":  24,
 	}
 )
 
@@ -1047,7 +1061,9 @@ type RunRequest struct {
 	LongestWaitMs int64 `protobuf:"varint,7,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
 	// As PauseRequest.address. If set, a client on the host takes the place of the workload, from the
 	// first convergence point on. The run ends only if the controller fails.
-	RecordAt      string `protobuf:"bytes,8,opt,name=record_at,json=recordAt,proto3" json:"record_at,omitempty"`
+	RecordAt string `protobuf:"bytes,8,opt,name=record_at,json=recordAt,proto3" json:"record_at,omitempty"`
+	// Ended.locks of an earlier run. These Leases are leader election locks from their first write.
+	Locks         []string `protobuf:"bytes,9,rep,name=locks,proto3" json:"locks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1136,6 +1152,13 @@ func (x *RunRequest) GetRecordAt() string {
 		return x.RecordAt
 	}
 	return ""
+}
+
+func (x *RunRequest) GetLocks() []string {
+	if x != nil {
+		return x.Locks
+	}
+	return nil
 }
 
 // A change by the client of RunRequest.record_at. It precedes the response to that client.
@@ -1452,7 +1475,7 @@ type Fault struct {
 	Write         *WriteTarget           `protobuf:"bytes,2,opt,name=write,proto3" json:"write,omitempty"`
 	GroupKind     string                 `protobuf:"bytes,3,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"` // "apps/StatefulSet", or "/Pod" for the core group.
 	Snapshot      string                 `protobuf:"bytes,4,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Code          int32                  `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // HTTP status: 403, 429 or 500.
+	Code          int32                  `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // HTTP status: 403, 429 or 500 for a write; 403, 404 or 504 for a read.
 	MaxRejections uint32                 `protobuf:"varint,6,opt,name=max_rejections,json=maxRejections,proto3" json:"max_rejections,omitempty"`
 	Seconds       uint32                 `protobuf:"varint,7,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	Steps         uint32                 `protobuf:"varint,8,opt,name=steps,proto3" json:"steps,omitempty"` // 0 means 1.
@@ -3411,6 +3434,8 @@ type Ended struct {
 	// Kinds that the controller read with a request that permits a stale response.
 	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
 	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"`  // Kinds that were read other than by an informer.
+	ListedCustom  []string `protobuf:"bytes,18,rep,name=listed_custom,json=listedCustom,proto3" json:"listed_custom,omitempty"`  // Those of them that are custom kinds, and were listed.
+	Locks         []string `protobuf:"bytes,19,rep,name=locks,proto3" json:"locks,omitempty"`                                    // The Leases that are leader election locks, as NAMESPACE/NAME.
 	Notified      []string `protobuf:"bytes,14,rep,name=notified,proto3" json:"notified,omitempty"`                              // Kinds for which a watch had an event after its initial ones.
 	StreamsLists  bool     `protobuf:"varint,15,opt,name=streams_lists,json=streamsLists,proto3" json:"streams_lists,omitempty"` // Whether the controller asked for a streaming list.
 	// A RunRequest.longest_wait_ms with which this run would make the same changes; 0 if there is
@@ -3539,6 +3564,20 @@ func (x *Ended) GetStaleReadable() []string {
 func (x *Ended) GetReadDirectly() []string {
 	if x != nil {
 		return x.ReadDirectly
+	}
+	return nil
+}
+
+func (x *Ended) GetListedCustom() []string {
+	if x != nil {
+		return x.ListedCustom
+	}
+	return nil
+}
+
+func (x *Ended) GetLocks() []string {
+	if x != nil {
+		return x.Locks
 	}
 	return nil
 }
@@ -4656,7 +4695,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x11working_directory\x18\t \x01(\tR\x10workingDirectory\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf4\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8a\x03\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -4667,7 +4706,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x12\x12\n" +
 	"\x04seed\x18\x06 \x01(\x04R\x04seed\x12&\n" +
 	"\x0flongest_wait_ms\x18\a \x01(\x03R\rlongestWaitMs\x12\x1b\n" +
-	"\trecord_at\x18\b \x01(\tR\brecordAt\x1a>\n" +
+	"\trecord_at\x18\b \x01(\tR\brecordAt\x12\x14\n" +
+	"\x05locks\x18\t \x03(\tR\x05locks\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
@@ -4696,7 +4736,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04step\x18\a \x01(\x05R\x04step\x12\x1e\n" +
 	"\n" +
 	"occurrence\x18\b \x01(\rR\n" +
-	"occurrence\"\xac\x06\n" +
+	"occurrence\"\xf0\x06\n" +
 	"\x05Fault\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.try_.protocol.Fault.KindR\x04kind\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x1d\n" +
@@ -4711,7 +4751,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10skipped_versions\x18\n" +
 	" \x01(\rR\x0fskippedVersions\x12'\n" +
 	"\x0fskipped_seconds\x18\f \x01(\rR\x0eskippedSeconds\x12%\n" +
-	"\x0eat_convergence\x18\v \x01(\bR\ratConvergence\"\x8a\x03\n" +
+	"\x0eat_convergence\x18\v \x01(\bR\ratConvergence\"\xce\x03\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x11\n" +
 	"\rLOST_RESPONSE\x10\x01\x12\x10\n" +
@@ -4737,7 +4777,10 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rDELETED_CHILD\x10\x13\x12\x10\n" +
 	"\fUNDONE_WRITE\x10\x14\x12\x0e\n" +
 	"\n" +
-	"LOST_LEASE\x10\x15\"\xf7\x01\n" +
+	"LOST_LEASE\x10\x15\x12\x14\n" +
+	"\x10STEP_AFTER_WRITE\x10\x16\x12\x15\n" +
+	"\x11STEP_DURING_RETRY\x10\x17\x12\x15\n" +
+	"\x11STEP_DURING_DELAY\x10\x18\"\xf7\x01\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -4927,7 +4970,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\x82\x05\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\xbd\x05\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -4942,7 +4985,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\brestarts\x18\n" +
 	" \x01(\rR\brestarts\x12%\n" +
 	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12#\n" +
-	"\rread_directly\x18\r \x03(\tR\freadDirectly\x12\x1a\n" +
+	"\rread_directly\x18\r \x03(\tR\freadDirectly\x12#\n" +
+	"\rlisted_custom\x18\x12 \x03(\tR\flistedCustom\x12\x14\n" +
+	"\x05locks\x18\x13 \x03(\tR\x05locks\x12\x1a\n" +
 	"\bnotified\x18\x0e \x03(\tR\bnotified\x12#\n" +
 	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
 	"\x0flongest_wait_ms\x18\x10 \x01(\x03R\rlongestWaitMs\x12#\n" +

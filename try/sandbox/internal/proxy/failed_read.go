@@ -5,6 +5,9 @@ import (
 	"net/http"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes/scheme"
+
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -15,6 +18,7 @@ const maxFailedReads = 3
 // directReads follows the gets and lists that do not come from an informer.
 type directReads struct {
 	kinds  map[string]bool // by GROUP/KIND
+	listed map[string]bool // the custom kinds among them that were listed
 	failed map[string]bool // by URL, in this workload step
 }
 
@@ -25,6 +29,13 @@ func (s *Session) failsRead(q *request, code int) bool {
 		return false
 	}
 	s.reads.kinds[q.kind] = true
+	isList := q.info.Verb == "list"
+	if isList && !scheme.Scheme.IsGroupRegistered(q.info.APIGroup) {
+		s.reads.listed[q.kind] = true
+	}
+	if s.fault.GetCode() == http.StatusNotFound && !isList { // that would say that the object is gone
+		return false
+	}
 	url := q.URL.String()
 	isTarget := s.injects(protocol.Fault_FAILED_READ) && q.kind == s.fault.GroupKind
 	mayFail := !s.reads.failed[url] && len(s.reads.failed) < maxFailedReads
@@ -35,6 +46,21 @@ func (s *Session) failsRead(q *request, code int) bool {
 	s.fired = true
 	return true
 }
+
+// readError returns the response to a read that the fault fails. An API server that has just started
+// answers 403 until it has loaded the roles, and 404 until it serves the custom kinds.
+func (s *Session) readError(q *request) *metav1.Status {
+	switch code := s.fault.Code; code {
+	case http.StatusForbidden:
+		return apiError(code, metav1.StatusReasonForbidden, q.info.Resource+" is forbidden: the roles are not loaded yet")
+	case http.StatusNotFound:
+		return apiError(code, metav1.StatusReasonNotFound, "the server could not find the requested resource")
+	}
+	return timeout()
+}
+
+// ListedCustom returns the custom kinds of ReadDirectly that were listed.
+func (s *Session) ListedCustom() []string { return slices.Sorted(maps.Keys(s.reads.listed)) }
 
 // NextStep lets a FAILED_READ fault affect the same reads again.
 func (s *Session) NextStep() {

@@ -9,6 +9,23 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
+func TestReadFailsWithTheFaultsCode(t *testing.T) {
+	f := newFixture(t)
+	f.create("a")
+	read := func(code int32) (get, list error) {
+		f.inject(&protocol.Fault{Kind: protocol.Fault_FAILED_READ, GroupKind: "/ConfigMap", Code: code})
+		_, get = f.proxied.Get(t.Context(), "a", metav1.GetOptions{})
+		_, list = f.proxied.List(t.Context(), metav1.ListOptions{})
+		return get, list
+	}
+	if get, list := read(403); !errors.IsForbidden(get) || !errors.IsForbidden(list) {
+		t.Errorf("403 gives %v and %v", get, list)
+	}
+	if get, list := read(404); get != nil || !errors.IsNotFound(list) {
+		t.Errorf("404 gives %v and %v", get, list)
+	}
+}
+
 func TestReadOfExistingObjectFailsOncePerStep(t *testing.T) {
 	f := newFixture(t)
 	f.inject(&protocol.Fault{Kind: protocol.Fault_FAILED_READ, GroupKind: "/ConfigMap"})

@@ -29,7 +29,7 @@ func (s *Session) injectBefore(a *attempt) *metav1.Status {
 	case s.injects(protocol.Fault_DISCONNECTED_WATCH) && s.isTarget(a):
 		a.Faulted = true
 		s.disconnect(s.fault.GroupKind)
-	case s.injects(protocol.Fault_LOST_REQUEST) && s.isTarget(a):
+	case s.losesRequest() && s.isTarget(a):
 		s.hit(a)
 		return timeout()
 	case s.injects(protocol.Fault_CONFLICT) && s.isTarget(a):
@@ -53,13 +53,23 @@ func (s *Session) injectAfter(a *attempt) *metav1.Status {
 		return timeout()
 	case a.Faulted && s.interferes():
 		s.effects.Interfere(a.WriteRecord)
+	case a.Faulted && s.injects(protocol.Fault_STEP_AFTER_WRITE):
+		s.effects.ApplySteps()
 	}
 	return nil
 }
 
 // followsWrite reports whether injectAfter handles the fault.
 func (s *Session) followsWrite() bool {
-	return s.injects(protocol.Fault_LOST_RESPONSE) || s.injects(protocol.Fault_TERMINATION) || s.interferes()
+	switch s.fault.GetKind() {
+	case protocol.Fault_LOST_RESPONSE, protocol.Fault_TERMINATION, protocol.Fault_STEP_AFTER_WRITE:
+		return true
+	}
+	return s.interferes()
+}
+
+func (s *Session) losesRequest() bool {
+	return s.injects(protocol.Fault_LOST_REQUEST) || s.injects(protocol.Fault_STEP_DURING_RETRY)
 }
 
 func (s *Session) interferes() bool {

@@ -89,6 +89,7 @@ func (f *fixture) Read(_, _, _ string)             {}
 func (f *fixture) Accessed(health.Access)          {}
 func (f *fixture) Responded(string, int, []byte)   {}
 func (f *fixture) Touch(_, _, _ string)            {}
+func (f *fixture) ApplySteps()                     {}
 func (f *fixture) Interfere(*protocol.WriteRecord) {}
 func (f *fixture) BeforeEvent(string)              {}
 func (f *fixture) RecordExternal()                 { f.revision = server.Storage.Revision() }

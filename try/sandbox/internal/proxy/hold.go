@@ -28,8 +28,13 @@ func (s *Session) faultDuration() time.Duration {
 // holdFor starts a hold or moves its end.
 func (s *Session) holdFor(d time.Duration) { s.hold.until = s.World.Now().Add(min(d, s.maxHold)) }
 
+// DelaysWatch reports whether the fault holds each batch of a kind's events.
+func (s *Session) DelaysWatch() bool {
+	return s.injects(protocol.Fault_DELAYED_WATCH) || s.injects(protocol.Fault_STEP_DURING_DELAY)
+}
+
 func (s *Session) isDelayed(kind string, revision int64) bool {
-	return s.injects(protocol.Fault_DELAYED_WATCH) && s.fault.GroupKind == kind && revision > s.hold.revision
+	return s.DelaysWatch() && s.fault.GroupKind == kind && revision > s.hold.revision
 }
 
 // arrived notes an event that is about to be held or sent.

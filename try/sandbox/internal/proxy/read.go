@@ -30,7 +30,7 @@ func (s *Session) read(q *request) *response {
 		}
 	}
 	if s.failsRead(q, result.Code) {
-		return errorResponse(timeout())
+		return errorResponse(s.readError(q))
 	}
 	return result
 }

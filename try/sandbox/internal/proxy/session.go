@@ -55,6 +55,8 @@ type Effects interface {
 	Touch(groupKind, namespace, name string)
 	// Interfere deletes the object of the last write, or undoes that write.
 	Interfere(*protocol.WriteRecord)
+	// ApplySteps applies the fault's workload steps.
+	ApplySteps()
 }
 
 // Config describes a run to the proxy.
@@ -116,7 +118,7 @@ func (p *Proxy) NewSession(c Config) *Session {
 		watched:  map[string]bool{},
 		notified: map[string]bool{},
 		hold:     hold{repeats: map[string]int{}},
-		reads:    directReads{kinds: map[string]bool{}, failed: map[string]bool{}},
+		reads:    directReads{kinds: map[string]bool{}, listed: map[string]bool{}, failed: map[string]bool{}},
 		stale:    staleness{only: c.Fault.GetGroupKind(), version: c.StaleVersion, readable: map[string]bool{}, served: map[string]bool{}},
 		events:   map[string]*response{},
 	}

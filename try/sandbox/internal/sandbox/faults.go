@@ -30,6 +30,8 @@ type injector struct {
 	run   *run
 	fault *protocol.Fault // may be nil
 	fired bool
+	// hasBegunSteps is set once ApplySteps has been called.
+	hasBegunSteps bool
 
 	pause        *leadership.Pause // nil unless the fault is PAUSED_LEADER
 	interference *workload.Request // is due at the next convergence point
@@ -59,6 +61,10 @@ func (in *injector) stepCount() int { return max(1, int(in.fault.GetSteps())) }
 
 // hasFired returns the value of Ended.fault_fired.
 func (in *injector) hasFired() bool {
+	switch in.fault.GetKind() {
+	case protocol.Fault_STEP_AFTER_WRITE, protocol.Fault_STEP_DURING_RETRY, protocol.Fault_STEP_DURING_DELAY:
+		return in.run.steps.WasEarly()
+	}
 	return in.fired || in.run.steps.WasEarly() || in.run.session.Fired()
 }
 
@@ -134,6 +140,26 @@ func (in *injector) missSteps() {
 		r.session.Suspend()
 		in.fired = r.steps.ApplyMissed(in.stepCount(), r.builtIn.Drain)
 	}
+}
+
+// applyStepsIfWaiting injects the steps of a fault that has made the controller wait, and reports whether
+// they were due. The system must be idle.
+func (in *injector) applyStepsIfWaiting() bool {
+	session := in.run.session
+	_, holdsEvents := session.Deadline()
+	awaitsRetry := in.injects(protocol.Fault_STEP_DURING_RETRY) && session.Fired()
+	awaitsEvents := in.injectsInThisStep(protocol.Fault_STEP_DURING_DELAY) && holdsEvents
+	if in.hasBegunSteps || !(awaitsRetry || awaitsEvents) {
+		return false
+	}
+	in.ApplySteps()
+	return true
+}
+
+// ApplySteps implements proxy.Effects.
+func (in *injector) ApplySteps() {
+	in.hasBegunSteps = true
+	in.run.steps.ApplyEarly(in.stepCount(), in.run.builtIn.Drain)
 }
 
 // StepCluster implements proxy.Effects.

@@ -32,7 +32,10 @@ func (r *run) settle() bool {
 
 // act takes the most urgent action in an idle system, and reports whether there was one.
 func (r *run) act() bool {
-	if r.stubs.Supervise() || r.faults.pause.Act() || r.superviseReplicas() || r.steps.ApplyDue() {
+	if r.stubs.Supervise() || r.faults.pause.Act() || r.superviseReplicas() {
+		return true
+	}
+	if r.faults.applyStepsIfWaiting() || r.steps.ApplyDue() {
 		return true
 	}
 	if isStuck := r.replicas.FollowStartup(); isStuck {
@@ -53,7 +56,7 @@ func (r *run) act() bool {
 	}
 	if hasReleasedEvents := r.session.Advance(); hasReleasedEvents {
 		r.activity.Changed(false)
-		if !r.faults.injects(protocol.Fault_DELAYED_WATCH) { // for a periodically written kind, it releases events forever
+		if !r.session.DelaysWatch() { // for a periodically written kind, it releases events forever
 			r.disturb()
 		}
 		return true

@@ -205,6 +205,7 @@ func (r *run) connectReplicas(objects journal.Objects, isCautious bool) {
 		stored = append(stored, objects[key])
 	}
 	locks := election.NewLocks(s.network.Of(0).Hostname(), stored)
+	locks.Expect(r.request.Locks)
 	r.tracker = convergence.NewTracker(s.horizon, r.began)
 	r.replicas = replicas.New(replicas.Config{
 		Clock:       s.world,
@@ -348,6 +349,8 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		StaleReadable: session.StaleReadable(),
 		StreamsLists:  session.StreamsLists(),
 		ReadDirectly:  session.ReadDirectly(),
+		ListedCustom:  session.ListedCustom(),
+		Locks:         r.leadership.Leases(),
 		FaultFired:    r.faults.hasFired(),
 		Restarts:      r.replicas.Restarts(),
 		WasPreempted:  s.world.WasPreempted,

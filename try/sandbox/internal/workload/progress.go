@@ -194,6 +194,8 @@ func (q *Request) helpsDeletion() bool {
 // send returns the record of a request, or nil if it failed.
 func (p *Progress) send(q *Request) *protocol.WriteRecord {
 	if q.template != nil {
+		expanded := *q // other runs share the request
+		q = &expanded
 		var err error
 		if q.body, err = q.template.Expand(p.config.Expressions()); err != nil {
 			p.obstacle = fmt.Sprintf("%s: %v", q.origin, err)

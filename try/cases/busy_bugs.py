@@ -1,0 +1,108 @@
+"""Controllers whose bug needs the memory of a running process, a new list or a failed read."""
+
+import os
+import threading
+import time
+
+from common import FIXED, PROCESS_ID, case, memory, owned_by
+from kube import (TRANSIENT_ERRORS, Retry, cache, create, delete, ensure, get, list_objects,
+                  name_of, patch, set_status, uid_of)
+
+SOURCES = set()  # The UIDs of the Apps that may have a copy.
+
+
+def source_of(copy):
+    return copy["metadata"].get("labels", {}).get("source")
+
+
+def clear_copies():
+    """Deletes the copy of each App that is gone. Retries a failed deletion later, by name."""
+    failed = set()
+    while True:
+        time.sleep(5 if failed else 1)
+        for source in sorted(SOURCES - {uid_of(app) for app in cache.get("App", {}).values()}):
+            try:
+                copy = get("ConfigMap", "copy")
+                if copy and (source_of(copy) == source or source in failed and not FIXED):
+                    delete(copy)
+                SOURCES.remove(source)
+                failed.discard(source)
+            except TRANSIENT_ERRORS:
+                failed.add(source)
+
+
+@case(start=lambda: threading.Thread(target=clear_copies, daemon=True).start())
+def late_delete(app):
+    """The retried deletion hits the copy of the next App with that name. See kcp-dev/kcp#643."""
+    if memory.get("copied") == uid_of(app):
+        return
+    SOURCES.add(uid_of(app))
+    labels = {"labels": {"source": uid_of(app)}}
+    if source_of(copy := ensure("ConfigMap", "copy", labels)) != uid_of(app):
+        patch(copy, labels)
+    set_status(app, phase="Ready")
+    memory["copied"] = uid_of(app)
+
+
+@case()
+def marks_seen(app):
+    """Remembers the generation in the response to its write, which may be newer than its work."""
+    if memory.get("seen") == app["metadata"]["generation"]:
+        return
+    worked_on = app["metadata"]["generation"]
+    data = {"image": app["spec"]["image"]}
+    if (settings := ensure("ConfigMap", "settings", owned_by(app), data=data))["data"] != data:
+        patch(settings, data=data)
+    app = {"status": {}, **get("App", name_of(app))}
+    set_status(app, phase="Ready")
+    memory["seen"] = worked_on if FIXED else app["metadata"]["generation"]
+
+
+@case()
+def kind_unserved(app):
+    """Takes a 404 for the collection to mean that no App is left, and deletes their data."""
+    try:
+        users = list_objects("App")
+    except Retry as error:
+        if FIXED or error.code != 404:
+            raise
+        users = []
+    if not users:
+        delete(get("Secret", "data"))
+        raise Retry("no App is left")
+    ensure("Secret", "data", owned_by(app))
+    set_status(app, phase="Ready")
+
+
+def holds_plain_lease():
+    """Its Lease looks like application data until it has been renewed twice."""
+    spec = {"holderIdentity": PROCESS_ID, "leaseDurationSeconds": 5}
+    try:
+        lease = ensure("Lease", "operator", {"annotations": {"at": str(time.time())}}, spec=spec)
+        age = time.time() - float(lease["metadata"]["annotations"]["at"])
+        if lease["spec"]["holderIdentity"] != PROCESS_ID and age < 5:
+            return False
+        if age > 0.5:
+            patch(lease, {"annotations": {"at": str(time.time())}}, spec=spec)
+        return True
+    except TRANSIENT_ERRORS:
+        return False
+
+
+def stand_by():
+    def renew():
+        while holds_plain_lease():
+            time.sleep(1)
+        os._exit(1)
+
+    while not holds_plain_lease():
+        if not FIXED and "announced" not in memory:
+            memory["announced"] = create("ConfigMap", "standby-")
+        time.sleep(1)
+    threading.Thread(target=renew, daemon=True).start()
+
+
+@case(start=stand_by)
+def standby_works(app):
+    """A replica that does not lead still writes."""
+    set_status(app, phase="Ready")
