@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on the cases in table.py and checks each verdict and its cause.
 
-    cases_test.py STOPGAP [--keep DIRECTORY] [--rename SEED] [--nightly] [CASE...]
-                  [-- OPTIONS OF TRY]
+    cases_test.py STOPGAP [--keep DIRECTORY] [--rename SEED] [--nightly] [--compare-cuts]
+                  [CASE...] [-- OPTIONS OF TRY]
 
 Without names, it runs all cases. With names, it also prints their reports.
 A bug that a crash exposes gets only crashes, unless --nightly is set. Correct controllers get all
 faults.
 --rename gives the custom kind and fields random names, and checks only the exit codes.
+--compare-cuts also runs each case that has steps with --whole-runs, and compares the findings.
 Exit codes: 0 all results are as expected; 1 one is not; 2 bad input.
 """
 
@@ -103,6 +104,21 @@ def run_case(case, command, directory):
     return problem, run.stdout, time.monotonic() - started
 
 
+def run_with_and_without_cuts(case, command, directory):
+    """Like run_case. The result is also wrong if cutting runs changes a bug or a warning."""
+    findings = []
+    has_steps = any("steps" in one for one in case.settings)
+    for flags in ([], ["--whole-runs"]) if has_steps else ([],):
+        outcome = run_case(case, [*command, *flags], directory)
+        if outcome[0]:
+            return outcome
+        result = json.loads((directory / f"{case.name}.json").read_text("utf-8"))
+        findings.append([(one["id"], one["title"])
+                         for one in result.get("causes", []) + result.get("warnings", [])])
+    problem = f"cutting runs changes the findings: {findings}"
+    return (None if findings[0] == findings[-1] else problem, *outcome[1:])
+
+
 def parse_arguments():
     by_name = {case.name: case for case in table.CASES}
     parser = argparse.ArgumentParser(usage=__doc__, epilog="Cases: " + ", ".join(by_name))
@@ -111,6 +127,7 @@ def parse_arguments():
     parser.add_argument("--keep", help="directory for reports and schedules")
     parser.add_argument("--rename", metavar="SEED", help="use random names")
     parser.add_argument("--nightly", action="store_true", help="inject all faults in all cases")
+    parser.add_argument("--compare-cuts", action="store_true", help="also run without cuts")
     parser.add_argument("--clock", help="path of //try/clock, if STOPGAP is Bazel's binary")
     end = [*sys.argv, "--"].index("--")
     options = parser.parse_intermixed_args(sys.argv[1:end])
@@ -139,7 +156,8 @@ def main():
         directory.mkdir(parents=True, exist_ok=True)
         if options.rename:
             options.cases = [renamed(case, directory) for case in options.cases]
-        run = functools.partial(run_case, command=options.command, directory=directory)
+        run = functools.partial(run_with_and_without_cuts if options.compare_cuts else run_case,
+                                command=options.command, directory=directory)
         # One sandbox for each case costs less than two, which would both start an API server.
         cores = 1 if cases.is_shard() else min(4, len(os.sched_getaffinity(0)))
         pool = stack.enter_context(multiprocessing.pool.ThreadPool(cores))

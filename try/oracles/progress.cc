@@ -52,7 +52,7 @@ Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_
   } else if (run.end == RunRecord::End::kTimeout) {
     add(kNoConvergence, "", run.detail);
   }
-  if (run.end == RunRecord::End::kConverged && has_steps_left) {
+  if (run.end == RunRecord::End::kConverged && has_steps_left && !run.was_cut) {
     const std::optional<Problem> step = BlockedStepIn(run.observations);
     add(kBlocked, "", step ? step->text : "");
   }

@@ -131,6 +131,7 @@ class FakeRun {
         error_(request.command_size() > 1 ? request.command(1) : ""),
         fault_(request.fault()),
         seed_(request.seed()),
+        may_be_cut_(request.may_be_cut()),
         steps_(steps),
         expectations_(std::move(expectations)),
         snapshot_(request.snapshot()) {
@@ -168,6 +169,7 @@ class FakeRun {
       if (IsTerminated()) return End(Ended::TERMINATED);
       Converge();
       if (steps_done_ == steps_) return End(Ended::FINISHED);
+      if (may_be_cut_ && HasFired()) return End(Ended::CUT);
       const bool missed =
           fault_.kind() == Fault::MISSED_STEPS && fault_.write().step() == steps_done_;
       ApplySteps(missed ? fault_.steps() : 1);
@@ -213,7 +215,7 @@ class FakeRun {
       *observed.mutable_hot_loop()->mutable_write() = NewWrite("update", "Task", objects_[kTask]);
       observed.mutable_hot_loop()->add_paths("status.seen");
     }
-    ended.set_fault_fired(fired_ || fault_.write().occurrence() == 0);
+    ended.set_fault_fired(HasFired());
     ended.add_watched("/Job");
     if (variant_ == "cached") {
       for (const char* kind : {"/Pod", "/Task"}) ended.add_stale_readable(kind);
@@ -231,6 +233,10 @@ class FakeRun {
     return objects_.at(kTask).value("status", Json::object()).contains(field);
   }
   int SeenSteps() const { return objects_.at(kTask).value("/status/seen"_json_pointer, 0); }
+  bool HasFired() const {
+    const bool is_due = steps_done_ > fault_.write().step() || fault_.kind() != Fault::MISSED_STEPS;
+    return fired_ || (fault_.write().occurrence() == 0 && is_due);
+  }
   bool IsTerminated() const { return fired_ && fault_.kind() == Fault::TERMINATION; }
 
   // Retries the write until it receives a response.
@@ -445,6 +451,7 @@ class FakeRun {
   const std::string variant_, error_;
   const Fault fault_;
   const uint64_t seed_;
+  const bool may_be_cut_;
   const int steps_;
   const std::vector<std::string> expectations_;
   std::string snapshot_;

@@ -23,6 +23,7 @@ struct RunRequest {
   uint32_t seed = 0;
   uint32_t repetition = 0;        // Distinguishes executions that should be equal.
   bool avoids_shortcuts = false;  // See protocol::RunRequest::longest_wait_ms.
+  bool may_be_cut = false;        // See protocol::RunRequest.
   bool old_version = false;       // Run the upgrade-from command instead of the controller.
   uint32_t skipped_versions = 0;  // Shifts all new resourceVersions.
   uint32_t skipped_seconds = 0;   // Shifts the clock.
@@ -55,6 +56,7 @@ struct RunRecord {
   std::vector<std::string> notified = {};           // Watched kinds that had an event.
   bool streams_lists = false;
   bool was_preempted = false;
+  bool was_cut = false;         // It has converged, and omits the later workload steps.
   int64_t longest_wait_ms = 0;  // See protocol::Ended.
   bool fault_fired = false;     // Whether the requested fault was injected.
   uint32_t restarts = 0;        // Exits after which the controller restarted.

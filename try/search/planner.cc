@@ -17,7 +17,7 @@ namespace try_ {
 namespace {
 
 // Sample sizes without --thorough.
-constexpr size_t kTerminationsMax = 4;
+constexpr size_t kTerminationsMax = 2;
 constexpr size_t kStaleSamplesAtEnd = 10;
 constexpr size_t kStaleSamplesEarlier = 3;
 
@@ -84,6 +84,19 @@ void AddFailedReads(const RunRecord& reference, std::vector<Fault>& faults) {
   }
   for (const std::string& kind : reference.listed_custom)
     faults.push_back({.kind = Fault::Kind::kFailedRead, .target = kind, .code = 404});
+}
+
+// Keeps the first fault of each kind for each verb on each kind of object, unless `keeps_all`.
+std::vector<Fault> OncePerKindOfWrite(std::vector<Fault> faults, bool keeps_all) {
+  std::set<Fault> seen;
+  std::erase_if(faults, [&](Fault general) {
+    general.write = {.verb = general.write.verb,
+                     .group = general.write.group,
+                     .kind = general.write.kind,
+                     .subresource = general.write.subresource};
+    return !keeps_all && !seen.insert(general).second;
+  });
+  return faults;
 }
 
 std::string FaultTextOf(const Fault& fault) {
@@ -278,11 +291,9 @@ void Planner::AddWriteFaults(const RunRecord& reference, std::vector<Fault>& fau
     faults.push_back({.kind = Fault::Kind::kLostRequest, .write = targets[i]});
     AddBusySteps(reference, targets[i], faults);
   }
-  std::set<std::string> groups;
-  for (const size_t i : changes) {
-    const bool is_first_of_group = groups.insert(GroupOf(reference.writes[i])).second;
-    if (is_first_of_group || options_.thorough) AddGroupFaults(reference, i, targets[i], faults);
-  }
+  AddRejections(reference, faults);
+  for (Fault& fault : OncePerKindOfWrite(InterferencesWith(reference), options_.thorough))
+    faults.push_back(std::move(fault));
   // SIGTERM usually leaves the same state as a crash, so a sample is enough.
   for (const size_t i : options_.thorough ? changes : Spread(changes, kTerminationsMax)) {
     faults.push_back({.kind = Fault::Kind::kTermination, .write = targets[i]});
@@ -303,21 +314,62 @@ void Planner::AddBusySteps(const RunRecord& reference, const WriteTarget& target
     AddSteps({.kind = Fault::Kind::kStepAfterWrite, .write = target, .steps = 2}, next, faults);
 }
 
-// Adds the faults that are injected once for each group of writes.
-void Planner::AddGroupFaults(const RunRecord& reference, size_t index, const WriteTarget& target,
-                             std::vector<Fault>& faults) const {
-  const WriteRecord& write = reference.writes[index];
-  if (write.conditional()) faults.push_back({.kind = Fault::Kind::kConflict, .write = target});
-  for (const uint32_t code : {403u, 429u, 500u}) {
-    if (write.verb() != "exec" || code == 500)
-      faults.push_back({.kind = Fault::Kind::kRejectedWrite, .write = target, .code = code});
+// Returns the index of the controller's first write of each group, whatever its step.
+std::vector<size_t> Planner::FirstOfEachGroup(const RunRecord& reference) const {
+  std::vector<size_t> indexes;
+  std::set<std::string> groups;
+  for (const size_t i : TargetsIn(reference)) {
+    const WriteRecord& write = reference.writes[i];
+    if (write.by() != WriteRecord::CONTROLLER) continue;
+    if (groups.insert(GroupOf(write)).second || options_.thorough) indexes.push_back(i);
   }
-  const Object* child = ChildWrittenBy(reference, index);
-  if (child == nullptr) return;
-  faults.push_back({.kind = Fault::Kind::kDeletedChild, .write = target});
+  return indexes;
+}
+
+// Controllers pass on the API server's errors without looking at the code, so the codes take turns.
+// The client of an application is written for it, and gets each.
+void Planner::AddRejections(const RunRecord& reference, std::vector<Fault>& faults) const {
+  constexpr std::array kCodes = {403u, 429u, 500u};
+  const std::vector<WriteTarget> targets = TargetsOf(reference, snapshots_);
+  size_t turn = 0;
+  for (const size_t i : FirstOfEachGroup(reference)) {
+    std::vector<uint32_t> codes(kCodes.begin(), kCodes.end());
+    if (targets[i].verb == "exec") {
+      codes = {500};
+    } else if (!options_.thorough && targets[i].group != "application") {
+      codes = {kCodes[turn++ % kCodes.size()]};
+    }
+    for (const uint32_t code : codes)
+      faults.push_back({.kind = Fault::Kind::kRejectedWrite, .write = targets[i], .code = code});
+  }
+}
+
+// Returns the faults in which another actor writes, for each group of writes.
+std::vector<Fault> Planner::InterferencesWith(const RunRecord& reference) const {
+  const std::vector<WriteTarget> targets = TargetsOf(reference, snapshots_);
   const Segment whole = WholeRun({.snapshot = options_.start}, reference);
-  const bool is_update = snapshots_.Get(StateBefore(whole, index)).FindUid(child->uid) != nullptr;
-  if (is_update) faults.push_back({.kind = Fault::Kind::kUndoneWrite, .write = target});
+  std::vector<Fault> faults;
+  for (const size_t i : FirstOfEachGroup(reference)) {
+    if (reference.writes[i].conditional())
+      faults.push_back({.kind = Fault::Kind::kConflict, .write = targets[i]});
+    const Object* child = ChildWrittenBy(reference, i);
+    if (child == nullptr) continue;
+    faults.push_back({.kind = Fault::Kind::kDeletedChild, .write = targets[i]});
+    const bool is_update = snapshots_.Get(StateBefore(whole, i)).FindUid(child->uid) != nullptr;
+    if (is_update) faults.push_back({.kind = Fault::Kind::kUndoneWrite, .write = targets[i]});
+  }
+  return faults;
+}
+
+std::string Planner::ThinnedKinds(const RunRecord& reference) const {
+  const std::vector<Fault> all = InterferencesWith(reference);
+  const std::vector<Fault> kept = OncePerKindOfWrite(all, options_.thorough);
+  std::set<std::string> keys;
+  for (const Fault& fault : all) {
+    if (Selects(fault.kind) && !absl::c_linear_search(kept, fault))
+      keys.insert(DefinitionOf(fault.kind).key);
+  }
+  return absl::StrJoin(keys, ", ");
 }
 
 // A child is an object that only the controller creates, and that lasts until convergence. Returns

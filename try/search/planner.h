@@ -27,6 +27,7 @@ struct PlannerOptions {
   bool busy = false;          // Inject kBusyCluster even if not thorough.
   bool can_run_twice = true;  // A second process can have its own ports.
   bool upgrade = false;       // An old version of the controller is available.
+  bool cuts_runs = false;     // See cut.h.
 };
 
 // A run, and the history that it continues.
@@ -49,6 +50,9 @@ class Planner {
   // Returns why a plan for `reference` has no run of this kind, as a clause.
   std::string WhyUnplanned(Fault::Kind kind, const RunRecord& reference) const;
 
+  // Returns the keys of the kinds of fault that skip groups of writes, separated by commas.
+  std::string ThinnedKinds(const RunRecord& reference) const;
+
   const PlannerOptions& options() const { return options_; }
 
  private:
@@ -57,8 +61,9 @@ class Planner {
   void AddWriteFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddBusySteps(const RunRecord& reference, const WriteTarget& target,
                     std::vector<Fault>& faults) const;
-  void AddGroupFaults(const RunRecord& reference, size_t index, const WriteTarget& target,
-                      std::vector<Fault>& faults) const;
+  std::vector<size_t> FirstOfEachGroup(const RunRecord& reference) const;
+  void AddRejections(const RunRecord& reference, std::vector<Fault>& faults) const;
+  std::vector<Fault> InterferencesWith(const RunRecord& reference) const;
   const Object* ChildWrittenBy(const RunRecord& reference, size_t index) const;
   void AddWatchFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault>& faults) const;

@@ -56,6 +56,7 @@ absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const Histo
                         .fault = FaultOf(run, options.workload),
                         .seed = run.recording().seed(),
                         .repetition = kExactRepetition,
+                        .may_be_cut = run.recording().was_cut(),
                         .old_version = run.old_version()};
   if (request.fault.kind != Fault::Kind::kStaleState) return request;
   const size_t stale_writes = run.recording().stale_writes();
@@ -81,6 +82,7 @@ absl::StatusOr<Segment> RecordedCrash(const schedule::Run& run, const Segment& w
 schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
                                 const SnapshotStore& snapshots) {
   schedule::Recording recording;
+  recording.set_was_cut(segment.record->was_cut);
   recording.set_seed(segment.request.seed);
   if (const Fault& fault = segment.request.fault; fault.kind == Fault::Kind::kStaleState) {
     const std::vector<std::string> states = StatesOf(first);

@@ -17,6 +17,7 @@
 #include "try/oracles/learn.h"
 #include "try/oracles/outcome.h"
 #include "try/oracles/state.h"
+#include "try/search/cut.h"
 #include "try/search/injected.h"
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
@@ -291,7 +292,8 @@ PlannerOptions Search::PlannerOptionsOf() const {
                          .faults = {campaign().faults().begin(), campaign().faults().end()},
                          .busy = absl::c_linear_search(campaign().cluster_fault(), kBusy),
                          .can_run_twice = opened_.isolated(),
-                         .upgrade = campaign().has_upgrade_from()};
+                         .upgrade = campaign().has_upgrade_from(),
+                         .cuts_runs = !campaign().thorough() && !campaign().whole_runs()};
   for (const config::Step& step : config::ChangesOf(campaign()))
     plan.workload.push_back(config::LabelOf(step));
   return plan;
@@ -340,6 +342,14 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   unplanned_.clear();
   for (const std::string& reason : reasons)
     unplanned_.push_back(absl::StrCat(absl::StrJoin(kinds[reason], ", "), ": ", reason));
+  const auto may_be_cut = [](const PlannedRun& run) { return run.request.may_be_cut; };
+  if (absl::c_any_of(sample, may_be_cut)) {
+    unplanned_.emplace_back(
+        "the later steps of most runs that reach the reference run's state: only with "
+        "--whole-runs");
+  }
+  if (const std::string thinned = planner.ThinnedKinds(*reference_); !thinned.empty())
+    unplanned_.push_back(thinned + " at more than one write to a kind: only with --thorough");
   if (old_version_ == nullptr) unplanned_.emplace_back("upgrade: `upgrade-from` is not set");
 }
 
@@ -400,6 +410,13 @@ bool Search::MayExtend(const RunResult& result) const {
   return !is_sample && !HasError(result.differences) && !has_known_bug;
 }
 
+// Returns whether a history whose last run was cut shows nothing that later steps could add to.
+bool Search::MayStayCut(const History& history) {
+  if (!HasRejoined(*history.back().record, *reference_, snapshots_)) return false;
+  const RunResult result = ResultOf(history);
+  return result.differences.empty() && result.rules.empty();
+}
+
 void Search::Explore() {
   STOPGAP_CHECK(has_begun(), "a search is explored before it has begun");
   CheckDeterminism();
@@ -420,7 +437,12 @@ void Search::Explore() {
                                          " states; raise states-max in stopgap.yaml"));
       break;
     }
-    const std::optional<History> history = RunUntilFired(next);
+    std::optional<History> history = RunUntilFired(next);
+    if (history && history->back().record->was_cut && !MayStayCut(*history)) {
+      Pending whole = next;
+      whole.run.request.may_be_cut = false;
+      history = RunUntilFired(whole);
+    }
     if (!history) continue;
     const RunRecord& record = *history->back().record;
     if (record.was_preempted && nondeterminism_.empty()) nondeterminism_ = kPreemption;

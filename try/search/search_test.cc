@@ -495,6 +495,34 @@ TEST_F(SearchTest, HidesTheStateBetweenConsecutiveSteps) {
   EXPECT_TRUE(search_->causes().empty());
 }
 
+TEST_F(SearchTest, CutsOnlyRunsThatHaveRejoinedAndKeepsOneOfEachKindWhole) {
+  const auto cuts = [&](const SearchOptions& options) {
+    std::map<Fault::Kind, std::multiset<bool>> by_kind;
+    for (const RunResult& result : Explore(options).results()) {
+      const Segment& last = result.history.back();
+      by_kind[last.request.fault.kind].insert(last.record->was_cut);
+      EXPECT_TRUE(result.differences.empty() || !last.record->was_cut);
+    }
+    return by_kind;
+  };
+  using enum Fault::Kind;
+  auto by_kind = cuts(Options("good", 1));
+  EXPECT_THAT(by_kind[kLostRequest], ElementsAre(false, true));
+  for (const Fault::Kind kind : {kRace, kDelayedWatch, kStepAfterWrite, kStepDuringRetry})
+    EXPECT_THAT(by_kind.at(kind), testing::Each(false));
+  cuts(Options("random-name", 1));
+  EXPECT_EQ(Bugs().size(), 1u);
+  SearchOptions whole = Options("good", 1);
+  CampaignIn(whole).set_whole_runs(true);
+  EXPECT_THAT(cuts(whole)[kLostRequest], ElementsAre(false, false));
+}
+
+TEST_F(SearchTest, RotatesTheCodesOfRejectedWrites) {
+  Explore(Options("good"));
+  EXPECT_THAT(Injected(Fault::Kind::kRejectedWrite),
+              ElementsAre(HasSubstr("403"), HasSubstr("429")));
+}
+
 TEST_F(SearchTest, UpgradesAfterEachWriteOfTheOldVersion) {
   SearchOptions options = Options("good");
   CampaignIn(options).set_upgrade_from("good");

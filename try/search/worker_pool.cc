@@ -35,7 +35,8 @@ int64_t NowMs() {
 }
 
 RunRecord::End EndOf(protocol::Ended::Reason reason) {
-  if (reason == protocol::Ended::FINISHED) return RunRecord::End::kConverged;
+  if (reason == protocol::Ended::FINISHED || reason == protocol::Ended::CUT)
+    return RunRecord::End::kConverged;
   if (reason == protocol::Ended::TERMINATED) return RunRecord::End::kTerminated;
   if (reason == protocol::Ended::EXITED) return RunRecord::End::kExited;
   return RunRecord::End::kTimeout;
@@ -43,6 +44,7 @@ RunRecord::End EndOf(protocol::Ended::Reason reason) {
 
 void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.end = EndOf(ended.reason());
+  record.was_cut = ended.reason() == protocol::Ended::CUT;
   record.code = ended.code();
   record.detail = ended.detail();
   record.observations = ended.observations();
@@ -301,6 +303,7 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);
   run.set_longest_wait_ms(request.avoids_shortcuts ? 0 : longest_wait_ms_);
   if (!request.avoids_shortcuts) run.mutable_locks()->Assign(locks_.begin(), locks_.end());
+  run.set_may_be_cut(request.may_be_cut);
   run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
   return run;
 }

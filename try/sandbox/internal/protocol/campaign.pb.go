@@ -211,6 +211,9 @@ type Campaign struct {
 	// number of crashes per run, a busy cluster, long downtime and more races.
 	// This is much slower.
 	Thorough *bool `protobuf:"varint,20,opt,name=thorough" json:"thorough,omitempty"`
+	// Follow each run to the end of the workload, as `thorough` does. By default, most end once they
+	// have reached the state of the reference run.
+	WholeRuns *bool `protobuf:"varint,71,opt,name=whole_runs,json=wholeRuns" json:"whole_runs,omitempty"`
 	// The kinds of fault to inject. By default, all but `busy-cluster`, which `thorough` adds.
 	Faults []string `protobuf:"bytes,25,rep,name=faults" json:"faults,omitempty"`
 	// Decides all random choices: those of the controller, the stubs and the API server, the orders
@@ -437,6 +440,13 @@ func (x *Campaign) GetVersion() string {
 func (x *Campaign) GetThorough() bool {
 	if x != nil && x.Thorough != nil {
 		return *x.Thorough
+	}
+	return false
+}
+
+func (x *Campaign) GetWholeRuns() bool {
+	if x != nil && x.WholeRuns != nil {
+		return *x.WholeRuns
 	}
 	return false
 }
@@ -1558,7 +1568,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\x9e\x13\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\xc5\x13\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1581,7 +1591,10 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x06toggle\x18\x10 \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x06toggle\x12V\n" +
 	"\aversion\x18F \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\aversion\x12\"\n" +
 	"\bthorough\x18\x14 \x01(\bB\x06\x82\xb5\x18\x02\n" +
-	"\x00R\bthorough\x12\xe5\x02\n" +
+	"\x00R\bthorough\x12%\n" +
+	"\n" +
+	"whole_runs\x18G \x01(\bB\x06\x82\xb5\x18\x02\n" +
+	"\x00R\twholeRuns\x12\xe5\x02\n" +
 	"\x06faults\x18\x19 \x03(\tB\xcc\x02\x82\xb5\x18\xc7\x02\n" +
 	"\bKIND,...R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
 	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +

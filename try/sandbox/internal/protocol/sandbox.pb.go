@@ -400,6 +400,7 @@ const (
 	Ended_TERMINATED  Ended_Reason = 2 // A TERMINATION fault stopped the controller.
 	Ended_EXITED      Ended_Reason = 3 // The controller is in a crash loop.
 	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not converge, or made no request.
+	Ended_CUT         Ended_Reason = 5 // The system converged, and RunRequest.may_be_cut has omitted the later steps.
 )
 
 // Enum value maps for Ended_Reason.
@@ -410,6 +411,7 @@ var (
 		2: "TERMINATED",
 		3: "EXITED",
 		4: "TIMEOUT",
+		5: "CUT",
 	}
 	Ended_Reason_value = map[string]int32{
 		"UNSPECIFIED": 0,
@@ -417,6 +419,7 @@ var (
 		"TERMINATED":  2,
 		"EXITED":      3,
 		"TIMEOUT":     4,
+		"CUT":         5,
 	}
 )
 
@@ -1063,7 +1066,9 @@ type RunRequest struct {
 	// first convergence point on. The run ends only if the controller fails.
 	RecordAt string `protobuf:"bytes,8,opt,name=record_at,json=recordAt,proto3" json:"record_at,omitempty"`
 	// Ended.locks of an earlier run. These Leases are leader election locks from their first write.
-	Locks         []string `protobuf:"bytes,9,rep,name=locks,proto3" json:"locks,omitempty"`
+	Locks []string `protobuf:"bytes,9,rep,name=locks,proto3" json:"locks,omitempty"`
+	// End at the first convergence point after the fault, even if workload steps remain.
+	MayBeCut      bool `protobuf:"varint,10,opt,name=may_be_cut,json=mayBeCut,proto3" json:"may_be_cut,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1159,6 +1164,13 @@ func (x *RunRequest) GetLocks() []string {
 		return x.Locks
 	}
 	return nil
+}
+
+func (x *RunRequest) GetMayBeCut() bool {
+	if x != nil {
+		return x.MayBeCut
+	}
+	return false
 }
 
 // A change by the client of RunRequest.record_at. It precedes the response to that client.
@@ -4695,7 +4707,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x11working_directory\x18\t \x01(\tR\x10workingDirectory\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8a\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa8\x03\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -4707,7 +4719,10 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04seed\x18\x06 \x01(\x04R\x04seed\x12&\n" +
 	"\x0flongest_wait_ms\x18\a \x01(\x03R\rlongestWaitMs\x12\x1b\n" +
 	"\trecord_at\x18\b \x01(\tR\brecordAt\x12\x14\n" +
-	"\x05locks\x18\t \x03(\tR\x05locks\x1a>\n" +
+	"\x05locks\x18\t \x03(\tR\x05locks\x12\x1c\n" +
+	"\n" +
+	"may_be_cut\x18\n" +
+	" \x01(\bR\bmayBeCut\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
@@ -4970,7 +4985,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\xbd\x05\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\xc6\x05\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -4992,7 +5007,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
 	"\x0flongest_wait_ms\x18\x10 \x01(\x03R\rlongestWaitMs\x12#\n" +
 	"\rwas_preempted\x18\x11 \x01(\bR\fwasPreempted\x12\x10\n" +
-	"\x03log\x18x \x01(\tR\x03log\"P\n" +
+	"\x03log\x18x \x01(\tR\x03log\"Y\n" +
 	"\x06Reason\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\f\n" +
 	"\bFINISHED\x10\x01\x12\x0e\n" +
@@ -5000,7 +5015,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"TERMINATED\x10\x02\x12\n" +
 	"\n" +
 	"\x06EXITED\x10\x03\x12\v\n" +
-	"\aTIMEOUT\x10\x04\"s\n" +
+	"\aTIMEOUT\x10\x04\x12\a\n" +
+	"\x03CUT\x10\x05\"s\n" +
 	"\x0fInvariantResult\x12\x1c\n" +
 	"\tinvariant\x18\x01 \x01(\tR\tinvariant\x12\x14\n" +
 	"\x05holds\x18\x02 \x01(\bR\x05holds\x12\x16\n" +

@@ -68,6 +68,11 @@ func (in *injector) hasFired() bool {
 	return in.fired || in.run.steps.WasEarly() || in.run.session.Fired()
 }
 
+// isOver reports at a convergence point whether the fault, if there is one, lies in the past.
+func (in *injector) isOver() bool {
+	return (in.injects(protocol.Fault_NONE) || in.hasFired()) && !in.run.steps.HasDue()
+}
+
 // beforeStart precedes the controller's first process.
 func (in *injector) beforeStart() {
 	r, s := in.run, in.run.sandbox

@@ -222,6 +222,10 @@ func (r *run) continueWorkload() {
 		r.stop(ending(protocol.Ended_FINISHED))
 		return
 	}
+	if r.request.MayBeCut && !hasBegunOutage && r.faults.isOver() {
+		r.stop(ending(protocol.Ended_CUT))
+		return
+	}
 	r.beginStage()
 	if hasSteps {
 		r.steps.Continue()

@@ -70,6 +70,9 @@ func (p *Progress) Obstacle() string { return p.obstacle }
 // IsOverdue reports whether the system has converged since the last completed step.
 func (p *Progress) IsOverdue() bool { return p.isOverdue }
 
+// HasDue reports whether a step is to be applied as soon as possible.
+func (p *Progress) HasDue() bool { return p.due > 0 }
+
 // WasEarly reports whether any step was completed without a convergence point before it.
 func (p *Progress) WasEarly() bool { return p.wasEarly }
 

@@ -1,0 +1,79 @@
+#include "try/search/cut.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "base/check.h"
+
+namespace try_ {
+namespace {
+
+// Returns whether the fault is over at the first convergence point after it has fired.
+bool EndsAtConvergence(Fault::Kind kind) {
+  using enum Fault::Kind;
+  switch (kind) {
+    case kNone:
+    case kLostResponse:
+    case kLostRequest:
+    case kRejectedWrite:
+    case kStaleState:
+    case kEarlyStep:
+    case kDowntime:
+    case kConflict:
+    case kDeletedChild:
+    case kUndoneWrite:
+      return true;
+    case kTermination:  // It ends the run itself.
+    case kDelayedWatch:
+    case kDisconnectedWatch:
+    case kMissedSteps:
+    case kFailedRead:
+    case kRace:
+    case kSecondProcess:
+    case kPausedLeader:
+    case kLostLease:
+    case kBusyCluster:
+    case kNoClusterFaults:
+    case kStepAfterWrite:
+    case kStepDuringRetry:
+    case kStepDuringDelay:
+      return false;
+  }
+  STOPGAP_UNREACHABLE("a fault has an unknown kind");
+}
+
+// Returns the number of steps that are applied when the controller converges after the fault.
+int64_t StepOfRecovery(const RunRequest& request, SnapshotStore& snapshots) {
+  const Fault& fault = request.fault;
+  const int64_t step =
+      std::max<int64_t>(snapshots.Get(request.snapshot).steps_done, fault.write.step);
+  return AppliesSteps(fault.kind) ? step + fault.steps : step;
+}
+
+}  // namespace
+
+void AllowCuts(size_t steps, SnapshotStore& snapshots, std::vector<PlannedRun>& runs) {
+  std::set<std::pair<Fault::Kind, int64_t>> has_whole_run;  // By kind and step.
+  for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
+    const Fault::Kind kind = run->request.fault.kind;
+    const int64_t step = StepOfRecovery(run->request, snapshots);
+    // What an old version leaves behind may matter only in a later step.
+    const bool is_upgrade = !run->before.empty() && run->before[0].request.old_version;
+    if (!EndsAtConvergence(kind) || is_upgrade || std::cmp_greater_equal(step, steps)) continue;
+    const bool stays_whole = has_whole_run.emplace(kind, step).second;
+    run->request.may_be_cut = !stays_whole;
+  }
+}
+
+bool HasRejoined(const RunRecord& run, const RunRecord& reference, SnapshotStore& snapshots) {
+  STOPGAP_CHECK(run.was_cut && !run.converged.empty(), "a run is cut at a convergence point");
+  const protocol::Converged& end = run.converged.back();
+  return absl::c_any_of(reference.converged, [&](const protocol::Converged& point) {
+    return point.step() == end.step() &&
+           snapshots.KeyOf(point.snapshot()) == snapshots.KeyOf(end.snapshot());
+  });
+}
+
+}  // namespace try_
