@@ -65,16 +65,16 @@ def take_steps(seen):
     allow_connections(False)
     time.sleep(5)
     kubectl("apply", "-f", HERE / "resources.yaml")
-    seen["unreachable"] = observe(20)
-    seen["still unreachable"] = observe(30)
+    seen["unreachable"] = observe(60)
+    seen["still unreachable"] = observe(45)
     events = json.loads(kubectl("get", "events", "--field-selector=type=Warning", "-o=json"))
     seen["warnings"] = [f"{one['involvedObject']['kind']}: {one['message']}"
                         for one in events["items"]]
     allow_connections(True)
-    seen["planned"] = {**observe(60), "columns": columns()}
+    seen["planned"] = {**observe(100), "columns": columns()}
     kubectl("apply", "-f", "-",
             input="".join(approval(family, seen["planned"]) for family in ("Migration", "Schema")))
-    seen["approved"] = {**observe(60), "columns": columns()}
+    seen["approved"] = {**observe(100), "columns": columns()}
 
 
 def violate_invariants():

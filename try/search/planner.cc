@@ -464,7 +464,8 @@ void Planner::AddRestartFaults(const History& history, std::vector<Fault>& fault
     // After one of its own writes, the cluster would reach the same state as after the write that
     // started its work.
     const WriteRecord& write = last.record->writes[last.writes - 1];
-    if (options_.thorough || (write.cluster_pending() && write.by() != WriteRecord::CLUSTER)) {
+    const bool has_work = write.cluster_pending() || write.awaits_pod();
+    if (options_.thorough || (has_work && write.by() != WriteRecord::CLUSTER)) {
       faults.push_back({.kind = Fault::Kind::kDowntime, .seconds = kDowntimeSeconds});
     }
   }

@@ -90,10 +90,11 @@ func (c *Cluster) endPod(pod *unstructured.Unstructured) (log string, exitCode i
 }
 
 // next returns the next action, or nil, and adds any new Pod logs to state.
-func (c *Cluster) next(state *protocol.Snapshot) (*controllers.Act, error) {
+func (c *Cluster) next(state *protocol.Snapshot, podPeriod time.Duration) (*controllers.Act, error) {
 	c.logs, c.podFailure = map[string]string{}, nil
 	options := c.faults.apply(c.config.Options, state.ClusterFaults)
 	options.Now = c.config.Now()
+	options.PodPeriod = podPeriod
 	act, err := controllers.Next(c.config.Store.Objects(), options)
 	for uid, log := range c.logs {
 		digest, err := c.config.Store.SaveBlob([]byte(log))
@@ -147,7 +148,7 @@ func (c *Cluster) refresh() error {
 }
 
 // Converge performs actions outside a run, until none is left or one must wait for the controller. It
-// adds the Pods' logs to state. prepare precedes each action.
+// adds the Pods' logs to state. prepare precedes each action. Pods take no time.
 func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error {
 	if err := c.refresh(); err != nil {
 		return err
@@ -156,7 +157,7 @@ func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error
 		if err := prepare(); err != nil {
 			return err
 		}
-		act, err := c.next(state)
+		act, err := c.next(state, 0)
 		if err != nil || act == nil {
 			return err
 		}
@@ -178,7 +179,7 @@ func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error
 }
 
 // Control performs a ControlRequest, and returns the logs of the Pods that ended, by UID. Its Pod stub
-// replaces that of the Config.
+// replaces that of the Config. Pods take no time.
 func (c *Cluster) Control(q *protocol.ControlRequest_Cluster) (logs map[string][]byte, err error) {
 	options := c.config.Options
 	if options.Disabled, err = controllers.SelectOthers(q.Controllers...); err != nil {

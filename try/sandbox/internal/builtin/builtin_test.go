@@ -41,7 +41,9 @@ func (f *fixture) Observe() bool {
 func (f *fixture) send(method, uri, _ string, body []byte) (int, []byte, error) {
 	f.requests = append(f.requests, method+" "+uri+" "+string(body))
 	if method == http.MethodDelete {
-		f.store.Delete("Job/" + uri[strings.LastIndex(uri, "/")+1:])
+		name := uri[strings.LastIndex(uri, "/")+1:]
+		f.store.Delete("Job/" + name)
+		f.store.Delete("Pod/" + name)
 		return http.StatusOK, nil, nil
 	}
 	return f.code, []byte(`{"apiVersion":"v1","kind":"Status","message":"` + f.message + `"}`), nil
@@ -178,5 +180,45 @@ func TestThePodStubRunsOncePerActionAndItsEffectsBelongToThatWrite(t *testing.T)
 	}
 	if log, _ := f.store.Blob(f.state.Logs["pod"]); string(log) != "done" || !f.blocked.GetIsDiscarded() {
 		t.Errorf("%q, %v", log, f.blocked)
+	}
+}
+
+// terminatingPod has a kubelet, and a Pod that was deleted at the start of fake.Clock.
+func terminatingPod(t *testing.T) *fixture {
+	node := fake.Object(`{kind: Node, metadata: {name: node}, status: {conditions: [{type: Ready}]}}`)
+	f := newFixture(t, "kubelet", node, fake.Object(`{kind: Pod, metadata: {name: p, namespace: shop, uid: pod,
+		deletionTimestamp: "2027-01-15T08:00:30Z", deletionGracePeriodSeconds: 30}, spec: {nodeName: node}, status: {phase: Running}}`))
+	f.config.PodPeriod = PodPeriod(time.Hour)
+	if f.Step() || !f.AwaitsPod() {
+		t.Fatal("the Pod takes no time")
+	}
+	return f
+}
+
+func TestOnlyARunWithAnIdleControllerWaitsForAPod(t *testing.T) {
+	for name, proceed := range map[string]func(*fixture){
+		"the period": func(f *fixture) {
+			f.isBlocked = true // by an action that follows the kubelet's
+			f.clock.Elapsed = 10 * time.Second
+			f.Step()
+		},
+		"a short downtime": func(f *fixture) { f.PassDowntime(time.Second, func(d time.Duration) { f.clock.Elapsed += d }) },
+		"a busy loop":      func(f *fixture) { f.StepWithoutWaiting() },
+		"set-up":           func(f *fixture) { f.cluster.Converge(&f.state, func() error { return nil }) },
+		"a ControlRequest": func(f *fixture) {
+			f.cluster.Control(&protocol.ControlRequest_Cluster{Controllers: []string{"kubelet"}})
+		},
+	} {
+		f := terminatingPod(t)
+		proceed(f)
+		if len(f.store.Objects()) != 1 || f.AwaitsPod() || f.config.PodPeriod != 10*time.Second {
+			t.Errorf("after %s: %v", name, f.requests)
+		}
+	}
+}
+
+func TestAPodsPeriodEndsWithinAShortHorizon(t *testing.T) {
+	if period := PodPeriod(8 * time.Second); period != 2*time.Second {
+		t.Error(period)
 	}
 }

@@ -12,6 +12,10 @@ import (
 	"stopgap.dev/sandbox/internal/webhooks"
 )
 
+// PodPeriod returns how long Pods take to start and to terminate; see controllers.Options. It is well
+// below the horizon, so that the system does not converge during such a period.
+func PodPeriod(horizon time.Duration) time.Duration { return min(10*time.Second, horizon/4) }
+
 // Session knows the controller's requests; see proxy.Session.
 type Session interface {
 	IsWatched(groupKind string) bool
@@ -29,6 +33,8 @@ type RunConfig struct {
 	State    *protocol.Snapshot // receives the Pods' logs and the injected faults
 	Session  Session
 	External External
+	// PodPeriod is as in controllers.Options.
+	PodPeriod time.Duration
 	// Record completes a write, sets its Changed field and refreshes the Store.
 	Record func(*protocol.WriteRecord)
 	// SetBlockedWrite receives the last action if it has failed, or else nil.
@@ -49,13 +55,13 @@ type Run struct {
 // outlook is the result of IsPending. It holds for one version of the objects, until the deadline.
 type outlook struct {
 	isPending bool
+	awaitsPod bool
 	version   uint64    // 0 if it must be computed again
 	deadline  time.Time // the next timer, or zero
 }
 
-func (o *outlook) holds(version uint64, now time.Time) bool {
-	hasExpired := !o.deadline.IsZero() && !now.Before(o.deadline)
-	return o.version == version && !hasExpired
+func (o *outlook) hasExpired(now time.Time) bool {
+	return !o.deadline.IsZero() && !now.Before(o.deadline)
 }
 
 func (o *outlook) addDeadline(at time.Time) {
@@ -90,21 +96,48 @@ func (r *Run) check(err error) bool {
 func (r *Run) IsPending() bool {
 	c := r.cluster
 	version, now := c.config.Store.Version(), c.config.Now()
-	if r.outlook.holds(version, now) {
+	if r.outlook.hasExpired(now) {
+		r.Unblock() // the action that has become due precedes the failing one
+	} else if r.outlook.version == version {
 		return r.outlook.isPending
 	}
 	r.outlook = outlook{version: version}
 	options := c.faults.apply(c.config.Options, r.config.State.ClusterFaults)
 	options.Now = now
 	options.PodEnd = nil
+	options.PodPeriod = r.config.PodPeriod
 	options.OnDeadline = r.outlook.addDeadline
+	options.OnPodWait = func() { r.outlook.awaitsPod = true }
 	act, err := controllers.Next(c.config.Store.Objects(), options)
 	r.outlook.isPending = r.check(err) && act != nil
 	return r.outlook.isPending
 }
 
+// AwaitsPod reports whether a Pod is starting or terminating. It may miss that while IsPending holds.
+func (r *Run) AwaitsPod() bool {
+	r.IsPending()
+	return r.outlook.awaitsPod
+}
+
 // Step attempts and records the next action. It returns false if there is none for now.
 func (r *Run) Step() bool { return r.step() != nil }
+
+// StepWithoutWaiting is like Step, but ends a Pod's period early if there is no other action. No time
+// passes while the controller is busy, so one that waits for a Pod in a busy loop would never end.
+func (r *Run) StepWithoutWaiting() bool {
+	if r.IsPending() || !r.AwaitsPod() {
+		return r.Step()
+	}
+	period := r.config.PodPeriod
+	r.setPodPeriod(0)
+	defer r.setPodPeriod(period)
+	return r.Step()
+}
+
+func (r *Run) setPodPeriod(period time.Duration) {
+	r.config.PodPeriod = period
+	r.outlook.version = 0
+}
 
 // StepUntilWatched performs the actions up to the first write to a kind that the controller watches,
 // and reports whether there was any.
@@ -124,7 +157,16 @@ func (r *Run) Drain() {
 	}
 }
 
-// PassDowntime lets the built-in controllers work alone for d. advance lets at most the given time pass.
+// Finish is like Drain, but also waits for the Pods. advance lets at most the given time pass.
+func (r *Run) Finish(advance func(time.Duration)) {
+	r.Drain()
+	for r.AwaitsPod() && !r.config.IsOver() {
+		advance(r.Deadline().Sub(r.cluster.config.Now()))
+		r.Drain()
+	}
+}
+
+// PassDowntime lets the built-in controllers work alone for d, and then Finish.
 func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
 	r.setDowntime(true)
 	defer r.setDowntime(false)
@@ -139,6 +181,7 @@ func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
 		advance(next.Sub(now()))
 		r.Drain()
 	}
+	r.Finish(advance)
 }
 
 func (r *Run) setDowntime(isDowntime bool) {
@@ -185,17 +228,21 @@ func (r *Run) step() *controllers.Act {
 
 // next returns the action to attempt, or nil. It may run the Pod stub.
 func (r *Run) next() *controllers.Act {
-	if r.isBlocked || r.config.IsOver() {
+	if r.config.IsOver() {
+		return nil
+	}
+	isPending := r.IsPending()
+	if r.isBlocked {
 		return nil
 	}
 	r.config.SetBlockedWrite(nil)
-	if !r.IsPending() {
+	if !isPending {
 		return nil
 	}
 	if r.cluster.config.PodStub != "" {
 		r.config.External.RecordChange() // separates the controller's effects from a Pod's
 	}
-	act, err := r.cluster.next(r.config.State)
+	act, err := r.cluster.next(r.config.State, r.config.PodPeriod)
 	if !r.check(err) {
 		return nil
 	}

@@ -5,14 +5,7 @@ import "k8s.io/apimachinery/pkg/util/intstr"
 // countBudget updates each PodDisruptionBudget's status.
 func countBudget(w *state) *Act {
 	for _, budget := range w.kinds[budgetKind] {
-		selector := part(budget.spec, "selector")
-		pods := []*object{}
-		for _, pod := range w.kinds[podKind] {
-			// Unlike in workloads, an empty selector matches every Pod.
-			if pod.namespace == budget.namespace && selector != nil && (len(selector) == 0 || selects(selector, pod.labels())) {
-				pods = append(pods, pod)
-			}
-		}
+		pods := podsUnder(w, budget)
 		expected := expectedOf(w, budget, pods)
 		healthy, needed := countReady(active(pods)), neededOf(budget, expected)
 		allowed := max(0, healthy-needed)
@@ -38,6 +31,21 @@ func countBudget(w *state) *Act {
 		}
 	}
 	return nil
+}
+
+// covers reports whether a budget selects a Pod. Unlike in workloads, an empty selector matches every Pod.
+func covers(budget, pod *object) bool {
+	selector := part(budget.spec, "selector")
+	return pod.namespace == budget.namespace && selector != nil && (len(selector) == 0 || selects(selector, pod.labels()))
+}
+
+func podsUnder(w *state, budget *object) (pods []*object) {
+	for _, pod := range w.kinds[podKind] {
+		if covers(budget, pod) {
+			pods = append(pods, pod)
+		}
+	}
+	return pods
 }
 
 // expectedOf returns the number of Pods for an absolute minAvailable, and otherwise the replicas of

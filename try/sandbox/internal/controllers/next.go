@@ -71,6 +71,13 @@ type Options struct {
 	// OnDeadline, if not nil, receives each future time at which a controller may have work.
 	OnDeadline func(time.Time)
 
+	// PodPeriod is the time that a scheduled Pod takes to run, that its probes then take to succeed,
+	// and that its containers take to terminate. It is rounded down to seconds, as timestamps are.
+	PodPeriod time.Duration
+
+	// OnPodWait, if not nil, is called for each Pod that is within such a period.
+	OnPodWait func()
+
 	// Disabled holds the names of the controllers that do nothing; see Select.
 	Disabled map[string]bool
 

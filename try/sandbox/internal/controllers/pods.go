@@ -44,12 +44,12 @@ func runPod(w *state) *Act {
 			act = stopPod(w, pod)
 		case ended(pod) || text(pod.spec, "nodeName") == "":
 		case phase(pod) != "Running":
-			if missingInput(w, pod) == "" {
+			if missingInput(w, pod) == "" && hasStarted(w, pod) {
 				act = w.patchStatus(pod, startedStatus(w, pod))
 			}
 		case !runsForever(pod):
 			act = endPod(w, pod)
-		case ready(pod) != wellAndAdmitted(w, pod):
+		case ready(pod) != shouldBeReady(w, pod), isTrue(pod, "ContainersReady") != containersAreReady(w, pod):
 			act = w.patchStatus(pod, startedStatus(w, pod))
 		}
 		if act != nil {
@@ -60,9 +60,10 @@ func runPod(w *state) *Act {
 }
 
 // stopPod removes a terminating Pod by deleting it again with a grace period of 0, which also marks
-// it as stopped. If the Pod has finalizers, its terminal status is written first.
+// it as stopped. Until then its status stays as it is, so it may still be Ready. If the Pod has
+// finalizers, its terminal status is written first.
 func stopPod(w *state, pod *object) *Act {
-	if number(-1, pod.metadata, "deletionGracePeriodSeconds") == 0 {
+	if number(-1, pod.metadata, "deletionGracePeriodSeconds") == 0 || !hasStopped(w, pod) {
 		return nil
 	}
 	if len(pod.finalizers()) > 0 && phase(pod) == "Running" {

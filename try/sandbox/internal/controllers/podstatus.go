@@ -6,10 +6,11 @@ import (
 )
 
 // startedStatus returns the status of a Pod whose containers are running, or crashing if it is
-// configured to fail.
+// configured to fail. Running containers keep their start time.
 func startedStatus(w *state, pod *object) fields {
 	well := !runsForever(pod) || !fails(w, pod)
-	state := fields{"running": fields{"startedAt": w.now()}}
+	isReady := containersAreReady(w, pod)
+	state := fields{"running": fields{"startedAt": cmp.Or(runningSince(pod), w.now())}}
 	restarts := 0
 	var last fields
 	if !well {
@@ -19,14 +20,14 @@ func startedStatus(w *state, pod *object) fields {
 	status := fields{
 		"phase": "Running", "observedGeneration": pod.generation(), "hostIP": nodeAddress, "hostIPs": []any{fields{"ip": nodeAddress}},
 		"podIP": address(pod), "podIPs": []any{fields{"ip": address(pod)}}, "startTime": w.now(),
-		"containerStatuses":     containers(pod, "containers", state, last, well, restarts),
+		"containerStatuses":     containers(pod, "containers", state, last, isReady, restarts),
 		"initContainerStatuses": initContainers(w, pod, false),
 	}
 	conditions := list(pod.status, "conditions")
 	for _, done := range []string{"PodReadyToStartContainers", "Initialized", "PodScheduled"} {
 		conditions = w.conditions(conditions, done, "True", "", "")
 	}
-	status["conditions"] = readiness(w, conditions, well, admitted(pod))
+	status["conditions"] = readiness(w, conditions, isReady, admitted(pod))
 	if begun := text(pod.status, "startTime"); begun != "" {
 		status["startTime"] = begun
 	}
@@ -57,7 +58,15 @@ func admitted(pod *object) bool {
 	return true
 }
 
-func wellAndAdmitted(w *state, pod *object) bool { return admitted(pod) && !fails(w, pod) }
+// containersAreReady reports whether the containers of a Pod that has started are ready now.
+func containersAreReady(w *state, pod *object) bool {
+	return !runsForever(pod) || (!fails(w, pod) && passesProbes(w, pod))
+}
+
+func shouldBeReady(w *state, pod *object) bool { return containersAreReady(w, pod) && admitted(pod) }
+
+// runningSince returns the timestamp at which a Pod's containers have started, or "".
+func runningSince(pod *object) string { return text(firstStatus(pod), "state", "running", "startedAt") }
 
 // endedStatus returns the status of a Pod whose containers have terminated and will not restart.
 func endedStatus(w *state, pod *object, code int, message string) fields {
@@ -95,10 +104,7 @@ func terminated(w *state, pod *object, code int, message string) fields {
 	if code != 0 {
 		reason = "Error"
 	}
-	started := text(firstStatus(pod), "state", "running", "startedAt")
-	if started == "" {
-		started = w.now()
-	}
+	started := cmp.Or(runningSince(pod), w.now())
 	return fields{"exitCode": code, "reason": reason, "message": message, "startedAt": started, "finishedAt": w.now()}
 }
 

@@ -125,10 +125,12 @@ func (s *store) delete(key string, options fields) {
 	}
 	metadata["finalizers"] = finalizers
 	if text(metadata, "deletionTimestamp") == "" {
-		metadata["deletionTimestamp"], metadata["deletionGracePeriodSeconds"] = s.options.Now.Format(time.RFC3339), 0
+		grace := 0
 		if text(old, "kind") == "Pod" && text(old, "spec", "nodeName") != "" {
-			metadata["deletionGracePeriodSeconds"] = 30
+			grace = number(30, old, "spec", "terminationGracePeriodSeconds")
 		}
+		metadata["deletionTimestamp"] = s.options.Now.Add(time.Duration(grace) * time.Second).Format(time.RFC3339)
+		metadata["deletionGracePeriodSeconds"] = grace
 	}
 	if at(options, "gracePeriodSeconds") != nil {
 		metadata["deletionGracePeriodSeconds"] = at(options, "gracePeriodSeconds")

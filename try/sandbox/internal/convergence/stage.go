@@ -20,7 +20,7 @@ type period struct {
 // NewStage returns a stage that begins now.
 func NewStage(now time.Time) Stage { return Stage{began: now} }
 
-// Waited records a jump during which the controller was down or waiting for a lock.
+// Waited records a jump during which the controller was down, or waiting for a lock or a Pod.
 func (s *Stage) Waited(began time.Time, length time.Duration) {
 	s.waits = append(s.waits, period{began: began, length: length})
 }

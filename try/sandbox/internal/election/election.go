@@ -6,6 +6,8 @@ package election
 
 import (
 	"encoding/json"
+	"iter"
+	"maps"
 	"reflect"
 	"regexp"
 	"slices"
@@ -28,6 +30,10 @@ type Lock struct {
 	// Whether the record has the fields that election libraries write.
 	isComplete bool
 }
+
+// Takeover bounds the time that a candidate needs to acquire the lock from a dead holder: a lease
+// duration and a retry period, which is shorter.
+func (l Lock) Takeover() time.Duration { return 2*l.Duration + time.Minute }
 
 // Parse returns the lock that an object represents, if it has the form of one. o may be nil.
 func Parse(o *unstructured.Unstructured) (Lock, bool) {
@@ -192,6 +198,9 @@ func (l *Locks) Forget(key Key) {
 	delete(l.awaited, key)
 }
 
+// All yields the known locks, in no particular order.
+func (l *Locks) All() iter.Seq2[Key, Lock] { return maps.All(l.known) }
+
 // Holders returns the holder of each lock that is not released.
 func (l *Locks) Holders() map[Key]string {
 	holders := map[Key]string{}
@@ -203,12 +212,11 @@ func (l *Locks) Holders() map[Key]string {
 	return holders
 }
 
-// Restarted records that a new process has begun to compete for the locks of a dead one. It may
-// take a lease duration and a retry period, which is shorter, to acquire each.
+// Restarted records that a new process has begun to compete for the locks of a dead one.
 func (l *Locks) Restarted(now time.Time) {
 	l.hasWork = false
 	for key := range l.Holders() {
-		l.awaited[key] = now.Add(2*l.known[key].Duration + time.Minute)
+		l.awaited[key] = now.Add(l.known[key].Takeover())
 	}
 }
 

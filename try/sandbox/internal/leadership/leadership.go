@@ -44,6 +44,7 @@ type Leadership struct {
 	config       Config
 	hasConverged bool
 	term         term
+	holders      holders
 }
 
 // term is the state since the controller last started with no other process running.
@@ -56,7 +57,9 @@ type term struct {
 }
 
 // New returns the state before any election.
-func New(c Config) *Leadership { return &Leadership{config: c} }
+func New(c Config) *Leadership {
+	return &Leadership{config: c, holders: newHolders(c.Clock.Now())}
+}
 
 // Restarted records that the controller starts with no other process running.
 func (l *Leadership) Restarted() { l.term = term{} }
@@ -89,6 +92,7 @@ func (l *Leadership) Observe(before, after *unstructured.Unstructured) election.
 		l.term.renewed = l.config.Clock.Now()
 	}
 	l.term.isElected = true
+	l.holders.record(after, event, l.config.Clock.Now())
 	if active := l.config.Replicas.Active(); len(active) == 1 {
 		l.term.leader = active[0]
 	}

@@ -287,7 +287,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -340,7 +340,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type Streak_End int32
@@ -389,7 +389,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type Ended_Reason int32
@@ -447,7 +447,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
 }
 
 type Failure_Source int32
@@ -502,7 +502,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
 }
 
 type Facts_Field_Type int32
@@ -551,7 +551,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0, 0}
 }
 
 type Request struct {
@@ -1804,8 +1804,12 @@ type WriteRecord struct {
 	LogLines   uint32 `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"` // The lines of Ended.log that precede it.
 	// A digest of the object's name and of the changed fields with their values, or of the command.
 	// It ignores their numbered and random parts.
-	Shape         string `protobuf:"bytes,23,opt,name=shape,proto3" json:"shape,omitempty"`
-	Conditional   bool   `protobuf:"varint,24,opt,name=conditional,proto3" json:"conditional,omitempty"` // Whether the request names the resourceVersion that it replaces.
+	Shape       string `protobuf:"bytes,23,opt,name=shape,proto3" json:"shape,omitempty"`
+	Conditional bool   `protobuf:"varint,24,opt,name=conditional,proto3" json:"conditional,omitempty"` // Whether the request names the resourceVersion that it replaces.
+	// The groups in which it leaves one ready Pod fewer, as they are after it. Empty for the user's
+	// writes, for injected ones, and for the replacement of Pods that a workload's spec declares.
+	Disrupted     []*PodGroup `protobuf:"bytes,60,rep,name=disrupted,proto3" json:"disrupted,omitempty"`
+	AwaitsPod     bool        `protobuf:"varint,61,opt,name=awaits_pod,json=awaitsPod,proto3" json:"awaits_pod,omitempty"` // Whether a Pod is in its start-up or termination period.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2022,6 +2026,108 @@ func (x *WriteRecord) GetConditional() bool {
 	return false
 }
 
+func (x *WriteRecord) GetDisrupted() []*PodGroup {
+	if x != nil {
+		return x.Disrupted
+	}
+	return nil
+}
+
+func (x *WriteRecord) GetAwaitsPod() bool {
+	if x != nil {
+		return x.AwaitsPod
+	}
+	return false
+}
+
+// Long-running Pods that stand in for each other: those that a PodDisruptionBudget selects, those
+// of a workload, or those of another owner whose first containers have one name. Without an owner,
+// their names must also be alike.
+type PodGroup struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The budget, the workload or the owner. Otherwise "/Pod" and a name as in Facts.stem.
+	GroupKind     string `protobuf:"bytes,1,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"` // As in Fault.
+	Namespace     string `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name          string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Container     string `protobuf:"bytes,4,opt,name=container,proto3" json:"container,omitempty"` // Empty for a budget or a workload.
+	Ready         uint32 `protobuf:"varint,5,opt,name=ready,proto3" json:"ready,omitempty"`        // A terminating Pod does not count.
+	Required      uint32 `protobuf:"varint,6,opt,name=required,proto3" json:"required,omitempty"`  // The ready Pods that a budget requires; 0 for other groups.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PodGroup) Reset() {
+	*x = PodGroup{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PodGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PodGroup) ProtoMessage() {}
+
+func (x *PodGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PodGroup.ProtoReflect.Descriptor instead.
+func (*PodGroup) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *PodGroup) GetGroupKind() string {
+	if x != nil {
+		return x.GroupKind
+	}
+	return ""
+}
+
+func (x *PodGroup) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *PodGroup) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PodGroup) GetContainer() string {
+	if x != nil {
+		return x.Container
+	}
+	return ""
+}
+
+func (x *PodGroup) GetReady() uint32 {
+	if x != nil {
+		return x.Ready
+	}
+	return 0
+}
+
+func (x *PodGroup) GetRequired() uint32 {
+	if x != nil {
+		return x.Required
+	}
+	return 0
+}
+
 // A convergence point: nothing relevant has changed for the horizon.
 type Converged struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -2029,20 +2135,25 @@ type Converged struct {
 	Step     int32                  `protobuf:"varint,2,opt,name=step,proto3" json:"step,omitempty"`     // Workload steps applied so far.
 	Writes   uint32                 `protobuf:"varint,3,opt,name=writes,proto3" json:"writes,omitempty"` // The number of WriteRecords that precede it in this run.
 	// Time from the workload step, or from the start of the run, to the last relevant change. It
-	// excludes downtime, waiting for leader election and a LOST_LEASE fault.
-	DelayMs       int64              `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
-	Violations    []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`                // Of both kinds of invariant.
-	Periodic      []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`                    // Changes that were still recurring.
-	LeaseMs       int64              `protobuf:"varint,9,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`      // The duration of the leader's lock; 0 if none is held.
-	States        []string           `protobuf:"bytes,85,rep,name=states,proto3" json:"states,omitempty"`                       // The expressions of Match.state that hold.
-	LogLines      uint32             `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"` // The lines of Ended.log that precede it.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// excludes downtime, waiting for leader election or for a Pod, and a LOST_LEASE fault.
+	DelayMs    int64              `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
+	Violations []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`                 // Of both kinds of invariant.
+	Periodic   []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`                     // Changes that were still recurring.
+	LeaseMs    int64              `protobuf:"varint,9,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`       // The duration of the leader's lock; 0 if none is held.
+	States     []string           `protobuf:"bytes,85,rep,name=states,proto3" json:"states,omitempty"`                        // The expressions of Match.state that hold.
+	LogLines   uint32             `protobuf:"varint,120,opt,name=log_lines,json=logLines,proto3" json:"log_lines,omitempty"`  // The lines of Ended.log that precede it.
+	PodGroups  []*PodGroup        `protobuf:"bytes,60,rep,name=pod_groups,json=podGroups,proto3" json:"pod_groups,omitempty"` // Those that have a ready Pod.
+	// The leader election locks that a process keeps renewing, such as "Lease shop/leader". Sorted.
+	RenewedLocks []string `protobuf:"bytes,61,rep,name=renewed_locks,json=renewedLocks,proto3" json:"renewed_locks,omitempty"`
+	// Those that no process has written for longer than it takes a candidate to acquire them.
+	AbandonedLocks []string `protobuf:"bytes,62,rep,name=abandoned_locks,json=abandonedLocks,proto3" json:"abandoned_locks,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2054,7 +2165,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2067,7 +2178,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -2133,6 +2244,27 @@ func (x *Converged) GetLogLines() uint32 {
 	return 0
 }
 
+func (x *Converged) GetPodGroups() []*PodGroup {
+	if x != nil {
+		return x.PodGroups
+	}
+	return nil
+}
+
+func (x *Converged) GetRenewedLocks() []string {
+	if x != nil {
+		return x.RenewedLocks
+	}
+	return nil
+}
+
+func (x *Converged) GetAbandonedLocks() []string {
+	if x != nil {
+		return x.AbandonedLocks
+	}
+	return nil
+}
+
 // A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs. An exec has its Pod's
 // name and the path "exec:COMMAND", and a call has the path "call:METHOD PATH". The external state
 // has the group_kind "external".
@@ -2148,7 +2280,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2292,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2305,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -2216,7 +2348,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2228,7 +2360,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2241,7 +2373,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Question) GetViews() []*ClusterView {
@@ -2260,7 +2392,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2272,7 +2404,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2285,7 +2417,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Answer) GetHasWorkLeft() bool {
@@ -2329,7 +2461,7 @@ type Observations struct {
 
 func (x *Observations) Reset() {
 	*x = Observations{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2473,7 @@ func (x *Observations) String() string {
 func (*Observations) ProtoMessage() {}
 
 func (x *Observations) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2486,7 @@ func (x *Observations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observations.ProtoReflect.Descriptor instead.
 func (*Observations) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Observations) GetViews() []*ClusterView {
@@ -2467,7 +2599,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2479,7 +2611,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2492,7 +2624,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -2533,7 +2665,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2545,7 +2677,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2558,7 +2690,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -2615,7 +2747,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2759,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2772,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -2688,7 +2820,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2700,7 +2832,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2713,7 +2845,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -2828,7 +2960,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2840,7 +2972,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2853,7 +2985,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Condition) GetType() string {
@@ -2903,7 +3035,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2915,7 +3047,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2928,7 +3060,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -2964,7 +3096,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2976,7 +3108,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2989,7 +3121,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -3024,7 +3156,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3036,7 +3168,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3049,7 +3181,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -3080,7 +3212,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3092,7 +3224,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3105,7 +3237,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -3150,7 +3282,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3162,7 +3294,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3175,7 +3307,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -3212,7 +3344,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3224,7 +3356,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3237,7 +3369,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -3286,7 +3418,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3298,7 +3430,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3311,7 +3443,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -3388,7 +3520,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3400,7 +3532,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3413,7 +3545,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -3468,7 +3600,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3480,7 +3612,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3493,7 +3625,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -3641,7 +3773,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3653,7 +3785,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3666,7 +3798,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -3718,7 +3850,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3730,7 +3862,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3743,7 +3875,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -3880,7 +4012,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3892,7 +4024,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3905,7 +4037,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -3979,7 +4111,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3991,7 +4123,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4004,7 +4136,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -4062,7 +4194,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4074,7 +4206,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4087,7 +4219,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -4147,7 +4279,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4159,7 +4291,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4172,7 +4304,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -4286,7 +4418,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4298,7 +4430,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4311,7 +4443,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -4373,7 +4505,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4385,7 +4517,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4398,7 +4530,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -4504,7 +4636,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4516,7 +4648,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4529,7 +4661,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -4558,7 +4690,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4570,7 +4702,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4583,7 +4715,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -4618,7 +4750,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4630,7 +4762,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4643,7 +4775,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -4807,7 +4939,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bunusable\x18d \x01(\bR\bunusable\"\xb8\x06\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\"\x8e\a\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -4838,13 +4970,24 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"outOfFocus\x12\x1b\n" +
 	"\tlog_lines\x18x \x01(\rR\blogLines\x12\x14\n" +
 	"\x05shape\x18\x17 \x01(\tR\x05shape\x12 \n" +
-	"\vconditional\x18\x18 \x01(\bR\vconditional\"=\n" +
+	"\vconditional\x18\x18 \x01(\bR\vconditional\x125\n" +
+	"\tdisrupted\x18< \x03(\v2\x17.try_.protocol.PodGroupR\tdisrupted\x12\x1d\n" +
+	"\n" +
+	"awaits_pod\x18= \x01(\bR\tawaitsPod\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
 	"\aCLUSTER\x10\x01\x12\b\n" +
 	"\x04USER\x10\x02\x12\f\n" +
-	"\bEXTERNAL\x10\x03\"\xb9\x02\n" +
+	"\bEXTERNAL\x10\x03\"\xab\x01\n" +
+	"\bPodGroup\x12\x1d\n" +
+	"\n" +
+	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
+	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1c\n" +
+	"\tcontainer\x18\x04 \x01(\tR\tcontainer\x12\x14\n" +
+	"\x05ready\x18\x05 \x01(\rR\x05ready\x12\x1a\n" +
+	"\brequired\x18\x06 \x01(\rR\brequired\"\xbf\x03\n" +
 	"\tConverged\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
@@ -4856,7 +4999,11 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bperiodic\x18\x06 \x03(\v2\x1d.try_.protocol.PeriodicChangeR\bperiodic\x12\x19\n" +
 	"\blease_ms\x18\t \x01(\x03R\aleaseMs\x12\x16\n" +
 	"\x06states\x18U \x03(\tR\x06states\x12\x1b\n" +
-	"\tlog_lines\x18x \x01(\rR\blogLines\"w\n" +
+	"\tlog_lines\x18x \x01(\rR\blogLines\x126\n" +
+	"\n" +
+	"pod_groups\x18< \x03(\v2\x17.try_.protocol.PodGroupR\tpodGroups\x12#\n" +
+	"\rrenewed_locks\x18= \x03(\tR\frenewedLocks\x12'\n" +
+	"\x0fabandoned_locks\x18> \x03(\tR\x0eabandonedLocks\"w\n" +
 	"\x0ePeriodicChange\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
@@ -5149,7 +5296,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -5172,119 +5319,122 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Opened)(nil),                 // 18: try_.protocol.Opened
 	(*SkippedInput)(nil),           // 19: try_.protocol.SkippedInput
 	(*WriteRecord)(nil),            // 20: try_.protocol.WriteRecord
-	(*Converged)(nil),              // 21: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 22: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 23: try_.protocol.Question
-	(*Answer)(nil),                 // 24: try_.protocol.Answer
-	(*Observations)(nil),           // 25: try_.protocol.Observations
-	(*HotLoop)(nil),                // 26: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 27: try_.protocol.ClusterView
-	(*MetExpectation)(nil),         // 28: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 29: try_.protocol.ObjectView
-	(*Condition)(nil),              // 30: try_.protocol.Condition
-	(*Obstacle)(nil),               // 31: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 32: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 33: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 34: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 35: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 36: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 37: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 38: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 39: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 40: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 41: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 42: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 43: try_.protocol.Controlled
-	(*Failure)(nil),                // 44: try_.protocol.Failure
-	(*Snapshot)(nil),               // 45: try_.protocol.Snapshot
-	(*ExecRecord)(nil),             // 46: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 47: try_.protocol.Facts
-	nil,                            // 48: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 49: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 50: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 51: try_.protocol.ControlRequest.Cluster
-	nil,                            // 52: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 53: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 54: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 55: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 56: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 57: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 58: try_.config.Campaign
-	(*Step)(nil),                   // 59: try_.config.Step
+	(*PodGroup)(nil),               // 21: try_.protocol.PodGroup
+	(*Converged)(nil),              // 22: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 23: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 24: try_.protocol.Question
+	(*Answer)(nil),                 // 25: try_.protocol.Answer
+	(*Observations)(nil),           // 26: try_.protocol.Observations
+	(*HotLoop)(nil),                // 27: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 28: try_.protocol.ClusterView
+	(*MetExpectation)(nil),         // 29: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 30: try_.protocol.ObjectView
+	(*Condition)(nil),              // 31: try_.protocol.Condition
+	(*Obstacle)(nil),               // 32: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 33: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 34: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 35: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 36: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 37: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 38: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 39: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 40: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 41: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 42: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 43: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 44: try_.protocol.Controlled
+	(*Failure)(nil),                // 45: try_.protocol.Failure
+	(*Snapshot)(nil),               // 46: try_.protocol.Snapshot
+	(*ExecRecord)(nil),             // 47: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 48: try_.protocol.Facts
+	nil,                            // 49: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 50: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 51: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 52: try_.protocol.ControlRequest.Cluster
+	nil,                            // 53: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 54: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 55: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 56: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 57: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 58: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 59: try_.config.Campaign
+	(*Step)(nil),                   // 60: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	11, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	12, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	41, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	42, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	14, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	24, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	25, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
 	18, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
 	20, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	21, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	23, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	39, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	44, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	43, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	22, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	24, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	40, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	45, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	44, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	15, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	13, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
-	58, // 15: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	48, // 16: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	49, // 17: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	59, // 15: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	49, // 16: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	50, // 17: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	17, // 18: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	59, // 19: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	60, // 19: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	0,  // 20: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
 	16, // 21: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
 	19, // 22: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 23: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	40, // 24: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	40, // 25: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	22, // 26: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	27, // 27: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	27, // 28: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	33, // 29: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	32, // 30: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	35, // 31: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	36, // 32: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	37, // 33: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	37, // 34: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	38, // 35: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	26, // 36: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	20, // 37: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	29, // 38: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	40, // 39: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	37, // 40: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	28, // 41: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	30, // 42: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	31, // 43: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 44: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 45: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	32, // 46: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	34, // 47: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 48: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	34, // 49: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 50: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	25, // 51: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	50, // 52: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	42, // 53: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	42, // 54: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	51, // 55: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	42, // 56: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	42, // 57: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	52, // 58: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	53, // 59: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 60: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	54, // 61: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	55, // 62: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	46, // 63: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	56, // 64: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	57, // 65: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 66: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	67, // [67:67] is the sub-list for method output_type
-	67, // [67:67] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	41, // 24: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	21, // 25: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	41, // 26: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	23, // 27: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	21, // 28: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	28, // 29: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	28, // 30: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	34, // 31: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	33, // 32: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	36, // 33: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	37, // 34: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	38, // 35: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	38, // 36: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	39, // 37: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	27, // 38: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	20, // 39: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	30, // 40: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	41, // 41: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	38, // 42: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	29, // 43: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	31, // 44: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	32, // 45: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 46: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 47: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	33, // 48: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	35, // 49: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 50: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	35, // 51: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 52: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	26, // 53: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	51, // 54: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	43, // 55: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	43, // 56: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	52, // 57: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	43, // 58: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	43, // 59: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	53, // 60: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	54, // 61: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 62: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	55, // 63: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	56, // 64: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	47, // 65: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	57, // 66: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	58, // 67: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 68: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	69, // [69:69] is the sub-list for method output_type
+	69, // [69:69] is the sub-list for method input_type
+	69, // [69:69] is the sub-list for extension type_name
+	69, // [69:69] is the sub-list for extension extendee
+	0,  // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -5316,7 +5466,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[33].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[34].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -5331,7 +5481,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   50,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

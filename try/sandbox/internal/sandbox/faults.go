@@ -87,7 +87,7 @@ func (in *injector) beforeStart() {
 		r.builtIn.DisableFaults()
 		in.fired = true
 	case protocol.Fault_EARLY_STEP:
-		r.steps.ApplyEarly(in.stepCount(), r.builtIn.Drain)
+		r.steps.ApplyEarly(in.stepCount(), func() { r.builtIn.Finish(r.advance) })
 	case protocol.Fault_DOWNTIME:
 		downtime := in.duration()
 		if !s.world.Virtual() {

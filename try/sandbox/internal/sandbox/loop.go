@@ -54,7 +54,7 @@ func (r *run) act() bool {
 	if !r.replicas.HoldsCluster() && r.builtIn.StepUntilWatched() {
 		return true
 	}
-	if hasReleasedEvents := r.session.Advance(); hasReleasedEvents {
+	if hasReleasedEvents := !r.holdsEventsForPod() && r.session.Advance(); hasReleasedEvents {
 		r.activity.Changed(false)
 		if !r.session.DelaysWatch() { // for a periodically written kind, it releases events forever
 			r.disturb()
@@ -64,6 +64,14 @@ func (r *run) act() bool {
 	now := r.Now()
 	mayConverge := r.tracker.Deadline(now).Sub(now) <= time.Second // a dump may still move the clock
 	return r.stubs.Poll(mayConverge)
+}
+
+// holdsEventsForPod reports whether a fault goes on withholding watch events, because the cluster is not
+// idle while a Pod starts or terminates. The limit is for Pods that are created all the time.
+func (r *run) holdsEventsForPod() bool {
+	until, isHeld := r.session.Deadline()
+	isWithinLimit := r.Now().Before(until.Add(r.sandbox.horizon / 4))
+	return isHeld && isWithinLimit && !r.replicas.AwaitsElection() && r.builtIn.AwaitsPod()
 }
 
 // superviseReplicas attends to the controller's processes, and reports whether it has acted.
@@ -148,7 +156,7 @@ func (r *run) jumpOrConverge() {
 // advance lets at most d pass.
 func (r *run) advance(d time.Duration) {
 	began := r.Now()
-	isWaiting := r.replicas.IsDown() || r.replicas.AwaitsElection() || r.faults.isLockOutage()
+	isWaiting := r.replicas.IsDown() || r.replicas.AwaitsElection() || r.faults.isLockOutage() || r.builtIn.AwaitsPod()
 	passed := r.sandbox.world.Advance(d)
 	if isWaiting {
 		r.stage.Waited(began, passed)
@@ -207,6 +215,7 @@ func (r *run) reportConverged(now time.Time) {
 	if lease, isHeld := r.leadership.LeaseDuration(); isHeld {
 		point.LeaseMs = lease.Milliseconds()
 	}
+	r.describeAvailability(point)
 	r.sandbox.checks.CheckConverged(point, r.expressionState())
 	for _, p := range r.tracker.Periodic(now) {
 		point.Periodic = append(point.Periodic, &protocol.PeriodicChange{GroupKind: p.GroupKind, Namespace: p.Namespace, Name: p.Name, Paths: p.Paths})

@@ -216,7 +216,7 @@ func (r *run) connectReplicas(objects journal.Objects, isCautious bool) {
 		Disturb:     r.disturb,
 		LastChange:  r.tracker.LastChange,
 		HasRequests: func() bool { return r.session.HasRequests() },
-		HasBacklog:  func() bool { return r.builtIn.IsPending() },
+		HasBacklog:  func() bool { return r.builtIn.IsPending() || r.builtIn.AwaitsPod() },
 	})
 	r.leadership = leadership.New(leadership.Config{
 		Clock:      s.world,
@@ -256,6 +256,7 @@ func (r *run) connectActors(objects journal.Objects, staleVersion int64) {
 		State:           r.state,
 		Session:         r.session,
 		External:        r.stubs,
+		PodPeriod:       builtin.PodPeriod(s.horizon),
 		Record:          r.Record,
 		SetBlockedWrite: r.errors.SetBlockedWrite,
 		Fail:            r.stop,

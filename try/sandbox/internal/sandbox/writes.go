@@ -89,6 +89,8 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	w.Snapshot = r.name
 	w.Ms = now.Sub(r.began).Milliseconds()
 	w.ClusterPending = r.builtIn.IsPending()
+	w.AwaitsPod = r.builtIn.AwaitsPod()
+	w.Disrupted = r.disruptedBy(w)
 	w.LogLines = r.log.lines
 	if checks := r.sandbox.checks; checks.HasWriteChecks() {
 		checks.CheckWrite(w, r.expressionState(r.journal.Versions()...))
@@ -100,7 +102,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 		return
 	}
 	r.activity.Wrote(now, journal.OperationOf(w), convergence.Outcome{NeedsRetry: needsRetry(w), IsRelevant: isRelevant})
-	if isHotLoop := r.journal.CountOwn(w, r.builtIn.Step); isHotLoop {
+	if isHotLoop := r.journal.CountOwn(w, r.builtIn.StepWithoutWaiting); isHotLoop {
 		r.isHotLoop = true
 		r.stop(ending(protocol.Ended_TIMEOUT))
 	}
