@@ -11,7 +11,7 @@ import renaming
 
 GROUPS = {
     "App": "example.dev/v1", "Deployment": "apps/v1", "StatefulSet": "apps/v1", "Job": "batch/v1",
-    "Lease": "coordination.k8s.io/v1",
+    "Lease": "coordination.k8s.io/v1", "PodDisruptionBudget": "policy/v1",
 }
 NAMESPACE = "shop"
 with open(os.environ["KUBECONFIG"]) as config:

@@ -197,13 +197,11 @@ def upgrade_renames(app):
 
 @case()
 def deposed_leader(app):
-    """Logs the loss of its Lease but keeps reconciling."""
+    """Campaigns again after the loss of its Lease, but keeps reconciling meanwhile."""
     def renew():
-        while take_lease():
+        while take_lease() or not FIXED:
             time.sleep(1)
-        print("no longer the leader", flush=True)
-        if FIXED:
-            os._exit(1)
+        os._exit(1)
 
     if "elected" not in memory:
         while not take_lease():

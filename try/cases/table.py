@@ -1,9 +1,8 @@
 """The settings of `stopgap try` for each case, and the expected result.
 
 Settings supply inputs such as the workload, a Role or external state. They must not describe the
-bug. The exceptions are two-down, whose availability requirement only a user can state, the
-correct controllers that need a rule, and the cases that test a setting. RESULTS states what each
-controller achieves without faults.
+bug. The exceptions are the correct controllers that need a rule, and the cases that test a setting.
+RESULTS states what each controller achieves without faults.
 """
 
 import dataclasses
@@ -137,8 +136,16 @@ CASES = (
     *bug("claim-idle", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED),
     *bug("namespace-stuck", "shop(/main)? is stuck in deletion", "controller is down",
          {"steps": [{"delete": "Namespace/shop"}]}),
-    *bug("two-down", "deletionTimestamp.*size", 'crashes after "delete Pod shop/db-0',
-         CHANGE, {"invariant": [ONE_POD_DOWN]}),
+    *bug("two-down", r"Pod shop/db-\* has an outage", 'crashes after "delete Pod shop/db-0',
+         CHANGE),
+    Case("with-invariant", campaign("two-down", CHANGE, {"invariant": [ONE_POD_DOWN]},
+                                    rule(check=["availability"]), {"faults": ["crash"]}),
+         "deletionTimestamp.*size", 'crashes after "delete Pod shop/db-0'),
+    *bug("upgrade-outage", "App shop/main has an outage", "old version.*crashes while idle",
+         {"upgrade-from": f"RELEASE=old {PYTHON} controller.py upgrade-outage"},
+         {"faults": ["crash"]}),
+    *bug("racks-at-once", "PodDisruptionBudget shop/db is exceeded", "no faults", CHANGE,
+         {"faults": ["delayed-watch"]}),
     *bug("half-scaled", "App shop/main.*status.step", 'crashes after "patch StatefulSet', CHANGE),
     *bug("missing-verb", "cannot update configmaps", "crashes", {"apply": ["objects/role.yaml"]}),
     *bug("upgrade-renames", "Job shop/(main-)?exit", 'old version.*"create Job shop/exit', UPGRADE),
@@ -221,6 +228,8 @@ CASES = (
     *bug("status-skipped", "status.(phase|observedGeneration)", "crashes", CHANGE),
     *bug("lease-abandoned", "status.observedGeneration", "cannot renew", CHANGE,
          {"faults": ["lost-lease"]}),
+    *bug("elected-once", "without a leader.*Lease shop/leader", "cannot renew",
+         {"faults": ["lost-lease"]}, controller="lease-abandoned"),
     *bug("late-delete", "ConfigMap shop/copy", "before its retry", RECREATE,
          {"faults": ["lost-request", "step-during-retry"]}),
     *bug("marks-seen", "ConfigMap shop/settings.*data.image", "just after", CHANGE,

@@ -16,6 +16,13 @@ rules:
     action: warn
     reason: The same, for a value. A race must not change which objects exist, or repeat a Job.
 
+  # Faults that can take Pods down by themselves.
+  - match:
+      check: [outage, disruption-budget]
+      fault: [{kind: [deleted-child, undone-write]}]
+    action: ignore
+    reason: The other actor's write may be the cause.
+
   # Unfinished work, which a controller may redo.
   - match:
       check: [effects]
@@ -77,6 +84,9 @@ rules:
     reason: An upgrade may leave the old version's stateless objects behind.
 
   # Stale caches, which no controller can rule out.
+  - match: {check: [outage, disruption-budget], fault: [{kind: [stale-state]}]}
+    action: ignore
+    reason: A previous spec may have no Pods. The deletions of Pods are checked by themselves.
   - match: {check: [extra, field], when: [resurrected]}
     action: warn
     reason: The cache showed a deleted parent, and no finalizer remains to remove its new child.

@@ -20,7 +20,8 @@ const char* NameOf(Qualifier qualifier) {
 }
 
 const char* NameOf(OracleKind oracle) {
-  static constexpr const char* kNames[] = {"invariant", "state", "effects", "progress", "health"};
+  static constexpr const char* kNames[] = {"invariant",    "state",    "effects",
+                                           "availability", "progress", "health"};
   static_assert(std::size(kNames) == static_cast<size_t>(OracleKind::kHealth) + 1);
   return kNames[static_cast<size_t>(oracle)];
 }
@@ -31,6 +32,9 @@ const Check& CheckOf(Difference::Kind kind) {
       {"repeated", OracleKind::kEffects, "was run more than once$counts"},
       {"deleted", OracleKind::kEffects, "is deleted needlessly$counts"},
       {"replaced", OracleKind::kEffects, "$field loses its generated value"},
+      {"outage", OracleKind::kAvailability, "has an outage$detail"},
+      {"disruption-budget", OracleKind::kAvailability, "is exceeded$detail"},
+      {"leaderless", OracleKind::kAvailability, "is left without a leader$detail"},
       {"deposed", OracleKind::kProgress, "writes after losing its leader election lock$detail"},
       {"crash-loop", OracleKind::kProgress, "is in a crash loop$detail"},
       {"rejected", OracleKind::kProgress, "cannot $field$detail"},

@@ -43,7 +43,7 @@ enum class Qualifier : uint8_t {
 };
 
 // A group of checks. kHealth examines the reference run itself.
-enum class OracleKind : uint8_t { kInvariant, kState, kEffects, kProgress, kHealth };
+enum class OracleKind : uint8_t { kInvariant, kState, kEffects, kAvailability, kProgress, kHealth };
 
 // These return the names in config::Match::when and config::Match::check.
 const char* NameOf(Qualifier qualifier);
@@ -58,6 +58,9 @@ struct Difference {
     kRepeated,
     kDeleted,
     kReplaced,
+    kOutage,
+    kDisruptionBudget,
+    kLeaderless,
     kDeposed,
     kCrashLoop,
     kRejected,

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "base/check.h"
+#include "try/oracles/availability.h"
 #include "try/oracles/effects.h"
 #include "try/oracles/json.h"
 #include "try/oracles/learn.h"
@@ -56,6 +57,7 @@ bool PodsOrStatusFollow(const Difference& effect, const Difference& cause) {
 bool Follows(const Difference& effect, const Difference& cause) {
   if (cause.step > effect.step) return false;
   if (cause.kind == kInvariant || effect.kind == kInvariant) return false;
+  if (OracleOf(cause) == OracleKind::kAvailability) return false;
   if (IsOneOf(effect.object.kind, {"Endpoints", "EndpointSlice"})) return EndpointsFollow(cause);
   if (effect.object.kind == "PersistentVolume") return VolumeFollows(effect, cause);
   return PodsOrStatusFollow(effect, cause);
@@ -427,6 +429,7 @@ Verdict Oracle::Check(const History& history, const InjectedFaults& faults) {
   std::vector<std::pair<Difference, Circumstances>> all;
   Differences events = CheckRuns(history, reference_, snapshots_);
   Append(CheckTicks(history, reference_, snapshots_.mask()), events);
+  Append(CheckAvailability(history, reference_, snapshots_), events);
   for (const Difference& one : events) all.push_back({one, {faults}});
   // A paused leader's requests are rejected or held for a long time, which distorts the state.
   const bool compares_stages = !HasFault(history, {Fault::Kind::kPausedLeader});

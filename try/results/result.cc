@@ -33,6 +33,9 @@ const char* RequirementOf(OracleKind oracle) {
     case OracleKind::kEffects:
       return "Jobs and commands run, and objects and values are replaced, as often as in the "
              "reference run.";
+    case OracleKind::kAvailability:
+      return "Groups of Pods stay available as in the reference run and within their disruption "
+             "budgets, and the controller has a leader.";
     case OracleKind::kProgress:
       return "The controller makes progress as in the reference run.";
     case OracleKind::kInvariant:

@@ -55,8 +55,10 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
   const auto is_one_of = [&](std::initializer_list<Difference::Kind> kinds) {
     return absl::c_linear_search(kinds, one.kind);
   };
-  if (is_one_of({kInvariant, kRepeated, kDeleted, kReplaced})) return Harm::kIrreversible;
-  if (is_one_of({kDeposed, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating}))
+  if (is_one_of({kInvariant, kRepeated, kDeleted, kReplaced, kOutage, kDisruptionBudget}))
+    return Harm::kIrreversible;
+  if (is_one_of(
+          {kDeposed, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating, kLeaderless}))
     return Harm::kStuck;
   if (OracleOf(one) != OracleKind::kState) return Harm::kOther;
   const bool is_own_status =

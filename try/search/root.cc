@@ -141,8 +141,10 @@ std::optional<size_t> MissedWrite(const Difference& one, const Course& failing,
 
 Departure DepartureOf(const Difference& one, const Course& failing, const Course& reference) {
   if (IsAboutTiming(one)) return {Departure::kTiming};
-  if (OracleOf(one) == OracleKind::kProgress) return {Departure::kProcess};
-  if (OracleOf(one) == OracleKind::kInvariant) return {Departure::kEvent};
+  if (OracleOf(one) == OracleKind::kProgress || one.kind == kLeaderless)
+    return {Departure::kProcess};
+  if (OracleOf(one) == OracleKind::kInvariant || OracleOf(one) == OracleKind::kAvailability)
+    return {Departure::kEvent};
   if (const std::optional<size_t> index = MissedWrite(one, failing, reference))
     return {IsInStatus(one) ? Departure::kMissedStatus : Departure::kMissed, *index};
   const std::string value = Probe(*failing.states.back(), one);
@@ -192,7 +194,9 @@ Root RootAt(const Departure& departure, const Difference& one) {
   const bool is_content = one.kind == kField && !IsInStatus(one);
   if (departure.is_omitted() && !is_content) root.type = Root::Type::kOmitted;
   const bool omits_deletion = departure.is_omitted() && one.kind == kExtra;
-  if (omits_deletion || OracleOf(one) == OracleKind::kProgress) root.check = one.kind;
+  const bool is_about_behaviour =
+      OracleOf(one) == OracleKind::kProgress || OracleOf(one) == OracleKind::kAvailability;
+  if (omits_deletion || is_about_behaviour) root.check = one.kind;
   const bool writes_wrong_status = one.kind == kField && IsInStatus(one) && !departure.is_omitted();
   // A record of history takes any number of values for one cause.
   const bool is_record = one.when.contains(Qualifier::kCumulative) ||

@@ -1280,7 +1280,7 @@ func (x *Rule) GetReason() string {
 // `check` or `field` is required.
 type Match struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The checks that found it, or the oracle `state`, `effects` or `progress` for all of its checks.
+	// The checks that found it, or an oracle such as `state` or `effects` for all of its checks.
 	Check []string `protobuf:"bytes,1,rep,name=check" json:"check,omitempty"`
 	// Kinds, or patterns for objects and commands as reports print them: `Job shop/backup-*`.
 	//
@@ -1675,9 +1675,10 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x128\n" +
 	"\x06action\x18\x02 \x01(\tB \x82\xb5\x18\x1c\x18\x01R\x06ignoreR\x04noteR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xe5\x05\n" +
-	"\x05Match\x12\x9e\x02\n" +
-	"\x05check\x18\x01 \x03(\tB\x87\x02\x82\xb5\x18\x82\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\bprogressR\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\x9a\x06\n" +
+	"\x05Match\x12\xd3\x02\n" +
+	"\x05check\x18\x01 \x03(\tB\xbc\x02\x82\xb5\x18\xb7\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
+	"leaderlessR\bprogressR\n" +
 	"crash-loopR\bhot-loopR\x0eno-convergenceR\ablockedR\adeposedR\brejectedR\x04lateR\x0ekeeps-changingR\x0estops-changingR\tinvariantR\aunreadyR\x05errorR\x05check\x12)\n" +
 	"\x06object\x18\x02 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12'\n" +
 	"\x05owner\x18\x03 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x05owner\x12 \n" +
