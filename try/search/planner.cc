@@ -152,11 +152,9 @@ Fault::Kind KindOf(const PlannedRun& run) {
 }
 
 std::vector<PlannedRun> Interleave(std::vector<PlannedRun> runs, std::optional<uint64_t> seed) {
-  const auto draw = [&](const PlannedRun& run) {
-    return base::Hasher().Int(*seed).Text(Describe(run)).Finish().lo;
-  };
   std::multimap<uint64_t, PlannedRun> shuffled;
-  for (PlannedRun& run : runs) shuffled.emplace(seed ? draw(run) : 0, std::move(run));
+  for (size_t i = 0; i < runs.size(); ++i)
+    shuffled.emplace(seed ? base::Hasher().Int(*seed).Int(i).Finish().lo : 0, std::move(runs[i]));
   std::map<Fault::Kind, size_t> counts;
   struct Turn {
     size_t round;
