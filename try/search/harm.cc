@@ -70,14 +70,23 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
   return is_own_status ? Harm::kOwnStatus : Harm::kOther;
 }
 
+// Returns whether `one` is the later deletion of an object that should never have existed.
+bool RemovesSurplus(const Difference& one, const Differences& all) {
+  return one.kind == kDeleted && absl::c_any_of(all, [&](const Difference& other) {
+           return other.kind == kExtra && other.step < one.step &&
+                  FamilyOf(other.object) == one.object;
+         });
+}
+
 }  // namespace
 
 Lead LeadOf(const History& history, const Differences& differences) {
-  if (differences.empty()) return {};
+  if (!HasError(differences)) return {};
   const HarmContext context = HarmContextOf(history);
   Lead lead;
   for (size_t at = 0; at < differences.size(); ++at) {
-    if (differences[at].severity != differences[0].severity) break;
+    if (differences[at].severity != Severity::kError) break;
+    if (RemovesSurplus(differences[at], differences)) continue;
     const Harm harm = HarmOf(differences[at], context);
     if (harm < lead.harm) lead = {.index = at, .harm = harm};
   }

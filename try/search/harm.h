@@ -27,8 +27,8 @@ struct Lead {
   Harm harm = Harm::kOther;
 };
 
-// Returns the gravest of the differences that are as severe as the first, or the first of equal
-// ones. `differences` are those of `history`, in the order of Verdict.
+// Returns the gravest error, or the first of equal ones. Warnings do no harm, so without an error
+// it is the first difference. `differences` are those of `history`, in the order of Verdict.
 Lead LeadOf(const History& history, const Differences& differences);
 
 }  // namespace try_
