@@ -77,8 +77,8 @@ TEST_F(SearchResultTest, NamesEachKindOfFaultThatIsNotPlanned) {
   }
   for (const char* line :
        {"stale-state: no read permits a stale response",
-        "paused-leader, lost-lease: no work under a leader election lock",
-        "second-process, busy-cluster: only with --thorough", "upgrade: `upgrade-from` is not set"})
+        "paused-leader, lost-lease, second-process: no work under a leader election lock",
+        "busy-cluster: only with --thorough", "upgrade: `upgrade-from` is not set"})
     EXPECT_THAT(text_, HasSubstr(absl::StrCat("not planned: ", line)));
   options_.sample = 1;
   Run("good");

@@ -301,7 +301,7 @@ TEST_F(SearchTest, InjectsOnlyTheSelectedFaults) {
   SearchOptions options = Options("good");
   CampaignIn(options).add_faults("rejected-write");
   EXPECT_THAT(Explore(options).planned(),
-              testing::AllOf(testing::SizeIs(6), testing::Each(HasSubstr("rejected"))));
+              testing::AllOf(testing::SizeIs(2), testing::Each(HasSubstr("rejected"))));
 }
 
 TEST_F(SearchTest, RestartsAfterAShutdownEvenIfNoCrashIsSelected) {
@@ -334,7 +334,7 @@ TEST_F(SearchTest, FindsARaceWithoutAnotherFault) {
 TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
   EXPECT_THAT(Explore(Options("noisy")).nondeterminism(), HasSubstr("differ at request 1, read"));
   EXPECT_THAT(search_->untested(), IsEmpty());
-  EXPECT_THAT(Explore(Options("misses")).untested(), testing::SizeIs(13));
+  EXPECT_THAT(Explore(Options("misses")).untested(), testing::SizeIs(9));
   EXPECT_THAT(Injected(Fault::Kind::kLostRequest), IsEmpty());
 }
 
