@@ -30,6 +30,7 @@ with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as connection:
 # other; see try/sandbox/sandbox.proto.
 LAST_REQUESTS = {"interrupt", "pause"}
 FINAL_RESPONSES = {"opened", "ended", "failed"}
+REFUSAL = b'"USED"'  # The sandbox exits after this failure.
 
 _original = {}
 
@@ -62,6 +63,8 @@ def _relay(requests, responses, sandbox):
                 return False
             if FINAL_RESPONSES.intersection(received.kinds(data)):
                 is_busy = False
+            if REFUSAL in data:
+                is_spent = True
             _write(responses, data)
         else:
             if not (data := os.read(requests, 1 << 16)):
