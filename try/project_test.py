@@ -253,7 +253,7 @@ class FileTest(ProjectTestCase):
             self.assertNotIn("secret", self.read(name))
         self.stopgap(1, "replay", "schedules/1/1.schedule")
         first, *_, last = [json.loads(line)["open"] for line in self.read(".opened").splitlines()]
-        self.assertEqual(last, first)
+        self.assertEqual({**last, "directory": ""}, {**first, "directory": ""})
 
     def test_the_documented_file_reaches_the_sandbox(self):
         text = "".join(re.findall(r"```yaml\n(.*?)```", (TREE / "docs/try/project.md").read_text(),

@@ -72,8 +72,13 @@ bool Rules::Apply(Difference& difference, const Circumstances& circumstances,
   difference.severity = Severity::kError;
   for (size_t i = 0; i < rules_.size(); ++i) {
     if (!Matches(rules_[i].match(), difference, circumstances)) continue;
-    if (i < own_) used.insert(i);
     const Action action = ActionOf(rules_[i]);
+    // The rules that one `--accept` writes for several workloads overlap, and none is out of date.
+    for (size_t same = i; same < own_; ++same) {
+      const bool agrees = ActionOf(rules_[same]) == action &&
+                          Matches(rules_[same].match(), difference, circumstances);
+      if (agrees) used.insert(same);
+    }
     if (action == Action::kWarn) difference.severity = Severity::kWarning;
     return action == Action::kWarn || action == Action::kFail;
   }

@@ -36,7 +36,7 @@ class Rules {
   explicit Rules(std::vector<config::Rule> own = {});
 
   // Sets the severity of `difference`, and returns false if it is no finding. If one of the own
-  // rules decides, adds its index to `used`.
+  // rules decides, adds its index to `used`, and those of the later ones that would do the same.
   bool Apply(Difference& difference, const Circumstances& circumstances,
              std::set<size_t>& used) const;
 
