@@ -56,7 +56,7 @@ class Explorer final : private CrashSink<typename System::State> {
   // Returns the shortest path to `node` followed by `onward`, or the shortest path to `occurrence`.
   // Re-executes the path and aborts if the system turns out to be nondeterministic.
   Path PathTo(uint32_t node, const std::vector<Hop>& onward = {}) {
-    return Follow(node, onward).path;
+    return Follow(node, onward, Detail::kDescribed).path;
   }
   Path PathTo(const Occurrence& occurrence) {
     return PathTo(occurrence.node,
@@ -64,7 +64,7 @@ class Explorer final : private CrashSink<typename System::State> {
   }
 
   // Reconstructs the state of `node` by re-executing its path.
-  State StateOf(uint32_t node) { return *Follow(node, {}).state; }
+  State StateOf(uint32_t node) { return *Follow(node, {}, Detail::kStateOnly).state; }
 
   // A sampled state that was merged into `node` because their keys are equal.
   struct MergedState {
@@ -122,7 +122,7 @@ class Explorer final : private CrashSink<typename System::State> {
                       bool crashed);
   void Enqueue(uint32_t node, Priority priority, State state);
   void SampleMergedState(uint32_t node, absl::FunctionRef<State()> make);
-  Followed Follow(uint32_t node, const std::vector<Hop>& onward);
+  Followed Follow(uint32_t node, const std::vector<Hop>& onward, Detail detail);
   void PollKeepGoing();
   void ReportRecovery();
   void ReportComponents(std::optional<uint32_t> property, uint64_t premises,
@@ -403,7 +403,8 @@ void Explorer<System>::ReportComponents(std::optional<uint32_t> property, uint64
 
 // Follows parent links to the initial state, then re-executes the steps to obtain their labels.
 template <Explorable System>
-auto Explorer<System>::Follow(uint32_t node, const std::vector<Hop>& onward) -> Followed {
+auto Explorer<System>::Follow(uint32_t node, const std::vector<Hop>& onward, Detail detail)
+    -> Followed {
   struct PathHop {
     Hop hop;
     Key128 key;  // The state reached during the search; {} skips the comparison.
@@ -425,7 +426,7 @@ auto Explorer<System>::Follow(uint32_t node, const std::vector<Hop>& onward) -> 
     STOPGAP_CHECK(hop.step < steps.size(), "nondeterminism: a step is missing on replay");
     const Step& step = steps[hop.step];
     auto retaken =
-        Retake(system_, *state, step, nodes_.PicksOf(hop.picks), hop.crash_point, faults);
+        Retake(system_, *state, step, nodes_.PicksOf(hop.picks), hop.crash_point, faults, detail);
     STOPGAP_CHECK(retaken.all_picks_made && retaken.crash_taken == (hop.crash_point != 0),
                   "nondeterminism: a choice or crash point is missing on replay");
     const Key128 key = retaken.state ? system_.Key(*retaken.state) : Key128{};

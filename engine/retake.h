@@ -71,18 +71,24 @@ class OneCrashPoint final : public CrashSink<State> {
   Retaken<State>& into_;
 };
 
+// A step that is not described has no choices and events, but may use the system's caches.
+enum class Detail { kDescribed, kStateOnly };
+
 // Executes `step` from `state` with `picks`. `faults` is the fault count on the path to `state`.
 // `crash_point` is the ordinal at which to crash, or 0 to complete the step.
 template <Explorable System>
 Retaken<typename System::State> Retake(System& system, const typename System::State& state,
                                        const typename System::Step& step, const Picks& picks,
-                                       uint32_t crash_point, uint32_t faults) {
+                                       uint32_t crash_point, uint32_t faults,
+                                       Detail detail = Detail::kDescribed) {
   using State = typename System::State;
   Retaken<State> retaken;
   FindingList list;
   OneCrashPoint<State> sink(crash_point, retaken);
   StepRun<State> run(list, sink);
-  run.Start({.picks = picks, .faults = faults + step.traits.faults, .describing = true});
+  run.Start({.picks = picks,
+             .faults = faults + step.traits.faults,
+             .describing = detail == Detail::kDescribed});
   std::optional<State> end = system.Execute(state, step, run);
   if (crash_point == 0) {
     retaken.state = std::move(end);
@@ -93,7 +99,7 @@ Retaken<typename System::State> Retake(System& system, const typename System::St
   retaken.choices = run.described_choices();
   retaken.events = run.events();
   retaken.findings = std::move(list.findings);
-  for (size_t at = 0; at < retaken.findings.size(); ++at) {
+  for (size_t at = 0; at < run.violated_after().size(); ++at) {
     retaken.findings[at].after = run.violated_after()[at];
   }
   retaken.goals = std::move(list.goals);

@@ -57,6 +57,7 @@ struct Caches {
   PassMemo passes;
   PassMemo setup_passes;  // Setup has its own design.
   AgreedVariations agreed;
+  contracts::CarefulPasses careful;
 };
 
 std::shared_ptr<Caches> MakeCaches() { return std::make_shared<Caches>(); }
@@ -172,7 +173,8 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (options.design.name == current.name) {
     parts->contracts.emplace(contracts::Contracts::Options{
         *parts->scenario, parts->webhook, parts->timing, parts->design,
-        options.vary_jobs && parts->scenario->vary_inputs()});
+        options.vary_jobs && parts->scenario->vary_inputs(),
+        options.memo ? &parts->caches->careful : nullptr});
   }
   parts->system.emplace(
       parts->initial, parts->runner, parts->actors, parts->goals,

@@ -141,6 +141,22 @@ void Contracts::RunWhatIfs(const SentWrite& write, engine::Run& run) {
       [&] { return "a what-if before " + WriteNames(write.writes) + " breaks"; }, *failures);
 }
 
+std::vector<std::string> Contracts::ErrorsIgnoredBy(const PassRecord& record) const {
+  const OriginalPass pass{record, options_.timing, options_.design};
+  if (options_.careful == nullptr) return IgnoredErrors(pass);
+  const PassTrace& trace = record.trace;
+  base::Hasher hasher;
+  hasher.Int(trace.id.process).Int(trace.id.work);
+  hasher.Hash(sim::ViewDigest(*trace.start, {.exact = true}));
+  hasher.Hash(sim::MemoryDigest(*trace.start, {.exact = true}));
+  // The result covers the random tokens, which depend on the ground truth.
+  const base::Hash128 inputs = hasher.Hash(sim::ViewDigest(record.end, {.exact = true})).Finish();
+  if (options_.careful->contains(inputs)) return {};
+  std::vector<std::string> ignored = IgnoredErrors(pass);
+  if (ignored.empty()) options_.careful->insert(inputs);
+  return ignored;
+}
+
 void Contracts::OfPass(const PassRecord& record, engine::Run& run) {
   const PassTrace& trace = record.trace;
   const ResourceView start = ResourceIn(*trace.start, trace.resource);
@@ -164,7 +180,7 @@ void Contracts::OfPass(const PassRecord& record, engine::Run& run) {
       trace.writes.empty() ? "a pass without writes" : "the pass with " + WriteNames(trace.writes);
   Report(
       Findings(run), Property::kErrorsAreNotIgnored, trace.resource,
-      [&] { return name + " would ignore"; }, IgnoredErrors(pass));
+      [&] { return name + " would ignore"; }, ErrorsIgnoredBy(record));
   Report(
       Findings(run), Property::kEventsFollowWrites, trace.resource,
       [&] { return name + " has a missing or wrong Event:"; }, WrongEvents(pass));

@@ -12,6 +12,8 @@
 #define MODEL_CONTRACTS_CONTRACTS_H_
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "absl/container/flat_hash_set.h"
 #include "base/hash.h"
@@ -24,6 +26,9 @@
 
 namespace model::contracts {
 
+// The inputs of the passes that handled every error. They do not depend on the scenario.
+using CarefulPasses = absl::flat_hash_set<base::Hash128, base::HashOfHash>;
+
 class Contracts {
  public:
   // The references must outlive the checker.
@@ -32,7 +37,8 @@ class Contracts {
     const lifecycle::api::Admission& webhook;
     const lifecycle::api::Timing& timing;
     const lifecycle::dispatch::Design& design;
-    bool vary_inputs = false;  // Also run the checks of vary.h, which take about a second.
+    bool vary_inputs = false;          // Also run the checks of vary.h, which take about a second.
+    CarefulPasses* careful = nullptr;  // Saves checking a pass again. Optional; not owned.
   };
   explicit Contracts(Options options)
       : options_(options),
@@ -49,6 +55,7 @@ class Contracts {
   void CheckContent(const SentWrite& write, engine::Run& run);
   void VaryInputs(const PassRecord& record, const SentWrite& write, engine::Run& run);
   void RunWhatIfs(const SentWrite& write, engine::Run& run);
+  std::vector<std::string> ErrorsIgnoredBy(const PassRecord& record) const;
 
   const Options options_;
   WhatIfs what_ifs_;

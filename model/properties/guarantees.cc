@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -171,16 +172,26 @@ bool WasWarnedOf(const CheckContext& context, const std::string& name) {
   });
 }
 
-// Returns the IDs of the operations that the resource's records and their copy name.
+// Returns the text of the annotation that copies an unresolved run, or an empty string.
+absl::string_view CopiedText(const ResourceView& view) {
+  if (view.migration == nullptr) return "";
+  const auto copy = view.meta->annotations().find(api::annotation::kUnresolvedRun);
+  return copy == view.meta->annotations().end() ? absl::string_view() : copy->second;
+}
+
+// Returns the ID of the operation that the copy names, or nullopt if there is no readable copy.
+std::optional<std::string> CopiedRun(const ResourceView& view) {
+  const absl::string_view text = CopiedText(view);
+  api::UnresolvedRun copied;
+  if (text.empty() || !api::FromJson(text, &copied).ok()) return std::nullopt;
+  return copied.operation_id();
+}
+
+// Returns the IDs of the operations that the records in the resource's status name.
 std::set<std::string> RecordedRuns(const ResourceView& view) {
   std::set<std::string> ids;
   if (view.proof != nullptr) ids.insert(view.proof->apply_operation_id());
   if (view.unresolved != nullptr) ids.insert(view.unresolved->operation_id());
-  if (view.migration == nullptr) return ids;
-  const auto copy = view.meta->annotations().find(api::annotation::kUnresolvedRun);
-  api::UnresolvedRun copied;
-  if (copy != view.meta->annotations().end() && api::FromJson(copy->second, &copied).ok())
-    ids.insert(copied.operation_id());
   return ids;
 }
 
@@ -217,8 +228,14 @@ void NoRunIsForgotten(const CheckContext& context, const ResourceView& before,
                       const ResourceView& after, Findings& findings) {
   std::set<std::string> dropped = RecordedRuns(before);
   if (ClaimMayHaveWritten(context, before)) dropped.insert(before.claim->id());
+  // Parsing a copy is slow, and an unchanged one drops nothing.
+  if (CopiedText(before) != CopiedText(after)) {
+    if (const std::optional<std::string> id = CopiedRun(before)) dropped.insert(*id);
+  }
   if (after.claim != nullptr) dropped.erase(after.claim->id());
   for (const std::string& id : RecordedRuns(after)) dropped.erase(id);
+  if (dropped.empty()) return;
+  if (const std::optional<std::string> id = CopiedRun(after)) dropped.erase(*id);
   for (const std::string& id : dropped) {
     const bool known = IsAccountedFor(context, before, after, id) || WasWarnedOf(context, id);
     findings.Expect(Property::kNoRunIsForgotten, known, [&] {

@@ -296,6 +296,12 @@ Walked Walk(const Message& object) {
   return walked;
 }
 
+const Walked& WalkCache::Of(const api::MessagePtr& object) {
+  const auto [entry, is_new] = walked_.try_emplace(object);
+  if (is_new) entry->second = Walk(*object);
+  return entry->second;
+}
+
 base::Hash128 HashOfPart(const Message& part) {
   base::Hasher hasher;
   Walker(hasher, nullptr, nullptr).Fields(part, PlanOf(part.GetDescriptor()));

@@ -8,9 +8,11 @@
 #define SIM_APISERVER_MESSAGE_WALK_H_
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "base/hash.h"
+#include "lifecycle/api/env.h"
 #include "lifecycle/api/patch.h"
 #include "sim/apiserver/interner.h"
 
@@ -25,6 +27,15 @@ struct Walked {
 
 // Traverses `object`. Aborts unless it is a top-level API object.
 Walked Walk(const google::protobuf::Message& object);
+
+// Remembers Walk() of immutable objects, and keeps them alive.
+class WalkCache {
+ public:
+  const Walked& Of(const lifecycle::api::MessagePtr& object);
+
+ private:
+  std::map<lifecycle::api::MessagePtr, Walked> walked_;  // Never iterated.
+};
 
 // Returns the hash of a submessage of an API object, such as its spec.
 base::Hash128 HashOfPart(const google::protobuf::Message& part);

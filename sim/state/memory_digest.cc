@@ -30,23 +30,22 @@ class Loose {
   Loose(int64_t now_ms, const DigestOptions& options, base::Hasher& hasher)
       : now_ms_(now_ms), options_(options), hasher_(hasher) {}
 
-  void Message(const google::protobuf::Message& message) {
-    const Walked walked = Walk(message);
+  void Message(const Walked& walked) {
     hasher_.Hash(walked.content);
     AbsorbTimes(walked.times, now_ms_, options_.exact, hasher_);
   }
-  void Stored(const api::AnyStored& stored) {
+  void Stored(const api::AnyStored& stored, WalkCache& walks) {
     hasher_.Bool(stored.object != nullptr);
     if (stored.object == nullptr) return;
     hasher_.Int(base::Bits(stored.version));
-    Message(*stored.object);
+    Message(walks.Of(stored.object));
   }
-  void Response(const api::Response& response) {
+  void Response(const api::Response& response, WalkCache& walks) {
     const auto& [status, stored, list, bytes, time_ms] = response;
     Status(status);
-    Stored(stored);
+    Stored(stored, walks);
     hasher_.Int(list.size());
-    for (const api::AnyStored& one : list) Stored(one);
+    for (const api::AnyStored& one : list) Stored(one, walks);
     hasher_.Text(bytes);
     // Clock readings are hashed relative to the current time.
     hasher_.Int(base::Bits(time_ms == 0 || options_.exact ? time_ms : time_ms - now_ms_));
@@ -61,7 +60,7 @@ class Loose {
         .Int(changed.size());
     AbsorbKey(key, hasher_);
     if (body == nullptr) return;
-    if (verb != api::Verb::kPatch) return Message(*body);
+    if (verb != api::Verb::kPatch) return Message(Walk(*body));
     for (const api::FieldPath& path : changed) {
       for (const auto* field : path.fields) hasher_.Int(field->number());
       hasher_.Int(0).Text(path.map_key.value_or(""));
@@ -69,7 +68,7 @@ class Loose {
     // A patch sends only its changed fields.
     const std::unique_ptr<google::protobuf::Message> sent(body->New());
     api::ApplyPatch(changed, *body, sent.get());
-    Message(*sent);
+    Message(Walk(*sent));
   }
 
  private:
@@ -168,10 +167,10 @@ void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& 
     hasher.Bool(paused != nullptr);
     AbsorbDue(due, now_ms, options, hasher);
     if (paused == nullptr) continue;
-    const auto& [responses, tokens] = *paused;
+    const auto& [responses, tokens, walks] = *paused;
     Loose loose(now_ms, options, hasher);
     hasher.Int(responses.size());
-    for (const api::Response& response : responses) loose.Response(response);
+    for (const api::Response& response : responses) loose.Response(response, *walks);
     for (const std::string& token : tokens) hasher.Text(token);
   }
   if (cache != nullptr) hasher.Hash(EntriesDigest(*cache, now_ms, options));

@@ -79,11 +79,15 @@ class Search {
   }
 
   bool InPaused(const PausedPass& paused) const {
+    const auto in_stored = [&](const api::AnyStored& stored) {
+      if (stored.object == nullptr) return false;
+      const std::vector<uint64_t>& mentions = paused.walks->Of(stored.object).mentions;
+      return std::binary_search(mentions.begin(), mentions.end(), hash_);
+    };
     return std::any_of(
         paused.responses.begin(), paused.responses.end(), [&](const api::Response& response) {
-          return InMessage(response.stored.object) || absl::StrContains(response.bytes, word_) ||
-                 std::any_of(response.list.begin(), response.list.end(),
-                             [&](const api::AnyStored& one) { return InMessage(one.object); });
+          return in_stored(response.stored) || absl::StrContains(response.bytes, word_) ||
+                 std::any_of(response.list.begin(), response.list.end(), in_stored);
         });
   }
 

@@ -21,6 +21,7 @@
 #include "lifecycle/api/timing.h"
 #include "sim/apiserver/cluster.h"
 #include "sim/apiserver/interner.h"
+#include "sim/apiserver/message_walk.h"
 #include "sim/state/act.h"
 #include "sim/state/truth.h"
 #include "sim/values/cow.h"
@@ -96,6 +97,8 @@ struct Due {
 struct PausedPass {
   std::vector<lifecycle::api::Response> responses;
   std::vector<std::string> tokens;  // Random tokens that it has drawn but not stored.
+  // For the objects in `responses`, which every later state hashes. Shared by all copies.
+  std::shared_ptr<WalkCache> walks = std::make_shared<WalkCache>();
 };
 
 // A resource in a manager's work queue.
