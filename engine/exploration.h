@@ -25,6 +25,9 @@ struct Statistics {
   uint64_t beyond_bound = 0;  // Steps, choices and crashes skipped due to faults_max.
   uint64_t beyond_picks = 0;  // Choices skipped due to picks_per_step_max.
   uint32_t steps_max = 0;     // Length of the longest shortest path to a state.
+  // States whose steps have a StepTraits::sample_class, and were taken or skipped.
+  uint64_t sampled_states = 0;
+  uint64_t unsampled_states = 0;
   // Element n counts the expanded states whose shortest path has exactly n faults.
   std::vector<uint64_t> states_by_faults;
   uint64_t waiting = 0;  // States queued but not yet expanded.
@@ -51,6 +54,8 @@ struct ExploreOptions {
   bool check_after_steps = false;
   // Stop as soon as a violation is known and no shorter one can exist.
   bool stop_at_first = false;
+  // Selects the properties to which `stop_at_first` applies. If empty, it applies to all.
+  std::function<bool(uint32_t property)> stops_at = {};
   // Property numbers under which stuck states and busy loops (recovery.h) are reported, if any.
   std::optional<uint32_t> recovery_property = {};
   std::optional<uint32_t> spin_property = {};
@@ -61,6 +66,8 @@ struct ExploreOptions {
   // Called for each injected crash with its CrashTraits::tag, the resulting node and the number of
   // faults on the path, including the crash.
   std::function<void(uint32_t tag, uint32_t node, uint32_t faults)> on_crash = {};
+  // Called for every transition that is followed. A step's crashes precede the step itself.
+  std::function<void(uint32_t from, Hop hop, uint32_t to)> on_edge = {};
   // Called for every recovery step that is followed, whether it leads to a new state or not.
   std::function<void(uint32_t from, Hop hop, uint32_t to, bool spins)> on_recovery = {};
 };

@@ -112,7 +112,9 @@ class Explorer final : private CrashSink<typename System::State> {
 
   void Search();
   bool IsOver();
+  bool HasFirstViolation() const;
   void Expand(const State& state);
+  bool TakesSample();
   void Check(const State& state);
   void TakeStep(const State& state, uint32_t position);
   void RunOnce(const State& state, const Step& step, const Planned& planned);
@@ -143,6 +145,7 @@ class Explorer final : private CrashSink<typename System::State> {
   uint64_t arrivals_ = 0;               // Merges since the last sample.
   uint64_t arrivals_per_check_ = 1;     // Sampling interval, in merges.
   std::set<uint32_t> crashed_tags_;     // Only with limit_minor_steps.
+  std::set<uint64_t> sampled_classes_;
   bool explored_ = false;
   bool interrupted_ = false;
 
@@ -192,7 +195,7 @@ bool Explorer<System>::IsOver() {
   Statistics& statistics = result_.statistics;
   statistics.bytes =
       nodes_.bytes() + graph_.bytes() + (statistics.waiting + 1) * options_.bytes_per_state;
-  if (options_.stop_at_first && ledger_.HasViolationWithin(here_.rank)) {
+  if (options_.stop_at_first && HasFirstViolation()) {
     result_.ended = Ended::kFirstViolation;
   } else if (statistics.states >= options_.states_max) {
     result_.ended = Ended::kStates;
@@ -207,6 +210,26 @@ bool Explorer<System>::IsOver() {
 }
 
 template <Explorable System>
+bool Explorer<System>::HasFirstViolation() const {
+  if (!ledger_.HasViolationWithin(here_.rank)) return false;
+  if (!options_.stops_at) return true;
+  for (uint32_t property = 0; property < ledger_.properties().size(); ++property) {
+    const std::optional<Occurrence>& first = ledger_.properties()[property].first;
+    if (first && first->rank <= here_.rank && options_.stops_at(property)) return true;
+  }
+  return false;
+}
+
+// Returns whether to take `steps_`: they have no class, or are the first of theirs.
+template <Explorable System>
+bool Explorer<System>::TakesSample() {
+  if (steps_.empty() || steps_.front().traits.sample_class == 0) return true;
+  const bool is_first = sampled_classes_.insert(steps_.front().traits.sample_class).second;
+  ++(is_first ? result_.statistics.sampled_states : result_.statistics.unsampled_states);
+  return is_first;
+}
+
+template <Explorable System>
 void Explorer<System>::Expand(const State& state) {
   Statistics& statistics = result_.statistics;
   ++statistics.states;
@@ -217,6 +240,7 @@ void Explorer<System>::Expand(const State& state) {
   if (!options_.check_after_steps) Check(state);
   steps_.clear();
   system_.Steps(state, steps_);
+  if (!TakesSample()) steps_.clear();
   graph_.Open(here_.node);
   for (uint32_t position = 0; position < steps_.size(); ++position) TakeStep(state, position);
   graph_.Close();
@@ -331,6 +355,7 @@ uint32_t Explorer<System>::FollowEdge(Key128 key, absl::FunctionRef<State()> mak
                                       uint32_t faults, bool crashed) {
   ++result_.statistics.edges;
   const uint32_t target = nodes_.Intern(key).number;
+  if (options_.on_edge) options_.on_edge(here_.node, hop, target);
   const Priority priority{{faults, here_.rank.steps + 1}, crashed};
   if (nodes_.Reach(target, here_.node, hop, priority)) {
     Enqueue(target, priority, make());

@@ -64,6 +64,27 @@ TEST(ExplorerTest, VisitsAStateOnceHoweverManyPathsMergeInIt) {
   EXPECT_EQ(explored.PathTo("bottom"), "to left, to bottom");
 }
 
+TEST(ExplorerTest, ContinuesOnlyFromTheFirstStateOfEachClass) {
+  DrawnGraph graph;
+  graph.Edge("top", "a").Edge("top", "b").Edge("top", "c");
+  graph.Edge("a", "a1", {.sample_class = 1}).Edge("a", "a2", {.sample_class = 1});
+  graph.Edge("b", "b1", {.sample_class = 1}).Edge("c", "c1", {.sample_class = 2});
+  Explored explored(graph);
+  EXPECT_TRUE(explored.Found("a1") && explored.Found("a2") && explored.Found("c1"));
+  EXPECT_FALSE(explored.Found("b1"));
+  EXPECT_EQ(explored.result.statistics.sampled_states, 2u);
+  EXPECT_EQ(explored.result.statistics.unsampled_states, 1u);
+}
+
+TEST(ExplorerTest, StopsOnlyAtTheSelectedProperties) {
+  DrawnGraph graph;
+  graph.Edge("a", "b").Edge("b", "c").Edge("c", "d").Edge("d", "e").Break("a", 0).Break("c", 1);
+  Explored explored(
+      graph, {.stop_at_first = true, .stops_at = [](uint32_t property) { return property == 1; }});
+  EXPECT_EQ(explored.result.ended, Ended::kFirstViolation);
+  EXPECT_EQ(explored.result.statistics.states, 3u);
+}
+
 TEST(ExplorerTest, EndsOnACycle) {
   DrawnGraph graph;
   graph.Edge("a", "b").Edge("b", "c").Edge("c", "a").Edge("c", "c");

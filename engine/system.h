@@ -44,6 +44,9 @@ struct StepTraits {
   bool pass = false;      // Is a controller pass (one Reconcile call).
   bool due_now = false;   // Was requeued immediately; see spins in recovery.h.
   bool minor = false;     // See ExploreOptions::limit_minor_steps.
+  // If not 0, the search takes the step only in the first state that offers a step of this class.
+  // All steps of a state must have the same class.
+  uint64_t sample_class = 0;
 };
 
 template <class S>

@@ -23,6 +23,7 @@ VIOLATES = {
     "job-runs-once": {"sql-runs-once"},
     "misrouting-ends": {"sql-runs-once"},
     "clocks-agree": {"proof-waits-for-the-executor"},
+    "rejections-end": {"every-claim-ends", "recovery-ends"},
 }
 
 

@@ -25,6 +25,7 @@
 #include "model/passes/prepare.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
+#include "model/table/table.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
 
@@ -84,10 +85,14 @@ std::string ExploreOne(const ExploreRequest& request, const model::LoadedScenari
     return !deadline || now < *deadline;
   };
   options.caches = caches;
-  const absl::StatusOr<model::CheckResult> result = model::Check(scenario, options);
-  const reports::ScenarioReport report =
-      result.ok() ? reports::Summarize(*result)
-                  : Failed(scenario, std::string(result.status().message()));
+  model::TableObservations observations;
+  const absl::StatusOr<model::CheckResult> result =
+      request.observe_table ? model::CheckAndObserve(scenario, options, observations)
+                            : model::Check(scenario, options);
+  reports::ScenarioReport report = result.ok()
+                                       ? reports::Summarize(*result)
+                                       : Failed(scenario, std::string(result.status().message()));
+  report.set_table_observations(observations.SerializeAsString());
   return report.SerializeAsString();
 }
 
@@ -199,7 +204,7 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
       reports::ScenarioReport& next =
           accepted.insert(waiting.extract(by_size[accepted.size()])).position->second;
       if (request.on_report) request.on_report(next);
-      stopped = request.options.stop_at_first && !next.violations().empty();
+      stopped = request.stops_after && request.stops_after(next);
     }
     return !stopped;
   };

@@ -31,6 +31,9 @@ struct ExploreRequest {
   std::set<std::string> first;
   // Called with each scenario's report, smallest scenario first.
   std::function<void(reports::ScenarioReport&)> on_report;
+  // Called after `on_report`. Returns true to omit all larger scenarios.
+  std::function<bool(const reports::ScenarioReport&)> stops_after;
+  bool observe_table = false;  // Fill ScenarioReport::table_observations.
 };
 
 // A scenario's position in the run, for progress messages.
@@ -44,8 +47,7 @@ std::string Progress(const std::string& scenario, Position position,
                      const engine::Statistics& statistics);
 
 // Explores the scenarios in worker processes, smallest first, and returns the reports in the order
-// of the request. A scenario that crashed or was cancelled has `error` set. With
-// `options.stop_at_first`, omits the scenarios after the smallest one with a violation.
+// of the request. A scenario that crashed or was cancelled has `error` set.
 std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request);
 
 // Returns the names of the scenarios whose schedules were last saved in `schedule_dir`.

@@ -45,7 +45,7 @@ void SaveSchedules(const std::string& directory, reports::GateReport& report) {
 
 // Runs the checks that need every scenario: documents, safety records and cited tests.
 void CheckFullRun(reports::GateReport& report) {
-  for (std::string& stale : StaleTableRows()) report.add_stale(std::move(stale));
+  CheckTable(report);
   for (std::string& stale : StaleReferencePages()) report.add_stale(std::move(stale));
   for (std::string& problem : reports::SafetyStateProblems(report)) {
     report.add_record_problems(std::move(problem));
@@ -102,6 +102,8 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   // `merge` needs the trace of every violation, and GatherCauses discards most of them.
   std::optional<reports::GateReport> shard;
   if (options.shard) shard = report;
+  for (reports::ScenarioReport& scenario : *report.mutable_scenarios())
+    scenario.clear_table_observations();
   reports::GatherCauses(report);
   SaveSchedules(options.schedule_dir, report);
 

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -13,6 +14,7 @@
 #include "gate/documents.h"
 #include "gate/explore.h"
 #include "gate/finish.h"
+#include "gate/follow_up.h"
 #include "gate/random_pairs.h"
 #include "gate/regressions.h"
 #include "model/scenarios/assumptions.h"
@@ -98,6 +100,7 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   // A random pair needs its few states to combine the disturbances of its two scenarios.
   check.extra_crash = !options.no_extra_crash && !options.random_pairs;
   check.stop_at_first = options.fail_fast;
+  check.follow_replanning = true;
   check.merge_checks_max = kMergeChecks;
   if (options.exhaustive) {
     check.faults_max = engine::kNoLimit;
@@ -153,6 +156,12 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   report.set_filtered(IsFiltered(options));
   report.set_whole(names.empty() && options.timeout == absl::InfiniteDuration() &&
                    (flags.empty() || flags == "--no-memo" || flags == "--no-journal"));
+  request.observe_table = report.whole();
+  if (options.fail_fast) {
+    request.stops_after = [](const reports::ScenarioReport& one) {
+      return !one.violations().empty();
+    };
+  }
   if (!options.shard.empty()) {
     ASSIGN_OR_RETURN(shard, reports::NewShard(options.shard));
     reports::AddInput("flags", absl::StrCat(flags, " ", absl::StrJoin(names, " ")), *shard);
@@ -180,6 +189,12 @@ void ReplayRegressionsFirst(reports::GateReport& report, const ExploreRequest& r
     if (request.quiet || regression.verdict() != reports::kViolated) continue;
     base::Warn(absl::StrCat(regression.file(), ": ", regression.text()));
   }
+}
+
+bool HasViolatedRegression(const reports::GateReport& report) {
+  return absl::c_any_of(report.regressions(), [](const reports::RegressionReport& one) {
+    return one.verdict() == reports::kViolated;
+  });
 }
 
 // Explores the canary scenario with the deliberate bug and reports whether it was detected.
@@ -225,9 +240,11 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
     reports::Print(reports::TerminalLine(scenario));
     std::fflush(stdout);
   };
-  for (reports::ScenarioReport& scenario : ExploreAll(request)) {
-    *report.add_scenarios() = std::move(scenario);
+  if (!options.fail_fast || !HasViolatedRegression(report)) {
+    for (reports::ScenarioReport& scenario : ExploreAll(request))
+      *report.add_scenarios() = std::move(scenario);
   }
+  if (options.fail_fast && *request.interrupted == 0) SearchForEndangeredData(request, report);
   report.set_skipped(static_cast<uint32_t>(request.scenarios.size()) - report.scenarios_size());
   if (report.skipped() > 0) report.set_whole(false);
   report.set_interrupted(*request.interrupted != 0);

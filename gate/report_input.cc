@@ -57,6 +57,7 @@ absl::StatusOr<GateInput> ExploreInput(const ExploreOptions& options) {
   ExploreRequest request;
   ASSIGN_OR_RETURN(request.scenarios, ScenariosNamed(options.scenarios));
   ASSIGN_OR_RETURN(request.options.design, model::DesignByName(options.design));
+  request.options.follow_replanning = true;
   request.parallel = options.parallel;
   request.quiet = options.quiet;
   GateInput input;

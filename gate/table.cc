@@ -132,10 +132,18 @@ absl::StatusOr<int> RunTable(const TableOptions& options) {
   return base::kExitFailed;
 }
 
-std::vector<std::string> StaleTableRows() {
-  const absl::StatusOr<WriteTable> table = model::DeriveTable(RequestForTable());
-  if (!table.ok()) return {std::string(table.status().message())};
-  return StaleRowsOf(kApplyPage, reports::ApplyTableMarkdown(*table));
+void CheckTable(reports::GateReport& report) {
+  model::TableRequest request = RequestForTable();
+  for (const reports::ScenarioReport& scenario : report.scenarios()) {
+    if (!request.observed.emplace_back().ParseFromString(scenario.table_observations()))
+      report.add_table_problems(
+          absl::StrCat("the observations of ", scenario.scenario(), " cannot be read"));
+  }
+  const absl::StatusOr<WriteTable> table = model::DeriveTable(request);
+  if (!table.ok()) return report.add_stale(std::string(table.status().message()));
+  for (const std::string& message : table->counterexamples()) report.add_table_problems(message);
+  for (std::string& stale : StaleRowsOf(kApplyPage, reports::ApplyTableMarkdown(*table)))
+    report.add_stale(std::move(stale));
 }
 
 }  // namespace gate

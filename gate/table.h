@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "gate/options.h"
+#include "reports/report.pb.h"
 
 namespace gate {
 
@@ -15,9 +16,9 @@ namespace gate {
 // cannot be loaded; those of writing a file.
 absl::StatusOr<int> RunTable(const TableOptions& options);
 
-// Derives the table of an Apply, which takes some seconds, and returns messages about the rows of
-// docs/gate/durable-writes.md that differ. Empty if the page is up to date.
-std::vector<std::string> StaleTableRows();
+// Derives the table of an Apply. Adds to `report` the stops of its scenarios that contradict a
+// sentence, and the rows in which the checked-in page differs.
+void CheckTable(reports::GateReport& report);
 
 }  // namespace gate
 

@@ -50,7 +50,7 @@ class TableTest(unittest.TestCase):
         pages = self.directory / "docs/gate"
         pages.mkdir(parents=True)
         (pages / "all-writes.md").write_text((TREE / "docs/gate/all-writes.md").read_text())
-        (pages / "durable-writes.md").write_text(PAGE.replace("waits 55 s", "waits 5 s"))
+        (pages / "durable-writes.md").write_text(PAGE.replace("the create window", "a while"))
         stale = self.stopgap("table", "--check", code=4, root=self.directory).splitlines()
         self.assertEqual(len(stale), 2, "\n".join(["run ./stopgap table --write", *stale]))
         self.assertIn("durable-writes.md is out of date", stale[0])
@@ -87,7 +87,7 @@ class TableTest(unittest.TestCase):
                           "uncertain-release-is-unrecorded",
                           "unresolved-run-does-not-hold-deletion"])
         self.assertRegex(cell(rows["uncertain-release-is-unrecorded"]),
-                         "Lease is held and no release is pending.*No run releases the Lease")
+                         "Lease is held and no release is pending.*never releases the Lease")
         self.assertNotIn("waits", cell(rows["mark"]))
 
     def test_a_violation_is_named_and_fails(self):

@@ -8,8 +8,8 @@ namespace gate {
 
 int Conclude(reports::GateReport& report) {
   // An interrupted run skips the canary.
-  bool unreadable =
-      (!report.canary().caught() && !report.interrupted()) || report.record_problems_size() > 0;
+  bool unreadable = (!report.canary().caught() && !report.interrupted()) ||
+                    report.record_problems_size() > 0 || report.table_problems_size() > 0;
   const bool has_coverage_gap = report.vacuous_size() > 0 || report.coverage().problems_size() > 0;
   bool undecided = false, stale = !report.stale().empty();
   for (const reports::RegressionReport& regression : report.regressions()) {

@@ -111,6 +111,8 @@ TEST(GateVerdictTest, AMissedGoalFailsWithoutClaimingAViolation) {
 TEST(GateVerdictTest, ARecordInTheWrongFamilyFailsTheGate) {
   EXPECT_EQ(CodeWith([](reports::GateReport& report) { report.add_record_problems("a record"); }),
             base::kExitFailed);
+  EXPECT_EQ(CodeWith([](reports::GateReport& report) { report.add_table_problems("a row"); }),
+            base::kExitFailed);
 }
 
 TEST(GateVerdictTest, AStaleDocumentHasAVerdictOfItsOwn) {

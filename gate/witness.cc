@@ -71,6 +71,7 @@ absl::StatusOr<int> RunWitness(const WitnessOptions& options) {
   model::CheckOptions check;
   ASSIGN_OR_RETURN(check.design, model::DesignByName(options.design));
   check.faults_max = options.faults_max;
+  check.follow_replanning = true;
 
   if (goals == std::vector<std::string>{"unknown-outcome"}) {
     return ShowUnknownOutcome(scenario, check, options.schedule_dir);

@@ -170,7 +170,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (parts->scenario->world().persistent_rejections()) parts->runner.OfferRejections();
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
   // The contracts specify only the current design.
-  if (options.design.name == current.name) {
+  if (options.design.name == current.name && !options.search_only) {
     parts->contracts.emplace(contracts::Contracts::Options{
         *parts->scenario, parts->webhook, parts->timing, parts->design,
         options.vary_jobs && parts->scenario->vary_inputs(),
@@ -183,9 +183,12 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
                               .all_minor = parts->scenario->combine() == Scenario::NOWHERE,
                               .digest = parts->digest,
                               .resync = options.resync,
-                              .comparer = &parts->comparer,
+                              .follow_replanning = options.follow_replanning,
+                              .probe = options.probe,
+                              .comparer = options.search_only ? nullptr : &parts->comparer,
                               .growth = options.watch_growth ? &parts->growth : nullptr,
-                              .contracts = parts->contracts ? &*parts->contracts : nullptr});
+                              .contracts = parts->contracts ? &*parts->contracts : nullptr,
+                              .memos = {&parts->caches->setup_passes, &parts->caches->passes}});
   return std::unique_ptr<Workbench>(new Workbench(std::move(parts)));
 }
 
@@ -360,6 +363,8 @@ engine::ExploreOptions BoundsOf(const LoadedScenario& loaded, const CheckOptions
       scenario.states_max() > 0 ? static_cast<uint64_t>(scenario.states_max()) : kDefaultStatesMax);
   bounds.ask_every_states = options.ask_every_states;
   bounds.keep_going = options.keep_going;
+  if (options.observer != nullptr)
+    bounds.on_edge = std::bind_front(&SearchObserver::OnEdge, options.observer);
   return bounds;
 }
 
@@ -395,8 +400,11 @@ class Collector {
   CheckResult Run() {
     engine::Explorer<OperatorSystem> explorer(bench_.system(), EngineOptions());
     bench_.system().SkipRepeatedProbes(!options_.all_probes);
-    const engine::Exploration exploration = explorer.Explore();
+    bench_.system().Observe(options_.observer);
+    engine::Exploration exploration = explorer.Explore();
+    bench_.system().Observe(nullptr);
     bench_.system().SkipRepeatedProbes(false);
+    const bool is_deterministic = DiscardResultsOfHiddenState(exploration);
     result_.scenario = scenario_.name;
     result_.path = scenario_.path;
     result_.family = scenario_.scenario->family() == Scenario::SCHEMA ? "schema" : "migration";
@@ -415,7 +423,8 @@ class Collector {
       result_.grows = bench_.growth().Describe();
     }
     // Must come last: it re-executes steps, which would inflate the counts above.
-    result_.merge_checks = engine::CompareMergedStates(bench_.system(), explorer);
+    if (is_deterministic)
+      result_.merge_checks = engine::CompareMergedStates(bench_.system(), explorer);
     return std::move(result_);
   }
 
@@ -427,7 +436,10 @@ class Collector {
     if (!options_.faults_max && result_.faults_max) result_.combine = scenario_.scenario->combine();
     engine.limit_minor_steps = result_.combine != Scenario::EVERYWHERE;
     engine.check_after_steps = true;
-    engine.stop_at_first = options_.stop_at_first;
+    engine.stop_at_first = true;
+    engine.stops_at = [this](uint32_t property) {
+      return StopsAt(static_cast<Property>(property));
+    };
     engine.merge_checks_max = options_.merge_checks_max;
     engine.recovery_property = static_cast<uint32_t>(Property::kRecoveryEnds);
     engine.spin_property = static_cast<uint32_t>(Property::kNoSpin);
@@ -435,6 +447,23 @@ class Collector {
       stops_.push_back({tag, node, faults});
     };
     return engine;
+  }
+
+  bool StopsAt(Property property) const {
+    if (property == Property::kMemoryIsLostInACrash) return true;
+    return options_.stop_at_first &&
+           (!options_.stop_only_if_data_is_endangered || EndangersData(property));
+  }
+
+  // If the controller has hidden state, other violations may be artifacts of the caches and cannot
+  // be replayed, so this discards them and returns false.
+  static bool DiscardResultsOfHiddenState(engine::Exploration& exploration) {
+    constexpr auto kHiddenState = static_cast<uint32_t>(Property::kMemoryIsLostInACrash);
+    if (!exploration.properties[kHiddenState].first) return true;
+    for (uint32_t number = 0; number < kPropertyCount; ++number) {
+      if (number != kHiddenState) exploration.properties[number].first.reset();
+    }
+    return false;
   }
 
   void AddProperties(engine::Explorer<OperatorSystem>& explorer,
@@ -619,6 +648,7 @@ absl::StatusOr<CheckOptions> OptionsOf(const engine::ScheduleFile& file) {
     return absl::InvalidArgumentError(At(file, file.design_line, design.status().message()));
   }
   options.design = *std::move(design);
+  options.follow_replanning = true;
   for (size_t i = 0; i < schedule.options.size(); ++i) {
     const auto& [name, value] = schedule.options[i];
     if (name != "exact" || (value != "true" && value != "false")) {
@@ -671,7 +701,10 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
                                             const engine::ScheduleFile& file,
                                             const ReplayRequest& request) {
   const engine::Schedule& schedule = file.schedule;
-  ASSIGN_OR_RETURN(const CheckOptions options, OptionsOf(file));
+  ASSIGN_OR_RETURN(CheckOptions options, OptionsOf(file));
+  options.caches = MakeCaches();
+  options.caches->setup_passes.VerifyEveryPass();
+  options.caches->passes.VerifyEveryPass();
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));
   OperatorSystem& system = bench->system();
   if (const size_t count = system.Initial().size(); schedule.path.initial >= count) {

@@ -54,6 +54,12 @@ struct CheckOptions {
   // Also check that the controller and the webhook agree on Jobs with one field changed.
   bool vary_jobs = true;
   bool stop_at_first = false;
+  bool stop_only_if_data_is_endangered = false;  // Restricts `stop_at_first`; see EndangersData().
+  bool follow_replanning = false;                // See model/replanning.h.
+  // Skip the comparison properties, which run the controllers in states that the search does not
+  // reach.
+  bool search_only = false;
+  bool probe = true;  // Run the first passes after a restart in every state.
   // Target number of merged states to verify (engine/merge_check.h). A mismatch aborts.
   uint32_t merge_checks_max = 0;
   // Allow one crash in addition to the scenario's own fault bound.
@@ -68,6 +74,7 @@ struct CheckOptions {
   // These receive the steps of setup and all writes to the API server. Optional; not owned.
   SetupObserver* setup_observer = nullptr;
   std::vector<sim::LoggedWrite>* write_log = nullptr;
+  SearchObserver* observer = nullptr;  // Receives the state graph. Optional; not owned.
   uint64_t ask_every_states = 100;
   // Called every `ask_every_states` states. Returning false interrupts the search.
   std::function<bool(const engine::Statistics&)> keep_going;
@@ -159,7 +166,8 @@ class Workbench {
   std::unique_ptr<Tools> parts_;
 };
 
-// Returns the scenario's search limits with the overrides in `options` applied.
+// Returns the scenario's search limits with the overrides in `options` applied, and reports the
+// edges to its observer.
 engine::ExploreOptions BoundsOf(const LoadedScenario& scenario, const CheckOptions& options);
 
 // Builds the schedule for `path` and its replay. `violates` is "PROPERTY: message" or empty.

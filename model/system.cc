@@ -17,6 +17,7 @@
 #include "model/passes/releases.h"
 #include "model/properties/findings.h"
 #include "model/properties/properties.h"
+#include "model/replanning.h"
 #include "model/timeline.h"
 #include "sim/apiserver/cluster_reader.h"
 #include "sim/ptah/executor_rules.h"
@@ -182,7 +183,19 @@ engine::PartDigests OperatorSystem::Parts(const State& state) const {
 
 void OperatorSystem::Steps(const State& state, std::vector<Step>& steps) {
   first_passes_.clear();
-  if (HasEnded(state, options_.operations, options_.readings)) return;
+  const bool is_followed = state.truth.replanning != sim::Replanning::kNotFollowed;
+  uint64_t replanning_class = 0;
+  if (HasEnded(state, options_.operations, options_.readings)) {
+    if (options_.follow_replanning && !is_followed) replanning_class = ReplanningClassOf(state);
+    if (replanning_class == 0) return;
+  }
+  AddSteps(state, steps);
+  if (!is_followed && replanning_class == 0) return;
+  std::erase_if(steps, [](const Step& step) { return !step.traits.recovers; });
+  for (Step& step : steps) step.traits.sample_class = replanning_class;
+}
+
+void OperatorSystem::AddSteps(const State& state, std::vector<Step>& steps) {
   const bool minor = options_.all_minor || IsInReading(state);
   for (size_t process = 0; process < state.processes.size(); ++process) {
     const sim::Process& one = state.processes[process];
@@ -256,7 +269,14 @@ std::string OperatorSystem::About(const State& state, const Step& step) const {
 
 std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step& step,
                                                   engine::StepRun<State>& run) {
-  if (step.pass) return RunPass(state, step.id, run);
+  std::optional<State> followed;
+  if (step.traits.sample_class != 0) followed = WithReplanningFollowed(state);
+  const State& from = followed ? *followed : state;
+  return step.pass ? RunPass(from, step, run) : TakeWorldStep(from, step, run);
+}
+
+sim::World OperatorSystem::TakeWorldStep(const State& state, const Step& step,
+                                         engine::StepRun<State>& run) {
   sim::World next = state;
   actors_.Take(next, *step.world);
   Findings findings(run);
@@ -270,6 +290,7 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
       observations_.coverage.Follow(followed.family, followed.rule);
     }
   }
+  if (observer_ != nullptr) observer_->OnStep(state, *step.world, next);
   sim::EndStep(next, options_.digest);
   run.Wrote();
   run.Reach(goals_.OfStep(step.world->kind()));
@@ -283,7 +304,9 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
   return next;
 }
 
-sim::World OperatorSystem::RunPass(const State& state, PassId id, engine::StepRun<State>& run) {
+sim::World OperatorSystem::RunPass(const State& state, const Step& step,
+                                   engine::StepRun<State>& run) {
+  const PassId id = step.id;
   PassRecord record = runner_.Record(state, id, &run);
   Findings findings(run);
   if (options_.comparer != nullptr) options_.comparer->CompareAll(run.Describing());
@@ -316,6 +339,8 @@ sim::World OperatorSystem::RunPass(const State& state, PassId id, engine::StepRu
       HasNothingToLose(state, state.processes[id.process])) {
     first_passes_.push_back({id, checked.verdicts, StoredAWrite(record)});
   }
+  if (observer_ != nullptr) observer_->OnPass(record, step.traits);
+  TrackReplanning(record);
   return runner_.NextState(std::move(record));
 }
 
@@ -337,12 +362,22 @@ engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& vis
       observations_.probes[visit.node()] = probe;
     }
   }
+  CheckDeterminism(findings);
+  if (observer_ != nullptr) observer_->OnState(state, visit);
   if (ended) return engine::StateStatus::kSettled;
-  if (state.truth.apply_claims > 0 && !AccountOpen(state) && !DecisionOpen(state)) {
+  const bool is_followed = state.truth.replanning != sim::Replanning::kNotFollowed;
+  if (!is_followed && state.truth.apply_claims > 0 && !AccountOpen(state) && !DecisionOpen(state)) {
     return engine::StateStatus::kSettled;
   }
   return WaitsForPeople(state, actors_, runner_.contract()) ? engine::StateStatus::kWaiting
                                                             : engine::StateStatus::kOpen;
+}
+
+void OperatorSystem::CheckDeterminism(Findings& findings) {
+  for (PassMemo* memo : options_.memos) {
+    const std::string departure = memo->TakeNondeterminism();
+    findings.Expect(Property::kMemoryIsLostInACrash, departure.empty(), [&] { return departure; });
+  }
 }
 
 OperatorSystem::FirstPass OperatorSystem::FirstPassOf(const State& state, PassId id,

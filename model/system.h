@@ -22,11 +22,13 @@
 #include "engine/system.h"
 #include "model/coverage.h"
 #include "model/growth.h"
+#include "model/passes/memo.h"
 #include "model/passes/pass.h"
 #include "model/passes/windows.h"
 #include "model/properties/checker.h"
 #include "model/properties/compare.h"
 #include "model/scenarios/goals.h"
+#include "model/search_observer.h"
 #include "sim/actors.h"
 #include "sim/state/world.h"
 
@@ -87,12 +89,14 @@ class OperatorSystem {
     // Mark all steps as minor (engine::StepTraits), not only those during a reading.
     bool all_minor = false;
     sim::DigestOptions digest;
-    bool resync = true;            // Also run passes that are not due.
-    bool probe = true;             // Probe every state.
-    Comparer* comparer = nullptr;  // Checks comparison properties. Optional; not owned.
-    Growth* growth = nullptr;      // Optional; not owned.
+    bool resync = true;              // Also run passes that are not due.
+    bool follow_replanning = false;  // See model/replanning.h.
+    bool probe = true;               // Probe every state.
+    Comparer* comparer = nullptr;    // Checks comparison properties. Optional; not owned.
+    Growth* growth = nullptr;        // Optional; not owned.
     // Checks single steps against the specification. Optional; not owned.
     contracts::Contracts* contracts = nullptr;
+    std::vector<PassMemo*> memos = {};  // Asked for nondeterminism. Not owned.
   };
 
   // `runner`, `actors` and `goals` must outlive the system.
@@ -136,6 +140,9 @@ class OperatorSystem {
     first_passes_.clear();
   }
 
+  // Reports later states and steps to `observer`, unless it is null. It is not owned.
+  void Observe(SearchObserver* observer) { observer_ = observer; }
+
  private:
   // The result of a restarted process's first pass over one resource.
   struct FirstPass {
@@ -145,7 +152,10 @@ class OperatorSystem {
   };
   FirstPass FirstPassOf(const State& state, PassId id, Findings& findings);
   void NoteUnknownOutcome(const State& state, const std::string& operation, uint32_t node);
-  State RunPass(const State& state, PassId id, engine::StepRun<State>& run);
+  void AddSteps(const State& state, std::vector<Step>& steps);
+  State RunPass(const State& state, const Step& step, engine::StepRun<State>& run);
+  State TakeWorldStep(const State& state, const Step& step, engine::StepRun<State>& run);
+  void CheckDeterminism(Findings& findings);
   Probe ProbeState(const State& state, engine::Visit& visit);
   uint32_t NumberOf(const NextConclusion& next);
   void ReachPhases(const State& state, engine::Visit& visit);
@@ -157,6 +167,7 @@ class OperatorSystem {
   const Goals& goals_;
   const Options options_;
   Observations observations_;
+  SearchObserver* observer_ = nullptr;
   bool skip_repeated_probes_ = false;
   std::vector<FirstPass> first_passes_;  // Known from the steps of the current state.
 };

@@ -37,7 +37,9 @@ void AddGate(const Parser& parser, Invocation& parsed) {
   AddWorkerFlags(command, options.explore);
   command.AddText("--shard", "K/N", options.shard,
                   "Run only shard K of N; combine the --json files with `stopgap merge`");
-  command.AddSwitch("--fail-fast", options.fail_fast, "Stop at the first violation")
+  command
+      .AddSwitch("--fail-fast", options.fail_fast,
+                 "Stop at the first violation, after a brief search for a graver one")
       .Excludes("--shard");
   command.AddSwitch("--verbose", options.verbose,
                     "List every scenario with its counts and verdict");

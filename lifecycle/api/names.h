@@ -122,6 +122,7 @@ inline constexpr char kApplyOutcomeUnknown[] = "ApplyOutcomeUnknown";
 inline constexpr char kBackoffLimitExceeded[] = "BackoffLimitExceeded";
 inline constexpr char kDeadlineExceeded[] = "DeadlineExceeded";
 // The termination reason of a container that the kubelet cannot find.
+inline constexpr char kNodeLost[] = "NodeLost";
 inline constexpr char kContainerStatusUnknown[] = "ContainerStatusUnknown";
 }  // namespace reason
 

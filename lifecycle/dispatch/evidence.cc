@@ -62,6 +62,16 @@ const api::ContainerStateTerminated* ExecutorTermination(const Pod& pod) {
   return end.reason() == api::reason::kContainerStatusUnknown ? nullptr : &end;
 }
 
+// Returns whether the kubelet failed the Pod without a container, as it does if the node has no
+// room for it. A kubelet reports a terminal phase only once none of the Pod's containers can run.
+// The control plane also fails Pods, on a lost node, but gives no other reason than that.
+bool WasRefusedByItsNode(const Pod& pod) {
+  const api::PodStatus& status = pod.status();
+  const bool by_kubelet = !status.reason().empty() && status.reason() != api::reason::kNodeLost;
+  return status.phase() == api::pod_phase::kFailed && by_kubelet &&
+         status.container_statuses().empty();
+}
+
 // Returns the executor's restart count. Despite restartPolicy Never, a kubelet that crashes before
 // recording a container starts another.
 int64_t RestartsOf(const Pod& pod) {
@@ -88,6 +98,7 @@ PodEvidence EvidenceOf(const StoredPods& pods, const api::AdmissionSnapshot& sna
   const Pod& pod = *pods.front();
   evidence.pod_name = pod.metadata().name();
   evidence.pod_uid = pod.metadata().uid();
+  if (WasRefusedByItsNode(pod)) evidence.refusal = pod.status().reason();
   if (const api::ContainerStateTerminated* terminated = ExecutorTermination(pod)) {
     evidence.trusted = true;
     evidence.termination_message = terminated->message();
@@ -107,8 +118,9 @@ rules::PodsRead StateOfPods(const StoredPods& pods, const api::Job* owner) {
   if (!all([](const auto& pod) { return HasStopped(*pod); })) {
     return rules::PodsRead::kSomeNotStopped;
   }
-  const bool ended = !pods.empty() && AreAllOf(owner, pods) &&
-                     all([](const auto& pod) { return ExecutorTermination(*pod) != nullptr; });
+  const bool ended = !pods.empty() && AreAllOf(owner, pods) && all([](const auto& pod) {
+    return ExecutorTermination(*pod) != nullptr || WasRefusedByItsNode(*pod);
+  });
   return ended ? rules::PodsRead::kAllEnded : rules::PodsRead::kAllStopped;
 }
 

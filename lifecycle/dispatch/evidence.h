@@ -85,11 +85,12 @@ struct PodEvidence {
   std::string pod_uid;
   bool trusted = false;             // Its executor terminated.
   std::string termination_message;  // Only when trusted.
+  std::string refusal;              // The reason why its node refused it, if it did.
   bool all_stopped = true;          // Every Pod counted has stopped.
 
-  // Returns whether there is exactly one valid Pod and its executor terminated.
+  // Returns whether there is exactly one valid Pod, and its executor terminated or was refused.
   bool ExecutorEndProven() const {
-    return problem == EvidenceProblem::kNone && pod_count == 1 && trusted;
+    return problem == EvidenceProblem::kNone && pod_count == 1 && (trusted || !refusal.empty());
   }
 };
 
@@ -127,7 +128,8 @@ bool DispatchedApplyMayStillWrite(api::Client& client, absl::string_view namespa
                                   int64_t now_ms);
 
 // Returns whether `job` is finished and every executor that it ever started was seen to terminate.
-// False if it is missing or was replaced. Fails if the Job or the Pods cannot be read.
+// A Pod that its node refused started none. False if the Job is missing or was replaced. Fails if
+// the Job or the Pods cannot be read.
 absl::StatusOr<bool> ExecutorsHaveEnded(api::Client& client, const JobIdentity& job);
 
 }  // namespace lifecycle::dispatch

@@ -77,6 +77,24 @@ TEST_F(EvidenceTest, APodWhoseExecutorNeverTerminatedIsNotTrusted) {
 }
 
 // The kubelet reports this when it cannot find the container.
+TEST_F(EvidenceTest, APodThatItsNodeRefusedHasNoExecutor) {
+  api::Pod pod = PodOf("p", "Failed");
+  pod.mutable_status()->set_reason("OutOfcpu");
+  store_.Put(pod);
+  EXPECT_EQ(Collect().refusal, "OutOfcpu");
+  EXPECT_FALSE(Collect().trusted);
+  EXPECT_TRUE(Collect().ExecutorEndProven());
+}
+
+TEST_F(EvidenceTest, APodThatWasFailedOnALostNodeMayHaveAnExecutor) {
+  for (const char* reason : {"", "NodeLost"}) {
+    api::Pod pod = PodOf("p", "Failed");
+    pod.mutable_status()->set_reason(reason);
+    store_.Put(pod);
+    EXPECT_FALSE(Collect().ExecutorEndProven()) << reason;
+  }
+}
+
 TEST_F(EvidenceTest, ContainerStatusUnknownDoesNotProveTermination) {
   api::Pod pod = EndedPod("p");
   pod.mutable_status()

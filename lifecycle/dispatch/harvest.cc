@@ -43,6 +43,11 @@ PassResult Harvest::Read() {
     context_.client.Journal("wait-for-a-pod");
     return PassResult::After(context_.timing.pod_visible_poll_ms);
   }
+  if (!evidence_->refusal.empty()) {
+    context_.client.Journal("give-up-a-refused-pod");
+    return HandleFault(rules::HarvestFault::kUnreadableResult,
+                       absl::StrCat("its node refused the Pod: ", evidence_->refusal));
+  }
   return ReadLog();
 }
 

@@ -40,7 +40,7 @@ absl::Status ShowContention(const lease::Acquisition& acquisition, ClaimHolder& 
                             const Context& context) {
   if (acquisition.acquired) return holder.ShowLeaseWait(false);
   // Nothing may be stored after a failed Lease write, so the next poll reports that wait.
-  if (acquisition.after_conflict || MayHaveDispatched(holder.claim())) return absl::OkStatus();
+  if (acquisition.after_conflict) return absl::OkStatus();
   context.client.Journal("report-a-wait-for-the-lease");
   return holder.ShowLeaseWait(true);
 }
@@ -83,17 +83,17 @@ StepResult TakeRealm(ClaimHolder& holder, const Context& context) {
   return api::PassResult::After(ContentionWaitMs(acquisition.wait_ms, context.timing));
 }
 
-void SetLeaseWait(const ClaimHolder& holder, bool waiting, int64_t now_ms, Conditions& conditions) {
-  if (!waiting) return RemoveCondition(api::condition::kWaitingForLease, conditions);
-  const std::string message = absl::StrCat(
-      "another operation holds the Lease ", rules::LeaseName(holder.claim().coordination_digest()),
-      "; the ", holder.claim().type(), " starts when it is released or expires");
+void SetLeaseWait(const LeaseWait& wait, Conditions& conditions) {
+  if (!wait.waiting) return RemoveCondition(api::condition::kWaitingForLease, conditions);
+  const std::string message =
+      absl::StrCat("another operation holds the Lease ", rules::LeaseName(wait.coordination_digest),
+                   "; this resource continues when it is released or expires");
   SetCondition({.type = api::condition::kWaitingForLease,
                 .status = true,
                 .reason = "LeaseHeld",
                 .message = message,
-                .generation = holder.metadata().generation(),
-                .now_ms = now_ms},
+                .generation = wait.generation,
+                .now_ms = wait.now_ms},
                conditions);
 }
 

@@ -23,8 +23,15 @@ namespace lifecycle::dispatch {
 // a new epoch, or an error.
 StepResult TakeRealm(ClaimHolder& holder, const Context& context);
 
-// Adds the condition WaitingForLease, which names the Lease of the holder's claim, or removes it.
-void SetLeaseWait(const ClaimHolder& holder, bool waiting, int64_t now_ms, Conditions& conditions);
+struct LeaseWait {
+  bool waiting = false;
+  absl::string_view coordination_digest;
+  int64_t generation = 0;  // Of the resource.
+  int64_t now_ms = 0;
+};
+
+// Adds the condition WaitingForLease, which names the realm's Lease, or removes it.
+void SetLeaseWait(const LeaseWait& wait, Conditions& conditions);
 
 // Returns the requeue delay for a contended Lease: `wait_ms` clamped to the bounds in `timing`.
 int64_t ContentionWaitMs(int64_t wait_ms, const api::Timing& timing);

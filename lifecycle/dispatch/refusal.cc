@@ -7,6 +7,19 @@
 
 namespace lifecycle::dispatch {
 
+namespace {
+
+constexpr char kReconcileFailed[] = "ReconcileFailed";
+
+// Returns whether the controller itself failed on what it read, and so will fail again.
+bool IsCausedByStoredState(const absl::Status& error) {
+  const bool is_definite = absl::IsFailedPrecondition(error) || absl::IsInvalidArgument(error) ||
+                           absl::IsDataLoss(error) || absl::IsInternal(error);
+  return is_definite && !api::ApiErrorOf(error);
+}
+
+}  // namespace
+
 void ReportRefusal(const absl::Status& refusal, absl::string_view reason, const api::Key& about,
                    api::Client& client) {
   client.Journal("report-a-refusal");
@@ -20,6 +33,9 @@ api::PassResult ReportRefusal(api::PassResult ended, const api::Key& resource,
                               api::Client& client) {
   if (rules::MayBePersistent(ended.status)) {
     ReportRefusal(ended.status, api::event::kRequestRefused, resource, client);
+  } else if (IsCausedByStoredState(ended.status)) {
+    client.Journal("report-a-failed-pass");
+    client.Event(resource, true, kReconcileFailed, ended.status.message());
   }
   return ended;
 }

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lifecycle/admission/operator_admission.h"
 #include "lifecycle/api/errors.h"
@@ -158,7 +159,7 @@ TEST_F(DeletionTest, ADispatchedClaimOfAnUnknownTypeBlocksDeletion) {
   EXPECT_FALSE(fixture_.Pass().status.ok());
   EXPECT_TRUE(fixture_.status().has_active_operation());
   EXPECT_TRUE(HasFinalizer());
-  EXPECT_EQ(fixture_.store.events().back(), api::event::kUnknownOperation);
+  EXPECT_THAT(fixture_.store.events(), ::testing::Contains(api::event::kUnknownOperation));
 }
 
 // wait-for-an-unresolved-runs-executor.

@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/digest.h"
+#include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/migration/approvals.h"
 #include "lifecycle/migration/plan.h"
@@ -136,6 +138,18 @@ void ShowVerdict(rules::HistoryVerdict verdict, const Moment& moment,
   ShowBlocked(rules::HistoryBlockedReason(verdict), BlockedMessage(verdict), moment, status);
 }
 
+// report-an-occupied-plan-name. Without the delay, the readings would repeat at once, forever.
+PassResult ReportOccupiedName(const std::string& name, Pass& pass) {
+  pass.client().Journal("report-an-occupied-plan-name");
+  const Moment moment{pass.NowMs(), pass.metadata().generation()};
+  const std::string why = absl::StrCat(
+      "the plan cannot be published while a different or deleted object has the name ", name);
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+    ShowFailed(why, moment.now_ms + pass.FailureRetryMs(), moment, status);
+  }));
+  return PassResult::After(pass.FailureRetryMs());
+}
+
 // Creates the plan (migration-plan-created), marks the previous plan's approvals Stale
 // (retire-approvals-with-their-plan), then updates status (migration-plan-recorded).
 PassResult Publish(const Pending& pending, Pass& pass) {
@@ -146,7 +160,10 @@ PassResult Publish(const Pending& pending, Pass& pass) {
   api::PtahMigrationPlan plan =
       BuildPlan(pass.resource(), pending, *policy, pass.context().configuration);
   plan.mutable_spec()->set_created_at_ms(pass.NowMs());
-  ASSIGN_OR_RETURN(const StoredPlan published, PublishPlan(std::move(plan), pass));
+  const std::string name = plan.metadata().name();
+  const absl::StatusOr<StoredPlan> stored = PublishPlan(std::move(plan), pass);
+  if (api::IsAlreadyExists(stored.status())) return ReportOccupiedName(name, pass);
+  ASSIGN_OR_RETURN(const StoredPlan published, stored);
   const std::string& uid = published->metadata().uid();
   if (pass.status().has_plan() && pass.status().plan().uid() != uid) {
     RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.status().plan().uid(),

@@ -109,7 +109,11 @@ absl::Status Pass::ShowLeaseWait(bool waiting) {
   }
   const int64_t now_ms = NowMs();
   return WriteStatus([&](api::PtahMigrationStatus& next) {
-    dispatch::SetLeaseWait(*this, waiting, now_ms, *next.mutable_conditions());
+    dispatch::SetLeaseWait({.waiting = waiting,
+                            .coordination_digest = claim().coordination_digest(),
+                            .generation = metadata().generation(),
+                            .now_ms = now_ms},
+                           *next.mutable_conditions());
   });
 }
 

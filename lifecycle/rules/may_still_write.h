@@ -37,7 +37,7 @@ enum class PodsRead {
   kFailed,
   kSomeNotStopped,  // A Pod that is neither Succeeded nor Failed.
   kAllStopped,      // No Pods, or all stopped but an executor was not seen to terminate.
-  kAllEnded,        // At least one Pod exists and every executor terminated.
+  kAllEnded,        // At least one Pod exists, and each was refused or its executor terminated.
 };
 
 struct ExecutorFacts {

@@ -49,12 +49,7 @@ absl::Status ClaimWork::WriteLeaseEpoch(const std::string& epoch, const rules::L
 }
 
 absl::Status ClaimWork::ShowLeaseWait(bool waiting) {
-  if (waiting == dispatch::IsTrue(pass_.status().conditions(), api::condition::kWaitingForLease)) {
-    return absl::OkStatus();
-  }
-  return pass_.WriteStatus([&](api::PtahSchemaStatus& next) {
-    dispatch::SetLeaseWait(*this, waiting, pass_.NowMs(), *next.mutable_conditions());
-  });
+  return pass_.ShowLeaseWait(waiting, claim().coordination_digest());
 }
 
 absl::Status ClaimWork::ReadPlanOnce() {

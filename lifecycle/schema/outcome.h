@@ -50,7 +50,7 @@ PassResult RecordUnknownOutcome(
 // Inputs to PendingObservationFor.
 struct OutcomeFacts {
   bool succeeded = false;                           // ApplySucceeded; false is OutcomeUnknown.
-  bool executor_end_proven = false;                 // Exactly one trusted Pod terminated.
+  bool executor_end_proven = false;                 // Exactly one Pod terminated or was refused.
   const api::Job* job = nullptr;                    // May be null.
   const dispatch::PodEvidence* evidence = nullptr;  // Null when no Pod can be attributed.
 };

@@ -10,6 +10,7 @@
 #include "lifecycle/dispatch/fence.h"
 #include "lifecycle/dispatch/finalizer.h"
 #include "lifecycle/dispatch/left_behind.h"
+#include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/retire.h"
 
 namespace lifecycle::schema {
@@ -145,6 +146,19 @@ absl::Status Pass::RetireClaim(rules::Disposition disposition, StatusEdit edit, 
   }
   RETURN_IF_ERROR(dispatch::StageRelease(owed, after));
   return Store(std::move(next), api::Subresource::kStatus, site);
+}
+
+absl::Status Pass::ShowLeaseWait(bool waiting, absl::string_view coordination_digest) {
+  if (waiting == dispatch::IsTrue(status().conditions(), api::condition::kWaitingForLease)) {
+    return absl::OkStatus();
+  }
+  return WriteStatus([&](api::PtahSchemaStatus& next) {
+    dispatch::SetLeaseWait({.waiting = waiting,
+                            .coordination_digest = coordination_digest,
+                            .generation = metadata().generation(),
+                            .now_ms = NowMs()},
+                           *next.mutable_conditions());
+  });
 }
 
 absl::Status Pass::StartNextAttempt(StatusEdit edit, api::Site site) {

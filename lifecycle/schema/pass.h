@@ -114,6 +114,10 @@ class Pass {
   // pending.
   absl::Status StartNextAttempt(StatusEdit edit, api::Site site = api::Site::Here());
 
+  // Sets or removes the condition WaitingForLease in one status patch, unless it is up to date
+  // (report-a-wait-for-the-lease).
+  absl::Status ShowLeaseWait(bool waiting, absl::string_view coordination_digest);
+
   // Remembers that `job` has its cleanup TTL, is gone, or was named in the Event of a rejected TTL.
   // A status write that drops the last reference to any other Job first emits a Warning Event
   // (report-a-job-left-behind).

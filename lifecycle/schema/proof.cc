@@ -41,8 +41,16 @@ StepResult RenewProof(Pass& pass) {
       rules::UseOfProofLease({.contended = !acquisition.acquired,
                               .epoch_equal = acquisition.epoch == proof.lease_epoch(),
                               .continuity_lost = acquisition.continuity_lost});
-  if (use.pass == rules::LeasePass::kProceeds) return std::nullopt;
+  if (use.pass == rules::LeasePass::kProceeds) {
+    RETURN_IF_ERROR(pass.ShowLeaseWait(false, proof.coordination_digest()));
+    return std::nullopt;
+  }
   if (use.pass == rules::LeasePass::kEndsRequeueLater) {
+    // Nothing may be stored after a failed Lease write, so the next poll reports that wait.
+    if (!acquisition.after_conflict) {
+      pass.client().Journal("report-a-wait-for-the-lease");
+      RETURN_IF_ERROR(pass.ShowLeaseWait(true, proof.coordination_digest()));
+    }
     return PassResult::After(dispatch::ContentionWaitMs(acquisition.wait_ms, pass.timing()));
   }
   return NowOr(pass.WriteStatus([&](api::PtahSchemaStatus& next) {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/errors.h"
@@ -85,32 +86,38 @@ bool SameChunk(const api::PtahSchemaPlanChunk& stored, const api::PtahSchemaPlan
          stored.spec().data() == wanted.spec().data();
 }
 
-absl::Status OccupiedName(const std::string& name) {
-  return absl::FailedPreconditionError("a conflicting object already has the name " + name);
+Published OccupiedName(const std::string& name) {
+  return {
+      .why_not = absl::StrCat(
+          "the plan cannot be published while a different or deleted object has the name ", name),
+      .name_is_occupied = true};
 }
 
-// schema-plan-created.
-absl::StatusOr<StoredPlan> CreateOrFindPlan(Pass& pass, const api::PtahSchemaPlan& wanted) {
+// schema-plan-created. Returns nullopt if another object has the name.
+absl::StatusOr<std::optional<StoredPlan>> CreateOrFindPlan(Pass& pass,
+                                                           const api::PtahSchemaPlan& wanted) {
   absl::StatusOr<StoredPlan> created = pass.client().Create(wanted);
-  if (created.ok() || !api::IsAlreadyExists(created.status())) return created;
+  if (created.ok()) return std::optional(*std::move(created));
+  if (!api::IsAlreadyExists(created.status())) return created.status();
   ASSIGN_OR_RETURN(StoredPlan stored,
                    pass.client().Get<api::PtahSchemaPlan>(wanted.metadata().namespace_(),
                                                           wanted.metadata().name()));
-  if (!SameApartFromPublisher(*stored, wanted)) return OccupiedName(wanted.metadata().name());
-  return stored;
+  if (!SameApartFromPublisher(*stored, wanted)) return std::optional<StoredPlan>();
+  return std::optional(std::move(stored));
 }
 
-// plan-chunk-created. Returns the chunk's UID.
-absl::StatusOr<std::string> CreateOrFindChunk(Pass& pass, const api::PtahSchemaPlanChunk& wanted) {
+// plan-chunk-created. Returns the chunk's UID, or nullopt if another object has the name.
+absl::StatusOr<std::optional<std::string>> CreateOrFindChunk(
+    Pass& pass, const api::PtahSchemaPlanChunk& wanted) {
   absl::StatusOr<StoredChunk> chunk = pass.client().Create(wanted);
   if (!chunk.ok()) {
     if (!api::IsAlreadyExists(chunk.status())) return chunk.status();
     chunk = pass.client().Get<api::PtahSchemaPlanChunk>(wanted.metadata().namespace_(),
                                                         wanted.metadata().name());
     RETURN_IF_ERROR(chunk.status());
-    if (!SameChunk(**chunk, wanted)) return OccupiedName(wanted.metadata().name());
+    if (!SameChunk(**chunk, wanted)) return std::optional<std::string>();
   }
-  return (*chunk)->metadata().uid();
+  return std::optional((*chunk)->metadata().uid());
 }
 
 // plan-made-ready.
@@ -149,17 +156,19 @@ absl::StatusOr<Published> PublishPlan(Pass& pass, const api::FramePayload& frame
   }
   const std::vector<std::string> chunks =
       SplitIntoChunks(bytes, pass.context().configuration.plan_chunk_bytes);
-  ASSIGN_OR_RETURN(
-      StoredPlan plan,
-      CreateOrFindPlan(pass, PlanObjectOf(pass.schema(), SpecOf(pass, frame, *content), chunks)));
+  const api::PtahSchemaPlan wanted =
+      PlanObjectOf(pass.schema(), SpecOf(pass, frame, *content), chunks);
+  ASSIGN_OR_RETURN(const std::optional<StoredPlan> plan, CreateOrFindPlan(pass, wanted));
+  if (!plan) return OccupiedName(wanted.metadata().name());
   std::vector<std::string> uids;
   for (size_t i = 0; i < chunks.size(); ++i) {
-    ASSIGN_OR_RETURN(std::string uid,
-                     CreateOrFindChunk(pass, ChunkObjectOf(pass.schema(), *plan,
-                                                           static_cast<int64_t>(i), chunks[i])));
-    uids.push_back(std::move(uid));
+    const api::PtahSchemaPlanChunk chunk =
+        ChunkObjectOf(pass.schema(), **plan, static_cast<int64_t>(i), chunks[i]);
+    ASSIGN_OR_RETURN(std::optional<std::string> uid, CreateOrFindChunk(pass, chunk));
+    if (!uid) return OccupiedName(chunk.metadata().name());
+    uids.push_back(*std::move(uid));
   }
-  ASSIGN_OR_RETURN(StoredPlan ready, Commit(pass, plan, uids));
+  ASSIGN_OR_RETURN(StoredPlan ready, Commit(pass, *plan, uids));
   return Published{.plan = std::move(ready)};
 }
 

@@ -21,15 +21,15 @@
 namespace lifecycle::schema {
 
 struct Published {
-  std::optional<StoredPlan> plan =
-      // The Ready plan, or nullopt if the frame has no valid plan; `why_not` then explains why.
-      std::nullopt;
+  // The Ready plan, or nullopt if none was published; `why_not` then explains why.
+  std::optional<StoredPlan> plan = std::nullopt;
   std::string why_not = "";
+  // Another object has the name of the plan or a chunk. Otherwise the frame has no valid plan.
+  bool name_is_occupied = false;
 };
 
-// Publishes the plan in the active Plan claim's result frame, or resumes publishing it. Returns
-// FailedPrecondition if a conflicting object has one of the names, and propagates API errors. Does
-// not modify the claim.
+// Publishes the plan in the active Plan claim's result frame, or resumes publishing it. Propagates
+// API errors. Does not modify the claim.
 absl::StatusOr<Published> PublishPlan(Pass& pass, const api::FramePayload& frame);
 
 // Splits `bytes` into chunks of `chunk_bytes`, which must be positive. The last chunk may be

@@ -108,6 +108,13 @@ PassResult BlockOnProtectedTable(Pass& pass, StoredJob& job, const api::FramePay
   });
 }
 
+// report-an-occupied-plan-name. No plan results, so no approval can still be used.
+PassResult ReportOccupiedName(Pass& pass, StoredJob& job, absl::string_view why) {
+  pass.client().Journal("report-an-occupied-plan-name");
+  RETURN_IF_ERROR(SweepOtherApprovals(pass, ""));
+  return ResolveSourceAgain(pass, job, why);
+}
+
 // schema-plan-recorded: an ordinary Plan.
 PassResult AcceptPlan(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
   if (frame.coordination_digest() != pass.claim()->coordination_digest()) {
@@ -126,6 +133,7 @@ PassResult AcceptPlan(Pass& pass, StoredJob& job, const api::FramePayload& frame
   if (changes) {
     RETURN_IF_ERROR(SetCleanupTtl(pass, job));
     ASSIGN_OR_RETURN(Published published, PublishPlan(pass, frame));
+    if (published.name_is_occupied) return ReportOccupiedName(pass, job, published.why_not);
     if (!published.plan) return RetryReading(pass, &job, published.why_not);
     plan = RecordOf(**published.plan);
   }

@@ -137,7 +137,11 @@ PassResult SchemaReconciler::Reconcile(const std::string& namespace_, const std:
   }
   context_.client.Journal("fence-first");
   context_.client.Journal("refuse-newer-state");
-  RETURN_IF_ERROR(dispatch::FencePass(**schema, context_));
+  const absl::Status supported = dispatch::FencePass(**schema, context_);
+  if (!supported.ok()) {
+    return dispatch::ReportRefusal(PassResult::Error(supported),
+                                   {api::Kind::kPtahSchema, namespace_, name}, context_.client);
+  }
   Pass pass(context_, *std::move(schema));
   dispatch::ForgetOtherClaims(pass.metadata(), pass.status().active_operation().id(),
                               context_.memory);

@@ -46,8 +46,10 @@ struct ProofValidity {
   bool generation = false;
   bool policy = false;
   bool epoch = false;
-  bool artifact = true;  // The registry still has it.
-  bool all() const { return generation && policy && epoch && artifact; }
+  bool artifact = true;   // The registry still has it.
+  bool plan_name = true;  // No other object has it.
+
+  bool all() const { return generation && policy && epoch && artifact && plan_name; }
 };
 
 absl::StatusOr<ProofValidity> ValidityOf(Pass& pass) {
@@ -179,12 +181,17 @@ PassResult ProveByPlan(Pass& pass, StoredJob& job, const api::FramePayload& fram
   if (!found.changes && frame.plan_outcome() != api::plan_outcome::kNoChanges) {
     return RetryReading(pass, &job, "the result has no valid plan outcome");
   }
-  ASSIGN_OR_RETURN(const ProofValidity current, ValidityOf(pass));
+  ASSIGN_OR_RETURN(ProofValidity current, ValidityOf(pass));
   RETURN_IF_ERROR(SetCleanupTtl(pass, job));
   if (found.changes && found.refusal == nullptr && current.all()) {
     ASSIGN_OR_RETURN(Published published, PublishPlan(pass, frame));
-    if (!published.plan) return RetryReading(pass, &job, published.why_not);
-    found.plan = RecordOf(**published.plan);
+    if (published.plan) {
+      found.plan = RecordOf(**published.plan);
+    } else if (published.name_is_occupied) {
+      current.plan_name = false;  // report-an-occupied-plan-name: a retry would keep the realm.
+    } else {
+      return RetryReading(pass, &job, published.why_not);
+    }
   }
   return SweepAndSettle(pass, current, std::move(found));
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "lifecycle/api/names.h"
 #include "model/contracts/content.h"
@@ -223,10 +224,39 @@ class SchemaWrite {
     Shows(api::condition::kDatabaseReachable, true);
   }
 
+  // Whether a plan or chunk is being deleted, or has lost its owner and awaits garbage collection.
+  bool IsLeftOver(const sim::Entry& entry) const {
+    const api::ObjectMeta& meta = api::MetaOf(*entry.object->message);
+    const auto is_owner = [&](const sim::Entry& other) {
+      const std::string& uid = api::MetaOf(*other.object->message).uid();
+      return absl::c_any_of(meta.owner_references(),
+                            [&](const auto& owner) { return owner.uid() == uid; });
+    };
+    return meta.deletion_timestamp_ms() != 0 ||
+           absl::c_none_of(context_.trace.start->objects, is_owner);
+  }
+
+  // Whether the pass found a plan or chunk that it cannot adopt (report-an-occupied-plan-name).
+  bool FoundItsNameOccupied() const {
+    const std::string& message =
+        ConditionOf(is_.conditions(), api::condition::kReconciliationFailed).message();
+    return absl::c_any_of(context_.trace.start->objects, [&](const sim::Entry& entry) {
+      const api::Key& key = entry.object->key;
+      if (key.kind != api::Kind::kPtahSchemaPlan && key.kind != api::Kind::kPtahSchemaPlanChunk)
+        return false;
+
+      // A proof does not report the name.
+      return was_.has_pending_observation() ? IsLeftOver(entry) : absl::EndsWith(message, key.name);
+    });
+  }
+
   void Planned(const api::FramePayload& frame) {
+    const bool changes = frame.plan_outcome() == api::plan_outcome::kChanges;
+    if (changes && !is_.has_plan() && FoundItsNameOccupied()) {
+      return PhaseIs(was_.has_pending_observation() ? api::phase::kPending : api::phase::kFailed);
+    }
     IsNow("lastSuccessfulReconciliation", is_.last_successful_reconciliation_ms());
     const api::PendingObservation& proof = was_.pending_observation();
-    const bool changes = frame.plan_outcome() == api::plan_outcome::kChanges;
     if (!changes && proof.outcome() == api::proof_outcome::kApplySucceeded) Applied();
     // After a proof with outdated inputs, the readings restart (settle-the-proof).
     if (was_.has_pending_observation() &&

@@ -97,9 +97,10 @@ class InputVarier {
       if (row.input == Input::kCopy) VaryCopy(row.fields);
       VaryStored(original.seen, row);
     }
-    if (write_.writes.Has(Write::kClaimWritten) && claim == api::operation::kResolve &&
-        start_.schema != nullptr)
-      VarySpelling();
+    // Another spelling would make an existing plan outdated, which is handled first.
+    const bool resolves =
+        write_.writes.Has(Write::kClaimWritten) && claim == api::operation::kResolve;
+    if (resolves && start_.schema != nullptr && PlanUidOf(start_).empty()) VarySpelling();
     return unchecked_;
   }
 

@@ -90,6 +90,7 @@ int main(int argc, char** argv) {
   model::PrepareTypes();
   model::CheckOptions options;
   options.stop_at_first = true;
+  options.follow_replanning = true;
   options.extra_crash = extra_crash;
   options.caches = model::MakeCaches();  // The recorded passes refer to its objects.
   if (mode == "enable") {

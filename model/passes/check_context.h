@@ -84,7 +84,7 @@ bool IsOverdue(const sim::World& world, const sim::OperationTruth& operation);
 // Whether the kubelet observed the container terminate. ContainerStatusUnknown does not count.
 bool WasSeenToEnd(const lifecycle::api::ContainerStatus& container);
 // Whether the API shows that the executor ended: the Job and all its Pods still exist, and each
-// container was observed to terminate. An empty `job_uid` matches any Job.
+// Pod was refused or its container observed to terminate. An empty `job_uid` matches any Job.
 bool EndIsSeen(const sim::World& world, const std::string& namespace_, const std::string& job_name,
                const std::string& job_uid);
 

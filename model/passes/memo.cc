@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -96,11 +97,23 @@ std::string Describe(const api::Call& call) {
                       ")");
 }
 
-void CheckSame(const api::Call& now, const api::Call& before) {
-  if (SameCall(now, before)) return;
-  STOPGAP_CHECK(false,
-                absl::StrCat("the code is not deterministic: after the same responses it called ",
-                             Describe(before), " before and ", Describe(now), " now"));
+// Describes a departure from an earlier pass. A null call is the end of the pass.
+std::string Departure(const api::Key& resource, const api::Call* before, const api::Call* now) {
+  const auto text = [](const api::Call* call) {
+    return call == nullptr ? "its end" : Describe(*call);
+  };
+  return absl::StrCat(
+      api::ShortName(resource),
+      ": a pass depends on state that would survive a crash; the same responses led to ",
+      text(before), " before, and to ", text(now), " now");
+}
+
+// The response to each call after a departure. It makes the pass end soon.
+api::Response ResponseAfterDeparture() {
+  api::Response response;
+  response.status = absl::AbortedError("the pass is not deterministic");
+  response.bytes = std::string(16, '\0');  // For a RandomCall, which cannot fail.
+  return response;
 }
 
 bool SameResult(const api::PassResult& a, const api::PassResult& b) {
@@ -171,57 +184,69 @@ struct PassMemo::Roots {
   absl::flat_hash_map<base::Hash128, std::vector<std::unique_ptr<Root>>, base::HashOfHash>
       by_memory;
   sim::RequestBodies bodies;
-  size_t calls = 0;  // In all trees.
+  size_t calls = 0;                                             // In all trees.
+  absl::flat_hash_set<base::Hash128, base::HashOfHash> routes;  // Sequences of call sites so far.
 };
 
-// Replays the responses along a known path, then forwards calls and extends the tree.
-class PassMemo::Recorder final : public api::Env {
+// Replays the responses along a known path, without side effects.
+class PassMemo::Rerun final : public api::Env {
  public:
-  Recorder(api::Env& live, const std::vector<const Edge*>& path, Node& at, Roots& roots)
-      : roots_(roots), live_(live), path_(path), at_(&at) {}
+  Rerun(const api::Key& resource, const std::vector<const Edge*>& path)
+      : resource_(resource), path_(path) {}
 
   api::Response Execute(const api::Call& call) override {
-    if (next_ < path_.size()) {
-      const Edge& edge = *path_[next_++];
-      CheckSame(call, *edge.from->call);
-      return edge.response;
-    }
+    if (departure_.empty() && (IsAtEnd() || !SameCall(call, *Expected())))
+      departure_ = Departure(resource_, Expected(), &call);
+    return departure_.empty() ? path_[next_++]->response : ResponseAfterDeparture();
+  }
+
+  // Whether the pass has followed the whole path.
+  bool IsAtEnd() const { return departure_.empty() && next_ == path_.size(); }
+
+  // Call after the pass. Returns how it departed from the path, or an empty string.
+  std::string DepartureFromPath() const {
+    if (!departure_.empty() || IsAtEnd()) return departure_;
+    return Departure(resource_, Expected(), nullptr);
+  }
+
+ private:
+  const api::Call* Expected() const {
+    return next_ == path_.size() ? nullptr : &*path_[next_]->from->call;
+  }
+
+  const api::Key& resource_;
+  const std::vector<const Edge*>& path_;
+  size_t next_ = 0;
+  std::string departure_;
+};
+
+// Reruns a known path, then forwards calls and extends the tree.
+class PassMemo::Recorder final : public api::Env {
+ public:
+  Recorder(api::Env& live, Rerun& known, Node& at, Roots& roots)
+      : roots_(roots), live_(live), known_(known), at_(&at) {}
+
+  api::Response Execute(const api::Call& call) override {
+    if (!known_.IsAtEnd()) return known_.Execute(call);
     at_->call = call;
     ++roots_.calls;
     if (auto* request = std::get_if<api::Request>(&at_->call->body)) roots_.bodies.Intern(*request);
     Edge* edge = at_->Add(live_.Execute(*at_->call));
+    added_.push_back(edge);
     at_ = &edge->to;
     return edge->response;
   }
-  // Returns the current node.
+
+  // Returns the current node, and the new edges that lead to it.
   Node& at() { return *at_; }
+  const std::vector<const Edge*>& added() const { return added_; }
 
  private:
   Roots& roots_;
   api::Env& live_;
-  const std::vector<const Edge*>& path_;
-  size_t next_ = 0;
+  Rerun& known_;
   Node* at_;
-};
-
-// Replays the responses along a complete path, without side effects.
-class PassMemo::Rerun final : public api::Env {
- public:
-  explicit Rerun(const std::vector<const Edge*>& path) : path_(path) {}
-  api::Response Execute(const api::Call& call) override {
-    STOPGAP_CHECK(
-        next_ < path_.size(),
-        absl::StrCat("the code is not deterministic: it previously returned, but now called ",
-                     Describe(call)));
-    const Edge& edge = *path_[next_++];
-    CheckSame(call, *edge.from->call);
-    return edge.response;
-  }
-  bool finished() const { return next_ == path_.size(); }
-
- private:
-  const std::vector<const Edge*>& path_;
-  size_t next_ = 0;
+  std::vector<const Edge*> added_;
 };
 
 bool SameResponse(const api::Response& a, const api::Response& b) {
@@ -275,28 +300,47 @@ PassEnd PassMemo::Run(const Key& key, api::Env& env, const Code& code) {
     at = &edge->to;
   }
   if (at->end.has_value()) {
-    if (passes_ % kSampleEvery == 0) CheckSample(key, path, *at, code);
+    if (verifies_every_pass_ || passes_ % kSampleEvery == 0) CheckSample(key, path, *at, code);
     return *at->end;
   }
   ++executed_;
-  Recorder recorder(env, path, *at, *roots_);
+  Rerun known(key.resource, path);
+  Recorder recorder(env, known, *at, *roots_);
   api::Memory memory = *key.memory;
   PassEnd end;
   end.result = code(recorder, memory);
   end.memory = memory == *key.memory ? key.memory : sim::Cow<api::Memory>(std::move(memory));
+  if (!known.IsAtEnd()) {
+    if (nondeterminism_.empty()) nondeterminism_ = known.DepartureFromPath();
+    return end;
+  }
   recorder.at().end = end;
+  path.insert(path.end(), recorder.added().begin(), recorder.added().end());
+  // A hidden cache shows when code runs for the second time, so each new route is repeated at once.
+  base::Hasher route;
+  for (const Edge* edge : path) route.Int(static_cast<uint64_t>(edge->from->call->site.line));
+  const bool is_new_route = roots_->routes.insert(route.Finish()).second;
+  if (is_new_route || verifies_every_pass_) CheckSample(key, path, recorder.at(), code);
   return end;
 }
 
+std::string PassMemo::TakeNondeterminism() {
+  if (!nondeterminism_.empty()) roots_ = std::make_unique<Roots>();
+  return std::exchange(nondeterminism_, "");
+}
+
 void PassMemo::CheckSample(const Key& key, const std::vector<const Edge*>& path, const Node& end,
-                           const Code& code) const {
-  Rerun rerun(path);
+                           const Code& code) {
+  if (!nondeterminism_.empty()) return;
+  Rerun rerun(key.resource, path);
   api::Memory memory = *key.memory;
   const api::PassResult result = code(rerun, memory);
-  STOPGAP_CHECK(
-      rerun.finished() && SameResult(result, end.end->result) && memory == *end.end->memory,
-      absl::StrCat("the code is not deterministic: a pass over ", api::ShortName(key.resource),
-                   " ended differently after the same responses"));
+  nondeterminism_ = rerun.DepartureFromPath();
+  if (!rerun.IsAtEnd() || (SameResult(result, end.end->result) && memory == *end.end->memory))
+    return;
+  nondeterminism_ = absl::StrCat(api::ShortName(key.resource),
+                                 ": a pass depends on state that would survive a crash; it ended "
+                                 "differently after the same responses");
 }
 
 }  // namespace model

@@ -5,8 +5,8 @@
 // controller runs only if there is no such branch. Either way the environment sees the same calls,
 // so fault injection and checking are unaffected.
 //
-// The process aborts if the controller proves nondeterministic. To detect this, a sample of cache
-// hits is rerun on the real controller.
+// The memo notices if the controller proves nondeterministic (memory-is-lost-in-a-crash). To detect
+// this, a sample of cache hits is also rerun on the real controller.
 //
 // See: docs/internals/design.md.
 
@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "lifecycle/api/configuration.h"
@@ -60,6 +61,13 @@ class PassMemo {
   // Executes one pass against `env`, calling `code` on a cache miss. Each call reaches `env` once.
   PassEnd Run(const Key& key, lifecycle::api::Env& env, const Code& code);
 
+  // Reruns every later pass, instead of a sample.
+  void VerifyEveryPass() { verifies_every_pass_ = true; }
+
+  // Returns how the controller first departed from an earlier pass with the same responses, or an
+  // empty string. The results since that pass are invalid. Clears the memo if there are any.
+  std::string TakeNondeterminism();
+
   // The number of calls to Run(), and the number of cache misses among them.
   uint64_t passes() const { return passes_; }
   uint64_t executed() const { return executed_; }
@@ -73,9 +81,11 @@ class PassMemo {
 
   Node& RootOf(const Key& key);
   void CheckSample(const Key& key, const std::vector<const Edge*>& way, const Node& end,
-                   const Code& code) const;
+                   const Code& code);
 
   std::unique_ptr<Roots> roots_;
+  bool verifies_every_pass_ = false;
+  std::string nondeterminism_;
   uint64_t passes_ = 0;
   uint64_t executed_ = 0;
 };

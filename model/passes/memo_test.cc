@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "gmock/gmock.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/errors.h"
@@ -73,7 +74,7 @@ TEST_F(MemoTest, IdenticalResponsesHitTheCache) {
   env_.job = StoredJob("job", 1);
   const PassEnd first = Run();
   const PassEnd second = Run();
-  EXPECT_EQ(runs_, 1);
+  EXPECT_EQ(memo_.executed(), 1u);
   EXPECT_EQ(env_.calls, 4);
   EXPECT_EQ(second.result.requeue_after_ms, first.result.requeue_after_ms);
   EXPECT_EQ(second.memory->log_failures.at("pod").first_failed_ms, 1000);
@@ -84,16 +85,16 @@ TEST_F(MemoTest, ADifferentObjectVersionTimeOrErrorMisses) {
   Run();
   env_.job.version = 2;
   Run();
-  EXPECT_EQ(runs_, 2);
+  EXPECT_EQ(memo_.executed(), 2u);
   env_.job = StoredJob("job", 1);  // An equal object that is not the same one.
   Run();
-  EXPECT_EQ(runs_, 3);
+  EXPECT_EQ(memo_.executed(), 3u);
   env_.now_ms = 1001;
   EXPECT_EQ(Run().result.requeue_after_ms, 1001);
-  EXPECT_EQ(runs_, 4);
+  EXPECT_EQ(memo_.executed(), 4u);
   env_.job = {};
   EXPECT_TRUE(api::IsNotFound(Run().result.status));
-  EXPECT_EQ(runs_, 5);
+  EXPECT_EQ(memo_.executed(), 5u);
 }
 
 TEST_F(MemoTest, AMissDoesNotRepeatEarlierCalls) {
@@ -102,7 +103,7 @@ TEST_F(MemoTest, AMissDoesNotRepeatEarlierCalls) {
   env_.calls = 0;
   env_.job.version = 2;
   Run();
-  EXPECT_EQ(runs_, 2);
+  EXPECT_EQ(memo_.executed(), 2u);
   EXPECT_EQ(env_.calls, 2);
 }
 
@@ -111,36 +112,56 @@ TEST_F(MemoTest, AnotherMemoryConfigurationOrResourceIsAnotherPass) {
   Run();
   memory_.Edit().log_failures["other"].first_failed_ms = 5;
   Run();
-  EXPECT_EQ(runs_, 2);
+  EXPECT_EQ(memo_.executed(), 2u);
   configuration_.executor_image = "another";
   Run();
-  EXPECT_EQ(runs_, 3);
+  EXPECT_EQ(memo_.executed(), 3u);
   const api::Key other{api::Kind::kPtahSchema, "default", "other"};
   memo_.Run({other, configuration_, memory_}, env_, code_);
-  EXPECT_EQ(runs_, 4);
+  EXPECT_EQ(memo_.executed(), 4u);
   Run();
-  EXPECT_EQ(runs_, 4);
+  EXPECT_EQ(memo_.executed(), 4u);
 }
 
-TEST_F(MemoTest, NondeterministicCodeAborts) {
+TEST_F(MemoTest, NoticesAnotherCallAfterTheSameResponses) {
   env_.job = StoredJob("job", 1);
   Run();
   asks_for_ = "another";
   env_.job.version = 2;
-  EXPECT_DEATH(Run(),
-               "not deterministic: after the same responses it called read job/job.* before "
-               "and read job/another");
+  EXPECT_EQ(memo_.TakeNondeterminism(), "");
+  Run();
+  EXPECT_THAT(memo_.TakeNondeterminism(),
+              testing::ContainsRegex("led to read job/job.* before, and to read job/another"));
+  Run();
+  EXPECT_EQ(memo_.TakeNondeterminism(), "");
 }
 
 TEST_F(MemoTest, ASampleIsRunOnRealCodeAndCompared) {
   env_.job = StoredJob("job", 1);
   Run();
   adds_ms_ = 1;
-  EXPECT_DEATH(
-      {
-        for (int i = 0; i < 64; ++i) Run();
-      },
-      "ended differently after the same responses");
+  for (int i = 0; i < 64; ++i) Run();
+  EXPECT_THAT(memo_.TakeNondeterminism(),
+              testing::HasSubstr("ended differently after the same responses"));
+}
+
+TEST_F(MemoTest, RepeatsANewRouteAtOnce) {
+  env_.job = StoredJob("job", 1);
+  Run();
+  EXPECT_EQ(runs_, 2);
+  env_.job.version = 2;
+  Run();
+  EXPECT_EQ(runs_, 3);
+}
+
+TEST_F(MemoTest, CanVerifyEveryPass) {
+  memo_.VerifyEveryPass();
+  env_.job = StoredJob("job", 1);
+  Run();
+  EXPECT_EQ(runs_, 2);
+  adds_ms_ = 1;
+  Run();
+  EXPECT_NE(memo_.TakeNondeterminism(), "");
 }
 
 // A webhook that admits a request only if a certain Job exists.

@@ -306,7 +306,8 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
     work.due = sim::Due{.when = sim::Due::When::kNever};
   }
 
-  FaultInjector faults(run, faults_, tag_of, digest_);
+  const bool is_followed = world.truth.replanning != sim::Replanning::kNotFollowed;
+  FaultInjector faults(is_followed ? nullptr : run, faults_, tag_of, digest_);
   PassRecorder recorder(record, run);
   PassEnv env(server_, record.end, id, faults, recorder, pause);
   const PassMemo::Code code = [&](api::Env& target, api::Memory& memory) {

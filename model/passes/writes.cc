@@ -187,10 +187,10 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
     {.name = "schema-reading-recorded",
      .title = "result of a schema's reading",
      .does = "records the result of the reading",
-     .fields = "activeOperation source target plan pendingObservation.planRequired phase "
+     .fields = "activeOperation source target plan applied pendingObservation.planRequired phase "
                "conditions nextReconciliationTime",
-     .definition =
-         "Records the result of a schema's Resolve, Verify or Observe and retires the claim.",
+     .definition = "Records the result of a schema's Resolve, Verify or Observe and retires the "
+                   "claim. A new artifact clears `applied`.",
      .migration = false},
     {.name = "artifact-recorded",
      .title = "artifact of a migration",
@@ -531,7 +531,8 @@ WriteSet OfRetiredSchemaClaim(const PtahSchemaStatus& before, const PtahSchemaSt
   }
   if (type == operation::kPlan) {
     const bool dropped = after.phase() == phase::kPending || after.phase() == phase::kObserving ||
-                         after.phase() == phase::kVerifying || after.phase() == phase::kSuspended;
+                         after.phase() == phase::kVerifying || after.phase() == phase::kSuspended ||
+                         after.phase() == phase::kFailed;
     return dropped ? Write::kClaimDiscarded : Write::kSchemaPlanRecorded;
   }
   const bool result = !SameMessage(before.source(), after.source()) ||

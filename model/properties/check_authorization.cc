@@ -143,7 +143,8 @@ template <class Plan>
 bool IsPlanGone(const sim::World& world, const std::string& space, const std::string& name,
                 const std::string& uid) {
   const auto* plan = world.Get<Plan>(space, name);
-  return plan == nullptr || plan->metadata().uid() != uid;
+  return plan == nullptr || plan->metadata().uid() != uid ||
+         plan->metadata().deletion_timestamp_ms() != 0;
 }
 
 // Why a claim that has not dispatched is no longer authorized in `world`; empty when it is.
@@ -197,7 +198,7 @@ std::string PolicyMoved(const sim::World& world, const std::string& space,
   return equal ? "" : "its verification policy changed";
 }
 
-// Whether a runner verified the artifact under the plan's verification policy.
+// Whether the artifact passed its latest verification under the plan's verification policy.
 template <class Plan>
 bool IsVerified(const sim::World& world, const Plan& plan) {
   const std::vector<std::string>& known = world.truth.verified_under;
@@ -236,7 +237,7 @@ std::string SchemaPlanMoved(const sim::World& world, const ResourceView& view) {
   const std::string& space = schema.metadata().namespace_();
   const api::PtahSchemaStatus& status = schema.status();
   const auto* object = world.Get<api::PtahSchemaPlan>(space, status.plan().name());
-  if (object == nullptr || object->metadata().uid() != status.plan().uid())
+  if (IsPlanGone<api::PtahSchemaPlan>(world, space, status.plan().name(), status.plan().uid()))
     return "its plan is gone";
   const api::PtahSchemaPlanSpec& plan = object->spec();
   if (!status.source().verified()) return "its artifact is not verified";
@@ -265,7 +266,8 @@ std::string MigrationPlanMoved(const sim::World& world, const ResourceView& view
   const api::PtahMigrationStatus& status = migration.status();
   const api::ObjectRef& named = view.claim != nullptr ? view.claim->plan_ref() : status.plan();
   const auto* object = world.Get<api::PtahMigrationPlan>(space, named.name());
-  if (object == nullptr || object->metadata().uid() != named.uid()) return "its plan is gone";
+  if (IsPlanGone<api::PtahMigrationPlan>(world, space, named.name(), named.uid()))
+    return "its plan is gone";
   const api::PtahMigrationPlanSpec& plan = object->spec();
   if (plan.history_fingerprint() != status.history().fingerprint()) {
     return "the history changed after planning";
@@ -343,8 +345,7 @@ std::string NotCurrent(const CheckContext& context) {
   if (context.after.claim->execution_binding_id() != BindingOf(context.after).epoch()) {
     return "its epoch is not current";
   }
-  // An unsigned artifact satisfies no verification policy.
-  if (context.world.person.Left(sim::Act::kSign) > 0) return "its artifact is not signed";
+
   const std::string refused =
       NotPermitted(context.world, context.after, !context.operation->approval_uid.empty());
   if (!refused.empty()) return refused;
@@ -629,12 +630,14 @@ bool IsDueNow(const sim::World& world, const api::Key& resource) {
 }
 
 // If an approval was spent without a Job, the resource must request another once all due passes
-// have run. Suspended and blocked resources are exempt.
+// have run, unless it reports another obstacle.
 void SpentApprovalIsReplaceable(const sim::World& world, const ResourceView& view,
                                 Findings& findings) {
   if (view.claim != nullptr || view.proof != nullptr || view.unresolved != nullptr) return;
   if (view.meta->deletion_timestamp_ms() != 0) return;
-  if (*view.phase == api::phase::kSuspended || *view.phase == api::phase::kBlocked) return;
+  if (*view.phase == api::phase::kSuspended || *view.phase == api::phase::kBlocked ||
+      *view.phase == api::phase::kFailed)
+    return;
   if (IsDueNow(world, *view.key) || !world.truth.rejections.empty()) return;
   bool spent_for_nothing = false;
   for (const auto& [uid, approval] : world.truth.approvals) {

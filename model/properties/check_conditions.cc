@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
 #include "model/properties/checks.h"
 
@@ -65,7 +66,7 @@ const char* FalseCondition(const ResourceView& before, const ResourceView& after
       {api::condition::kSuspended, *after.phase == api::phase::kSuspended},
       {api::condition::kApplying, claimed && IsApply(*after.claim)},
       {api::condition::kProgressing, claimed},
-      {api::condition::kWaitingForLease, claimed && !MayHaveDispatched(*after.claim)},
+      {api::condition::kWaitingForLease, claimed || after.proof != nullptr},
       {api::condition::kReconciliationFailed,
        claimed || after.proof != nullptr || *after.phase == api::phase::kFailed},
       {api::condition::kPlanReady, !PlanUidOf(after).empty()},
@@ -110,6 +111,17 @@ void WaitingSaysWhy(const CheckContext& context, Findings& findings) {
   });
 }
 
+// A failure that no fault caused will recur, and users rarely read the manager's log. A conflict
+// does not recur, and neither does a failure of a pass that paused after its reads.
+void FailureIsReported(const PassContext& context, Findings& findings) {
+  const absl::Status& status = context.result.status;
+  if (status.ok() || api::IsConflict(status) || context.trace.faulted || context.trace.resumed)
+    return;
+  findings.Expect(Property::kWaitingSaysWhy, !context.trace.warnings.empty(), [&] {
+    return absl::StrCat(context.Name(), ": fails without a Warning Event: ", status.message());
+  });
+}
+
 // A condition that a write adds or changes must name the generation that the pass read.
 void ChangedConditionsAreCurrent(const CheckContext& context, Findings& findings) {
   const auto& before = StatusConditions(context.before);
@@ -141,6 +153,7 @@ void CheckConditionsChanged(const CheckContext& context, Findings& findings) {
 }
 
 void CheckConditionsEnded(const PassContext& context, Findings& findings) {
+  FailureIsReported(context, findings);
   // A resumed pass may have lost a race for the Lease, after which it must store nothing.
   const api::Lease* awaited = context.trace.resumed ? nullptr : AwaitedLease(context);
   // In phase Failed, the Apply waits for its retry and has not asked for the Lease.

@@ -267,7 +267,12 @@ void LeaseOutlivesTheExecutor(const CheckContext& context, Findings& findings) {
   if (holder == nullptr || !holder->mutating) return;
   // A schema renews its Lease throughout. A migration's must last without renewal.
   const int64_t margin_ms = holder->family == sim::Family::kMigration ? 120'000 : 0;
-  const int64_t lapse = lease.spec().renew_time_ms() + lease.spec().lease_duration_seconds() * 1000;
+  // Another manager may have set the deadline, so the fastest clock measures the time left.
+  int64_t renewed_ms = lease.spec().renew_time_ms();
+  for (const sim::Process& process : context.world.processes) {
+    renewed_ms = std::max(renewed_ms, context.world.now_ms + process.wall_offset_ms);
+  }
+  const int64_t lapse = renewed_ms + lease.spec().lease_duration_seconds() * 1000;
   findings.Expect(Property::kLeaseOutlivesTheExecutor,
                   lapse >= holder->execution_not_after_ms + margin_ms, [&] {
                     return absl::StrCat(context.Name(), ": the Lease may lapse ",
@@ -459,17 +464,17 @@ const OperationTruth* HolderOf(const sim::World& world, const api::Lease& lease)
 }
 
 const api::Lease* AwaitedLease(const PassContext& context) {
-  if (context.start.claim == nullptr || context.trace.faulted) return nullptr;
-  if (context.now.claim == nullptr || !IsApply(*context.now.claim) ||
-      MayHaveDispatched(*context.now.claim) || !context.trace.writes.empty() ||
-      !context.result.status.ok()) {
-    return nullptr;
-  }
-  const api::Lease* lease = LeaseOf(context.end, context.start.claim->coordination_digest());
-  const auto operation = context.end.truth.operations.find(context.start.claim->id());
-  if (lease == nullptr || operation == context.end.truth.operations.end()) return nullptr;
+  const PassTrace& trace = context.trace;
+  if (trace.faulted || !trace.writes.empty() || !context.result.status.ok()) return nullptr;
+  const ResourceView& now = context.now;
+  const bool applies = now.claim != nullptr && IsApply(*now.claim);
+  if (!applies && now.proof == nullptr) return nullptr;
+  const api::Lease* lease = LeaseOf(
+      context.end, applies ? now.claim->coordination_digest() : now.proof->coordination_digest());
+  if (lease == nullptr) return nullptr;
   const std::string& holder = lease->spec().holder_identity();
-  return holder.empty() || holder == operation->second.holder ? nullptr : lease;
+  const std::string& apply = applies ? now.claim->id() : now.proof->apply_operation_id();
+  return holder.empty() || holder == api::HolderIdentity(now.meta->uid(), apply) ? nullptr : lease;
 }
 
 std::optional<std::string> ProofRenewalError(const PassContext& context) {
@@ -485,7 +490,7 @@ std::optional<std::string> ProofRenewalError(const PassContext& context) {
     return std::nullopt;
   const api::Lease* lease = LeaseOf(context.end, start.proof->coordination_digest());
   const bool renewed = context.trace.writes.Has(Write::kLeaseHeld) &&
-                       lease->spec().renew_time_ms() == context.WallMs();
+                       lease->spec().renew_time_ms() >= context.WallMs();
   const bool requeues =
       context.result.requeue_after_ms &&
       *context.result.requeue_after_ms < start.proof->lease_duration_seconds() * 1000;

@@ -153,7 +153,8 @@ void AcknowledgmentNamesItsRun(const CheckContext& context, Findings& findings) 
   }
   // A later plan must use a history read after the acknowledgment.
   if (!context.write.writes.Has(Write::kMigrationPlanRecorded)) return;
-  const bool fresh = after.history().observed_at_ms() >= after.resolved_run().resolved_at_ms();
+  const int64_t read_ms = after.history().observed_at_ms() + ClockSpreadMs(context.world);
+  const bool fresh = read_ms >= after.resolved_run().resolved_at_ms();
   findings.Expect(Property::kAcknowledgmentNamesItsRun, fresh, [&] {
     return absl::StrCat(context.Name(),
                         ": planned from a history that was read before a person "

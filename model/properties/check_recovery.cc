@@ -157,7 +157,9 @@ void RequeuesWithinInterval(const PassContext& context, Findings& findings) {
   const auto& after_ms = context.result.requeue_after_ms;
   const Property property =
       now.unresolved != nullptr ? Property::kUnresolvedRunIsReadAgain : Property::kRecoveryEnds;
-  findings.Expect(property, after_ms && *after_ms <= IntervalMsOf(now), [&] {
+  // Another manager may have set the deadline by its own clock.
+  const int64_t longest_ms = IntervalMsOf(now) + ClockSpreadMs(context.end);
+  findings.Expect(property, after_ms && *after_ms <= longest_ms, [&] {
     return absl::StrCat(context.Name(), ": did not requeue within its interval");
   });
 }
@@ -328,9 +330,10 @@ bool WaitsForAPerson(const sim::World& world, const ResourceView& view, const si
   return actors.AwaitsApproval(world, *view.key);
 }
 
-// Whether a persistent rejection excuses the lack of progress. After dispatch, only rejected writes
-// to the resource itself do. Rejected Job cleanup never does.
+// Whether the assumption rejections-end excuses the lack of progress. After dispatch, it covers
+// only the writes to the resource itself. It never covers Job cleanup.
 bool IsBlockedByRejection(const sim::World& world, const ResourceView& view) {
+  if (!world.truth.assumptions.Has(sim::Assumption::kRejectionsEnd)) return false;
   const bool dispatched =
       view.claim != nullptr && IsApply(*view.claim) && MayHaveDispatched(*view.claim);
   return std::any_of(
@@ -394,6 +397,8 @@ bool MayStillRun(const sim::PodRun& run) {
 
 bool HasEnded(const sim::World& world, int operations, Readings readings) {
   if (world.truth.apply_claims > operations) return true;
+  if (world.truth.replanning != sim::Replanning::kNotFollowed)
+    return world.truth.replanning == sim::Replanning::kOver;
   if (AccountOpen(world) || HasPausedPass(world)) return false;
   bool put_away = true;
   bool any = false;

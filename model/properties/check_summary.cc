@@ -98,7 +98,8 @@ std::optional<std::string> CompareHarvests(const sim::World& fresh, PassId id,
   const std::string& uid = pod.metadata().uid();
 
   sim::World later = fresh;
-  later.now_ms += kPastTheWindowMs;
+  later.now_ms +=
+      kPastTheWindowMs + std::max<int64_t>(0, -fresh.processes[id.process].wall_offset_ms);
   const std::optional<Record> with = RecordOf(later, id, runner);
   if (!with) return std::nullopt;
   const std::optional<Record> without = RecordOf(WithLog(later, uid, ""), id, runner);

@@ -89,6 +89,15 @@ void PollAt(const PassRunner& runner, sim::World world, PassId id, int64_t at_ms
 
 }  // namespace
 
+int64_t ClockSpreadMs(const sim::World& world) {
+  const auto [slowest, fastest] =
+      std::minmax_element(world.processes.begin(), world.processes.end(),
+                          [](const sim::Process& a, const sim::Process& b) {
+                            return a.wall_offset_ms < b.wall_offset_ms;
+                          });
+  return fastest->wall_offset_ms - slowest->wall_offset_ms;
+}
+
 void CheckWaitsEnded(const PassContext& context, Findings& findings) {
   if (!RanWithoutFaults(context)) return;
   const lifecycle::api::ActiveOperation* claim = context.now.claim;

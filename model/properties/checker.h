@@ -87,7 +87,8 @@ enum class Readings : uint8_t {
 };
 
 // Whether exploration stops at `world`: either more than `operations` Applies were claimed, or
-// everything is settled and only work outside `readings` remains.
+// everything is settled and only work outside `readings` remains. A run that is followed further
+// ends with its replanning (model/replanning.h).
 bool HasEnded(const sim::World& world, int operations, Readings readings);
 
 }  // namespace model

@@ -74,8 +74,8 @@ const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::ap
 // Whether `process` has observed `lease` unchanged for its full duration.
 bool HasWatchedLapse(const sim::Process& process, const lifecycle::api::Lease& lease,
                      int64_t now_ms);
-// Returns the Lease of another holder that an Apply is waiting for after a fault-free pass, or
-// null.
+// Returns the Lease of another holder that an Apply or a proof is waiting for after a fault-free
+// pass, or null.
 const lifecycle::api::Lease* AwaitedLease(const PassContext& context);
 // Returns how the pass failed to keep an open proof's Lease alive, an empty string if it succeeded,
 // or nullopt if it was not required to.
@@ -153,6 +153,8 @@ void CheckTelemetry(const PassRecord& record, Findings& findings);
 void CheckJobConfigSent(const CheckContext& context, Findings& findings);
 
 // Requeue delays and timeouts (check_waits.cc).
+// Returns the largest difference between the wall clocks of two managers, retired ones included.
+int64_t ClockSpreadMs(const sim::World& world);
 void CheckWaitsEnded(const PassContext& context, Findings& findings);
 
 // Status conditions (check_conditions.cc).

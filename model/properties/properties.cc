@@ -149,7 +149,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "realm, history, policies and epoch are current. Any required approval names this "
               "plan and its real sender, and is neither stale nor being deleted. If a distinct "
               "approver is required, the sender is not an author. In every state, a migration's "
-              "Apply has run a prefix of its plan's files."},
+              "Apply has run a prefix of its plan's files. A plan that is being deleted is not "
+              "current, nor is one whose artifact failed its latest verification."},
     {.name = "spent-before-marked",
      .kind = kState,
      .promise = "the approval is spent before the dispatch mark",
@@ -352,7 +353,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .promise = "newer state is untouched",
      .risk = kForgotten,
      .definition =
-         "A manager that finds state from a newer version writes nothing, not even a Lease.",
+         "A pass that reads state from a newer version changes nothing, not even a Lease.",
      .check = "For every pass that starts with such a resource. A pass that was paused before the "
               "state appeared must store nothing in the resource."},
     {.name = "unknown-types-are-inert",
@@ -376,8 +377,9 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .promise = "suspension does not abandon a run",
      .risk = kForgotten,
      .definition = "Suspending a resource does not interrupt a running Apply.",
-     .check = "Each pass retains the claim, renews the Lease and requeues within five seconds or, "
-              "for a proof, before the Lease expires."},
+     .check = "No write removes the claim without an outcome (claim-or-record). Each pass that "
+              "meets no fault or pause retains it while the Job runs, renews the Lease and "
+              "requeues within five seconds or, for a proof, before the Lease expires."},
     {.name = "contested-realm-starts-nothing",
      .kind = kWrite,
      .promise = "a contested realm runs nothing new",
@@ -429,8 +431,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kComparison,
      .promise = "controller and webhook agree",
      .risk = kUnauthorized,
-     .definition =
-         "The webhook admits a Job exactly when the controller would accept it for the claim.",
+     .definition = "In the same state, the webhook admits a Job exactly when the controller would "
+                   "accept it for the claim.",
      .check = "Both validate each Job at creation and cleanup. In scenarios with `vary_inputs`, "
               "and in all with `--exhaustive`, they also validate single-field variations of one "
               "Job of each kind."},
@@ -511,12 +513,12 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "an approval goes stale with its plan",
      .risk = kUnauthorized,
-     .definition =
-         "The approvals of a plan are marked stale before the plan is permanently dropped.",
-     .check = "For a schema this covers the reserved approval, all visible approvals after a "
-              "rotation, and approvals of other plans once replanning ends. For a migration it "
-              "covers all unspent approvals. An executed plan is exempt. A pass updates only its "
-              "own resource's approvals."},
+     .definition = "The unspent approvals of a plan that was not dispatched are marked stale once "
+                   "the plan cannot return.",
+     .check = "A migration marks them before it drops the plan. A schema marks the reserved "
+              "approval before it drops a plan that no pending reading may publish again, all "
+              "visible approvals after a rotation, and those of other plans when its next Plan "
+              "ends. A pass updates only its own resource's approvals."},
     {.name = "copied-record-is-exact",
      .kind = kTest,
      .promise = "a copied record is exact",
@@ -532,14 +534,17 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kRecovery,
      .promise = "every claim ends",
      .risk = kStuck,
-     .definition = "Every claim is eventually retired.",
+     .definition = "Every claim is eventually retired, or a condition names the Pod on a lost node "
+                   "that it waits for.",
      .check = "From every state with a claim. A pass that leaves a claim with a recorded Job "
-              "requeues within five seconds."},
+              "requeues within five seconds. Like all liveness properties, it depends on the "
+              "assumption rejections-end."},
     {.name = "every-outcome-is-recorded",
      .kind = kRecovery,
      .promise = "every outcome is accounted or recorded",
      .risk = kForgotten,
-     .definition = "Every dispatched Apply eventually gets an outcome or a record.",
+     .definition = "Every dispatched Apply eventually gets an outcome or a record, or a condition "
+                   "names the Pod on a lost node that it waits for.",
      .check = "From every state with a possibly dispatched Apply."},
     {.name = "every-proof-completes",
      .kind = kRecovery,
@@ -591,8 +596,10 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kRecovery,
      .promise = "a rotation finishes",
      .risk = kStuck,
-     .definition = "The plan and Job retired by a rotation are eventually cleared.",
-     .check = "A pass clears each as soon as it can, even under suspension."},
+     .definition = "The plan and Job retired by a rotation are eventually cleared, or a condition "
+                   "names the Pod on a lost node that the Job waits for.",
+     .check = "A pass that meets no fault or pause clears each as soon as it can, even under "
+              "suspension."},
     {.name = "deletion-finishes",
      .kind = kRecovery,
      .promise = "a deletion finishes",
@@ -617,15 +624,15 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a contended Lease is polled",
      .risk = kStuck,
-     .definition = "A claim waiting for a Lease requeues within five seconds, so that it notices "
-                   "the release.",
-     .check = "When a pass leaves an Apply waiting for another holder."},
+     .definition = "An Apply or proof that waits for a Lease requeues within five seconds, so that "
+                   "it notices the release.",
+     .check = "When a fault-free pass leaves it waiting for another holder."},
     {.name = "spent-approval-is-replaceable",
      .kind = kState,
      .promise = "an approval spent without a Job can be replaced",
      .risk = kUnauthorized,
-     .definition =
-         "If an approval was spent but its Apply never started, the resource requests a new one.",
+     .definition = "If an approval was spent but its Apply never started, the resource requests a "
+                   "new one, unless it is suspended, blocked or failed.",
      .check = "Once no pass is due, a resource with a plan is `AwaitingApproval` with "
               "`ApprovalRequired` True. The spent approval is dropped. Only a usable approval "
               "supersedes another."},
@@ -633,9 +640,10 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a fault-free run has a known outcome",
      .risk = kMisreported,
-     .definition = "A run without injected faults has a known outcome.",
-     .check = "When an outcome is recorded in a fault-free schedule. An upgrade of the state "
-              "version counts as a fault here, even if another resource needed it."},
+     .definition = "A run without injected faults has a known outcome, unless an upgrade changes "
+                   "the state version during it.",
+     .check = "When an outcome is recorded in a fault-free schedule. Such an upgrade is not "
+              "counted as a fault if another resource needs it."},
     {.name = "every-verdict-is-sound",
      .kind = kWrite,
      .promise = "every verdict is sound",
@@ -646,8 +654,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "every durable write is listed",
      .risk = kUnforeseen,
-     .definition = "Every change that a manager stores is a listed durable write, with all its "
-                   "required fields and no others.",
+     .definition = "Every change that a manager stores is a listed durable write. Unless an "
+                   "outdated CRD prunes it, it has all its required fields and no others.",
      .check = "Each stored change matches an entry completely, and changes only the fields that "
               "its entries declare. A finished Job whose result was accepted gets its cleanup TTL "
               "before its last reference is removed."},
@@ -674,10 +682,11 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a Job matches its resource's spec",
      .risk = kUnauthorized,
-     .definition = "A Job receives the registry and database settings of its resource.",
-     .check = "When a Job is created for the current spec, its environment has the specified "
-              "credentials, transport, timeouts, exclusions, protected tables, transaction mode "
-              "and database."},
+     .definition = "A Job that is created before the next edit of its resource receives the "
+                   "registry and database settings of that resource.",
+     .check = "Its environment has the specified credentials, transport, timeouts, exclusions, "
+              "protected tables, transaction mode and database. For a later create, see "
+              "only-the-authorized-plan."},
     {.name = "reading-keeps-its-realm",
      .kind = kWrite,
      .promise = "a reading keeps its realm until its Job has ended",
@@ -699,7 +708,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kComparison,
      .promise = "without faults, no work is lost or delayed",
      .risk = kStuck,
-     .definition = "Without faults, the controller neither loses work nor delays it.",
+     .definition = "Without faults, an overdue Job or an intervention by a user, the controller "
+                   "neither loses work nor delays it.",
      .check = "Before the first fault, no pass fails, warns, is rejected by the webhook, retries a "
               "reading, or drops a plan or snapshot, unless a Job is overdue or a user has "
               "intervened. Any pass that meets no fault itself performs its release, removes a "
@@ -708,22 +718,22 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kComparison,
      .promise = "written values are as specified",
      .risk = kMisreported,
-     .definition = "Each written field has the value that docs/lifecycle/objects.md derives from "
-                   "the spec, the claim, the frame or the clock.",
+     .definition =
+         "Each field that a pass writes without a pause, under the current CRDs, has the value "
+         "that docs/lifecycle/objects.md derives from the spec, the claim, the frame or the clock.",
      .check = "Once per distinct write of a status, Job, plan, Lease, approval or acknowledgment. "
-              "It includes phases, deadlines and the conditions that must be True. Resumed passes "
-              "are skipped."},
+              "It includes phases, deadlines and the conditions that must be True."},
     {.name = "errors-are-not-ignored",
      .kind = kComparison,
      .promise = "a failed request fails the pass",
      .risk = kUnforeseen,
-     .definition =
-         "After a request times out, the pass sends no further request and returns an error.",
+     .definition = "After a request times out, the pass sends no further request and returns an "
+                   "error, unless the request was a cleanup, the renewal of a deleted migration, "
+                   "or a read that only looks for a running Pod.",
      .check = "One pass of each kind is rerun with each request failing in turn, cached reads "
-              "included. The exceptions are a cleanup that a Warning defers, a deleted migration's "
-              "renewal, and reads that only look for a running Pod. A read may be retried at once. "
-              "Each Lease write also gets a 403, and a conflict with a new holder. No Job may "
-              "follow, nor a write to that holder's Lease."},
+              "included. A deferred cleanup emits a Warning. A read may be retried at once. Each "
+              "Lease write also gets a 403, and a conflict with a new holder. No Job may follow, "
+              "nor a write to that holder's Lease."},
     {.name = "events-follow-writes",
      .kind = kComparison,
      .promise = "Events describe the stored writes",
@@ -772,11 +782,12 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a blocked resource explains why",
      .risk = kStuck,
-     .definition =
-         "A blocked resource explains the action needed, a suspended migration reports its "
-         "unresolved run, and an undispatched Apply names the Lease that it waits for.",
+     .definition = "A blocked resource explains the action needed, a suspended migration reports "
+                   "its unresolved run, an Apply or proof names the Lease that it waits for, and a "
+                   "pass that fails without a fault emits a Warning Event.",
      .check = "The relevant condition has a message: `Blocked` for a blocked migration, "
-              "`WaitingForLease` for an Apply, otherwise `Ready`."},
+              "`WaitingForLease` for a Lease, otherwise `Ready`. A conflict is not a failure, and "
+              "a pause counts as a fault."},
     {.name = "waits-match-their-limits",
      .kind = kWrite,
      .promise = "a wait lasts as long as documented",
@@ -791,14 +802,14 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "an unknown outcome is justified",
      .risk = kForgotten,
-     .definition = "A run is recorded as unknown only if the available evidence cannot determine "
-                   "its outcome.",
-     .check =
-         "Jobs, Pods and logs can disappear at any time, so only three cases are violations: the "
-         "create may still be in flight; this process saw it rejected; or a migration's only Job "
-         "and Pod are unmodified and report a definite outcome. Deletion or a change of inputs, "
-         "binding or Lease always justifies an unknown outcome. `./stopgap witness SCENARIO "
-         "unknown-outcome` shows two histories that look identical but ended differently."},
+     .definition =
+         "Unless its resource was deleted or its inputs, binding or Lease changed, a run is not "
+         "recorded as unknown while its create may be in flight, by a process that saw the create "
+         "rejected, or if it is a migration's and has intact evidence of a definite outcome.",
+     .check = "Evidence is intact if the only Job and Pod are unmodified and the log is readable. "
+              "Jobs, Pods and logs can disappear at any time, so every other unknown outcome is "
+              "justified. `./stopgap witness SCENARIO unknown-outcome` shows two histories that "
+              "look identical but ended differently."},
     {.name = "refusal-is-reported",
      .kind = kWrite,
      .promise = "a persistent rejection is reported",
@@ -807,13 +818,23 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .check = "A pass whose request is forbidden emits a Warning Event with the server's message. "
               "If the write held a migration's known outcome, an Event also names that outcome and "
               "its Job."},
+    {.name = "memory-is-lost-in-a-crash",
+     .kind = kState,
+     .promise = "a pass uses no hidden state",
+     .risk = kUnforeseen,
+     .definition = "A pass depends only on its responses and on the process's `Memory`, which a "
+                   "crash discards.",
+     .check = "Whenever a cached pass is run again, it makes the same calls after the same "
+              "responses. Hidden state, such as a `static` cache, would survive a simulated crash "
+              "and invalidate the search, so a violation ends it. `--no-memo` disables the check."},
     {.name = "recovery-ends",
      .kind = kRecovery,
      .promise = "recovery ends",
      .risk = kStuck,
      .definition = "All other pending work eventually finishes, and an idle resource is reconciled "
                    "again within one interval.",
-     .check = "A pass that leaves no claim requeues within `spec.interval`, unless the resource is "
+     .check = "A pass that leaves no claim requeues within `spec.interval`, plus any skew between "
+              "two managers, unless the resource is "
               "suspended, deleted or has an unsupported engine."},
 }};
 
@@ -824,6 +845,15 @@ bool IsGraver(Property one, Property other) {
     return std::find(std::begin(kRisks), std::end(kRisks), InfoOf(property).risk);
   };
   return rank(one) < rank(other);
+}
+
+bool EndangersData(Property property) {
+  constexpr absl::string_view kDangers[] = {kSqlTwice, kTwoAtOnce, kUnauthorized, kHalfApplied,
+                                            kForgotten};
+  const PropertyInfo& info = InfoOf(property);
+  const bool is_danger =
+      std::find(std::begin(kDangers), std::end(kDangers), info.risk) != std::end(kDangers);
+  return IsGuarantee(property) || (is_danger && info.kind != kComparison);
 }
 
 const PropertyInfo& InfoOf(Property property) {

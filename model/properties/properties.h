@@ -117,6 +117,7 @@ enum class Property : uint32_t {
   kWaitsMatchTheirLimits,
   kUnknownOutcomeIsJustified,
   kRefusalIsReported,
+  kMemoryIsLostInACrash,
   kRecoveryEnds,
 };
 inline constexpr uint32_t kPropertyCount = static_cast<uint32_t>(Property::kRecoveryEnds) + 1;
@@ -141,6 +142,10 @@ const PropertyInfo& InfoOf(Property property);
 absl::string_view PropertyKindName(PropertyKind kind);
 // Whether a violation of `one` has a more severe risk than a violation of `other`.
 bool IsGraver(Property one, Property other);
+
+// Whether the property is a guarantee, or a check of the search whose violation can harm a database
+// or lose a run. Reports lead with such violations, since others tend to be their side effects.
+bool EndangersData(Property property);
 
 // Returns the property of this name; nullopt for any other text.
 std::optional<Property> PropertyByName(absl::string_view name);

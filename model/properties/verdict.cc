@@ -483,8 +483,9 @@ const VerdictInfo& InfoOf(Verdict verdict) {
   // In the order of enum Verdict.
   static constexpr VerdictInfo kVerdicts[] = {
       {"dispatch", "creates an Apply's Job",
-       "no earlier Job was stored or is in flight; the mark is stored; the Lease has its holder "
-       "and epoch; no other Apply in the realm can run; its approval authorized no other Job"},
+       "no earlier Job was stored or is in flight; the mark is stored; unless a pause outlasted "
+       "the dispatch deadline, the Lease has its holder (and without a pause its epoch), no other "
+       "Apply in the realm can run, and its approval authorized no other Job"},
       {"dispatch, read-only", "creates a reading's Job",
        "a claim reserved the name; for a proof, the Apply cannot run"},
       {"withdraw", "clears the dispatch mark", "no Job was stored or is in flight"},

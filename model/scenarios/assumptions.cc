@@ -122,12 +122,27 @@ constexpr AssumptionInfo kAssumptions[] = {
      .mitigation = "Give each database its own credentials."},
     {.assumption = sim::Assumption::kClocksAgree,
      .name = "clocks-agree",
-     .statement = "A manager's clock is at most 10 seconds ahead of an executor's.",
+     .statement = "Each manager's clock is within 10 seconds of an executor's.",
      .faults = "clock_ahead_seconds: 11 world { lost_nodes: true slow_runs: true }",
      .scenarios = "schema-clock-ahead",
-     .checked = "A skew of 10 seconds (schema-clock-ahead, migration-clock-ahead).",
+     .checked = "A manager is 10 seconds ahead or behind, and two managers are 20 seconds apart "
+                "(schema-clock-ahead, migration-clock-ahead, schema-clocks-differ, "
+                "migration-clocks-differ).",
      .without = "At 11 seconds, a proof starts while the Apply can still run.",
      .why = "An executor on an unreachable node has only its own clock."},
+    {.assumption = sim::Assumption::kRejectionsEnd,
+     .name = "rejections-end",
+     .statement =
+         "The API server does not reject forever a write without which a resource cannot proceed.",
+     .faults = "world { persistent_rejections: true }",
+     .scenarios = "schema-always migration-always",
+     .checked = "Each kind of write, or every write, is rejected from any point on. Every property "
+                "other than the eventual end of a claim, proof or release holds. A dispatched "
+                "Apply gets its outcome unless the writes to its resource are rejected "
+                "(schema-forbidden, migration-forbidden).",
+     .without = "A claim never ends.",
+     .why = "A manager can only retry.",
+     .mitigation = "Alert on the Warning Event `RequestRefused`."},
 };
 
 }  // namespace

@@ -48,6 +48,11 @@ constexpr Named kPassesRules[] = {
      .notes = "A rejection by a cluster policy, permission check, quota or third-party webhook "
               "lasts until a user acts, and users rarely read the manager's log. Load shedding is "
               "transient and is not reported."},
+    {.name = "report-a-failed-pass",
+     .definition = "If a pass fails because of what it read, emit the Warning Event "
+                   "`ReconcileFailed` with the error.",
+     .notes = "Examples are a Lease without a duration, a claim of an unknown type, and a field "
+              "that an outdated CRD drops. Each retry fails in the same way until a user acts."},
     {.name = "meet-six-obligations",
      .definition = "Every Apply has six obligations: authorize the work, persist the claim, mark "
                    "the dispatch, account for the outcome, resolve uncertainty through evidence, "
@@ -364,9 +369,9 @@ constexpr Named kDispatchRules[] = {
               "but a release must identify one exact acquisition."},
     {.name = "report-a-wait-for-the-lease",
      .part_of = "take-the-realm",
-     .definition = "While an undispatched claim waits for another holder, name the Lease in the "
+     .definition = "While a claim or proof waits for another holder, name the Lease in the "
                    "condition `WaitingForLease`.",
-     .notes = "The condition is removed when the claim gets the Lease or is retired."},
+     .notes = "The condition is removed when the resource gets the Lease or its claim is retired."},
     {.name = "renew-the-proofs-realm",
      .migration = false,
      .part_of = "take-the-realm",
@@ -546,6 +551,14 @@ constexpr Named kOutcomesRules[] = {
                    "log may be incomplete, so treat it as empty.",
      .notes = "Termination with the reason `ContainerStatusUnknown` does not count. It means that "
               "the kubelet cannot find the container, which may run until its deadline."},
+    {.name = "give-up-a-refused-pod",
+     .definition = "If the kubelet failed the Pod without a container, report its reason and do "
+                   "not wait for a result or for the run's deadline. A reading is retried, and the "
+                   "outcome of an Apply is unknown.",
+     .notes =
+         "The Pod has the phase `Failed`, a reason such as `OutOfcpu`, and no container status. No "
+         "executor can be running, so a migration releases its Lease and a schema starts its "
+         "proof. One may have run before, because a restarted kubelet admits its Pods again."},
     {.name = "read-the-log",
      .definition = "Read the executor's log. On a transient error, emit the Event "
                    "`ResultUnreadable` and retry in five seconds.",
@@ -603,6 +616,14 @@ constexpr Named kOutcomesRules[] = {
      .part_of = "check-a-reading",
      .definition = "If a schema's Plan refuses to change a protected table, record that result, "
                    "drop the plan, and block the schema until its next refresh."},
+    {.name = "report-an-occupied-plan-name",
+     .part_of = "record-a-reading",
+     .definition =
+         "If another object has the name of a new plan or of one of its chunks, show `Failed` with "
+         "that name and restart with a Resolve after `execution.failureRetryInterval`.",
+     .notes = "The usual cause is an equal plan that is being deleted, and that another party's "
+              "finalizer holds. The Lease is released meanwhile. A proof is settled without a "
+              "plan, and the next Plan reports the name."},
     {.name = "resolve-the-source-again",
      .part_of = "check-a-reading",
      .definition =

@@ -95,9 +95,11 @@ class Validator {
     return absl::InvalidArgumentError(absl::StrCat(file_, ":", line, ": expected ", what));
   }
 
-  absl::Status InRange(const Part& part, const char* field, int64_t value, int64_t max) const {
-    if (value >= 0 && value <= max) return absl::OkStatus();
-    return Expected(part.LineOf(field), absl::StrCat(field, " from 0 to ", max, ", got ", value));
+  absl::Status InRange(const Part& part, const char* field, int64_t value, int64_t max,
+                       int64_t min = 0) const {
+    if (value >= min && value <= max) return absl::OkStatus();
+    return Expected(part.LineOf(field),
+                    absl::StrCat(field, " from ", min, " to ", max, ", got ", value));
   }
 
   // The proto3 parser accepts any number for an enum. Rejects undefined values, recursively.
@@ -212,7 +214,10 @@ class Validator {
           InRange(whole_, "faults_max", scenario_.faults_max(), 1000),
           InRange(whole_, "states_max", scenario_.states_max(), 100'000'000),
           InRange(whole_, "preemptions", scenario_.preemptions(), 2),
-          InRange(whole_, "clock_ahead_seconds", scenario_.clock_ahead_seconds(), 3600),
+          InRange(whole_, "clock_ahead_seconds", scenario_.clock_ahead_seconds(), 3600, -3600),
+          // A state's key depends on the slowest clock, which must therefore exist from the start.
+          InRange(whole_, "second_clock_ahead_seconds", scenario_.second_clock_ahead_seconds(),
+                  3600, std::min(0, scenario_.clock_ahead_seconds())),
           InRange(whole_, "window_seconds", scenario_.window_seconds(), 86'400),
           InRange(whole_, "chunk_bytes", scenario_.chunk_bytes(),
                   lifecycle::api::kPlanChunkBytesMax),

@@ -506,7 +506,9 @@ sim::WorldRules RulesOf(const Scenario& scenario) {
           .paused_nodes = world.paused_nodes(),
           .lost_commits = world.lost_commits(),
           .orphaned_statements = world.orphaned_statements(),
-          .cluster_restores = world.cluster_restores()};
+          .cluster_restores = world.cluster_restores(),
+          .refused_pods = world.refused_pods(),
+          .second_wall_offset_ms = int64_t{1000} * scenario.second_clock_ahead_seconds()};
 }
 
 int OperationsOf(const Scenario& scenario) {

@@ -1,9 +1,11 @@
 #include "model/table/cells.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -57,11 +59,14 @@ std::vector<Occurrence> OccurrencesOf(const RowSpec& spec, const std::vector<Rec
                                       bool simplest) {
   std::vector<Occurrence> found;
   for (Recoveries* recoveries : graphs) {
+    const std::vector<bool> within = recoveries->NodesWithin(spec.covers);
     for (const Node& node : recoveries->graph().nodes) {
       for (const Edge& edge : node.edges) {
+        if (!within[edge.from] || !IsCovered(edge, spec.covers)) continue;
         for (size_t at = 0; at < edge.writes.size(); ++at) {
           const StoredWrite& write = edge.writes[at];
-          if (write.after.node != engine::kNoNode && spec.matches(write))
+          const Crash& stop = spec.before ? write.before : write.after;
+          if (stop.node != engine::kNoNode && spec.matches(write))
             found.push_back({recoveries, &edge, at});
         }
       }
@@ -94,7 +99,8 @@ bool EndsWindow(const RowSpec& spec, const std::vector<RowSpec>* rows, const Sto
 }
 
 std::vector<Stop> StopsOf(const RowSpec& spec, const RowScope& scope,
-                          const std::vector<Occurrence>& occurrences, bool after) {
+                          const std::vector<Occurrence>& occurrences) {
+  const bool after = !spec.before;
   std::vector<Stop> stops;
   for (const auto& [recoveries, edge, index] : occurrences) {
     const std::vector<StoredWrite>& writes = edge->writes;
@@ -113,66 +119,67 @@ std::vector<Stop> StopsOf(const RowSpec& spec, const RowScope& scope,
 struct NextActions {
   std::set<std::string> same_pass, later;
   bool pass_ends = false;
+
   friend bool operator==(const NextActions&, const NextActions&) = default;
 };
+using NextByFamily = std::map<bool, NextActions>;  // By whether the resource is a schema.
 
-std::string Either(const std::set<std::string>& actions) {
-  return Listed({actions.begin(), actions.end()}, "or");
-}
-
-std::string TextOf(const NextActions& next) {
-  std::vector<std::string> parts;
-  if (!next.same_pass.empty()) parts.push_back("the same pass " + Either(next.same_pass));
-  if (next.pass_ends) {
-    parts.push_back(absl::StrCat(parts.empty() ? "the pass ends" : "it ends",
-                                 next.later.empty() ? "" : "; a later one ", Either(next.later)));
-  }
-  return absl::StrJoin(parts, ". Or ");
-}
-
-// Returns the second column, which describes the writes with the fewest faults in each family.
-std::string NextText(const std::vector<Occurrence>& occurrences) {
-  std::map<bool, NextActions> by_family;
+NextByFamily NextActionsOf(const std::vector<Occurrence>& occurrences) {
+  NextByFamily by_family;
+  std::set<std::pair<const Recoveries*, uint32_t>> ends;
   for (const auto& [recoveries, edge, index] : occurrences) {
     NextActions& next = by_family[IsOfSchema(recoveries)];
     const auto following = std::find_if(
         edge->writes.begin() + static_cast<ptrdiff_t>(index) + 1, edge->writes.end(),
-        [](const StoredWrite& one) { return one.action.role != Action::Role::kRenewal; });
+        [](const StoredWrite& one) { return one.action.role != Action::Role::kUnnamed; });
     if (following != edge->writes.end()) {
       next.same_pass.insert(following->action.phrase);
       continue;
     }
     next.pass_ends = true;
+    if (!ends.emplace(recoveries, edge->to).second) continue;
     for (const Action& action : recoveries->NextActions(edge->to)) next.later.insert(action.phrase);
   }
-  if (by_family.size() == 1 || by_family[true] == by_family[false])
-    return AsSentence(TextOf(by_family.begin()->second));
-  if (absl::c_all_of(by_family, [](const auto& one) {
-        return one.second.same_pass.empty() && one.second.later.size() == 1;
-      })) {
-    return absl::StrCat("The pass ends; a later one ", Either(by_family[true].later),
-                        " (schema) or ", Either(by_family[false].later), " (migration).");
-  }
-  return absl::StrCat("Schema: ", TextOf(by_family[true]),
-                      ". Migration: ", TextOf(by_family[false]), ".");
+  return by_family;
+}
+
+std::string TextOf(const NextActions& next) {
+  const std::string same_pass =
+      "the same pass " + Listed({next.same_pass.begin(), next.same_pass.end()}, "or");
+  if (!next.same_pass.empty()) return next.pass_ends ? same_pass + ", or ends" : same_pass;
+  // Several later actions would repeat the third column.
+  return next.later.size() == 1 ? "the pass ends; a later one " + *next.later.begin()
+                                : "the pass ends";
+}
+
+// Returns the second column.
+std::string NextText(const NextByFamily& by_family) {
+  std::set<std::string> texts;
+  for (const auto& [schema, next] : by_family) texts.insert(TextOf(next));
+  if (texts.size() == 1) return AsSentence(*texts.begin());
+  return absl::StrCat("Schema: ", TextOf(by_family.at(true)),
+                      ". Migration: ", TextOf(by_family.at(false)), ".");
+}
+
+std::set<Facts> FactsAt(const std::vector<Stop>& stops) {
+  std::set<Facts> facts;
+  for (const Stop& stop : stops) facts.insert(NodeOf(stop.recoveries, stop.node).facts);
+  return facts;
 }
 
 // Returns the facts in `asked` that have one value at every stop where they have any.
-std::string StoredText(const std::vector<Fact>& asked, const std::vector<Stop>& stops) {
+std::string StoredText(const std::vector<Fact>& asked, const std::set<Facts>& stops) {
   std::vector<std::string> clauses;
   for (const Fact fact : asked) {
     const auto at = [&](bool value) {
-      return [=](const Stop& stop) {
-        return NodeOf(stop.recoveries, stop.node).facts.Has({fact, value});
-      };
+      return [=](const Facts& stop) { return stop.Has({fact, value}); };
     };
     for (const bool value : {true, false}) {
       if (absl::c_all_of(stops, at(value))) {
         clauses.emplace_back(PhraseOf({fact, value}));
       } else if (absl::c_any_of(stops, at(value)) && absl::c_none_of(stops, at(!value))) {
-        const bool of_schemas = absl::c_all_of(stops, [&](const Stop& stop) {
-          return at(value)(stop) == IsOfSchema(stop.recoveries);
-        });
+        const bool of_schemas = absl::c_all_of(
+            stops, [&](const Facts& stop) { return at(value)(stop) == stop.Has({Fact::kSchema}); });
         if (of_schemas || fact == Fact::kApprovalSpent)
           clauses.push_back(
               absl::StrCat(PhraseOf({fact, value}), of_schemas ? " (schema)" : " (if required)"));
@@ -182,9 +189,7 @@ std::string StoredText(const std::vector<Fact>& asked, const std::vector<Stop>& 
   return Listed(std::move(clauses), "and");
 }
 
-std::string SecondsText(int64_t ms) { return absl::StrCat(ms / 1000); }
-
-// Returns a verb phrase, such as "waits 55 s and records an unknown outcome".
+// Returns a verb phrase, such as "waits for the create window and records an unknown outcome".
 std::string TextOf(const Course& course, const Common& common, bool job_may_run) {
   const bool awaits_job = common.after_the_job && job_may_run;
   std::vector<std::string> parts, unordered;
@@ -194,15 +199,10 @@ std::string TextOf(const Course& course, const Common& common, bool job_may_run)
   if (begins_otherwise && ordered) parts.push_back(common.begins->phrase);
   for (size_t at = 0; at + 1 < course.actions.size(); ++at)
     (ordered ? parts : unordered).push_back(course.actions[at].phrase);
-  if (course.waits) {
-    parts.push_back(absl::StrCat(
-        "waits ", SecondsText(common.wait_min_ms),
-        common.wait_min_ms == common.wait_max_ms ? "" : " to " + SecondsText(common.wait_max_ms),
-        " s", common.until.empty() ? "" : " for `" + common.until + "`"));
-  }
+  if (course.waits) parts.push_back(common.until.empty() ? "waits" : "waits for " + common.until);
   parts.push_back(absl::StrCat(
       common.first_write && common.in_first_pass ? "first " : "", course.actions.back().phrase,
-      awaits_job ? " once the Job has finished" : "",
+      awaits_job ? " once the Job has finished or is gone" : "",
       common.after_user.empty() ? "" : " after a user's \"" + common.after_user + "\""));
   return absl::StrCat(
       Listed(std::move(parts), course.waits || common.in_first_pass ? "and" : "and later"),
@@ -230,104 +230,139 @@ std::string TextOf(const std::vector<Conjunction>& any_of) {
   return "if " + absl::StrJoin(alternatives, compound ? ", or if " : " or ");
 }
 
-// Describes the recoveries from a set of stops.
+// One way to recover from one restart.
+struct Observed {
+  Facts facts;  // At the restart.
+  Course course;
+  Common common;
+  // Returns the text of a schedule that shows it. Empty for the observations of another scenario.
+  std::function<std::string()> example = {};
+};
+
+std::string ScheduleOf(const Stop& stop, const Restart& restart, const Recovery& recovery) {
+  Trail trail = {stop.from, {stop.hop}};
+  absl::c_copy(restart.downtime, std::back_inserter(trail.hops));
+  absl::c_copy(recovery.example, std::back_inserter(trail.hops));
+  return engine::FormatSchedule(stop.recoveries->graph().schedule_of(trail));
+}
+
+// Returns the distinct recoveries from `stops`, in their order.
+std::vector<Observed> RecoveriesFrom(const std::vector<Stop>& stops, const RowSpec& spec,
+                                     bool simplest) {
+  std::vector<Observed> all;
+  std::set<std::pair<const Recoveries*, uint32_t>> seen_stops;
+  std::set<std::tuple<Facts, Course, Common>> seen;
+  for (const Stop& stop : stops) {
+    if (!seen_stops.emplace(stop.recoveries, stop.node).second) continue;
+    for (const Restart& restart :
+         stop.recoveries->RestartsAfter(stop.node, simplest ? nullptr : &spec.covers)) {
+      const Node& node = NodeOf(stop.recoveries, restart.node);
+      Facts facts = node.facts;
+      facts.Set(Fact::kTemplateChanged,
+                node.job_template != NodeOf(stop.recoveries, stop.node).job_template);
+      for (const auto& [course, recovery] : stop.recoveries->From(restart.node)) {
+        // The clock waits for a user who is about to help, which hides the recovery without one.
+        if (!simplest && recovery.common.needs_user) continue;
+        if (!seen.emplace(facts, course, recovery.common).second) continue;
+        all.push_back({facts, course, recovery.common,
+                       std::bind_front(ScheduleOf, stop, restart, std::cref(recovery))});
+      }
+    }
+  }
+  return all;
+}
+
+// Describes a set of recoveries.
 class RecoveryText {
  public:
-  RecoveryText(const std::vector<Stop>& stops, bool with_faults) {
-    std::set<std::tuple<const Recoveries*, uint32_t>> seen;
-    for (const Stop& stop : stops) {
-      if (!seen.insert({stop.recoveries, stop.node}).second) continue;
-      for (const Restart& restart : stop.recoveries->RestartsAfter(stop.node, with_faults))
-        AddSamples(stop, restart);
+  // `label` precedes the first sentence, such as "schema: ".
+  RecoveryText(std::vector<Observed> observed, std::string label)
+      : observed_(std::move(observed)), label_(std::move(label)) {
+    for (const Observed& one : observed_) {
+      const auto outcome =
+          static_cast<size_t>(absl::c_find(courses_, one.course) - courses_.begin());
+      if (outcome == courses_.size()) courses_.push_back(one.course);
+      samples_.push_back({one.facts, static_cast<int>(outcome)});
+    }
+    if (!samples_.empty()) cases_ = Separate(samples_);
+  }
+
+  void AddTo(WriteTable::Row& row, bool examples) const {
+    std::string label = label_;
+    const auto add = [&](std::string text) {
+      WriteTable::Sentence* sentence = row.add_if_stopped();
+      sentence->set_starts_line(!label.empty());
+      sentence->set_text(AsSentence(std::exchange(label, "") + text));
+      return sentence;
+    };
+    if (cases_.empty()) add("the explored runs end here");
+    for (const Case& one : cases_) {
+      WriteTable::Sentence& sentence = *add(SentenceOf(one, nullptr));
+      for (const int outcome : one.outcomes) {
+        if (courses_[outcome].actions.back().records_unknown) row.set_may_be_unknown(true);
+        if (examples)
+          sentence.add_examples()->set_schedule(Summarize(one, outcome).first->example());
+      }
     }
   }
 
-  struct Style {
-    std::string label;  // Precedes the first sentence, such as "schema: ".
-    bool lists_steps = false;
-    bool examples = false;
-  };
+  // Whether the text speaks about the family of `facts`.
+  bool Describes(const Facts& facts) const {
+    const Literal family = {Fact::kSchema, facts.Has({Fact::kSchema})};
+    return absl::c_any_of(samples_, [&](const Sample& one) { return one.facts.Has(family); });
+  }
 
-  void AddTo(WriteTable::Row& row, Style style) const {
-    const auto add = [&](std::string text) {
-      WriteTable::Sentence* sentence = row.add_if_stopped();
-      sentence->set_starts_line(!style.label.empty());
-      sentence->set_text(AsSentence(std::exchange(style.label, "") + text));
-      return sentence;
-    };
-    if (samples_.empty()) {
-      add("the explored runs end here");
-      return;
-    }
-    const std::vector<Case> cases = Separate(samples_);
-    std::vector<std::string> steps;
-    for (const Case& one : cases) {
-      std::vector<std::string> alternatives;
-      std::vector<const Source*> examples;
-
-      bool in_first_pass = true;
-      for (const int outcome : one.outcomes) {
-        const Summary summary = Summarize(one, outcome);
-        alternatives.push_back(TextOf(courses_[outcome], summary.common, summary.job_may_run));
-        const bool others_wait =
-            absl::c_any_of(one.outcomes, [&](int other) { return courses_[other].waits; });
-        if (others_wait && !courses_[outcome].waits) alternatives.back() += " without a wait";
-        in_first_pass &= summary.common.in_first_pass;
-        if (courses_[outcome].actions.back().records_unknown) row.set_may_be_unknown(true);
-        if (style.examples) examples.push_back(summary.example);
-        MergeSteps(summary.common.some_steps, steps);
-      }
-      WriteTable::Sentence& sentence = *add(
-          absl::StrCat(ConditionText(cases, one), in_first_pass ? "the next pass " : "recovery ",
-                       absl::StrJoin(alternatives, ", or ")));
-      for (const Source* source : examples)
-        sentence.add_examples()->set_schedule(ScheduleOf(*source));
-    }
-    if (style.lists_steps && !steps.empty())
-      add("on the way, as needed, it " + Listed(std::move(steps), "and"));
+  // Returns the sentence that applies to `other` if it is false of it, or else an empty string.
+  std::string SentenceRefutedBy(const Observed& other) const {
+    const Case& one = CaseOf(cases_, other.facts);
+    const std::string sentence = SentenceOf(one, nullptr);
+    const bool is_listed = absl::c_any_of(
+        one.outcomes, [&](int outcome) { return courses_[outcome] == other.course; });
+    return is_listed && SentenceOf(one, &other) == sentence ? "" : sentence;
   }
 
  private:
-  // The origin of a sample.
-  struct Source {
-    Stop stop;
-    Restart restart;
-    const Recovery* recovery = nullptr;
-  };
   struct Summary {
     Common common;
     bool job_may_run = false;  // The Job has not finished at some restart.
-    const Source* example = nullptr;
-  };
+    const Observed* first = nullptr;
 
-  void AddSamples(const Stop& stop, const Restart& restart) {
-    const Node& node = NodeOf(stop.recoveries, restart.node);
-    Facts facts = node.facts;
-    facts.Set(Fact::kTemplateChanged,
-              node.job_template != NodeOf(stop.recoveries, stop.node).job_template);
-    for (const auto& [course, recovery] : stop.recoveries->From(restart.node)) {
-      const auto outcome = static_cast<size_t>(absl::c_find(courses_, course) - courses_.begin());
-      if (outcome == courses_.size()) courses_.push_back(course);
-      samples_.push_back({facts, static_cast<int>(outcome)});
-      sources_.push_back({stop, restart, &recovery});
+    void Add(const Observed& one) {
+      if (first == nullptr) *this = {one.common, false, &one};
+      common.Merge(one.common);
+      job_may_run |= one.facts.Has({Fact::kJobFinished, false});
     }
-  }
+  };
 
   Summary Summarize(const Case& one, int outcome) const {
     Summary summary;
     for (const size_t at : one.samples) {
-      if (samples_[at].outcome != outcome) continue;
-      if (summary.example == nullptr)
-        summary = {sources_[at].recovery->common, false, &sources_[at]};
-      summary.common.Merge(sources_[at].recovery->common);
-      summary.job_may_run |= samples_[at].facts.Has({Fact::kJobFinished, false});
+      if (samples_[at].outcome == outcome) summary.Add(observed_[at]);
     }
     return summary;
   }
 
+  // Returns the sentence of a case. `also` is a further recovery that it must describe, or null.
+  std::string SentenceOf(const Case& one, const Observed* also) const {
+    const bool any_waits =
+        absl::c_any_of(one.outcomes, [&](int outcome) { return courses_[outcome].waits; });
+    std::vector<std::string> alternatives;
+    bool in_first_pass = true;
+    for (const int outcome : one.outcomes) {
+      const Course& course = courses_[outcome];
+      Summary summary = Summarize(one, outcome);
+      if (also != nullptr && also->course == course) summary.Add(*also);
+      alternatives.push_back(TextOf(course, summary.common, summary.job_may_run));
+      if (any_waits && !course.waits) alternatives.back() += " without a wait";
+      in_first_pass &= summary.common.in_first_pass;
+    }
+    return absl::StrCat(ConditionText(one), in_first_pass ? "the next pass " : "recovery ",
+                        absl::StrJoin(alternatives, ", or "));
+  }
+
   // Returns the words before the subject, such as "otherwise, if no Job exists, ".
-  std::string ConditionText(const std::vector<Case>& cases, const Case& one) const {
-    if (cases.size() == 1) return "";
+  std::string ConditionText(const Case& one) const {
+    if (cases_.size() == 1) return "";
     if (!one.any_of.empty())
       return absl::StrCat(one.overlaps ? "otherwise, " : "", TextOf(one.any_of), ", ");
     for (const bool schema : {true, false}) {
@@ -344,40 +379,30 @@ class RecoveryText {
     return "otherwise ";
   }
 
-  static std::string ScheduleOf(const Source& source) {
-    Trail trail = {source.stop.from, {source.stop.hop}};
-    absl::c_copy(source.restart.downtime, std::back_inserter(trail.hops));
-    absl::c_copy(source.recovery->example, std::back_inserter(trail.hops));
-    return engine::FormatSchedule(source.stop.recoveries->graph().schedule_of(trail));
-  }
-
+  std::vector<Observed> observed_;
+  std::string label_;
   std::vector<Course> courses_;  // By Sample::outcome.
-  std::vector<Sample> samples_;
-  std::vector<Source> sources_;  // Parallel to `samples_`.
+  std::vector<Sample> samples_;  // Parallel to `observed_`.
+  std::vector<Case> cases_;
 };
 
 // Describes the two families together or one after the other, whichever is shorter.
-void AddRecovery(const std::vector<Stop>& stops, bool with_faults, RecoveryText::Style style,
-                 WriteTable::Row& row) {
-  std::vector<Stop> schema, migration;
-  for (const Stop& stop : stops) (IsOfSchema(stop.recoveries) ? schema : migration).push_back(stop);
-  const auto add = [&](bool apart, bool examples, WriteTable::Row& to) {
-    if (apart) {
-      RecoveryText(schema, with_faults)
-          .AddTo(to, {style.label + "schema: ", style.lists_steps, examples});
-      RecoveryText(migration, with_faults).AddTo(to, {"migration: ", style.lists_steps, examples});
-    } else {
-      RecoveryText(stops, with_faults).AddTo(to, {style.label, style.lists_steps, examples});
-    }
-  };
-  const auto length = [&](bool apart) {
+std::vector<RecoveryText> TextsOf(const std::vector<Observed>& observed) {
+  std::vector<Observed> schema, migration;
+  for (const Observed& one : observed)
+    (one.facts.Has({Fact::kSchema}) ? schema : migration).push_back(one);
+  const std::vector<RecoveryText> together = {RecoveryText(observed, "")};
+  if (schema.empty() || migration.empty()) return together;
+  const std::vector<RecoveryText> apart = {RecoveryText(schema, "schema: "),
+                                           RecoveryText(migration, "migration: ")};
+  const auto length = [](const std::vector<RecoveryText>& texts) {
     WriteTable::Row draft;
-    add(apart, /*examples=*/false, draft);
+    for (const RecoveryText& text : texts) text.AddTo(draft, /*examples=*/false);
     size_t characters = 0;
     for (const WriteTable::Sentence& one : draft.if_stopped()) characters += one.text().size();
     return characters;
   };
-  add(!schema.empty() && !migration.empty() && length(true) < length(false), style.examples, row);
+  return length(apart) < length(together) ? apart : together;
 }
 
 std::vector<uint32_t> NodesIn(const Recoveries* recoveries, const std::vector<Stop>& stops) {
@@ -388,39 +413,172 @@ std::vector<uint32_t> NodesIn(const Recoveries* recoveries, const std::vector<St
   return nodes;
 }
 
-// Adds "Some run ..." for each hazard that is reached, and one "No run ..." for the others.
-void AddHazards(const RowSpec& spec, const RowScope& scope, WriteTable::Row& row) {
-  const std::vector<Stop> stops = StopsOf(
-      spec, scope, OccurrencesOf(spec, scope.hazard_graphs, /*simplest=*/false), /*after=*/true);
-  std::vector<std::string> absent;
-  const auto look_for = [&](Hazard hazard, bool anywhere) {
+// A hazard of a row, and a run that has it, if any.
+struct HazardResult {
+  Hazard hazard;
+  const Recoveries* recoveries = nullptr;  // Null if no run has it.
+  Trail trail = {};
+};
+
+std::vector<HazardResult> SearchHazards(const RowSpec& spec, const RowScope& scope) {
+  std::vector<Stop> stops;
+  if (!spec.afterwards.empty())
+    stops = StopsOf(spec, scope, OccurrencesOf(spec, scope.hazard_graphs, /*simplest=*/false));
+  const auto search = [&](Hazard hazard, bool anywhere) -> HazardResult {
     for (const Recoveries* recoveries : scope.hazard_graphs) {
       std::optional<Trail> trail = recoveries->FindHazard(
           anywhere ? std::vector<uint32_t>{0} : NodesIn(recoveries, stops), hazard);
       if (!trail) continue;
-      WriteTable::Sentence& sentence = *row.add_if_stopped();
-      sentence.set_text(absl::StrCat("Some run ", PhraseOf(hazard), "."));
-      if (!scope.examples) return;
-      if (!anywhere) {
-        const Stop& stop = *absl::c_find_if(stops, [&](const Stop& one) {
-          return one.recoveries == recoveries && one.node == trail->from;
-        });
-        trail->from = stop.from;
-        trail->hops.insert(trail->hops.begin(), stop.hop);
-      }
-      sentence.add_examples()->set_schedule(
-          engine::FormatSchedule(recoveries->graph().schedule_of(*trail)));
-      return;
+      if (anywhere) return {hazard, recoveries, *std::move(trail)};
+      const Stop& stop = *absl::c_find_if(stops, [&](const Stop& one) {
+        return one.recoveries == recoveries && one.node == trail->from;
+      });
+      trail->from = stop.from;
+      trail->hops.insert(trail->hops.begin(), stop.hop);
+      return {hazard, recoveries, *std::move(trail)};
     }
-    absent.emplace_back(PhraseOf(hazard));
+    return {hazard};
   };
-  for (const Hazard hazard : spec.afterwards) look_for(hazard, /*anywhere=*/false);
-  for (const Hazard hazard : spec.anywhere) look_for(hazard, /*anywhere=*/true);
+  std::vector<HazardResult> results;
+  for (const Hazard hazard : spec.afterwards) results.push_back(search(hazard, /*anywhere=*/false));
+  for (const Hazard hazard : spec.anywhere) results.push_back(search(hazard, /*anywhere=*/true));
+  return results;
+}
+
+// Adds a sentence for each hazard that is reached, and one for all others.
+void AddHazards(const RowSpec& spec, const RowScope& scope, WriteTable::Row& row) {
+  std::vector<std::string> absent;
+  for (const auto& [hazard, recoveries, trail] : SearchHazards(spec, scope)) {
+    if (recoveries == nullptr) {
+      absent.emplace_back(PhraseOf(hazard));
+      continue;
+    }
+    WriteTable::Sentence& sentence = *row.add_if_stopped();
+    sentence.set_text(absl::StrCat("The manager sometimes ", PhraseOf(hazard), "."));
+    if (scope.examples)
+      sentence.add_examples()->set_schedule(
+          engine::FormatSchedule(recoveries->graph().schedule_of(trail)));
+  }
   if (absent.empty()) return;
   WriteTable::Sentence& sentence = *row.add_if_stopped();
-  sentence.set_text(absl::StrCat("No run ", absl::StrJoin(absent, "; none "), "."));
+  sentence.set_text(absl::StrCat("The manager never ", absl::StrJoin(absent, "; never "), "."));
   sentence.set_starts_line(true);
 }
+
+void AddUserActions(const RowSpec& spec, const RowScope& scope, const std::vector<Stop>& stops,
+                    WriteTable::Row& row) {
+  std::set<std::string> acts;
+  bool blocks_migration = false;
+  for (const Recoveries* recoveries : scope.graphs) {
+    std::set<std::string> needed = recoveries->NeededUserActions(NodesIn(recoveries, stops));
+    blocks_migration |= !needed.empty() && !IsOfSchema(recoveries);
+    acts.merge(needed);
+  }
+  for (const std::string& act : acts) row.add_user_actions(act);
+  if (spec.names_user_actions && blocks_migration)
+    row.add_if_stopped()->set_text("A migration can stay blocked until a user acts.");
+}
+
+TableObservations::Action ToProto(const Action& action) {
+  TableObservations::Action proto;
+  proto.set_role(static_cast<int>(action.role));
+  proto.set_phrase(action.phrase);
+  proto.set_records_unknown(action.records_unknown);
+  return proto;
+}
+
+Action FromProto(const TableObservations::Action& proto) {
+  return {static_cast<Action::Role>(proto.role()), proto.phrase(), proto.records_unknown()};
+}
+
+TableObservations::Recovery ToProto(const Observed& observed) {
+  TableObservations::Recovery proto;
+  proto.set_facts(observed.facts.ToBits());
+  proto.set_waits(observed.course.waits);
+  for (const Action& action : observed.course.actions) *proto.add_actions() = ToProto(action);
+  proto.set_until(observed.common.until);
+  proto.set_in_first_pass(observed.common.in_first_pass);
+  proto.set_first_write(observed.common.first_write);
+  proto.set_after_the_job(observed.common.after_the_job);
+  if (observed.common.begins) *proto.mutable_begins() = ToProto(*observed.common.begins);
+  return proto;
+}
+
+Observed FromProto(const TableObservations::Recovery& proto) {
+  Observed observed;
+  observed.facts = Facts::FromBits(proto.facts());
+  observed.course.waits = proto.waits();
+  for (const auto& action : proto.actions()) observed.course.actions.push_back(FromProto(action));
+  observed.common.until = proto.until();
+  observed.common.in_first_pass = proto.in_first_pass();
+  observed.common.first_write = proto.first_write();
+  observed.common.after_the_job = proto.after_the_job();
+  if (proto.has_begins()) observed.common.begins = FromProto(proto.begins());
+  return observed;
+}
+
+// The statements of a row, in a form that can be compared with other scenarios.
+class RowStatements {
+ public:
+  RowStatements(const RowSpec& spec, const RowScope& scope,
+                const std::vector<Occurrence>& occurrences)
+      : spec_(spec), next_(NextActionsOf(occurrences)), hazards_(SearchHazards(spec, scope)) {
+    const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
+    stops_ = FactsAt(stops);
+    texts_ = TextsOf(RecoveriesFrom(stops, spec, scope.simplest));
+  }
+
+  // Returns each sentence that `row` contradicts, with the statement that is true instead.
+  std::map<std::string, std::string> RefutedBy(const TableObservations::Row& row,
+                                               bool schema) const {
+    std::map<std::string, std::string> refuted;
+    const auto compare = [&](const std::string& said, const std::string& seen) {
+      if (said != seen) refuted.emplace(said, seen);
+    };
+    compare(NextText(next_), NextText(NextWith(row, schema)));
+    std::set<Facts> stops = stops_;
+    for (const uint64_t facts : row.stops()) stops.insert(Facts::FromBits(facts));
+    compare(StoredText(spec_.stored, stops_), StoredText(spec_.stored, stops));
+    for (const TableObservations::Recovery& recovery : row.recoveries()) {
+      const Observed seen = FromProto(recovery);
+      const std::string sentence = SentenceRefutedBy(seen);
+      if (sentence.empty()) continue;
+      const char* subject = seen.common.in_first_pass ? "the next pass " : "recovery ";
+      refuted.emplace(sentence, subject + TextOf(seen.course, seen.common,
+                                                 seen.facts.Has({Fact::kJobFinished, false})));
+    }
+    for (const HazardResult& result : hazards_) {
+      if (result.recoveries != nullptr ||
+          !absl::c_linear_search(row.hazards(), static_cast<int>(result.hazard)))
+        continue;
+      refuted.emplace(absl::StrCat("the manager never ", PhraseOf(result.hazard)), "it does");
+    }
+    return refuted;
+  }
+
+ private:
+  NextByFamily NextWith(const TableObservations::Row& row, bool schema) const {
+    NextByFamily next = next_;
+    if (row.same_pass().empty() && !row.pass_ends()) return next;
+    next[schema].same_pass.insert(row.same_pass().begin(), row.same_pass().end());
+    next[schema].later.insert(row.later().begin(), row.later().end());
+    next[schema].pass_ends |= row.pass_ends();
+    return next;
+  }
+
+  std::string SentenceRefutedBy(const Observed& seen) const {
+    for (const RecoveryText& text : texts_) {
+      if (text.Describes(seen.facts)) return text.SentenceRefutedBy(seen);
+    }
+    return "only the other family makes this write";
+  }
+
+  const RowSpec& spec_;
+  const NextByFamily next_;
+  const std::vector<HazardResult> hazards_;
+  std::set<Facts> stops_;
+  std::vector<RecoveryText> texts_;
+};
 
 }  // namespace
 
@@ -430,27 +588,58 @@ std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& 
   WriteTable::Row row;
   row.set_id(spec.id);
   row.set_write(spec.title);
-  const std::vector<Occurrence> simplest = OccurrencesOf(spec, scope.graphs, /*simplest=*/true);
-  row.set_next(NextText(simplest));
-  std::set<std::string> acts;
-  for (const bool after : {false, true}) {
-    if (!(after ? spec.after : spec.before)) continue;
-    // A row with two sides spends its words on the first.
-    const bool brief = after && spec.before;
-    const std::vector<Stop> stops = StopsOf(spec, scope, brief ? simplest : occurrences, after);
-    row.set_stops(row.stops() + static_cast<uint32_t>(stops.size()));
-    const std::string stored = brief ? "" : StoredText(spec.stored, stops);
-    std::string side = !spec.before ? "" : after ? "after this write, " : "before this write, ";
-    if (!stored.empty())
-      row.add_if_stopped()->set_text(AsSentence(std::exchange(side, "") + stored));
-    AddRecovery(stops, /*with_faults=*/!scope.simplest && !brief,
-                {.label = side, .lists_steps = spec.lists_steps, .examples = scope.examples}, row);
-    for (const Recoveries* recoveries : scope.graphs)
-      acts.merge(recoveries->NeededUserActions(NodesIn(recoveries, stops)));
-  }
-  for (const std::string& act : acts) row.add_user_actions(act);
-  if (!spec.afterwards.empty() || !spec.anywhere.empty()) AddHazards(spec, scope, row);
+  row.set_next(NextText(NextActionsOf(occurrences)));
+  const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
+  row.set_stops(static_cast<uint32_t>(stops.size()));
+  const std::string stored = StoredText(spec.stored, FactsAt(stops));
+  if (spec.before || !stored.empty())
+    row.add_if_stopped()->set_text(AsSentence((spec.before ? "before this write, " : "") + stored));
+  for (const RecoveryText& text : TextsOf(RecoveriesFrom(stops, spec, scope.simplest)))
+    text.AddTo(row, scope.examples);
+  AddUserActions(spec, scope, stops, row);
+  AddHazards(spec, scope, row);
   return row;
+}
+
+TableObservations::Row ObserveRow(const RowSpec& spec, const std::vector<RowSpec>& boundaries,
+                                  Recoveries& graph) {
+  const RowScope scope = {.graphs = {&graph}, .hazard_graphs = {&graph}, .boundaries = &boundaries};
+  const std::vector<Occurrence> occurrences = OccurrencesOf(spec, scope.graphs, /*simplest=*/false);
+  TableObservations::Row row;
+  row.set_id(spec.id);
+  for (const auto& [schema, next] : NextActionsOf(occurrences)) {
+    row.mutable_same_pass()->Add(next.same_pass.begin(), next.same_pass.end());
+    row.mutable_later()->Add(next.later.begin(), next.later.end());
+    row.set_pass_ends(next.pass_ends);
+  }
+  const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
+  for (const Facts& facts : FactsAt(stops)) row.add_stops(facts.ToBits());
+  for (const Observed& one : RecoveriesFrom(stops, spec, /*simplest=*/false))
+    *row.add_recoveries() = ToProto(one);
+  for (const HazardResult& result : SearchHazards(spec, scope)) {
+    if (result.recoveries != nullptr) row.add_hazards(static_cast<int>(result.hazard));
+  }
+  return row;
+}
+
+std::vector<std::string> CounterexamplesOf(const RowSpec& spec, const RowScope& scope,
+                                           const std::vector<TableObservations>& observed) {
+  const std::vector<Occurrence> occurrences = OccurrencesOf(spec, scope.graphs, scope.simplest);
+  if (observed.empty() || occurrences.empty()) return {};
+  const RowStatements statements(spec, scope, occurrences);
+  std::set<std::pair<std::string, std::string>> reported;
+  std::vector<std::string> messages;
+  for (const TableObservations& scenario : observed) {
+    for (const TableObservations::Row& row : scenario.rows()) {
+      if (row.id() != spec.id) continue;
+      for (const auto& [said, seen] : statements.RefutedBy(row, scenario.schema())) {
+        if (!reported.emplace(said, seen).second) continue;
+        messages.push_back(absl::StrCat("row ", spec.id, " says \"", said, "\", but in ",
+                                        scenario.scenario(), ": ", seen));
+      }
+    }
+  }
+  return messages;
 }
 
 }  // namespace model::table

@@ -6,6 +6,7 @@
 #define MODEL_TABLE_CELLS_H_
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "model/table/recovery.h"
@@ -17,7 +18,7 @@ namespace model::table {
 // The runs that a row describes. Nothing is owned.
 struct RowScope {
   std::vector<Recoveries*> graphs = {};         // For the next action and the recovery.
-  std::vector<Recoveries*> hazard_graphs = {};  // For "No run ...".
+  std::vector<Recoveries*> hazard_graphs = {};  // For "The manager never ...".
   // The rows whose writes end this row's window. If null, every write does.
   const std::vector<RowSpec>* boundaries = nullptr;
   // Only the stops with the fewest faults in each family, and no fault while the process is down.
@@ -25,6 +26,15 @@ struct RowScope {
 
   bool examples = false;
 };
+
+// Returns the stops of one graph at the writes of `spec`, and the recoveries from them.
+TableObservations::Row ObserveRow(const RowSpec& spec, const std::vector<RowSpec>& boundaries,
+                                  Recoveries& graph);
+
+// Returns a message for each sentence of the row that the observations of other scenarios
+// contradict.
+std::vector<std::string> CounterexamplesOf(const RowSpec& spec, const RowScope& scope,
+                                           const std::vector<TableObservations>& observed);
 
 // Returns the row, or nullopt if no explored run stops at a write that `spec` matches.
 std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& scope);

@@ -16,6 +16,8 @@ class CellsTest : public testing::Test {
     StoredWrite& write = Pass(0, 7, "marks the claim", Action::Role::kRoutine).writes[0];
     write.writes = Write::kDispatchMark;
     write.after = {.ordinal = 2, .node = 1};
+    spec_.id = "mark";
+    spec_.matches = [](const StoredWrite& one) { return one.writes == Write::kDispatchMark; };
   }
 
   Edge& Step(uint32_t from, uint32_t to, Edge::Kind kind = Edge::Kind::kPass) {
@@ -42,48 +44,42 @@ class CellsTest : public testing::Test {
   }
 
   std::string Cell() {
-    spec_.matches = [](const StoredWrite& write) { return write.writes == Write::kDispatchMark; };
     Recoveries recoveries(graph_);
-    row_ = *DescribeRow(spec_, {.graphs = {&recoveries}, .hazard_graphs = {&recoveries}});
+    row_ = *DescribeRow(
+        spec_, {.graphs = {&recoveries}, .hazard_graphs = {&recoveries}, .simplest = simplest_});
     std::string text;
     for (const auto& sentence : row_.if_stopped())
       absl::StrAppend(&text, text.empty() ? "" : " ", sentence.text());
     return text;
   }
 
+  // Checks the row that `table` gives against the stops of `graph_`.
+  std::vector<std::string> Counterexamples(const Graph& table) {
+    Recoveries derived(table), other(graph_);
+    TableObservations observed;
+    observed.set_scenario("other");
+    observed.set_schema(true);
+    const std::vector<RowSpec> rows = {spec_};
+    *observed.add_rows() = ObserveRow(spec_, rows, other);
+    return CounterexamplesOf(
+        spec_, {.graphs = {&derived}, .hazard_graphs = {&derived}, .boundaries = &rows},
+        {observed});
+  }
+
+  bool simplest_ = false;
   Graph graph_;
   RowSpec spec_;
   WriteTable::Row row_;
 };
 
-TEST_F(CellsTest, AWaitCoversEveryInterleaving) {
-  Step(1, 2);
-  Wait(2, 3, 10'000);
-  Pass(3, 7, "gives up");
-  EXPECT_EQ(Cell(), "Recovery waits 10 s and gives up.");
-  Wait(2, 3, 25'000);
-  EXPECT_EQ(Cell(), "Recovery waits 10 to 25 s and gives up.");
-}
-
 TEST_F(CellsTest, AWaitNamesAStoredDeadlineOnlyIfItEndsThere) {
   Step(1, 2);
   Wait(2, 3, 10'000);
   Pass(3, 7, "proves");
-  graph_.nodes[2].deadline = "observeAfter";
-  EXPECT_EQ(Cell(), "Recovery waits 10 s for `observeAfter` and proves.");
-  graph_.nodes[3].deadline = "observeAfter";
-  EXPECT_EQ(Cell(), "Recovery waits 10 s and proves.");
-}
-
-TEST_F(CellsTest, StepsAreListedInTheirOrder) {
-  spec_.lists_steps = true;
-  Step(1, 2);
-  Pass(2, 3, "sweeps", Action::Role::kRoutine);
-  Pass(3, 4, "records", Action::Role::kRoutine);
-  Pass(3, 5, "ends", Action::Role::kRoutine);
-  Pass(4, 5, "ends", Action::Role::kRoutine);
-  Pass(5, 7, "clears");
-  EXPECT_THAT(Cell(), testing::EndsWith("On the way, as needed, it sweeps, records and ends."));
+  graph_.nodes[2].deadline = "`observeAfter`";
+  EXPECT_EQ(Cell(), "Recovery waits for `observeAfter` and proves.");
+  graph_.nodes[3].deadline = "`observeAfter`";
+  EXPECT_EQ(Cell(), "Recovery waits and proves.");
 }
 
 TEST_F(CellsTest, AnActionAfterAWaitDoesNotAppearBeforeIt) {
@@ -91,17 +87,18 @@ TEST_F(CellsTest, AnActionAfterAWaitDoesNotAppearBeforeIt) {
   Wait(2, 3, 10'000);
   Pass(3, 4, "withdraws", Action::Role::kNotable);
   Pass(4, 7, "creates");
-  EXPECT_EQ(Cell(), "Recovery waits 10 s and creates (on the way it withdraws).");
+  EXPECT_EQ(Cell(), "Recovery waits and creates (on the way it withdraws).");
 }
 
 TEST_F(CellsTest, FirstMeansBeforeAnyOtherWrite) {
   Edge& pass = Pass(1, 7, "releases");
   EXPECT_EQ(Cell(), "The next pass first releases.");
-  pass.writes.emplace(pass.writes.begin())->action = {Action::Role::kRenewal, "renews"};
+  pass.writes.emplace(pass.writes.begin())->action = {Action::Role::kUnnamed, "renews"};
   EXPECT_EQ(Cell(), "The next pass releases.");
 }
 
 TEST_F(CellsTest, ARecoveryThatCanGetStuckSaysSo) {
+  simplest_ = true;
   Step(1, 2);
   Pass(2, 7, "adopts");
   Step(2, 3, Edge::Kind::kEnvironment);
@@ -116,9 +113,11 @@ TEST_F(CellsTest, ARecoveryThatCanGetStuckSaysSo) {
 
 TEST_F(CellsTest, AFaultWhileTheProcessIsDownBecomesACondition) {
   Pass(1, 7, "adopts");
-  AsFault(Step(1, 2, Edge::Kind::kUser));
+  AsFault(Step(1, 2, Edge::Kind::kUser)).disturbance = Disturbance::kAnnotatedJob;
   graph_.nodes[2].facts.Set(Fact::kJobAltered, true);
   Pass(2, 7, "gives up");
+  EXPECT_EQ(Cell(), "The next pass first adopts.");
+  spec_.covers = {Disturbance::kAnnotatedJob};
   EXPECT_EQ(Cell(),
             "If the Job was altered, the next pass first gives up. "
             "Otherwise the next pass first adopts.");
@@ -128,9 +127,46 @@ TEST_F(CellsTest, NeverIncludesLaterFaultsAndStops) {
   spec_.afterwards = {Hazard::kCreate};
   Pass(1, 7, "adopts");
   Pass(4, 7, "creates").writes[0].hazards = 1u << static_cast<int>(Hazard::kCreate);
-  EXPECT_EQ(Cell(), "The next pass first adopts. No run creates this claim's Job afterwards.");
+  EXPECT_EQ(Cell(),
+            "The next pass first adopts. The manager never creates this claim's Job afterwards.");
   AsFault(Pass(1, 7, "adopts")).writes[0].before = {.ordinal = 1, .node = 4};
-  EXPECT_EQ(Cell(), "The next pass first adopts. Some run creates this claim's Job afterwards.");
+  EXPECT_EQ(
+      Cell(),
+      "The next pass first adopts. The manager sometimes creates this claim's Job afterwards.");
+}
+
+TEST_F(CellsTest, AnotherRecoveryInAnotherScenarioIsACounterexample) {
+  Pass(1, 7, "adopts");
+  const Graph table = graph_;
+  EXPECT_THAT(Counterexamples(table), testing::IsEmpty());
+  AsFault(Step(1, 2, Edge::Kind::kEnvironment)).disturbance = Disturbance::kKilledPod;
+  Pass(2, 7, "gives up");
+  EXPECT_THAT(Counterexamples(table), testing::IsEmpty());
+  spec_.covers = {Disturbance::kKilledPod};
+  EXPECT_THAT(Counterexamples(table),
+              testing::ElementsAre("row mark says \"the next pass first adopts\", but in other: "
+                                   "the next pass first gives up"));
+}
+
+TEST_F(CellsTest, EveryStatementOfARowIsChecked) {
+  spec_.stored = {Fact::kMarked};
+  spec_.anywhere = {Hazard::kCreate};
+  graph_.nodes[1].facts.Set(Fact::kMarked, true);
+  Pass(1, 7, "adopts");
+  const Graph table = graph_;
+  const auto refutes = [&](const std::string& said) {
+    EXPECT_THAT(Counterexamples(table), testing::ElementsAre(testing::HasSubstr(said)));
+    graph_ = table;
+  };
+  graph_.nodes[1].facts.Set(Fact::kMarked, false);
+  refutes("says \"the claim is marked\"");
+  graph_.nodes[0].edges[0].writes.emplace_back().action = {Action::Role::kDecisive, "creates"};
+  refutes("says \"The pass ends.\"");
+  graph_.nodes[1].edges[0].writes[0].hazards = 1u << static_cast<int>(Hazard::kCreate);
+  refutes("says \"the manager never creates");
+  std::vector<StoredWrite>& writes = graph_.nodes[1].edges[0].writes;
+  writes.emplace(writes.begin())->action = {Action::Role::kUnnamed, "renews"};
+  refutes("says \"the next pass first adopts\"");
 }
 
 TEST_F(CellsTest, AStoredFactMustHoldAtEveryStop) {

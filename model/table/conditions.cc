@@ -99,6 +99,11 @@ void NameTheFamily(const Outcomes& all, const Outcomes& left, Conjunction& conju
 
 }  // namespace
 
+const Case& CaseOf(const std::vector<Case>& cases, const Facts& facts) {
+  return *absl::c_find_if(
+      cases, [&](const Case& one) { return one.any_of.empty() || HoldsAny(one.any_of, facts); });
+}
+
 std::vector<Case> Separate(const std::vector<Sample>& samples) {
   Outcomes all;
   for (const Sample& sample : samples) all[sample.facts].insert(sample.outcome);
@@ -124,9 +129,7 @@ std::vector<Case> Separate(const std::vector<Sample>& samples) {
   }
   cases.emplace_back();
   for (size_t at = 0; at < samples.size(); ++at) {
-    Case& first = *absl::c_find_if(cases, [&](const Case& one) {
-      return one.any_of.empty() || HoldsAny(one.any_of, samples[at].facts);
-    });
+    Case& first = cases[&CaseOf(cases, samples[at].facts) - cases.data()];
     first.outcomes.insert(samples[at].outcome);
     first.samples.push_back(at);
   }

@@ -35,6 +35,9 @@ struct Case {
 // both families, a conjunction that was seen in only one of them names it. Requires a sample.
 std::vector<Case> Separate(const std::vector<Sample>& samples);
 
+// Returns the first of `cases`, a result of Separate(), whose condition holds.
+const Case& CaseOf(const std::vector<Case>& cases, const Facts& facts);
+
 }  // namespace model::table
 
 #endif  // MODEL_TABLE_CONDITIONS_H_

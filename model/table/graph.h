@@ -1,13 +1,14 @@
 // The state graph of one scenario, with the facts of each state and the writes of each step.
 //
-// The gate forgets a transition once it has checked it. The table makes statements about whole
-// runs, so it keeps them all, and can afford to because its scenarios are small.
+// The search forgets a transition once it has checked it. The table makes statements about whole
+// runs, so a GraphRecorder keeps them all.
 
 #ifndef MODEL_TABLE_GRAPH_H_
 #define MODEL_TABLE_GRAPH_H_
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,6 +18,7 @@
 #include "engine/run.h"
 #include "engine/schedule.h"
 #include "model/check.h"
+#include "model/search_observer.h"
 #include "model/table/phrases.h"
 
 namespace model::table {
@@ -56,6 +58,7 @@ struct Edge {
   uint32_t step = 0;  // See Hop.
   bool fault_free = false;
   bool unprompted = false;  // Fault-free, and neither a user action nor a pass that is not due.
+  Disturbance disturbance = Disturbance::kNone;
   int64_t elapsed_ms = 0;
   std::string act;  // The name of a user action.
   std::vector<StoredWrite> writes;
@@ -87,9 +90,29 @@ struct Graph {
   std::function<engine::Schedule(const Trail& trail)> schedule_of;
 };
 
-// Explores every run of `scenario` with at most `faults_max` faults and one more stop. Passes are
-// atomic, even if the scenario lets them pause. Errors: FailedPrecondition if the scenario cannot
-// be set up or has several resources; ResourceExhausted if it reaches its state limit.
+// Builds the graph of a search over one resource, up to the end of its scenario.
+class GraphRecorder final : public SearchObserver {
+ public:
+  void OnState(const sim::World& state, const engine::Visit& visit) override;
+  void OnPass(const PassRecord& record, const engine::StepTraits& traits) override;
+  void OnStep(const sim::World& before, const sim::WorldStep& step,
+              const sim::World& after) override;
+  void OnEdge(uint32_t from, engine::Hop hop, uint32_t to) override;
+
+  // Returns the nodes and edges. Requires that the search was complete.
+  Graph Finish() &&;
+
+ private:
+  Node& NodeAt(uint32_t node);
+
+  Graph graph_;
+  std::optional<Edge> described_;         // The current execution, unless it is beyond the end.
+  std::map<uint32_t, uint32_t> crashes_;  // The nodes of its crashes, by ordinal.
+};
+
+// Explores every run of `scenario` with at most `faults_max` faults and one more stop. Errors:
+// FailedPrecondition if the scenario cannot be set up or has several resources; ResourceExhausted
+// if it reaches its state limit.
 absl::StatusOr<Graph> ExploreGraph(const LoadedScenario& scenario, const CheckOptions& options,
                                    uint32_t faults_max);
 

@@ -1,5 +1,7 @@
 #include "model/table/phrases.h"
 
+#include <array>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -52,8 +54,6 @@ FactPhrases PhrasesOf(Fact fact) {
       return {"the claim records a lost Lease", "the claim records no lost Lease"};
     case Fact::kEpochRecorded:
       return {"the claim names the Lease's epoch", "the claim lacks the Lease's epoch"};
-    case Fact::kDeadlinePassed:
-      return {"the dispatch deadline has passed", "the dispatch deadline has not passed"};
     case Fact::kLeftToExpire:
       return {"the Lease is left to expire", "the Lease is not left to expire"};
     case Fact::kReleasePending:
@@ -64,8 +64,8 @@ FactPhrases PhrasesOf(Fact fact) {
       return {"`unresolvedRun` is set", "no run is unresolved"};
     case Fact::kOutcomeRecorded:
       return {"the outcome is recorded", "no outcome is recorded"};
-    case Fact::kExecutorEndUnseen:
-      return {"the executor was not seen to end", "the executor was seen to end"};
+    case Fact::kExecutorMayRun:
+      return {"the executor may still run", "the executor has stopped"};
     case Fact::kOutcomeUnknown:
       return {"the outcome is unknown", "the outcome is known"};
     case Fact::kRetirement:
@@ -86,6 +86,8 @@ FactPhrases PhrasesOf(Fact fact) {
       return {"the claim is stored", "there is no claim"};
     case Fact::kFinalizer:
       return {"the finalizer is set", "there is no finalizer"};
+    case Fact::kEvidenceGone:
+      return {"the Job or its Pod is gone", "the Job and its Pod exist"};
   }
   return {};
 }
@@ -116,6 +118,13 @@ bool HasOutcome(const ResourceView& view) {
          (view.migration != nullptr && view.migration->status().has_last_run());
 }
 
+// Unlike HasOutcome, ignores the restored record of an earlier run.
+bool HasOutcomeOf(const api::ActiveOperation& apply, const ResourceView& view) {
+  if (view.migration == nullptr) return view.proof != nullptr;
+  return view.migration->status().has_last_run() ||
+         (view.unresolved != nullptr && view.unresolved->operation_id() == apply.id());
+}
+
 bool HasUnknownOutcome(const ResourceView& view) {
   if (view.proof != nullptr) return view.proof->outcome() != api::proof_outcome::kApplySucceeded;
   return view.migration != nullptr &&
@@ -141,13 +150,14 @@ void SetJobFacts(const sim::World& world, const api::Key& resource, const std::s
                  Facts& facts) {
   const sim::Entry* entry = world.Find({api::Kind::kJob, resource.namespace_, name});
   facts.Set(Fact::kJobExists, entry != nullptr);
-  if (entry == nullptr) return;
+  if (entry == nullptr) return facts.Set(Fact::kEvidenceGone, true);
   const auto& job = entry->object->As<api::Job>();
+  if (IsTerminal(job)) facts.Set(Fact::kEvidenceGone, PodsOf(world, job.metadata().uid()).empty());
   facts.Set(Fact::kJobFinished, IsTerminal(job));
   facts.Set(Fact::kJobFailed, IsTrue(job.status().conditions(), "Failed"));
   facts.Set(Fact::kTtlSet, job.spec().has_ttl_seconds_after_finished());
-  if (const auto* operation = sim::OperationOfJobName(world, resource.namespace_, name))
-    facts.Set(Fact::kJobAltered, !WhyNotAsMade(*operation, job).empty());
+  if (ViewIn(world, resource).claim != nullptr)
+    facts.Set(Fact::kJobAltered, !WhyNotJobOfClaim(world, resource, job.metadata().uid()).empty());
 }
 
 void SetClaimFacts(const sim::World& world, const ResourceView& view, Facts& facts) {
@@ -156,8 +166,6 @@ void SetClaimFacts(const sim::World& world, const ResourceView& view, Facts& fac
   facts.Set(Fact::kUidRecorded, !claim.job_uid().empty());
   facts.Set(Fact::kSnapshot, claim.has_admission_snapshot());
   facts.Set(Fact::kLeaseLost, claim.lease_continuity_lost());
-  if (claim.dispatch_not_after_ms() != 0)
-    facts.Set(Fact::kDeadlinePassed, claim.dispatch_not_after_ms() <= world.now_ms);
   if (const api::Lease* lease = LeaseOf(world, claim.coordination_digest()))
     facts.Set(Fact::kEpochRecorded, EpochOf(*lease) == claim.lease_epoch());
   SetJobFacts(world, *view.key, claim.job_name(), facts);
@@ -209,6 +217,29 @@ bool MatchesSnapshot(const api::Job& job, const api::ActiveOperation& claim) {
          claim.admission_snapshot().template_digest();
 }
 
+// Whether a manager is within the time that it gives a missing Job's create (give-the-create-time).
+bool AwaitsItsCreate(const sim::World& world, const ResourceView& view) {
+  return absl::c_any_of(world.processes, [&](const sim::Process& process) {
+    const auto absent = process.memory->absent_jobs.find(view.meta->uid());
+    if (absent == process.memory->absent_jobs.end()) return false;
+    const int64_t waited_ms = world.now_ms - process.started_ms - absent->second.first_missed_ms;
+    return waited_ms < api::Timing{}.create_window_ms;
+  });
+}
+
+Disturbance DisturbanceOfAct(sim::Act act) {
+  using enum sim::Act;
+  if (act == kApprove || act == kApproveAsAnother) return Disturbance::kNone;
+  if (act == kDeleteJob) return Disturbance::kDeletedJob;
+  if (act == kAnnotateJob) return Disturbance::kAnnotatedJob;
+  if (act == kDeleteLease) return Disturbance::kDeletedLease;
+  if (act == kEditSpec) return Disturbance::kEditedSpec;
+  if (act == kRebuild) return Disturbance::kNewTemplate;
+  const bool rotates = absl::c_linear_search(
+      std::array{kUpgrade, kUpgradePtah, kUpgradeExecutor, kUpgradeProtocol, kUpgradeStorage}, act);
+  return rotates ? Disturbance::kNewBinding : Disturbance::kOther;
+}
+
 Action ActionOfOutcome(const ResourceView& after) {
   constexpr auto kDecisive = Action::Role::kDecisive;
   if (HasUnknownOutcome(after)) return {kDecisive, "records an unknown outcome", true};
@@ -237,7 +268,7 @@ Facts FactsOf(const sim::World& world, const api::Key& resource) {
     SetSharedFacts(*view.schema, world, facts);
     facts.Set(Fact::kProofPending, view.proof != nullptr);
     if (view.proof != nullptr)
-      facts.Set(Fact::kExecutorEndUnseen, view.proof->observe_after_ms() != 0);
+      facts.Set(Fact::kExecutorMayRun, view.proof->observe_after_ms() > world.now_ms);
     facts.Set(Fact::kRetirement, HasRetirement(view));
   } else {
     SetSharedFacts(*view.migration, world, facts);
@@ -246,7 +277,10 @@ Facts FactsOf(const sim::World& world, const api::Key& resource) {
   if (HasRetirement(view)) {
     const api::PendingBindingRetirement record = api::RetirementOf(view.schema->status());
     facts.Set(Fact::kRetiredJob, record.has_job());
-    if (view.claim == nullptr) SetJobFacts(world, resource, record.job().name(), facts);
+    if (view.claim == nullptr) {
+      SetJobFacts(world, resource, record.job().name(), facts);
+      facts.Set(Fact::kUidRecorded, !record.job().uid().empty());
+    }
   }
   if (view.release != nullptr) {
     const api::Lease* lease = LeaseOf(world, view.release->coordination_digest());
@@ -262,13 +296,11 @@ Facts FactsOf(const sim::World& world, const api::Key& resource) {
 
 std::string DeadlineOf(const sim::World& world, const api::Key& resource) {
   const ResourceView view = ViewIn(world, resource);
-  if (view.key == nullptr || view.claim != nullptr) return "";
+  if (view.key == nullptr) return "";
+  if (view.claim != nullptr) return AwaitsItsCreate(world, view) ? "the create window" : "";
   if (view.proof != nullptr)
-    return view.proof->observe_after_ms() > world.now_ms ? "observeAfter" : "";
-  const int64_t next_ms = view.schema != nullptr
-                              ? view.schema->status().next_reconciliation_time_ms()
-                              : view.migration->status().next_reconciliation_time_ms();
-  return next_ms > world.now_ms ? "nextReconciliationTime" : "";
+    return view.proof->observe_after_ms() > world.now_ms ? "`observeAfter`" : "";
+  return NextTimeOf(view) > world.now_ms ? "`nextReconciliationTime`" : "";
 }
 
 int64_t TemplateOf(const sim::World& world) { return RunningConfiguration(world).builder_revision; }
@@ -289,12 +321,10 @@ Action ActionOf(const SentWrite& sent) {
   if (writes == kLeaseHeld && sent.before != nullptr &&
       sent.before->As<api::Lease>().spec().holder_identity() ==
           sent.after->As<api::Lease>().spec().holder_identity()) {
-    return {kRenewal, phrase};
+    return {kUnnamed, phrase};
   }
-  if (writes == kJobCleanupSet) {
-    const int64_t seconds = sent.after->As<api::Job>().spec().ttl_seconds_after_finished();
-    return {kRoutine, absl::StrCat("gives the Job a TTL of ", seconds, " s")};
-  }
+  if (writes == kCopyWritten) return {kUnnamed, phrase};
+  if (writes == kJobCleanupSet) return {kRoutine, "gives the Job a TTL"};
   if (writes == kClaimWritten && !IsApply(*after.claim)) {
     return {kDecisive,
             absl::StrCat(after.proof != nullptr ? "claims the proof's " : "claims the next ",
@@ -338,11 +368,11 @@ absl::string_view PhraseOf(Hazard hazard) {
     case Hazard::kProjectionRewritten:
       return "rewrites a projection";
     case Hazard::kBothOrNeither:
-      return "leaves both a marked claim and its outcome, or neither";
+      return "keeps both claim and outcome, or neither";
     case Hazard::kReleaseDuringProof:
-      return "releases the Lease while a proof is pending";
+      return "releases the Lease during a proof";
     case Hazard::kApplyWhileUnresolved:
-      return "claims an Apply while `unresolvedRun` is set";
+      return "claims an Apply despite `unresolvedRun`";
     case Hazard::kClaimDuringRetirement:
       return "makes a claim before this record is cleared";
     case Hazard::kSecondRotation:
@@ -374,7 +404,7 @@ uint32_t HazardsOf(const SentWrite& sent) {
   add(Hazard::kApplyWhileUnresolved,
       claims && HasApplyClaim(after) && before.unresolved != nullptr);
   add(Hazard::kBothOrNeither, HasApplyClaim(before) && MayHaveDispatched(*before.claim) &&
-                                  HasApplyClaim(after) == HasOutcome(after));
+                                  HasApplyClaim(after) == HasOutcomeOf(*before.claim, after));
   add(Hazard::kRelease, sent.writes.Has(Write::kLeaseReleased));
   add(Hazard::kReleaseDuringProof,
       sent.writes.Has(Write::kLeaseReleased) && before.proof != nullptr);
@@ -382,6 +412,56 @@ uint32_t HazardsOf(const SentWrite& sent) {
   add(Hazard::kSecondRotation,
       sent.writes.Has(Write::kSchemaBindingRotated) && HasRetirement(before));
   return hazards;
+}
+
+absl::string_view PhraseOf(Disturbance disturbance) {
+  switch (disturbance) {
+    case Disturbance::kKilledPod:
+      return "a killed Pod";
+    case Disturbance::kDelay:
+      return "delays";
+    case Disturbance::kDeletedJob:
+      return "a deleted Job";
+    case Disturbance::kAnnotatedJob:
+      return "an annotated Job";
+    case Disturbance::kDeletedLease:
+      return "a deleted Lease";
+    case Disturbance::kEditedSpec:
+      return "an edited lock timeout";
+    case Disturbance::kNewTemplate:
+      return "a new Job template";
+    case Disturbance::kNewBinding:
+      return "an upgrade";
+    case Disturbance::kNone:
+    case Disturbance::kPause:
+    case Disturbance::kSecondApply:
+    case Disturbance::kOther:
+      break;
+  }
+  return "other events";
+}
+
+Disturbance DisturbanceOf(const sim::WorldStep& step) {
+  if (step.kind() == sim::StepKind::kPerson) return DisturbanceOfAct(step.As<sim::UserStep>().act);
+  if (step.cost == 0) return Disturbance::kNone;
+  if (step.kind() == sim::StepKind::kAdvanceClock || step.Is(sim::RunStep::kPause))
+    return Disturbance::kDelay;
+  const bool kills = step.Is(sim::KillPodStep::kHard) || step.Is(sim::KillPodStep::kGraceful) ||
+                     step.Is(sim::KillPodStep::kAfterFrame);
+  return kills ? Disturbance::kKilledPod : Disturbance::kOther;
+}
+
+Disturbance DisturbanceOf(const PassRecord& record) {
+  if (!record.result) return Disturbance::kPause;
+  if (record.end.truth.apply_claims > 1) return Disturbance::kSecondApply;
+  const auto has_plain_fault = [](const SentWrite& sent) {
+    return sent.fault != WriteFault::kNone;
+  };
+  const bool lasts = !record.end.truth.rejections.empty() || !record.end.in_flight.empty();
+  const bool read_failed =
+      record.trace.read_failed ||
+      (record.trace.faulted && absl::c_none_of(record.writes, has_plain_fault));
+  return lasts || read_failed ? Disturbance::kOther : Disturbance::kNone;
 }
 
 bool StagesRelease(const SentWrite& sent) {

@@ -11,11 +11,13 @@
 #include <compare>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/kind.h"
 #include "model/passes/pass_record.h"
+#include "sim/state/step.h"
 #include "sim/state/world.h"
 
 namespace model::table {
@@ -37,13 +39,13 @@ enum class Fact : uint8_t {
   kReleaseMatches,
   kLeaseLost,
   kEpochRecorded,
-  kDeadlinePassed,
+
   kLeftToExpire,
   kReleasePending,
   kProofPending,
   kUnresolved,
   kOutcomeRecorded,
-  kExecutorEndUnseen,
+  kExecutorMayRun,
   kOutcomeUnknown,
   kRetirement,
   kRetiredJob,
@@ -54,8 +56,9 @@ enum class Fact : uint8_t {
   kApprovalSpent,
   kClaim,
   kFinalizer,
+  kEvidenceGone,
 };
-inline constexpr int kFactCount = static_cast<int>(Fact::kFinalizer) + 1;
+inline constexpr int kFactCount = static_cast<int>(Fact::kEvidenceGone) + 1;
 
 // A fact or its negation.
 struct Literal {
@@ -77,6 +80,15 @@ class Facts {
   bool Has(Literal literal) const {
     return (known_ & Bit(literal.fact)) != 0 && ((true_ & Bit(literal.fact)) != 0) == literal.value;
   }
+  // Converts to and from a number, for a report.
+  uint64_t ToBits() const { return uint64_t{known_} << 32 | true_; }
+  static Facts FromBits(uint64_t bits) {
+    Facts facts;
+    facts.known_ = static_cast<uint32_t>(bits >> 32);
+    facts.true_ = static_cast<uint32_t>(bits);
+    return facts;
+  }
+
   friend auto operator<=>(const Facts&, const Facts&) = default;
 
  private:
@@ -89,8 +101,8 @@ class Facts {
 // Returns the facts about `resource`, except kTemplateChanged, which compares two states.
 Facts FactsOf(const sim::World& world, const lifecycle::api::Key& resource);
 
-// Returns the status field that schedules the next claim of `resource`, or "" if it has none or its
-// time has come.
+// Returns the name of the deadline that `resource` waits for, such as "`observeAfter`", or "" if it
+// has none or its time has come.
 std::string DeadlineOf(const sim::World& world, const lifecycle::api::Key& resource);
 
 // Returns a number that identifies the Job template of the running manager.
@@ -99,7 +111,7 @@ int64_t TemplateOf(const sim::World& world);
 // The effect of one stored write.
 struct Action {
   enum class Role : uint8_t {
-    kRenewal,   // Never named.
+    kUnnamed,   // Never named: a Lease renewal, or the copy that precedes an outcome.
     kRoutine,   // Named if every recovery begins with it.
     kNotable,   // Distinguishes one recovery from another.
     kDecisive,  // Ends the description of a recovery.
@@ -129,11 +141,35 @@ enum class Hazard : uint8_t {
   kRelease,
 };
 
-// Returns a verb phrase that follows "No run" or "Some run".
+// Returns a verb phrase that follows "The manager never" or "The manager sometimes".
 absl::string_view PhraseOf(Hazard hazard);
 
 // Returns the hazards of a stored write, as bits indexed by Hazard.
 uint32_t HazardsOf(const SentWrite& sent);
+
+// An event other than a stop, a failed write or an approval. A row describes only the runs whose
+// disturbances it covers.
+enum class Disturbance : uint8_t {
+  kNone,
+  kKilledPod,
+  kDelay,
+  kDeletedJob,
+  kAnnotatedJob,
+  kDeletedLease,
+  kEditedSpec,
+  kNewTemplate,
+  kNewBinding,
+  kPause,
+  kSecondApply,  // The facts describe only one.
+  kOther,
+};
+using Disturbances = std::set<Disturbance>;
+
+// Returns a noun phrase, such as "a killed Pod".
+absl::string_view PhraseOf(Disturbance disturbance);
+
+Disturbance DisturbanceOf(const sim::WorldStep& step);
+Disturbance DisturbanceOf(const PassRecord& record);
 
 // Returns whether a stored write sets status.pendingLockRelease.
 bool StagesRelease(const SentWrite& sent);

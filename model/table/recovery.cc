@@ -73,7 +73,7 @@ struct Progress {
   bool wrote = false;
   std::optional<Action> begins = {};
   std::vector<Action> actions = {};
-  std::vector<std::string> steps = {};
+
   std::string user_action = {};  // The first.
   friend auto operator<=>(const Progress&, const Progress&) = default;
 };
@@ -82,7 +82,7 @@ struct Progress {
 bool Advance(const Graph& graph, const Edge& edge, Progress& progress) {
   for (const StoredWrite& write : edge.writes) {
     const Action& action = write.action;
-    if (action.role != Action::Role::kRenewal && !progress.begins) progress.begins = action;
+    if (action.role != Action::Role::kUnnamed && !progress.begins) progress.begins = action;
     if (action.role == Action::Role::kDecisive) {
       progress.actions.push_back(action);
       return true;
@@ -90,9 +90,7 @@ bool Advance(const Graph& graph, const Edge& edge, Progress& progress) {
     // A repeated action is named once, which also keeps the search finite.
     if (action.role == Action::Role::kNotable && !absl::c_linear_search(progress.actions, action))
       progress.actions.push_back(action);
-    if (action.role == Action::Role::kRoutine &&
-        !absl::c_linear_search(progress.steps, action.phrase))
-      progress.steps.push_back(action.phrase);
+
     progress.wrote = true;
   }
   if (progress.user_action.empty()) progress.user_action = edge.act;
@@ -107,45 +105,65 @@ bool Advance(const Graph& graph, const Edge& edge, Progress& progress) {
 }  // namespace
 
 void Common::Merge(const Common& other) {
-  wait_min_ms = std::min(wait_min_ms, other.wait_min_ms);
-  wait_max_ms = std::max(wait_max_ms, other.wait_max_ms);
   if (until != other.until) until.clear();
   in_first_pass &= other.in_first_pass;
   first_write &= other.first_write;
   after_the_job &= other.after_the_job;
   if (begins != other.begins) begins.reset();
   if (after_user != other.after_user) after_user.clear();
-  MergeSteps(other.some_steps, some_steps);
+  needs_user &= other.needs_user;
 }
 
-void MergeSteps(const std::vector<std::string>& more, std::vector<std::string>& steps) {
-  auto next = steps.begin();
-  for (const std::string& step : more) {
-    const auto found = absl::c_find(steps, step);
-    next = std::next(found == steps.end() ? steps.insert(next, step) : found);
-  }
+bool IsCovered(const Edge& edge, const Disturbances& covered) {
+  return edge.disturbance == Disturbance::kNone || covered.contains(edge.disturbance);
 }
 
 Recoveries::Recoveries(const Graph& graph)
     : graph_(graph),
       can_decide_(CanReach(graph, HasDecision)),
       can_end_(CanReach(graph, [](const Node& node) { return node.ended; })),
-      can_decide_if_helped_(CanReach(graph, HasDecision, /*helped=*/true)) {}
+      can_decide_if_helped_(CanReach(graph, HasDecision, /*helped=*/true)) {
+  for (const Node& node : graph.nodes) {
+    for (const Edge& edge : node.edges) {
+      for (const StoredWrite& write : edge.writes) hazards_ |= write.hazards;
+    }
+  }
+}
 
-std::vector<Restart> Recoveries::RestartsAfter(uint32_t stop, bool with_faults) const {
+std::vector<bool> Recoveries::NodesWithin(const Disturbances& covered) const {
+  std::vector<bool> within(graph_.nodes.size());
+  std::vector<uint32_t> open;
+  const auto reach = [&](uint32_t node) {
+    if (node == engine::kNoNode || within[node]) return;
+    within[node] = true;
+    open.push_back(node);
+  };
+  reach(0);
+  for (size_t at = 0; at < open.size(); ++at) {
+    for (const Edge& edge : graph_.nodes[open[at]].edges) {
+      if (!IsCovered(edge, covered)) continue;
+      reach(edge.to);
+      for (const StoredWrite& write : edge.writes) {
+        reach(write.before.node);
+        reach(write.after.node);
+      }
+    }
+  }
+  return within;
+}
+
+std::vector<Restart> Recoveries::RestartsAfter(uint32_t stop, const Disturbances* covered) const {
   std::vector<Restart> restarts = {{stop, {}}};
   std::set<uint32_t> seen = {stop};
   for (size_t at = 0; at < restarts.size(); ++at) {
     for (const Edge& edge : graph_.nodes[restarts[at].node].edges) {
-      if (edge.kind == Edge::Kind::kPass || !(edge.fault_free || with_faults)) continue;
+      const bool may_happen = covered == nullptr ? edge.fault_free : IsCovered(edge, *covered);
+      if (edge.kind == Edge::Kind::kPass || !may_happen) continue;
       if (!seen.insert(edge.to).second) continue;
       restarts.push_back({edge.to, With(restarts[at].downtime, edge.Whole())});
     }
   }
-  std::erase_if(restarts, [&](const Restart& one) {
-    const Node& node = graph_.nodes[one.node];
-    return node.ended || (with_faults && node.facts.Has({Fact::kDeleting}));
-  });
+  std::erase_if(restarts, [&](const Restart& one) { return graph_.nodes[one.node].ended; });
   return restarts;
 }
 
@@ -154,18 +172,16 @@ const std::map<Course, Recovery>& Recoveries::From(uint32_t restart) {
   std::map<Course, Recovery>& courses = entry->second;
   if (!fresh) return courses;
   const auto add = [&](const Progress& done, const std::vector<Hop>& hops, bool decided) {
-    const int64_t wait_ms = decided ? done.elapsed_ms : 0;
+    const bool waits = decided && done.elapsed_ms > 0;
     const Common common = {
-        .wait_min_ms = wait_ms,
-        .wait_max_ms = wait_ms,
         .until = done.until,
         .in_first_pass = decided && !done.passed,
         .first_write = decided && !done.wrote,
-        .after_the_job = decided && graph_.nodes[done.node].facts.Has({Fact::kJobFinished}),
+        .after_the_job = decided && !graph_.nodes[done.node].facts.Has({Fact::kJobFinished, false}),
         .begins = done.begins,
         .after_user = done.user_action,
-        .some_steps = done.steps};
-    courses.try_emplace({wait_ms > 0, done.actions}, Recovery{common, hops})
+        .needs_user = !done.user_action.empty()};
+    courses.try_emplace({waits, done.actions}, Recovery{common, hops})
         .first->second.common.Merge(common);
   };
   std::deque<std::pair<Progress, std::vector<Hop>>> open = {{{.node = restart}, {}}};
@@ -197,9 +213,9 @@ const std::map<Course, Recovery>& Recoveries::From(uint32_t restart) {
 std::set<Action> Recoveries::NextActions(uint32_t node) const {
   std::set<Action> actions;
   Reachable(graph_, {node}, [&](const Edge& edge) {
-    if (!edge.fault_free) return false;
+    if (!edge.fault_free || edge.disturbance != Disturbance::kNone) return false;
     for (const StoredWrite& write : edge.writes) {
-      if (write.action.role == Action::Role::kRenewal) continue;
+      if (write.action.role == Action::Role::kUnnamed) continue;
       actions.insert(write.action);
       return false;
     }
@@ -221,6 +237,7 @@ std::set<std::string> Recoveries::NeededUserActions(const std::vector<uint32_t>&
 
 std::optional<Trail> Recoveries::FindHazard(const std::vector<uint32_t>& starts,
                                             Hazard hazard) const {
+  if ((hazards_ >> static_cast<int>(hazard) & 1) == 0) return std::nullopt;
   std::map<uint32_t, std::pair<uint32_t, Hop>> parents;
   std::vector<uint32_t> open;
   const auto reach = [&](uint32_t node, uint32_t parent, Hop hop) {
@@ -230,10 +247,12 @@ std::optional<Trail> Recoveries::FindHazard(const std::vector<uint32_t>& starts,
   for (const uint32_t start : starts) reach(start, engine::kNoNode, {});
   for (size_t at = 0; at < open.size(); ++at) {
     for (const Edge& edge : graph_.nodes[open[at]].edges) {
-      reach(edge.to, edge.from, edge.Whole());
+      const bool goes_on = edge.disturbance != Disturbance::kSecondApply;
+      if (goes_on) reach(edge.to, edge.from, edge.Whole());
       for (const StoredWrite& write : edge.writes) {
-        for (const Crash& crash : {write.before, write.after})
-          reach(crash.node, edge.from, edge.Until(crash));
+        for (const Crash& crash : {write.before, write.after}) {
+          if (goes_on) reach(crash.node, edge.from, edge.Until(crash));
+        }
         if ((write.hazards >> static_cast<int>(hazard) & 1) == 0) continue;
         Trail trail = {edge.from, {edge.Whole()}};
         for (; parents[trail.from].first != engine::kNoNode; trail.from = parents[trail.from].first)

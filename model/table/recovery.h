@@ -26,22 +26,19 @@ struct Course {
 
 // Statements that hold for every recovery with one Course.
 struct Common {
-  int64_t wait_min_ms = 0;
-  int64_t wait_max_ms = 0;
-  std::string until;                    // The stored deadline at which the wait ends, or empty.
-  bool in_first_pass = false;           // The first pass takes the decisive action.
-  bool first_write = false;             // No write precedes it, not even a renewal.
-  bool after_the_job = false;           // The Job has finished by then.
-  std::optional<Action> begins;         // The first action other than a renewal.
-  std::string after_user;               // A user action that precedes the decision, or empty.
-  std::vector<std::string> some_steps;  // The exception: the routine actions of any of them.
+  std::string until;             // The deadline at which the wait ends (DeadlineOf), or empty.
+  bool in_first_pass = false;    // The first pass takes the decisive action.
+  bool first_write = false;      // No write precedes it, not even a renewal.
+  bool after_the_job = false;    // The Job has finished by then, or is gone.
+  std::optional<Action> begins;  // The first action other than a renewal.
+  std::string after_user;        // A user action that precedes the decision, or empty.
+  bool needs_user = false;       // Some user action does, perhaps not always the same.
 
   // Keeps the statements that also hold for `other`.
   void Merge(const Common& other);
-};
 
-// Inserts each of `more` that `steps` lacks, after its predecessor in `more`.
-void MergeSteps(const std::vector<std::string>& more, std::vector<std::string>& steps);
+  friend auto operator<=>(const Common&, const Common&) = default;
+};
 
 struct Recovery {
   Common common;
@@ -54,16 +51,22 @@ struct Restart {
   std::vector<Hop> downtime;
 };
 
+// Returns whether `edge` has no other disturbance than `covered`.
+bool IsCovered(const Edge& edge, const Disturbances& covered);
+
 // Queries on one graph, which must outlive this object.
 class Recoveries {
  public:
   explicit Recoveries(const Graph& graph);
   const Graph& graph() const { return graph_; }
 
+  // Returns, by node, whether a run without other disturbances than `covered` reaches it.
+  std::vector<bool> NodesWithin(const Disturbances& covered) const;
+
   // Returns the states that users and the environment can reach from `stop` before any pass runs,
-  // nearest first, except those in which the scenario has ended. `with_faults` adds every fault
-  // but the deletion of the resource, which changes every recovery and has its own rows in --all.
-  std::vector<Restart> RestartsAfter(uint32_t stop, bool with_faults) const;
+  // nearest first, except those in which the scenario has ended. The steps have no other
+  // disturbances than `covered`; if that is null, they are all the fault-free ones.
+  std::vector<Restart> RestartsAfter(uint32_t stop, const Disturbances* covered) const;
 
   // Returns every course of the unprompted steps that begin with a pass in `restart`. A recovery
   // that can take no decisive action, or none for two days, ends with a phrase that says so.
@@ -71,7 +74,8 @@ class Recoveries {
   // simulated clock waits for them.
   const std::map<Course, Recovery>& From(uint32_t restart);
 
-  // Returns the actions that can come first after `node` without a fault, except renewals.
+  // Returns the actions that can come first after `node` without a fault or a disturbance, except
+  // renewals.
   std::set<Action> NextActions(uint32_t node) const;
 
   // Returns the names of the user actions on offer wherever unprompted steps from `starts` can no
@@ -79,7 +83,7 @@ class Recoveries {
   std::set<std::string> NeededUserActions(const std::vector<uint32_t>& starts) const;
 
   // Returns a run from one of `starts` whose last step has `hazard`, or nullopt if there is none.
-  // It may contain any explored fault and stop.
+  // It may contain any explored fault and stop, and ends at a second Apply.
   std::optional<Trail> FindHazard(const std::vector<uint32_t>& starts, Hazard hazard) const;
 
  private:
@@ -87,6 +91,7 @@ class Recoveries {
   // By node: whether unprompted steps can reach a decisive action or the scenario's end, and
   // whether they can reach a decisive action with the help of users.
   std::vector<bool> can_decide_, can_end_, can_decide_if_helped_;
+  uint32_t hazards_ = 0;  // Those of any write.
   std::map<uint32_t, std::map<Course, Recovery>> known_;
 };
 

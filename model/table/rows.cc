@@ -11,6 +11,16 @@ std::function<bool(const StoredWrite&)> OfApply(WriteSet writes) {
   };
 }
 
+// Returns all but those that the table cannot describe.
+Disturbances AnyDisturbance() {
+  Disturbances all;
+  for (int number = 0; number <= static_cast<int>(Disturbance::kOther); ++number)
+    all.insert(static_cast<Disturbance>(number));
+  all.erase(Disturbance::kPause);
+  all.erase(Disturbance::kSecondApply);
+  return all;
+}
+
 std::vector<std::string> BothFamilies(absl::string_view name) {
   return {absl::StrCat("schema-", name), absl::StrCat("migration-", name)};
 }
@@ -19,6 +29,7 @@ std::vector<std::string> BothFamilies(absl::string_view name) {
 
 std::vector<RowSpec> ApplyRows(const Contract& contract) {
   using enum Fact;
+  using enum Disturbance;
   return {
       {.id = "finalizer",
        .title = "The finalizer",
@@ -32,12 +43,13 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .title = "`leaseEpoch`, after the Lease was taken",
        .matches = OfApply(WriteSet(Write::kLeaseEpochRecorded) | Write::kLeaseLossRecorded),
        .before = true,
-       .after = false,
+       .covers = {kDeletedLease},
        .stored = {kLeaseHeld, kEpochRecorded},
        .scenarios = BothFamilies("lease-deleted")},
       {.id = "snapshot",
        .title = "`admissionSnapshot`",
        .matches = OfApply(Write::kSnapshotStored),
+       .covers = {kNewTemplate},
        .stored = {kJobExists},
        .afterwards = {Hazard::kOtherTemplate},
        .scenarios = BothFamilies("rebuilt")},
@@ -46,59 +58,68 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .matches = OfApply(Write::kPlanProjected),
        .stored = {kProjected, kJobExists},
        .anywhere = {Hazard::kProjectionRewritten, Hazard::kOtherProjection},
+       .scenarios = {"schema-chunks"},
        .hazard_scenarios = {"schema-projection-occupied"}},
       {.id = "approval",
        .title = "The approval's `Consumed` condition",
        .matches = OfApply(Write::kApprovalSpent),
+       .covers = {kEditedSpec},
        .stored = {kApprovalSpent, kMarked},
        .afterwards = {Hazard::kSecondApproval, Hazard::kApprovalRevived},
        .scenarios = BothFamilies("edited")},
       {.id = "mark",
        .title = "`dispatchStarted`",
        .matches = OfApply(Write::kDispatchMark),
+       .covers = {kDeletedJob},
        .stored = {kMarked, kApprovalSpent},
        .afterwards = {Hazard::kCreate}},
       {.id = "uid",
        .title = "`jobUID`",
        .matches = OfApply(WriteSet(Write::kJobRecorded) | Write::kJobAdopted),
        .before = true,
+       .covers = {kAnnotatedJob},
        .stored = {kJobExists, kUidRecorded},
        .scenarios = BothFamilies("job-annotated")},
       {.id = "ttl",
        .title = "The Job's cleanup TTL",
        .matches = OfApply(Write::kJobCleanupSet),
+       .covers = {kKilledPod, kDelay, kDeletedJob},
        .stored = {kTtlSet, kClaim},
-       .scenarios = {"schema-late", "migration-late", "schema-pod-killed", "migration-pod-killed"}},
+       .scenarios = {"schema-late", "migration-late", "schema-pod-killed", "migration-pod-killed",
+                     "schema-collected-in-parts", "migration-collected-in-parts"}},
       {.id = "outcome",
        .title = "The outcome patch",
        .matches =
            OfApply(WriteSet(Write::kApplySucceeded) | Write::kApplyUnknown | Write::kRunAccounted),
-       .stored = {kClaim, kOutcomeRecorded, kProofPending},
+       .covers = {kKilledPod},
+       .names_user_actions = true,
+
        .anywhere = {Hazard::kBothOrNeither, Hazard::kReleaseDuringProof,
                     Hazard::kApplyWhileUnresolved},
-       .scenarios = {"schema-pod-killed"}},
+       .scenarios = {"schema-pod-killed", "migration-unattended"}},
       {.id = "release",
        .title = "`pendingLockRelease`",
        .matches = [](const StoredWrite& write) { return write.stages_release; },
        .until = Write::kReleaseCleared,
+       .covers = {kNewBinding},
        .stored = {kReleasePending},
-       .scenarios = {"schema-upgraded"}},
+       .scenarios = {"schema-upgraded-job-deleted", "migration-upgraded"}},
       {.id = "retirement",
        .title = absl::StrCat(contract.has_retirement_record
                                  ? "A schema's `pendingBindingRetirement`"
                                  : "A schema's retirement record, a condition's reason",
-                             ", for a marked Apply (`--all` has the other rotations)"),
+                             ", for a marked Apply"),
        // The patch that retires an unmarked Apply stages a release, so it is in the previous row.
        .matches =
            [](const StoredWrite& write) {
              return write.claim == ClaimKind::kChange && !write.stages_release &&
                     write.writes.Has(Write::kSchemaBindingRotated);
            },
-       .lists_steps = true,
-       .stored = {kRetirement, kClaim, kOutcomeUnknown, kProofPending},
+       .covers = {kNewBinding, kDeletedJob},
+       .stored = {kClaim, kOutcomeUnknown, kProofPending},
        .afterwards = {Hazard::kClaimDuringRetirement},
        .anywhere = {Hazard::kSecondRotation},
-       .scenarios = {"schema-upgraded"},
+       .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"},
        .hazard_scenarios = {"schema-rolled-back"}},
   };
 }
@@ -108,6 +129,7 @@ RowSpec RowOf(AdmittedWindow window) {
   RowSpec row = {.id = std::string(info.name),
                  .title = absl::StrCat("Admitted window: ", info.text),
                  .matches = [window](const StoredWrite& write) { return write.opens == window; },
+                 .covers = AnyDisturbance(),
                  .stored = {Fact::kOutcomeUnknown, Fact::kLeaseHeld, Fact::kReleasePending}};
   if (info.needs_stop) row.afterwards = {Hazard::kRelease};
   for (const absl::string_view scenario : info.scenarios) {
@@ -124,6 +146,7 @@ RowSpec RowOf(Write write, ClaimKind claim) {
           .title = absl::StrCat("`", InfoOf(write).name, "`: ", InfoOf(write).title),
           .matches =
               [=](const StoredWrite& one) { return one.claim == claim && one.writes.Has(write); },
+          .covers = AnyDisturbance(),
           .stored = {Fact::kClaim, Fact::kMarked, Fact::kJobExists, Fact::kLeaseHeld}};
 }
 
@@ -152,7 +175,8 @@ std::vector<std::string> FurtherScenarios() {
           "schema-proof-settled",
           "schema-second-pod",
           "schema-stray-retirement",
-          "schema-suspended-for-good"};
+          "schema-suspended-for-good",
+          "schema-upgraded"};
 }
 
 // Two faults are needed for a second rotation, a rewritten copy, the deletion of an unknown run,
@@ -160,9 +184,9 @@ std::vector<std::string> FurtherScenarios() {
 // third.
 uint32_t FaultsMaxOf(const std::string& scenario) {
   if (scenario == "schema-upgraded-reason-rewritten") return 3;
-  const bool two = scenario == "schema-upgraded" || scenario == "schema-rolled-back" ||
-                   scenario == "migration-copy-tampered" || scenario == "schema-create-late" ||
-                   scenario == "migration-unknown-then-deleted";
+  const bool two = scenario == "schema-upgraded" || scenario == "schema-upgraded-job-deleted" ||
+                   scenario == "schema-rolled-back" || scenario == "migration-copy-tampered" ||
+                   scenario == "schema-create-late" || scenario == "migration-unknown-then-deleted";
   return two ? 2 : 1;
 }
 

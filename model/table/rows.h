@@ -19,12 +19,13 @@ struct RowSpec {
   std::string id;
   std::string title;  // The first column.
   std::function<bool(const StoredWrite&)> matches;
-  // The stops to describe. Those after the write extend to the next write that has a row.
+  // Describe the stop before the write. Otherwise the row describes those from just after it to the
+  // next write that has a row.
   bool before = false;
-  bool after = true;
-  WriteSet until = {};            // These end the window too.
-  bool lists_steps = false;       // Also name the actions before the decisive one.
-  std::vector<Fact> stored = {};  // Stated if they are the same at all of those stops.
+  WriteSet until = {};  // These end the window too.
+  Disturbances covers = {};
+  bool names_user_actions = false;  // Say so if a migration may need a user.
+  std::vector<Fact> stored = {};    // Stated if they are the same at all of those stops.
   // Looked for in every run that continues from the stops, and in every run, respectively.
   std::vector<Hazard> afterwards = {};
   std::vector<Hazard> anywhere = {};

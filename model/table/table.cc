@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
+#include "model/scenarios/scenario.pb.h"
 #include "model/table/cells.h"
 
 namespace model {
@@ -73,6 +74,36 @@ std::string BoundText(const std::vector<Recoveries*>& graphs) {
   for (const auto& [faults, names] : others)
     absl::StrAppend(&text, " (", faults, " in ", absl::StrJoin(names, ", "), ")");
   return text;
+}
+
+// Whether the scenario's initial state and environment meet the conditions of ConditionsText().
+bool MeetsTheConditions(const Scenario& scenario) {
+  const auto is_present_at_first = [](const Scenario::Act& act) {
+    return act.what() == sim::ActName(sim::Act::kInstallCrds) ||
+           act.what() == sim::ActName(sim::Act::kStopInjection);
+  };
+  return scenario.others().empty() && scenario.foreign() == Scenario::NOTHING &&
+         scenario.clock_ahead_seconds() == 0 && scenario.dropped_assumptions().empty() &&
+         !scenario.world().lingering_pods() &&
+         absl::c_none_of(scenario.person(), is_present_at_first);
+}
+
+// Returns the conditions under which the sentences of `rows` hold.
+std::string ConditionsText(const std::vector<RowSpec>& rows) {
+  std::vector<std::string> covered;
+  for (const RowSpec& row : rows) {
+    std::vector<absl::string_view> phrases;
+    for (const Disturbance disturbance : row.covers) phrases.push_back(PhraseOf(disturbance));
+    if (!phrases.empty())
+      covered.push_back(absl::StrCat(absl::StrJoin(phrases, ", "), " (", row.id, ")"));
+  }
+  return absl::StrCat(
+      "The table describes the first Apply of one resource under one manager. Before the stop, "
+      "other stops and single failed writes are possible, and users may approve. Some rows also "
+      "cover, up to the restart: ",
+      absl::StrJoin(covered, "; "),
+      ". Nothing else fails, changes or is late, and nothing fails after the write (second column) "
+      "or the restart (third). \"Never\" also holds under any later fault.");
 }
 
 // Returns the first of `rows` that matches a write which opens `window`, or null.
@@ -181,19 +212,19 @@ class TableBuilder {
     }
     for (const AdmittedWindow window : windows)
       RETURN_IF_ERROR(explored_.Of(ScenariosOf(RowOf(window))).status());
-    WriteTable::Section& section = AddSection(
-        "An Apply",
-        absl::StrCat(
-            "\"No run\" covers ", BoundText(explored_.all()),
-            ". Other sentences assume an immediate restart, and that nothing else fails or changes "
-            "unless they name it. Times assume the scenarios' settings."));
+    WriteTable::Section& section = AddSection("An Apply", ConditionsText(rows_));
     std::multimap<const RowSpec*, AdmittedWindow> opened;
     for (const AdmittedWindow window : windows) {
       const RowSpec* row = OpeningRow(window, rows_, explored_.all());
       opened.emplace(row == nullptr ? &rows_.back() : row, window);
     }
     for (const RowSpec& row : rows_) {
-      AddRow(row, {.graphs = *explored_.Of(ScenariosOf(row)), .boundaries = &rows_}, section);
+      const RowScope scope = {.graphs = *explored_.Of(ScenariosOf(row)),
+                              .hazard_graphs = explored_.all(),
+                              .boundaries = &rows_};
+      AddRow(row, scope, section);
+      for (std::string& message : CounterexamplesOf(row, scope, request_.observed))
+        table_.add_counterexamples(std::move(message));
       for (auto [at, end] = opened.equal_range(&row); at != end; ++at) {
         const RowSpec spec = RowOf(at->second);
         AddRow(spec, {.graphs = *explored_.Of(ScenariosOf(spec))}, section).set_admitted(true);
@@ -240,6 +271,25 @@ class TableBuilder {
 
 absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request) {
   return table::TableBuilder(request).Build();
+}
+
+absl::StatusOr<CheckResult> CheckAndObserve(const LoadedScenario& scenario, CheckOptions options,
+                                            TableObservations& observations) {
+  const bool is_current = options.design.name == lifecycle::dispatch::CurrentDesign().name;
+  if (!is_current || !table::MeetsTheConditions(*scenario.scenario))
+    return Check(scenario, options);
+  table::GraphRecorder recorder;
+  options.observer = &recorder;
+  ASSIGN_OR_RETURN(CheckResult result, Check(scenario, options));
+  if (!engine::IsComplete(result.ended)) return result;
+  const table::Graph graph = std::move(recorder).Finish();
+  table::Recoveries recoveries(graph);
+  observations.set_scenario(scenario.name);
+  observations.set_schema(scenario.scenario->family() == Scenario::SCHEMA);
+  const std::vector<table::RowSpec> rows = table::ApplyRows(ContractOf());
+  for (const table::RowSpec& row : rows)
+    *observations.add_rows() = table::ObserveRow(row, rows, recoveries);
+  return result;
 }
 
 }  // namespace model

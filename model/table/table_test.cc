@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "model/scenarios/scenario.h"
 
 namespace model {
 namespace {
@@ -27,12 +28,17 @@ std::map<std::string, std::string> CellsWith(const CheckOptions& options) {
   return cells;
 }
 
-TEST(DeriveTableTest, NumbersComeFromTheRuns) {
+TEST(DeriveTableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {
   CheckOptions options;
-  options.timing.create_window_ms = 41'000;
-  const auto cells = CellsWith(options);
-  EXPECT_THAT(cells.at("mark"), HasSubstr("waits 41 s"));
-  EXPECT_THAT(cells.at("outcome"), HasSubstr("waits 889 s"));
+  options.design.policy.waits_for_create = false;
+  options.faults_max = 1;
+  options.search_only = true;
+  TableRequest request = {.scenario_directory = "scenarios"};
+  const LoadedScenario scenario = *LoadNamedScenario("scenarios", "schema-always");
+  ASSERT_TRUE(CheckAndObserve(scenario, options, request.observed.emplace_back()).ok());
+  EXPECT_THAT(DeriveTable(request)->counterexamples(),
+              testing::Contains(
+                  HasSubstr("row mark says \"otherwise recovery waits for the create window")));
 }
 
 TEST(DeriveTableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {

@@ -54,6 +54,8 @@ std::string LimitOfUser(const sim::WorldStep& step, const sim::World& end) {
     case Act::kInstallRewritten:
     case Act::kPushTag:
       return "the registry has only one artifact";
+    case Act::kWithdrawSignature:
+      return "the runner does not verify signatures";
     case Act::kPlantPod:
       return "the Job controller would start the planted Pod";
     default:
@@ -99,6 +101,7 @@ std::string LimitOf(const model::PassRecord& record) {
 std::string LimitOf(const sim::World& before, const sim::WorldStep& step, const sim::World& end) {
   switch (step.kind()) {
     case sim::StepKind::kStartPod:
+      if (step.Is(sim::StartPodStep::kRefused)) return "the kubelet accepts every Pod";
       if (!step.Is(sim::StartPodStep::kNormal)) return "a Job has only one Pod and one database";
       return step.target.kind == lifecycle::api::Kind::kJob &&
                      end.objects.size() == before.objects.size()

@@ -206,12 +206,16 @@ class Gatherer {
     seen_[RootOf(other)].cause = first;
   }
 
-  // Sort key: specific properties before general ones, then fewest faults, then fewest steps.
-  std::tuple<bool, uint32_t, uint32_t, size_t> Rank(size_t at) const {
+  // Sort key: violations that endanger data first and comparisons last, then specific properties
+  // before general ones, then fewest faults, then fewest steps.
+  std::tuple<bool, bool, bool, uint32_t, uint32_t, size_t> Rank(size_t at) const {
     const ViolationReport& violation = Of(at);
     const auto property = model::PropertyByName(violation.property());
+    const bool lesser = !property || !model::EndangersData(*property);
+    const bool comparison =
+        property && model::InfoOf(*property).kind == model::PropertyKind::kComparison;
     const bool general = !property || *property >= model::Property::kEveryVerdictIsSound;
-    return {general, violation.faults(), violation.steps(), at};
+    return {lesser, comparison, general, violation.faults(), violation.steps(), at};
   }
 
   // Reports the most severe risk in the group, which may not be that of the simplest trace.

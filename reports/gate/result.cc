@@ -96,7 +96,7 @@ std::string HeadlineOf(const GateReport& report) {
   if (report.verdict() == kUnreached) {
     return "No violation was found, but a goal or coverage target was not reached.";
   }
-  return "A record, canary or regression check failed.";
+  return "A record, table, canary or regression check failed.";
 }
 
 }  // namespace
@@ -134,6 +134,7 @@ Result ResultOf(const GateReport& report) {
     Result& target = report.causes().empty() ? result : secondary;
     AddProblems("every rule and write is reached", report.coverage().problems(), target);
     AddProblems("each family writes its own records", report.record_problems(), target);
+    AddProblems("the table is true of every stop", report.table_problems(), target);
     AddProblems("documents are up to date", report.stale(), target);
     if (!secondary.problems().empty()) {
       for (Check& check : *secondary.mutable_checks()) *result.add_checks() = std::move(check);

@@ -171,6 +171,8 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   report.set_states(result.statistics.states);
   report.set_edges(result.statistics.edges);
   report.set_passes(result.statistics.passes);
+  report.set_replannings_followed(result.statistics.sampled_states);
+  report.set_replannings_cut_short(result.statistics.unsampled_states);
   for (const uint64_t states : result.statistics.states_by_faults)
     report.add_states_by_faults(states);
   report.set_longest_recovery_steps(result.longest_recovery_steps);

@@ -119,6 +119,18 @@ std::string BoundsText(const GateReport& report) {
   return Labelled("bounds", absl::StrJoin(parts, "; "));
 }
 
+// Counts the runs that reach the end of their scenario with a replanning ahead.
+std::string ReplanningText(const GateReport& report) {
+  uint64_t followed = 0, cut_short = 0;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    followed += scenario.replannings_followed();
+    cut_short += scenario.replannings_cut_short();
+  }
+  if (followed == 0) return "";
+  return absl::StrCat("replanning: followed in ", followed, " runs; ", cut_short,
+                      " similar runs were cut short\n");
+}
+
 // Counts the fully explored scenarios and names the part of the state that grows in the others.
 std::string ExhaustiveSummary(const GateReport& report) {
   int exhausted = 0;
@@ -157,7 +169,7 @@ std::string GateTotals(const GateReport& report) {
       absl::StrCat("\n", report.scenarios_size(),
                    report.scenarios_size() == 1 ? " scenario: " : " scenarios: ", stops, " stops, ",
                    write_faults, " write faults, ", states, " states, ", passes, " passes\n",
-                   BoundsText(report));
+                   BoundsText(report), ReplanningText(report));
   int held = 0;
   for (const PropertyReport& property : report.properties())
     held += property.premises() > 0 ? 1 : 0;
@@ -170,6 +182,9 @@ std::string GateTotals(const GateReport& report) {
   }
   for (const std::string& problem : report.record_problems()) {
     absl::StrAppend(&text, "RECORD: ", problem, "\n");
+  }
+  for (const std::string& problem : report.table_problems()) {
+    absl::StrAppend(&text, "TABLE: ", problem, "\n");
   }
   if (report.vacuous_size() > 0) {
     absl::StrAppend(&text, "VACUOUS: no scenario exercised ", absl::StrJoin(report.vacuous(), ", "),

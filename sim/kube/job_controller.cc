@@ -25,6 +25,7 @@ constexpr char kForegroundDeletion[] = "foregroundDeletion";
 constexpr char kCompletionsReached[] = "CompletionsReached";
 constexpr char kSuspended[] = "JobSuspended";
 constexpr char kResumed[] = "JobResumed";
+constexpr char kOutOfCpu[] = "OutOfcpu";
 
 const api::Job* Find(const World& world, const api::Key& key) {
   const Entry* entry = world.Find(key);
@@ -106,8 +107,10 @@ std::shared_ptr<api::Pod> PodFor(const api::Job& job, int32_t index) {
 }
 
 // Sets the Job's start time even if admission rejects the Pod. The create is retried later.
-void StartPod(const KubeContext& context, World& world, const api::Key& key, int32_t index,
-              std::optional<int32_t> database) {
+void StartPod(const KubeContext& context, World& world, const WorldStep& step) {
+  const api::Key& key = step.target;
+  const bool is_second = step.Is(StartPodStep::kDuplicate) || step.Is(StartPodStep::kRetry);
+  const int32_t index = is_second ? 1 : NextIndex(world, *Find(world, key));
   std::shared_ptr<api::Pod> pod = PodFor(*Find(world, key), index);
   const api::Key pod_key = api::KeyOf(*pod);
   const bool created =
@@ -120,7 +123,11 @@ void StartPod(const KubeContext& context, World& world, const api::Key& key, int
     job->mutable_status()->set_start_time_ms(world.now_ms);
   }
   ReportJob(context.server, world, std::move(job));
-  if (created) StartContainers(context, world, pod_key, database);
+  if (!created) return;
+  if (step.Is(StartPodStep::kRefused)) return FailPod(context.server, world, pod_key, kOutOfCpu);
+  const bool is_misrouted = step.Is(StartPodStep::kWrongDatabase);
+  StartContainers(context, world, pod_key,
+                  is_misrouted ? std::optional(kOtherDatabase) : std::nullopt);
 }
 
 void Finish(const ApiServer& server, World& world, const api::Key& key, bool complete,
@@ -275,6 +282,10 @@ class JobOffers {
     if (IsSuspendedOrScaledDown(job) && OfferWithdrawal(key, job, pods)) return;
     if (pods.empty() && WantsPod(job) && IsTriedNow(job)) {
       Add(StartPodStep{StartPodStep::kNormal}, key, absl::StrCat("start ", Short(key)));
+      if (MayBeRefused(key)) {
+        Add(StartPodStep{StartPodStep::kRefused}, key,
+            absl::StrCat("refuse the Pod of ", Short(key)), 1);
+      }
       if (IsMutating(key) && MayBeMisrouted()) {
         Add(StartPodStep{StartPodStep::kWrongDatabase}, key,
             absl::StrCat("start ", Short(key), " against another database"), 1);
@@ -357,6 +368,13 @@ class JobOffers {
     if (!IsMutating(key)) return;
     Add(StartPodStep{StartPodStep::kDuplicate}, key,
         absl::StrCat("start a second Pod of ", api::ShortName(key)), 1);
+  }
+
+  // Only a first attempt is refused, which bounds the number of retries.
+  bool MayBeRefused(const api::Key& job) const {
+    if (!rules_.refused_pods) return false;
+    const OperationTruth* operation = OperationOfJobName(world_, job.namespace_, job.name);
+    return operation != nullptr && !operation->repeated;
   }
 
   bool MayBeMisrouted() const {
@@ -452,12 +470,7 @@ void TakeJobStep(const KubeContext& context, World& world, const WorldStep& step
   const ApiServer& server = context.server;
   switch (step.kind()) {
     case StepKind::kStartPod:
-      return StartPod(context, world, step.target,
-                      step.Is(StartPodStep::kDuplicate) || step.Is(StartPodStep::kRetry)
-                          ? 1
-                          : NextIndex(world, *Find(world, step.target)),
-                      step.Is(StartPodStep::kWrongDatabase) ? std::optional<int32_t>(kOtherDatabase)
-                                                            : std::nullopt);
+      return StartPod(context, world, step);
     case StepKind::kFinishJob:
       if (step.Is(FinishJobStep::kDeadline)) return FinishAtDeadline(context, world, step.target);
       if (step.Is(FinishJobStep::kLinger)) return FinishAndLinger(server, world, step.target);

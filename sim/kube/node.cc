@@ -13,8 +13,6 @@ namespace api = lifecycle::api;
 
 namespace {
 
-constexpr char kNodeLost[] = "NodeLost";
-
 // Whether the kubelet could continue to report the run: neither it nor its Pod has been ended.
 bool MayReconnect(const World& world, const PodRun& run) {
   const Entry* entry = PodOf(world, run);
@@ -118,7 +116,8 @@ void TakeNodeStep(const KubeContext& context, World& world, const WorldStep& ste
   if (step.Is(NodeStep::kReconnect)) return Reconnect(world, uid);
   if (step.Is(NodeStep::kPause)) return PauseNode(context, world, uid);
   if (step.Is(NodeStep::kResume)) return ResumeNode(world, uid);
-  if (step.Is(NodeStep::kFailPod)) return FailPod(server, world, step.target, kNodeLost);
+  if (step.Is(NodeStep::kFailPod))
+    return FailPod(server, world, step.target, api::reason::kNodeLost);
   // Like the Pod garbage collector, delete without a grace period.
   Delete(server, world, kKubelet, step.target);
   RemoveEndedPods(server, world);

@@ -27,8 +27,12 @@ void NoteIntent(World& world, const api::Pod& pod, const Instructions& instructi
   }
 }
 
-void NoteVerified(World& world, const std::string& policy_digest) {
+void NoteVerification(World& world, const std::string& policy_digest,
+                      const api::FramePayload& frame) {
   std::vector<std::string>& known = world.truth.verified_under;
+  if (frame.error().code() == api::error_code::kVerificationRefused)
+    std::erase(known, policy_digest);
+  if (frame.has_error()) return;
   const auto at = std::lower_bound(known.begin(), known.end(), policy_digest);
   if (at == known.end() || *at != policy_digest) known.insert(at, policy_digest);
 }
@@ -40,9 +44,8 @@ void NoteEnd(World& world, const PodRun& run, const Instructions& instructions,
   if (instructions.mutating) operation->finished_ok = report.did_all;
   const bool read = output != Output::kNone && cause != ExitCause::kProtocolMismatch &&
                     cause != ExitCause::kOutage;
-  if (instructions.operation == absl::string_view(api::runner_operation::kVerify) && read &&
-      !report.frame.has_error()) {
-    NoteVerified(world, std::string(instructions.policy_digest));
+  if (instructions.operation == absl::string_view(api::runner_operation::kVerify) && read) {
+    NoteVerification(world, std::string(instructions.policy_digest), report.frame);
   }
   const bool fetched = report.frame.error().code() != api::error_code::kArtifactNotFound;
   if (instructions.reads && run.database >= 0 && read && fetched) {

@@ -36,6 +36,8 @@ enum class Act : uint8_t {
   kRepublish,
   // Deletes the plan that a status refers to. Its chunks are then garbage-collected.
   kDeletePlan,
+  // Deletes that plan while a third-party finalizer keeps it, and its name, in the store.
+  kDeleteHeldPlan,
   // Completes a partly applied migration by hand and records all its files as applied.
   kRepair,
   // Creates an acknowledgment for a migration's unresolved run.
@@ -141,6 +143,8 @@ enum class Act : uint8_t {
   kPermit,
   // Signs the artifact. Verification fails while this action remains in the budget.
   kSign,
+  // Removes the artifact's signature from the registry. Also allows one more `sign`.
+  kWithdrawSignature,
   // Removes the sidecar-injection webhook, which is active while this action remains in the budget.
   kStopInjection,
   // Reverts the last applied statement of a schema directly in the database.

@@ -21,6 +21,7 @@ enum class Assumption : uint8_t {
   kJobRunsOnce,
   kMisroutingEnds,
   kClocksAgree,
+  kRejectionsEnd,
 };
 
 // The assumptions in force: initially all.

@@ -160,6 +160,8 @@ void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& 
   hasher.Hash(configuration.Digest(ConfigurationDigest));
   if (options.exact) hasher.Int(base::Bits(started_ms));
   AbsorbMemory(*memory, now_ms - started_ms, options, hasher);
+  // A deadline that the process has read is not past while its own clock is behind it.
+  const int64_t slower_ms = std::min(now_ms, now_ms + wall_offset_ms);
   hasher.Int(works.size());
   for (const Work& work : works) {
     const auto& [resource, due, paused] = work;
@@ -168,12 +170,12 @@ void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& 
     AbsorbDue(due, now_ms, options, hasher);
     if (paused == nullptr) continue;
     const auto& [responses, tokens, walks] = *paused;
-    Loose loose(now_ms, options, hasher);
+    Loose loose(slower_ms, options, hasher);
     hasher.Int(responses.size());
     for (const api::Response& response : responses) loose.Response(response, *walks);
     for (const std::string& token : tokens) hasher.Text(token);
   }
-  if (cache != nullptr) hasher.Hash(EntriesDigest(*cache, now_ms, options));
+  if (cache != nullptr) hasher.Hash(EntriesDigest(*cache, slower_ms, options));
 }
 
 // Versions are not in the view, because a client can only compare them with versions that it holds.

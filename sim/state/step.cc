@@ -22,6 +22,7 @@ constexpr ModeName kModeNames[] = {
     {&HasMode<StartPodStep::kDuplicate>, "second"},
     {&HasMode<StartPodStep::kRetry>, "again"},
     {&HasMode<StartPodStep::kWrongDatabase>, "elsewhere"},
+    {&HasMode<StartPodStep::kRefused>, "refuse-pod"},
     {&HasMode<RunStep::kFinish>, "finish"},
     {&HasMode<RunStep::kPause>, "pause"},
     {&HasMode<RunStep::kProtocolMismatch>, "mismatch"},

@@ -26,6 +26,7 @@ struct StartPodStep {
     kDuplicate,      // Fault: the Job controller creates a second Pod.
     kRetry,          // Replaces a failed Pod, within the Job's backoffLimit.
     kWrongDatabase,  // Fault: the Pod's URL connects to the second database.
+    kRefused,        // Fault: the kubelet refuses the Pod, which fails without a container.
   };
   Mode mode;
   bool operator==(const StartPodStep&) const = default;

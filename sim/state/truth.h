@@ -188,6 +188,14 @@ struct PersistentRejection {
 };
 
 // The ground truth of a World. Modify its copy-on-write members through Edit().
+// How far a run has been followed beyond the end of its scenario (model/replanning.h).
+enum class Replanning : uint8_t {
+  kNotFollowed,
+  kAwaited,  // No reading has been claimed yet.
+  kBegun,
+  kOver,  // The next refresh has been claimed.
+};
+
 struct Truth {
   CowMap<OperationTruth> operations;            // By operation id.
   CowMap<ApprovalTruth> approvals;              // By approval UID.
@@ -198,7 +206,7 @@ struct Truth {
   // Runners kill their child at the execution deadline, without a grace period. Constant.
   bool kills_at_deadline = false;
   AssumptionSet assumptions;  // Constant within a scenario.
-  // Digests of the policies under which the artifact passed verification, sorted.
+  // Digests of the policies under which the artifact passed its latest verification, sorted.
   std::vector<std::string> verified_under;
   std::vector<PlannedSpec> planned;  // Ordered by resource UID.
   // The number of times that the artifact tags were overwritten. The registry retains only the
@@ -216,6 +224,7 @@ struct Truth {
   bool exclusion_ended = false;
   int32_t apply_claims = 0;      // Apply claims stored so far, counted up to `apply_claims_max`.
   int32_t apply_claims_max = 2;  // One more than the number of Applies to explore.
+  Replanning replanning = Replanning::kNotFollowed;
 };
 
 // Clears OperationTruth::refused_to for `process`. Call when the process stops or one of its writes

@@ -191,8 +191,8 @@ void AbsorbRivals(const World& world, base::Hasher& hasher) {
 base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   const auto& [operations, approvals, rejections, databases, second_pods, kills_at_deadline,
                assumptions, verified_under, planned, pushes, authors, status_tampering_tried,
-               status_tampered, copy_tampered, exclusion_ended, apply_claims, apply_claims_max] =
-      world.truth;
+               status_tampered, copy_tampered, exclusion_ended, apply_claims, apply_claims_max,
+               replanning] = world.truth;
   // Constant within a scenario.
   static_cast<void>(second_pods);
   static_cast<void>(kills_at_deadline);
@@ -212,6 +212,9 @@ base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   hasher.Int(databases.size());
   for (const Cow<Database>& database : databases) hasher.Hash(database.Digest(DatabaseDigest));
   hasher.Int(base::Bits(apply_claims));
+  // Most states are not followed, and their keys need not say so.
+  if (replanning != Replanning::kNotFollowed)
+    hasher.Text("replanning").Int(static_cast<uint64_t>(replanning));
   hasher.Int(verified_under.size());
   for (const std::string& policy : verified_under) hasher.Text(policy);
   hasher.Int(planned.size());

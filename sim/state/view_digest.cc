@@ -4,6 +4,7 @@
 // time, so shifting a World in time preserves its key. Structured bindings make a new struct member
 // a compile error here, so that it cannot be omitted by accident.
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,14 @@ void AbsorbStore(const World& world, const DigestOptions& options, base::Hasher&
   AbsorbCreationOrder(world.objects, hasher);
 }
 
+// A stored deadline is past only once it is past by every clock.
+int64_t SlowestClockMs(const World& world) {
+  int64_t slowest_ms = world.now_ms;
+  for (const Process& process : world.processes)
+    slowest_ms = std::min(slowest_ms, world.now_ms + process.wall_offset_ms);
+  return slowest_ms;
+}
+
 void AbsorbObjectTimes(const std::vector<Entry>& objects, int64_t now_ms,
                        const DigestOptions& options, base::Hasher& hasher) {
   for (const Entry& entry : objects) {
@@ -87,7 +96,7 @@ base::Hash128 ViewDigest(const World& world, const DigestOptions& options) {
   base::Hasher hasher;
   AbsorbStore(world, options, hasher);
   AbsorbLogs(world, hasher);
-  AbsorbObjectTimes(world.objects, world.now_ms, options, hasher);
+  AbsorbObjectTimes(world.objects, SlowestClockMs(world), options, hasher);
   if (options.exact) hasher.Int(static_cast<uint64_t>(world.now_ms));
   return hasher.Finish();
 }

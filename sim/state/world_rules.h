@@ -3,6 +3,8 @@
 #ifndef SIM_STATE_WORLD_RULES_H_
 #define SIM_STATE_WORLD_RULES_H_
 
+#include <cstdint>
+
 namespace sim {
 
 // Set from the `world` field of a scenario (model/scenarios/scenario.proto).
@@ -46,6 +48,9 @@ struct WorldRules {
   bool lost_commits = false;         // The response to a statement, such as COMMIT, may be lost.
   bool orphaned_statements = false;  // A statement may finish after its client was killed.
   bool cluster_restores = false;  // The cluster may be restored to a state older than the database.
+  bool refused_pods = false;      // A kubelet may refuse a Pod, for example for lack of CPU.
+  // The clock skew of a manager that starts beside the first (Process::wall_offset_ms).
+  int64_t second_wall_offset_ms = 0;
   friend bool operator==(const WorldRules&, const WorldRules&) = default;
 };
 

@@ -200,6 +200,7 @@ void TakeRelease(const ActorContext& context, World& world, const WorldStep& ste
       second.configuration = Cow<api::Configuration>(ReleaseOf(Act::kUpgrade));
     }
     second.name = kSecondManager;
+    second.wall_offset_ms = context.rules.second_wall_offset_ms;
     RestartProcess(world, second);
     world.processes.push_back(std::move(second));
     return;

@@ -595,6 +595,7 @@ class EditOffers {
     }
     Offer(Act::kPushTag, key, 1);
     Offer(Act::kSign, key, 0);
+    if (world_.person.Left(Act::kSign) == 0) Offer(Act::kWithdrawSignature, key, 1);
     Offer(Act::kStopInjection, key, 0);
     if (DatabaseThatMayDrift(world_, entry) >= 0) Offer(Act::kDrift, key, 1);
     if (world_.Find(RealmKeyOf(entry)) != nullptr) {
@@ -828,6 +829,7 @@ constexpr ActHandler kEdits[] = {
      }},
     {Act::kPermit, [](const ActContext& at) { Permit(at.server, at.world, at.entry); }},
     {Act::kSign, Nothing},
+    {Act::kWithdrawSignature, [](const ActContext& at) { ++at.world.person.Edit(Act::kSign); }},
     {Act::kStopInjection, Nothing},
     {Act::kDrift, [](const ActContext& at) { Drift(at.world, at.entry); }},
     {Act::kGrant, [](const ActContext& at) { SetGrant(at.server, at.world, at.entry, true); }},

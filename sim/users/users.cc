@@ -312,16 +312,23 @@ const api::DecisionStatus& DecisionOf(const Entry& decision) {
 
 constexpr char kFinalizerOfOthers[] = "example.com/audit";
 
-template <class Decision>
+template <class Object>
 void DeleteHeld(const ApiServer& server, World& world, const api::Key& key) {
-  auto held = std::make_shared<Decision>(world.Find(key)->object->As<Decision>());
+  auto held = std::make_shared<Object>(world.Find(key)->object->As<Object>());
   held->mutable_metadata()->add_finalizers(kFinalizerOfOthers);
   CheckSucceeded(Update(server, world, kPersonUser, std::move(held), api::Subresource::kMain));
   CheckSucceeded(Delete(server, world, kPersonUser, key));
 }
 
-void DeleteHeldDecision(const ApiServer& server, World& world, const api::Key& key) {
+void DeleteHeldObject(const ActContext& at) {
+  const ApiServer& server = at.server;
+  World& world = at.world;
+  const api::Key& key = at.step.target;
   switch (key.kind) {
+    case api::Kind::kPtahSchemaPlan:
+      return DeleteHeld<api::PtahSchemaPlan>(server, world, key);
+    case api::Kind::kPtahMigrationPlan:
+      return DeleteHeld<api::PtahMigrationPlan>(server, world, key);
     case api::Kind::kPtahSchemaApproval:
       return DeleteHeld<api::PtahSchemaApproval>(server, world, key);
     case api::Kind::kPtahMigrationApproval:
@@ -383,12 +390,13 @@ class DecisionOffers {
     Each(api::Kind::kPtahMigrationRunAcknowledgment, [this](const Entry& entry) {
       if (IsUnspent(DecisionOf(entry))) OfferHeldDeletion(entry);
     });
-    if (!Has(Act::kRepublish) && !Has(Act::kDeletePlan)) return;
+    if (!Has(Act::kRepublish) && !Has(Act::kDeletePlan) && !Has(Act::kDeleteHeldPlan)) return;
     for (const api::Kind kind : {api::Kind::kPtahSchemaPlan, api::Kind::kPtahMigrationPlan}) {
       Each(kind, [this](const Entry& entry) {
-        if (!IsCurrentPlan(world_, entry)) return;
+        if (!IsCurrentPlan(world_, entry) || IsDeleting(entry)) return;
         if (Has(Act::kRepublish)) Add(Act::kRepublish, entry, 1);
         if (Has(Act::kDeletePlan)) Add(Act::kDeletePlan, entry, 1);
+        if (Has(Act::kDeleteHeldPlan)) Add(Act::kDeleteHeldPlan, entry, 1);
       });
     }
   }
@@ -514,8 +522,8 @@ constexpr ActHandler kDecisionHandlers[] = {
     {Act::kSettleProof, SettleProof},
     {Act::kSettleOtherProof, SettleProof},
     {Act::kRepublish, Republish},
-    {Act::kDeleteHeldDecision,
-     [](const ActContext& at) { DeleteHeldDecision(at.server, at.world, at.step.target); }},
+    {Act::kDeleteHeldDecision, DeleteHeldObject},
+    {Act::kDeleteHeldPlan, DeleteHeldObject},
     {Act::kRestoreSpentApproval,
      [](const ActContext& at) { RestoreSpentApproval(at.server, at.world, at.entry); }},
     {Act::kRestoreApproval,
