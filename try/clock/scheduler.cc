@@ -277,11 +277,13 @@ int Scheduler::AwaitEvent(Thread& thread, Stretch& stretch) {
 // Puts an interrupted thread to sleep if it spins or has computed for too long, and returns whether
 // it did. Otherwise the thread cannot notice the interruption.
 bool Scheduler::Preempt(Thread& thread, Stretch& stretch) {
-  ++stretch.probes;
   const Probe probe = {
       .steps_max = ProbeStepsOf(thread.has_spun ? kCountingStretch : stretch.length),
-      .accepts_counting = stretch.length >= (thread.has_spun ? kFirstProbe : kCountingStretch)};
-  if (StepIntoSpin(thread.id, probe, page_, entropy_)) {
+      .accepts_counting = stretch.length >= (thread.has_spun ? kFirstProbe : kCountingStretch),
+      .needs_confirmation = !thread.has_spun};
+  const bool spins = StepIntoSpin(thread.id, probe, stretch.suspect, page_, entropy_);
+  if (stretch.suspect == 0) ++stretch.probes;  // Otherwise the next check repeats this probe.
+  if (spins) {
     flags_.has_spun = thread.has_spun = true;
     thread.spun_in = slices_;
   } else {

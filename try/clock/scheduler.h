@@ -108,6 +108,7 @@ class Scheduler {
     Nanos length = 0;
     int probes = 0;               // For a spin.
     bool is_interrupted = false;  // Its PTRACE_EVENT_STOP is awaited.
+    uint64_t suspect = 0;         // See StepIntoSpin.
   };
   using Threads = std::list<Thread>;
 

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "try/clock/tracee.h"
@@ -140,7 +141,8 @@ class GoGenerator {
 
 }  // namespace
 
-bool StepIntoSpin(pid_t id, Probe probe, const Page& page, Random& entropy) {
+bool StepIntoSpin(pid_t id, Probe probe, uint64_t& suspect, const Page& page, Random& entropy) {
+  const uint64_t earlier_suspect = std::exchange(suspect, 0);
   const Nanos began = page.Now();
   Stepper stepper(id);
   Tracee& thread = stepper.thread();
@@ -153,6 +155,10 @@ bool StepIntoSpin(pid_t id, Probe probe, const Page& page, Random& entropy) {
   const bool may_be_counting = period.has_new_values && !random_state;
   if (may_be_counting && !probe.accepts_counting) return false;
   const Position head = std::ranges::min(period.positions, IsFurtherOut);
+  if (probe.needs_confirmation && head.code != earlier_suspect) {
+    if (earlier_suspect == 0) suspect = head.code;
+    return false;
+  }
   for (int steps = 0; PositionOf(thread) != head; ++steps) {
     if (steps == probe.steps_max || !stepper.Step()) return false;
   }

@@ -21,14 +21,18 @@ struct Probe {
   // Whether a loop may change a value in the heap in each round. A JVM counts the rounds of a spin
   // there, but Python also keeps the whole progress of a computation there.
   bool accepts_counting;
+  // Whether to accept a loop only if `suspect` names it. A computation may pass through a short
+  // loop that looks like a spin, but is no longer there milliseconds later.
+  bool needs_confirmation;
 };
 
 // Single-steps a thread that PTRACE_INTERRUPT has stopped, and returns whether its registers and
 // the top of its stack recur. If they do, it leaves the thread at the first instruction of the
 // loop's outermost function, and reseeds Go's generator from `entropy` if the loop draws from it. A
 // loop that makes a system call or reads the clock is no spin. Any other event of the thread is
-// left to NextEvent.
-bool StepIntoSpin(pid_t id, Probe probe, const Page& page, Random& entropy);
+// left to NextEvent. `suspect` is the address of the loop that the last probe has left unconfirmed,
+// or 0, and is updated.
+bool StepIntoSpin(pid_t id, Probe probe, uint64_t& suspect, const Page& page, Random& entropy);
 
 }  // namespace try_::clock
 
