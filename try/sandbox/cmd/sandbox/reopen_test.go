@@ -20,7 +20,7 @@ func reused(t *testing.T) *client {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if t.Failed() { // it may be in the middle of a run
+		if t.Failed() && spare != nil { // it may be in the middle of a run
 			spare.close()
 			spare = nil
 		}
@@ -35,7 +35,8 @@ func TestACampaignDoesNotDependOnEarlierOnes(t *testing.T) {
 			Apply: []string{write(t, "task.yaml", task)},
 		}}
 	}
-	const look = `env | sort; hostname; find "$HOME" "$TMPDIR" /var/run/secrets/stopgap/stubs | sort`
+	// Few lines, because Ended.output has only the last ones.
+	const look = `hostname; env | sort | cksum; find "$HOME" "$TMPDIR" /var/run/secrets/stopgap/stubs | sort | cksum`
 	fresh := launchAlone(t)
 	fresh.open(t, campaign())
 	_, wantRun := fresh.record(t, fresh.start, nil)
