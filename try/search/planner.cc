@@ -324,8 +324,8 @@ std::vector<size_t> Planner::FirstOfEachGroup(const RunRecord& reference) const 
   return indexes;
 }
 
-// Controllers pass on the API server's errors without looking at the code, so the codes take turns.
-// The client of an application is written for it, and gets each.
+// Most controllers treat these errors of the API server alike, so the codes take turns. A call to
+// the application gets each code, because its client has its own handling of errors.
 void Planner::AddRejections(const RunRecord& reference, std::vector<Fault>& faults) const {
   constexpr std::array kCodes = {403u, 429u, 500u};
   const std::vector<WriteTarget> targets = TargetsOf(reference, snapshots_);
