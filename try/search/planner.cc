@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
-#include "base/hash.h"
 #include "try/oracles/permitted.h"
 #include "try/search/targets.h"
 
@@ -149,28 +148,6 @@ Fault::Kind KindOf(const PlannedRun& run) {
   const bool follows_shutdown = !run.before.empty() && !run.before.back().crashed;
   const Fault::Kind kind = run.request.fault.kind;
   return kind == Fault::Kind::kNone && follows_shutdown ? Fault::Kind::kTermination : kind;
-}
-
-std::vector<PlannedRun> Interleave(std::vector<PlannedRun> runs, std::optional<uint64_t> seed) {
-  std::multimap<uint64_t, PlannedRun> shuffled;
-  for (size_t i = 0; i < runs.size(); ++i)
-    shuffled.emplace(seed ? base::Hasher().Int(*seed).Int(i).Finish().lo : 0, std::move(runs[i]));
-  std::map<Fault::Kind, size_t> counts;
-  struct Turn {
-    size_t round;
-    std::ptrdiff_t kind;  // Its index in FaultDefinitions.
-    auto operator<=>(const Turn&) const = default;
-  };
-  std::map<Turn, PlannedRun> ordered;
-  for (auto& [unused, run] : shuffled) {
-    const Fault::Kind kind = KindOf(run);
-    const Turn turn = {.round = counts[kind]++,
-                       .kind = &DefinitionOf(kind) - FaultDefinitions().data()};
-    ordered[turn] = std::move(run);
-  }
-  runs.clear();
-  for (auto& [position, run] : ordered) runs.push_back(std::move(run));
-  return runs;
 }
 
 bool Planner::Selects(Fault::Kind kind) const {

@@ -75,10 +75,6 @@ class Planner {
   const PlannerOptions options_;
 };
 
-// Returns the runs in the order in which to execute them: one of each kind of fault in turn, so
-// that any prefix covers all kinds. If `seed` is set, it shuffles the runs of each kind.
-std::vector<PlannedRun> Interleave(std::vector<PlannedRun> runs, std::optional<uint64_t> seed);
-
 // Returns the kind of fault that a run tests. That of a plain restart is kNone after a crash, and
 // kTermination after a shutdown.
 Fault::Kind KindOf(const PlannedRun& run);

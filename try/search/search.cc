@@ -19,6 +19,7 @@
 #include "try/oracles/state.h"
 #include "try/search/cut.h"
 #include "try/search/injected.h"
+#include "try/search/order.h"
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
 #include "try/search/targets.h"
@@ -357,8 +358,11 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
 PlanSummary Search::Select(const Plan& plan) {
   plan_size_ = plan.first().size();
   const uint32_t seed = campaign().seed() + options_.sample_offset;
-  std::vector<PlannedRun> runs =
-      Interleave(plan.first(), options_.sample ? std::optional(seed) : std::nullopt);
+  const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
+  const std::vector<RatedRun> rated = Rate(plan.first(), reference, snapshots_);
+  std::vector<PlannedRun> runs;
+  for (const size_t i : ExecutionOrder(rated, options_.sample ? std::optional(seed) : std::nullopt))
+    runs.push_back(plan.first()[i]);
   runs.resize(std::min(runs.size(), options_.sample.value_or(runs.size())));
   ExplainUnplanned(plan, runs);
   // Dealing the runs out by kind gives each shard its part of the slow and the fast ones.

@@ -275,8 +275,8 @@ TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
   Explore(options);
   EXPECT_EQ(count(Fault::Kind::kNone), 5);
   EXPECT_THAT(Injected(Fault::Kind::kLostRequest),
-              ElementsAre(HasSubstr("default/1"), HasSubstr("default/5"), HasSubstr("Job"),
-                          HasSubstr("Task")));
+              ElementsAre(HasSubstr("Job"),  // It is the riskiest.
+                          HasSubstr("default/1"), HasSubstr("default/5"), HasSubstr("Task")));
   CampaignIn(options).set_thorough(true);
   Explore(options);
   EXPECT_EQ(count(Fault::Kind::kLostRequest), 5);

@@ -1,0 +1,159 @@
+#include "try/search/order.h"
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "base/hash.h"
+#include "try/search/targets.h"
+
+namespace try_ {
+namespace {
+
+// Returns whether the write deletes or scales down something.
+bool IsRemoval(const Segment& run, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.record->writes[index];
+  return IsSignificant(write) && snapshots.Removes(StateBefore(run, index), write.snapshot());
+}
+
+// Returns whether the write has an effect that repeating it would not merely restore: it runs
+// something, or makes up a name or a value.
+bool IsOneTimeEffect(const Segment& run, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.record->writes[index];
+  const bool leaves_cluster = write.by() == WriteRecord::EXTERNAL || write.verb() == "exec" ||
+                              write.group() == "application";
+  if (leaves_cluster || !write.generate_name().empty()) return true;
+  const Subject subject = snapshots.SubjectOf(write);
+  const Object* object = snapshots.Get(write.snapshot()).Find(subject);
+  if (object == nullptr || !write.subresource().empty()) return false;
+  const Object* before = snapshots.Get(StateBefore(run, index)).Find(subject);
+  if (before == nullptr) return object->is_one_off || !object->symbols.empty();
+  return object->symbols != before->symbols;
+}
+
+// Returns whether the controller's next change follows before anybody else's, and is to another
+// object. It may then rely on this one.
+bool HasSequel(const RunRecord& run, size_t index) {
+  const WriteRecord& write = run.writes[index];
+  for (size_t i = index + 1; i < run.writes.size(); ++i) {
+    const WriteRecord& next = run.writes[i];
+    if (!IsSignificant(next)) continue;
+    const bool is_same_object = next.kind() == write.kind() && next.name() == write.name();
+    return next.by() == WriteRecord::CONTROLLER && !is_same_object;
+  }
+  return false;
+}
+
+// The risk of interrupting the controller at a write.
+Risk RiskOfWrite(const Segment& run, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = run.record->writes[index];
+  if (write.by() == WriteRecord::CLUSTER || !IsSignificant(write)) return Risk::kLow;
+  if (write.by() == WriteRecord::USER) return Risk::kMedium;
+  if (IsRemoval(run, index, snapshots) || IsOneTimeEffect(run, index, snapshots))
+    return Risk::kHigh;
+  if (!write.subresource().empty() || !HasSequel(*run.record, index)) return Risk::kLow;
+  // A restart sees that an object is missing, but not that it has just been changed.
+  return write.verb() == "create" ? Risk::kMedium : Risk::kHigh;
+}
+
+// The risk of a restart after `past` with a cache that lacks the write at `index` and later ones.
+// A controller that sees an old removal repeats it, and hits whatever has replaced the object.
+Risk RiskOfStaleState(const Segment& past, size_t index, SnapshotStore& snapshots) {
+  const std::vector<WriteRecord>& writes = past.record->writes;
+  const int32_t step = writes[index].step();
+  bool shows_removal = false;
+  const WriteRecord* last_shown = nullptr;
+  for (size_t i = 0; i < index; ++i) {
+    const bool by_user = writes[i].by() == WriteRecord::USER;
+    const bool is_in_step = writes[i].step() + (by_user ? 1 : 0) == step;
+    if (!is_in_step || !IsSignificant(writes[i])) continue;
+    last_shown = &writes[i];
+    shows_removal |= writes[i].by() != WriteRecord::CLUSTER && IsRemoval(past, i, snapshots);
+  }
+  const bool lacks_a_step = step < snapshots.Get(past.snapshot).steps_done;
+  if (!lacks_a_step) return Risk::kLow;
+  // The user's change is then there and no reaction yet, or all of the reaction.
+  const bool borders_on_step = writes[index].by() == WriteRecord::USER ||
+                               (last_shown != nullptr && last_shown->by() == WriteRecord::USER);
+  const bool is_at_end = past.converged == past.record->converged.size();
+  if (!is_at_end) return borders_on_step ? Risk::kMedium : Risk::kLow;
+  if (shows_removal) return borders_on_step ? Risk::kHighest : Risk::kHigh;
+  return borders_on_step ? Risk::kHigh : Risk::kLow;
+}
+
+Risk Lowered(Risk risk) {
+  return risk == Risk::kLow ? risk : static_cast<Risk>(static_cast<int>(risk) - 1);
+}
+
+// `target` is the index of the reference run's write that the run's fault names, if it names one.
+Risk RiskOf(const PlannedRun& run, std::optional<size_t> target, const Segment& reference,
+            SnapshotStore& snapshots) {
+  using enum Fault::Kind;
+  const Fault::Kind kind = run.request.fault.kind;
+  if (kind == kStaleState) return RiskOfStaleState(run.before.back(), target.value(), snapshots);
+  Risk risk = Risk::kMedium;  // Of an idle restart, and of a fault that lasts for the whole run.
+  if (!run.before.empty()) {
+    const Segment& crash = run.before.back();
+    if (!EndsConverged(crash)) risk = RiskOfWrite(crash, crash.writes - 1, snapshots);
+  } else if (target) {
+    risk = RiskOfWrite(reference, *target, snapshots);
+  } else {
+    return kind == kRace ? Risk::kLow : risk;
+  }
+  // Most other faults at a write show only what one of these shows too.
+  const bool is_basic = kind == kNone || kind == kLostRequest;
+  return is_basic ? risk : Lowered(risk);
+}
+
+// Returns a key for each run. Smaller ones come first.
+std::vector<uint64_t> KeysOf(const std::vector<RatedRun>& runs, std::optional<uint64_t> seed) {
+  constexpr int kRoundBits = 32;
+  std::vector<uint64_t> keys;
+  std::map<std::pair<Fault::Kind, Risk>, uint64_t> rounds;
+  for (const RatedRun& run : runs) {
+    const auto level = static_cast<uint64_t>(run.risk);
+    if (seed) {
+      keys.push_back(base::Hasher().Int(*seed).Int(keys.size()).Finish().lo >> 2 * level);
+    } else {
+      const uint64_t rank = static_cast<uint64_t>(Risk::kHighest) - level;
+      keys.push_back(rank << kRoundBits | rounds[{run.kind, run.risk}]++);
+    }
+  }
+  return keys;
+}
+
+}  // namespace
+
+std::vector<RatedRun> Rate(const std::vector<PlannedRun>& runs, const Segment& reference,
+                           SnapshotStore& snapshots) {
+  std::map<WriteTarget, size_t> indexes;
+  const std::vector<WriteTarget> targets = TargetsOf(*reference.record, snapshots);
+  for (size_t i = 0; i < targets.size(); ++i) indexes.emplace(targets[i], i);
+  std::vector<RatedRun> rated;
+  for (const PlannedRun& run : runs) {
+    const auto found = indexes.find(run.request.fault.write);
+    const auto target = found == indexes.end() ? std::nullopt : std::optional(found->second);
+    rated.push_back({KindOf(run), RiskOf(run, target, reference, snapshots)});
+  }
+  return rated;
+}
+
+std::vector<size_t> ExecutionOrder(const std::vector<RatedRun>& runs,
+                                   std::optional<uint64_t> seed) {
+  const std::vector<uint64_t> keys = KeysOf(runs, seed);
+  const auto definition_of = [&](size_t i) { return &DefinitionOf(runs[i].kind); };
+  std::vector<size_t> order(runs.size());
+  absl::c_iota(order, 0);
+  absl::c_stable_sort(order, [&](size_t a, size_t b) {
+    return std::pair(keys[a], definition_of(a)) < std::pair(keys[b], definition_of(b));
+  });
+  std::vector<size_t> firsts, others;
+  std::set<Fault::Kind> kinds;
+  for (const size_t i : order) (kinds.insert(runs[i].kind).second ? firsts : others).push_back(i);
+  absl::c_sort(firsts, [&](size_t a, size_t b) { return definition_of(a) < definition_of(b); });
+  firsts.insert(firsts.end(), others.begin(), others.end());
+  return firsts;
+}
+
+}  // namespace try_
