@@ -56,15 +56,18 @@ std::string StartOfMatch(const std::string& match) {
   return match.substr(0, match.rfind(' ', kBytesMax)) + " ...";
 }
 
-// Counts the planned runs whose situation cannot arise, by their kind of fault.
+// Counts the planned runs that met an obstacle, by their kind of fault and that obstacle.
 void AddImpossible(const Result& result, std::vector<std::string>& lines) {
-  std::map<std::string, uint64_t> counts;
+  std::map<std::string, std::map<std::string, uint64_t>> counts;
   for (const Check& check : result.checks()) {
-    if (check.untested() && check.status() == Check::skipped) ++counts[check.fault()];
+    const bool is_impossible = check.untested() && check.status() == Check::skipped;
+    if (is_impossible) ++counts[check.fault()][check.message()];
   }
-  for (const auto& [fault, count] : counts) {
-    lines.push_back(absl::StrCat("not injected: ", fault, ", in ", Plural(count, "run"),
-                                 ": the situation cannot arise"));
+  for (const auto& [fault, obstacles] : counts) {
+    for (const auto& [obstacle, count] : obstacles) {
+      lines.push_back(
+          absl::StrCat("not injected: ", fault, ", in ", Plural(count, "run"), ": ", obstacle));
+    }
   }
 }
 

@@ -114,14 +114,14 @@ void AddChecks(Search& search, reports::Result& result) {
   }
 }
 
-const char* ExplanationOf(UntestedFault::Reason reason) {
-  switch (reason) {
+std::string ExplanationOf(const UntestedFault& fault) {
+  switch (fault.reason) {
     case UntestedFault::Reason::kOutOfTime:
-      return "the time budget ran out";
+      return "untested, because the time budget ran out";
     case UntestedFault::Reason::kNeverFired:
-      return "the fault never fired";
+      return "untested, because the fault never fired";
     case UntestedFault::Reason::kImpossible:
-      return "the situation cannot arise";
+      return fault.obstacle;
   }
   STOPGAP_UNREACHABLE("a fault is untested for an unknown reason");
 }
@@ -138,7 +138,7 @@ void AddUntested(Search& search, reports::Result& result) {
     check->set_status(fault.reason == kImpossible ? reports::Check::skipped
                                                   : reports::Check::incomplete);
     check->set_untested(true);
-    check->set_message(absl::StrCat("untested, because ", ExplanationOf(fault.reason)));
+    check->set_message(ExplanationOf(fault));
     check->mutable_position()->Assign(fault.position.begin(), fault.position.end());
     SetPosition(search, fault.run.before, fault.run.request, *check);
   }

@@ -295,6 +295,16 @@ TEST_F(SearchResultTest, FaultThatNeverFiresPreventsAPass) {
   EXPECT_THAT(text_, HasSubstr("untested: "));
 }
 
+TEST_F(SearchResultTest, AStepThatIsNotEarlyNeedsAnObservedObstacle) {
+  AddStep(options_);
+  CampaignIn(options_).add_faults("step-after-write");
+  Run("misses");
+  EXPECT_EQ(result_.verdict(), "undecided");
+  Run("hindered");
+  EXPECT_EQ(result_.verdict(), "passed");
+  EXPECT_THAT(text_, testing::ContainsRegex("not injected: .* runs: the road is closed"));
+}
+
 TEST_F(SearchResultTest, ReportsRejectedWrites) {
   Run("status-rejected");
   EXPECT_THAT(text_, HasSubstr("update Status default/a (status) (404"));

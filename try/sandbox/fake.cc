@@ -23,6 +23,7 @@
 //   phases-counter   combines the two
 //   heartbeat        is correct, takes a Lease and writes periodically
 //   misses           is correct, but the sandbox fails to inject faults into its writes
+//   hindered         is the same, but the sandbox names an obstacle
 //   cached           creates and deletes a Pod, and permits stale reads of Tasks and Pods
 //   renamed          is correct, but gives the Job another name
 //   real-time        is correct, but the sandbox has no virtual clock
@@ -216,6 +217,7 @@ class FakeRun {
       observed.mutable_hot_loop()->add_paths("status.seen");
     }
     ended.set_fault_fired(HasFired());
+    if (variant_ == "hindered" && !HasFired()) ended.set_fault_obstacle("the road is closed");
     ended.add_watched("/Job");
     if (variant_ == "cached") {
       for (const char* kind : {"/Pod", "/Task"}) ended.add_stale_readable(kind);
@@ -365,7 +367,8 @@ class FakeRun {
 
   bool Hits(const WriteRecord& write) {
     const WriteTarget& target = fault_.write();
-    return variant_ != "misses" && write.changed() && write.verb() == target.verb() &&
+    const bool can_hit = variant_ != "misses" && variant_ != "hindered";
+    return can_hit && write.changed() && write.verb() == target.verb() &&
            write.kind() == target.kind() && write.step() == target.step() &&
            fnmatch(target.name().c_str(), write.name().c_str(), 0) == 0 &&
            ++matches_ == target.occurrence() && (variant_ != "noisy" || CountCall() > 0);

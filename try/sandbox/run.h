@@ -56,10 +56,11 @@ struct RunRecord {
   std::vector<std::string> notified = {};           // Watched kinds that had an event.
   bool streams_lists = false;
   bool was_preempted = false;
-  bool was_cut = false;         // It has converged, and omits the later workload steps.
-  int64_t longest_wait_ms = 0;  // See protocol::Ended.
-  bool fault_fired = false;     // Whether the requested fault was injected.
-  uint32_t restarts = 0;        // Exits after which the controller restarted.
+  bool was_cut = false;             // It has converged, and omits the later workload steps.
+  int64_t longest_wait_ms = 0;      // See protocol::Ended.
+  bool fault_fired = false;         // Whether the requested fault was injected.
+  std::string fault_obstacle = {};  // See protocol::Ended.
+  uint32_t restarts = 0;            // Exits after which the controller restarted.
 
   std::string snapshot = {};             // ID of the last snapshot.
   int64_t code = 0;                      // The controller's exit code.

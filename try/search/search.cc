@@ -486,8 +486,8 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
   using enum Fault::Kind;
   RunRequest request = next.run.request;
   const Fault::Kind kind = request.fault.kind;
-  const auto skip = [&](UntestedFault::Reason reason) {
-    untested_.push_back({reason, next.run, next.position});
+  const auto skip = [&](UntestedFault::Reason reason, const std::string& obstacle = "") {
+    untested_.push_back({reason, next.run, next.position, obstacle});
     return std::nullopt;
   };
   if (options_.is_out_of_time()) return skip(UntestedFault::Reason::kOutOfTime);
@@ -502,7 +502,8 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
       history.push_back(*segment);
       return history;
     }
-    if (MayBeImpossible(next.run)) return skip(UntestedFault::Reason::kImpossible);
+    const std::string& obstacle = segment->record->fault_obstacle;
+    if (!obstacle.empty()) return skip(UntestedFault::Reason::kImpossible, obstacle);
   }
   return skip(UntestedFault::Reason::kNeverFired);
 }

@@ -48,13 +48,12 @@ struct UntestedFault {
   enum class Reason : uint8_t {
     kNeverFired,
     kOutOfTime,
-    // The situation does not arise: a workload step has to wait for the controller, or a restarted
-    // controller does not read the kind.
-    kImpossible,
+    kImpossible,  // The sandbox has observed an obstacle.
   };
   Reason reason;
   PlannedRun run;
   std::vector<uint32_t> position;  // As in RunResult.
+  std::string obstacle = {};       // For kImpossible. See protocol::Ended::fault_obstacle.
 };
 
 // A shard's part of the plan, in words.

@@ -62,6 +62,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.was_preempted = ended.was_preempted();
   record.longest_wait_ms = ended.longest_wait_ms();
   record.fault_fired = ended.fault_fired();
+  record.fault_obstacle = ended.fault_obstacle();
   record.restarts = ended.restarts();
 }
 

@@ -3575,6 +3575,9 @@ type Ended struct {
 	Watched      []string               `protobuf:"bytes,8,rep,name=watched,proto3" json:"watched,omitempty"`                          // Kinds watched during this run, as in Fault.group_kind.
 	FaultFired   bool                   `protobuf:"varint,9,opt,name=fault_fired,json=faultFired,proto3" json:"fault_fired,omitempty"` // Whether the requested fault was injected.
 	Restarts     uint32                 `protobuf:"varint,10,opt,name=restarts,proto3" json:"restarts,omitempty"`                      // How often the controller exited and was restarted.
+	// If the fault was not injected, what was observed to rule it out, as a clause. Empty if nothing
+	// was, which leaves the result inconclusive.
+	FaultObstacle string `protobuf:"bytes,20,opt,name=fault_obstacle,json=faultObstacle,proto3" json:"fault_obstacle,omitempty"`
 	// Kinds that the controller read with a request that permits a stale response.
 	StaleReadable []string `protobuf:"bytes,11,rep,name=stale_readable,json=staleReadable,proto3" json:"stale_readable,omitempty"`
 	ReadDirectly  []string `protobuf:"bytes,13,rep,name=read_directly,json=readDirectly,proto3" json:"read_directly,omitempty"`  // Kinds that were read other than by an informer.
@@ -3696,6 +3699,13 @@ func (x *Ended) GetRestarts() uint32 {
 		return x.Restarts
 	}
 	return 0
+}
+
+func (x *Ended) GetFaultObstacle() string {
+	if x != nil {
+		return x.FaultObstacle
+	}
+	return ""
 }
 
 func (x *Ended) GetStaleReadable() []string {
@@ -5132,7 +5142,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\xc6\x05\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\xed\x05\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -5146,6 +5156,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"faultFired\x12\x1a\n" +
 	"\brestarts\x18\n" +
 	" \x01(\rR\brestarts\x12%\n" +
+	"\x0efault_obstacle\x18\x14 \x01(\tR\rfaultObstacle\x12%\n" +
 	"\x0estale_readable\x18\v \x03(\tR\rstaleReadable\x12#\n" +
 	"\rread_directly\x18\r \x03(\tR\freadDirectly\x12#\n" +
 	"\rlisted_custom\x18\x12 \x03(\tR\flistedCustom\x12\x14\n" +

@@ -62,6 +62,15 @@ func (s *Session) readError(q *request) *metav1.Status {
 // ListedCustom returns the custom kinds of ReadDirectly that were listed.
 func (s *Session) ListedCustom() []string { return slices.Sorted(maps.Keys(s.reads.listed)) }
 
+// HadReadToFail reports whether the controller has made a read of the sort that a FAILED_READ fault
+// targets.
+func (s *Session) HadReadToFail() bool {
+	if s.fault.GetCode() == http.StatusNotFound {
+		return s.reads.listed[s.fault.GroupKind]
+	}
+	return s.reads.kinds[s.fault.GetGroupKind()]
+}
+
 // NextStep lets a FAILED_READ fault affect the same reads again.
 func (s *Session) NextStep() {
 	clear(s.reads.failed)

@@ -1,8 +1,10 @@
 package sandbox
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"stopgap.dev/sandbox/internal/invariant"
@@ -32,6 +34,8 @@ type injector struct {
 	fired bool
 	// hasBegunSteps is set once ApplySteps has been called.
 	hasBegunSteps bool
+	// foundNoLock is set if a LOST_LEASE fault was due while no process held a lock.
+	foundNoLock bool
 
 	pause        *leadership.Pause // nil unless the fault is PAUSED_LEADER
 	interference *workload.Request // is due at the next convergence point
@@ -66,6 +70,34 @@ func (in *injector) hasFired() bool {
 		return in.run.steps.WasEarly()
 	}
 	return in.fired || in.run.steps.WasEarly() || in.run.session.Fired()
+}
+
+// obstacle returns the value of Ended.fault_obstacle.
+func (in *injector) obstacle() string {
+	if in.hasFired() {
+		return ""
+	}
+	r, kind := in.run, strings.TrimPrefix(in.fault.GetGroupKind(), "/")
+	switch in.fault.GetKind() {
+	case protocol.Fault_STEP_DURING_DELAY:
+		if !in.hasBegunSteps {
+			return fmt.Sprintf("no watch of %s had an event before the step", kind)
+		}
+		fallthrough
+	case protocol.Fault_EARLY_STEP, protocol.Fault_MISSED_STEPS, protocol.Fault_STEP_AFTER_WRITE, protocol.Fault_STEP_DURING_RETRY:
+		if obstacle := r.steps.FirstObstacle(); obstacle != "" {
+			return "the step had to wait: " + obstacle
+		}
+	case protocol.Fault_LOST_LEASE:
+		if in.foundNoLock {
+			return "no leader election lock was held at convergence"
+		}
+	case protocol.Fault_FAILED_READ:
+		if !r.session.HadReadToFail() {
+			return fmt.Sprintf("the controller made no such read of %s", kind)
+		}
+	}
+	return ""
 }
 
 // isOver reports at a convergence point whether the fault, if there is one, lies in the past.
@@ -129,7 +161,11 @@ func (in *injector) beginLockOutage() bool {
 	r := in.run
 	lease, isHeld := r.leadership.LeaseDuration()
 	hasBegun := !r.session.LocksFailUntil.IsZero()
-	if !in.injectsInThisStep(protocol.Fault_LOST_LEASE) || !isHeld || hasBegun {
+	if !in.injectsInThisStep(protocol.Fault_LOST_LEASE) || hasBegun {
+		return false
+	}
+	if !isHeld {
+		in.foundNoLock = true
 		return false
 	}
 	r.session.LocksFailUntil = r.Now().Add(leasesInOutage * lease)

@@ -353,6 +353,7 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		ListedCustom:  session.ListedCustom(),
 		Locks:         r.leadership.Leases(),
 		FaultFired:    r.faults.hasFired(),
+		FaultObstacle: r.faults.obstacle(),
 		Restarts:      r.replicas.Restarts(),
 		WasPreempted:  s.world.WasPreempted,
 	}

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net/http"
 	"time"
@@ -56,6 +57,8 @@ type Progress struct {
 	isOverdue bool   // the system has converged before the next step
 	obstacle  string // why the last attempt to apply it failed
 	wasEarly  bool
+
+	firstObstacle string
 }
 
 // NewProgress continues a workload at the position in c.State. No step is due yet.
@@ -66,6 +69,13 @@ func (p *Progress) Left() int { return len(p.steps) - int(p.config.State.StepsDo
 
 // Obstacle returns why the last attempt to apply the next step failed, or "".
 func (p *Progress) Obstacle() string { return p.obstacle }
+
+// FirstObstacle returns the first value of Obstacle in this run, or "" if no step has had to wait.
+func (p *Progress) FirstObstacle() string { return p.firstObstacle }
+
+func (p *Progress) setObstacle(obstacle string) {
+	p.obstacle, p.firstObstacle = obstacle, cmp.Or(p.firstObstacle, obstacle)
+}
 
 // IsOverdue reports whether the system has converged since the last completed step.
 func (p *Progress) IsOverdue() bool { return p.isOverdue }
@@ -120,7 +130,7 @@ func (p *Progress) ApplyDue() (hasActed bool) {
 	state := p.config.State
 	next := p.steps[state.StepsDone]
 	requests := next.requests[state.RequestsDone:]
-	p.obstacle = unfinishedDeletion(p.config.Objects(), requests)
+	p.setObstacle(unfinishedDeletion(p.config.Objects(), requests))
 	if p.obstacle != "" {
 		return false
 	}
@@ -201,7 +211,7 @@ func (p *Progress) send(q *Request) *protocol.WriteRecord {
 		q = &expanded
 		var err error
 		if q.body, err = q.template.Expand(p.config.Expressions()); err != nil {
-			p.obstacle = fmt.Sprintf("%s: %v", q.origin, err)
+			p.setObstacle(fmt.Sprintf("%s: %v", q.origin, err))
 			return nil
 		}
 	}
@@ -215,7 +225,7 @@ func (p *Progress) send(q *Request) *protocol.WriteRecord {
 	if code < http.StatusBadRequest || isAlreadyGone {
 		return q.Record(protocol.WriteRecord_USER, code)
 	}
-	p.obstacle = apiserver.ErrorMessage(response)
+	p.setObstacle(apiserver.ErrorMessage(response))
 	if p.config.IsReference && !webhooks.IsUnavailable(code, response) {
 		p.config.Fail(q.rejection(response))
 	}

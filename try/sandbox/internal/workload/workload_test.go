@@ -126,7 +126,7 @@ func TestAStepContinuesAtTheRequestThatFailed(t *testing.T) {
 		t.Errorf("while the webhook is down: %+v, %v", f.Progress, f.failure)
 	}
 	clear(f.codes)
-	if !f.ApplyDue() || f.IsOverdue() || f.WasEarly() || f.Obstacle() != "" {
+	if !f.ApplyDue() || f.IsOverdue() || f.WasEarly() || f.Obstacle() != "" || !strings.Contains(f.FirstObstacle(), "webhook") {
 		t.Errorf("afterwards: %+v", f.Progress)
 	}
 	expectLines(t, f.history, "0 -> 0.1", "0 -> 1.0")
