@@ -191,3 +191,26 @@ def fine_versioned(app):
         log = [*log, {"ready": len(hosts), "time": timestamp()}]
     set_status(app, topologyVersion=int(topology["data"]["version"]), log=log,
                conditions=ready_condition(app, len(hosts) == app["spec"]["size"], "Observed"))
+
+
+@case("Deployment")
+def fine_transitions(app):
+    """Numbers and logs the changes of its condition. It reads without a cache."""
+    workload = ensure("Deployment", "db", owned_by(app), spec=workload_spec(1))
+    is_up = workload["status"].get("readyReplicas") == 1
+    conditions = ready_condition(app, is_up, "Observed")
+    if conditions != app["status"].get("conditions"):
+        set_status(app, conditions=conditions, serial=app["status"].get("serial", 0) + 1,
+                   log=[{"up": is_up, "time": timestamp()}, *app["status"].get("log", [])])
+
+
+@case()
+def fine_last_error(app):
+    """Keeps the text of its last error, and counts its errors, whichever request failed."""
+    try:
+        ensure("ConfigMap", "settings")
+        set_status(app, conditions=ready_condition(app, True, "Available"))
+    except Retry as error:
+        app = {"status": {}, **get("App", name_of(app))}
+        set_status(app, lastError=f"HTTP {error.code}", errors=app["status"].get("errors", 0) + 1)
+        raise

@@ -55,7 +55,8 @@ def unlinked(result, name="main"):
 
 # The evidence of each controller's success. By default, it is the phase Ready.
 RESULTS = {controller: result for controllers, result in (
-    ("fine-apply fine-retries fine-versioned", {}),  # These set a Ready condition.
+    # These set a Ready condition.
+    ("fine-apply fine-retries fine-versioned fine-transitions fine-last-error claims-ready", {}),
     ("fails-at-once", {}),
     ("hidden-by-delete requeue-after slow-start heartbeat configmap-lock",
      status("status.backedUp")),
@@ -242,6 +243,8 @@ CASES = (
     fine("fine-heartbeat"),
     fine("fine-retries"),
     fine("fine-choice"),
+    fine("fine-transitions", {"faults": ["downtime"]}),
+    fine("fine-last-error", CHANGE, {"faults": ["lost-response", "step-after-write"]}),
     Case("fine-versioned", campaign("fine-versioned", {"faults": ["downtime", "stale-state"]}),
          output="WARNING.*data.version"),
 )

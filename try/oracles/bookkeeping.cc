@@ -1,6 +1,7 @@
 #include "try/oracles/bookkeeping.h"
 
 #include <algorithm>
+#include <deque>
 #include <functional>
 
 #include "absl/algorithm/container.h"
@@ -37,10 +38,9 @@ std::optional<Counter> CounterOf(const Difference& one, const Comparison& compar
   return CounterIn(versions->expected, versions->found, one.field);
 }
 
-bool AreDated(const Entries& entries) {
-  return absl::c_all_of(entries,
-                        [](const std::string& entry) { return absl::StrContains(entry, kTime); });
-}
+bool IsDated(const std::string& value) { return absl::StrContains(value, kTime); }
+
+bool AreDated(const Entries& entries) { return absl::c_all_of(entries, IsDated); }
 
 // Measures a counter or a log, and returns the rest of the object.
 struct Gauge {
@@ -91,16 +91,47 @@ Texts OthersThan(const Place& place, const Differences& differences) {
   return paths;
 }
 
-// Returns the entries that were added last, or nothing if an update has removed any.
-std::optional<Entries> NewestEntries(const std::vector<Update>& updates, const std::string& path) {
-  Entries newest;
+// What the updates of an object have added to a list.
+struct Log {
+  Entries all;     // Also those that it has dropped since.
+  Entries newest;  // Of the last update that added any.
+};
+
+// Returns nothing if an update removes entries, other than the oldest ones to make room.
+std::optional<Log> ReadLog(const std::vector<Update>& updates, const std::string& path) {
+  Log log;
+  std::deque<Entries> batches;  // The entries that remain of each update, oldest first.
   for (const Update& update : updates) {
     const Entries before = update.before ? EntriesIn(*update.before, path) : Entries();
     const Entries after = EntriesIn(*update.after, path);
-    if (!Without(before, after).empty()) return std::nullopt;
-    if (after != before) newest = Without(after, before);
+    if (after.size() < before.size()) return std::nullopt;
+    if (update.before == nullptr) batches.clear();
+    for (Entries dropped = Without(before, after); !dropped.empty();) {
+      if (batches.empty()) return std::nullopt;
+      Entries kept = Without(batches.front(), dropped);
+      dropped = Without(dropped, batches.front());
+      if (!kept.empty() && !dropped.empty()) return std::nullopt;
+      batches.pop_front();
+      if (!kept.empty()) batches.push_front(std::move(kept));
+    }
+    if (after == before) continue;
+    log.newest = Without(after, before);
+    log.all.insert(log.newest.begin(), log.newest.end());
+    batches.push_back(log.newest);
   }
-  return newest;
+  return log;
+}
+
+// Returns whether the built-in controllers went on while no process of the controller was at work.
+bool MissesStates(const History& history, int64_t step) {
+  return std::any_of(history.begin() + 1, history.end(), [&](const Segment& restart) {
+    for (size_t i = 0; i < restart.writes; ++i) {
+      const WriteRecord& write = restart.record->writes[i];
+      if (!write.changed() || write.election() || write.by() == WriteRecord::USER) continue;
+      return write.by() == WriteRecord::CLUSTER && write.step() <= step;
+    }
+    return false;
+  });
 }
 
 // Returns the text of a field or a list with its fresh values, which tell two versions apart.
@@ -164,14 +195,34 @@ bool IsResult(const Versions& versions, const std::string& path) {
   return absl::StrContains(ContentAt(found, path), "-----BEGIN ");  // A key or a certificate.
 }
 
-// Returns whether `one` lies in a structure with a timestamp that the reference run lacks
-// altogether, such as the last failure. An item of a list, such as a condition, is none.
-bool IsInDatedAddition(const Difference& one, const Versions& versions) {
-  if (one.kind != Difference::Kind::kField || absl::StrContains(one.field, '[')) return false;
+// Returns the path of the field or structure around `one` that the reference run lacks altogether,
+// such as the last failure. An item of a list, such as a condition, is none.
+std::optional<std::string> AdditionAround(const Difference& one, const Versions& versions) {
+  if (one.kind != Difference::Kind::kField || absl::StrContains(one.field, '['))
+    return std::nullopt;
   const std::string parent = one.field.substr(0, one.field.rfind('.'));
   const bool is_nested = absl::StrContains(parent, '.') && !IsWithin(parent, "metadata");
-  return is_nested && ValueAt(versions.expected, parent).empty() &&
-         absl::StrContains(ValueAt(versions.found, parent), kTime);
+  if (is_nested && ValueAt(versions.expected, parent).empty()) return parent;
+  if (versions.expected.Text(one.field).empty()) return one.field;
+  return std::nullopt;
+}
+
+bool IsAlike(const WriteTarget& target, const WriteRecord& write) {
+  return target.verb == write.verb() && target.group == write.group() &&
+         target.kind == write.kind() && target.subresource == write.subresource();
+}
+
+// Returns the controller's first write that fails, or null.
+const WriteRecord* FirstFailedWrite(const History& history) {
+  constexpr int64_t kBadRequest = 400;
+  for (const Segment& segment : history) {
+    for (size_t i = 0; i < segment.writes; ++i) {
+      const WriteRecord& write = segment.record->writes[i];
+      const bool is_own = write.by() == WriteRecord::CONTROLLER && !write.election();
+      if (is_own && write.code() >= kBadRequest) return &write;
+    }
+  }
+  return nullptr;
 }
 
 bool FailsAWrite(const Fault& fault) {
@@ -225,6 +276,7 @@ bool Bookkeeping::IsHealthy(const History& history) const {
 // Returns the healthy runs in which the controller sees fewer states, and has another value.
 std::vector<History> Bookkeeping::CoarserRuns(const Place& place, const Comparison& compared) {
   const int64_t step = compared.stage.last;
+  if (MissesStates(compared.history, step)) return {compared.history};
   std::vector<RunRequest> requests = lagging_runs_;
   std::erase_if(requests, [&](const RunRequest& one) { return one.fault.write.step > step; });
   if (step > 0) {  // A fresh install of the current spec.
@@ -287,8 +339,7 @@ bool Bookkeeping::IsLog(const Place& place, const Comparison& compared) {
   if (!versions) return false;
   const int64_t step = compared.stage.last;
   const Entries usual = EntriesIn(versions->expected, place.path);
-  const Entries found = EntriesIn(versions->found, place.path);
-  if (usual.empty() || found.empty()) return false;
+  if (usual.empty() || EntriesIn(versions->found, place.path).empty()) return false;
   const Gauge gauge = {
       [&](const Object& object) {
         const int64_t size = std::ssize(EntriesIn(object, place.path));
@@ -300,48 +351,29 @@ bool Bookkeeping::IsLog(const Place& place, const Comparison& compared) {
         return rest;
       }};
   const std::vector<Update> usual_updates = UpdatesOf(place.subject, reference_, step, snapshots_);
-  const std::optional<Entries> newest = NewestEntries(usual_updates, place.path);
-  const auto is_log_in = [&](const History& history) {
+  const std::optional<Log> expected = ReadLog(usual_updates, place.path);
+  if (!expected) return false;
+  // Returns nothing unless the list is a log with the right newest entry.
+  const auto entries_skipped_in = [&](const History& history) -> std::optional<Entries> {
     std::vector<Update> updates = UpdatesOf(place.subject, history, step, snapshots_);
-    if (!newest || NewestEntries(updates, place.path) != newest) return false;
+    const std::optional<Log> log = ReadLog(updates, place.path);
+    if (!log || log->newest != expected->newest) return std::nullopt;
     updates.insert(updates.end(), usual_updates.begin(), usual_updates.end());
-    return AreDated(usual) ||
-           CountsChanges(gauge, updates, OthersThan(place, compared.differences));
+    const bool is_log =
+        AreDated(usual) || CountsChanges(gauge, updates, OthersThan(place, compared.differences));
+    return is_log ? std::optional(Without(expected->all, log->all)) : std::nullopt;
   };
-  if (!is_log_in(compared.history)) return false;
+  std::optional<Entries> missing = entries_skipped_in(compared.history);
+  if (!missing) return false;
   // An entry may be missing only if a controller that sees fewer states lacks it too.
-  Entries missing = Without(usual, found);
   bool varies = false;
   for (const History& run : CoarserRuns(place, compared)) {
-    if (!is_log_in(run)) continue;
+    const std::optional<Entries> skipped = entries_skipped_in(run);
+    if (!skipped) continue;
     varies = true;
-    missing = Without(missing, Without(usual, EntriesIn(*ObjectAt(run, step, place), place.path)));
+    missing = Without(*missing, *skipped);
   }
-  return varies && (missing.empty() || Without(missing, SkippedInDowntime(place, step)).empty());
-}
-
-// Returns the entries that a late restart lacks and a prompt one has, after a crash at the first
-// write of each step that gives the built-in controllers work.
-Entries Bookkeeping::SkippedInDowntime(const Place& place, int64_t step) {
-  const std::vector<WriteRecord>& writes = reference_[0].record->writes;
-  std::set<int64_t> steps;
-  Entries skipped;
-  for (size_t i = 0; i < writes.size() && writes[i].step() <= step; ++i) {
-    const bool leaves_work = writes[i].by() == WriteRecord::CONTROLLER && writes[i].changed() &&
-                             writes[i].cluster_pending();
-    if (!leaves_work || !steps.insert(writes[i].step()).second) continue;
-    const auto object_after = [&](const Fault& fault) {
-      History run = CrashAfter(i, reference_);
-      alternatives_.Extend({.snapshot = run.back().snapshot, .fault = fault}, run);
-      return IsHealthy(run) ? ObjectAt(run, step, place) : nullptr;
-    };
-    const Object* prompt = object_after({});
-    const Object* late =
-        object_after({.kind = Fault::Kind::kDowntime, .seconds = kDowntimeSeconds});
-    if (prompt != nullptr && late != nullptr)
-      skipped.merge(Without(EntriesIn(*prompt, place.path), EntriesIn(*late, place.path)));
-  }
-  return skipped;
+  return varies && missing->empty();
 }
 
 bool Bookkeeping::IsRevision(const Difference& one, const Comparison& compared) {
@@ -423,21 +455,46 @@ Bookkeeping::Trend Bookkeeping::AfterIdleRestarts(const Probe& probe, const Hist
   return trend == Trend::kMovesOn && !explains ? Trend::kSteady : trend;
 }
 
-// Fails the history's write once and then twice in one process, which may count in its memory.
-Bookkeeping::Trend Bookkeeping::AfterRejections(const Probe& probe, const History& history) {
-  if (!FailsAWrite(history[0].request.fault)) return Trend::kSteady;
-  RunRequest request = {.snapshot = history[0].request.snapshot,
-                        .fault = {.kind = Fault::Kind::kRejectedWrite,
-                                  .write = history[0].request.fault.write,
-                                  .code = 500,
-                                  .rejections = 0}};
-  const auto reject_more = [&](const History&) -> std::optional<History> {
-    ++request.fault.rejections;
-    History run;
-    return alternatives_.Extend(request, run) ? std::optional(run) : std::nullopt;
+// Returns runs that reject one write up to `step` once: the target of the history's fault, one like
+// the write that failed in it, and the first of all. The first two may be the write that records
+// failures.
+std::vector<RunRequest> Bookkeeping::Rejections(const History& history, int64_t step) const {
+  std::vector<RunRequest> requests;
+  const auto add = [&](const WriteTarget& target) {
+    const RunRequest request = {
+        .snapshot = reference_[0].request.snapshot,
+        .fault = {
+            .kind = Fault::Kind::kRejectedWrite, .write = target, .code = 500, .rejections = 1}};
+    if (target.step <= step && !absl::c_linear_search(requests, request))
+      requests.push_back(request);
   };
-  const std::optional<History> first = reject_more({});
-  return first ? Follow(probe, *first, reject_more, 1) : Trend::kSteady;
+  if (FailsAWrite(history[0].request.fault)) add(history[0].request.fault.write);
+  if (const WriteRecord* failed = FirstFailedWrite(history)) {
+    const auto alike = std::find_if(targets_.rbegin(), targets_.rend(), [&](const auto& target) {
+      return target.step <= step && IsAlike(target, *failed);
+    });
+    if (alike != targets_.rend()) add(*alike);
+  }
+  if (!targets_.empty()) add(targets_.front());
+  return requests;
+}
+
+// Fails a write once and then twice in one process, which may count in its memory.
+Bookkeeping::Trend Bookkeeping::AfterRejections(const Probe& probe, const History& history) {
+  for (RunRequest request : Rejections(history, probe.step)) {
+    History first;
+    if (!alternatives_.Extend(request, first)) continue;
+    const auto reject_more = [&](const History&) -> std::optional<History> {
+      ++request.fault.rejections;
+      History run;
+      return alternatives_.Extend(request, run) ? std::optional(run) : std::nullopt;
+    };
+    Trend trend = Follow(probe, first, reject_more, 1);
+    // A rejection ends when the controller is idle, so it may be over before a slow retry.
+    if (trend == Trend::kSteady) trend = AfterOwnFault(probe, first);
+    if (trend != Trend::kSteady) return trend;
+  }
+  return Trend::kSteady;
 }
 
 // Crashes the controller once it has stored the value, and restarts it with the same fault.
@@ -481,14 +538,43 @@ bool Bookkeeping::MovesOn(const Difference& one, const Comparison& compared, Jud
   return trend == Trend::kMovesOn;
 }
 
+// Fails one request with two errors, which must both leave the value: with its time, or each with
+// another text.
+bool Bookkeeping::IsLastFailure(const Place& place, const Comparison& compared) {
+  constexpr uint32_t kOtherCode = 403;  // Reads and writes can fail with it, and no client retries.
+  const int64_t step = compared.stage.last;
+  const auto value_after = [&](const RunRequest& request) -> std::string {
+    History run;
+    if (!alternatives_.Extend(request, run) || !IsHealthy(run)) return "";
+    const Object* object = ObjectAt(run, step, place);
+    return object == nullptr ? "" : ValueAt(*object, place.path);
+  };
+  std::vector<RunRequest> requests = Rejections(compared.history, step);
+  if (Fault read = compared.history.back().request.fault; read.kind == Fault::Kind::kFailedRead) {
+    read.code = 504;
+    requests.insert(requests.begin(), {.snapshot = reference_[0].request.snapshot, .fault = read});
+  }
+  return absl::c_any_of(requests, [&](RunRequest request) {
+    const std::string first = value_after(request);
+    if (first.empty() || IsDated(first)) return !first.empty();
+    request.fault.code = kOtherCode;
+    const std::string second = value_after(request);
+    return !second.empty() && second != first;
+  });
+}
+
 bool Bookkeeping::IsCumulative(const Difference& one, const Comparison& compared, Judge judge) {
   const std::optional<Versions> versions = VersionsOf(one.object, compared);
   if (!versions || !IsHealthy(compared.history)) return false;
   if (MovesOn(one, compared, judge)) return true;
-  return IsInDatedAddition(one, *versions) &&
-         absl::c_any_of(compared.differences, [&](const Difference& other) {
-           return other.object == one.object && MovesOn(other, compared, judge);
-         });
+  const std::optional<std::string> addition = AdditionAround(one, *versions);
+  if (!addition) return false;
+  const auto is_counter_beside_it = [&](const Difference& other) {
+    return other.object == one.object && MovesOn(other, compared, judge);
+  };
+  const bool dates_a_counter = IsDated(ValueAt(versions->found, *addition)) &&
+                               absl::c_any_of(compared.differences, is_counter_beside_it);
+  return dates_a_counter || IsLastFailure({one.object, *addition}, compared);
 }
 
 }  // namespace try_

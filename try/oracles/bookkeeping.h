@@ -41,13 +41,17 @@ class Bookkeeping {
   // Sets the runs from the initial snapshot in which watches lag, and nothing else goes wrong.
   void set_lagging_runs(std::vector<RunRequest> runs) { lagging_runs_ = std::move(runs); }
 
+  // Sets the controller's writes in the reference run that a fault can hit, in order.
+  void set_targets(std::vector<WriteTarget> targets) { targets_ = std::move(targets); }
+
   // These test `one` of `compared.differences`. They execute runs only if it has the right form.
 
   // Whether it counts or lists the states that the controller has seen.
   bool IsRevision(const Difference& one, const Comparison& compared);
   // Whether it is another order of the same words, which changes with the entropy.
   bool IsReordered(const Difference& one, const Comparison& compared);
-  // Whether each repetition of a fault moves it on, and does no other harm.
+  // Whether each repetition of a fault moves it on, and does no other harm, or it describes the
+  // last failure.
   bool IsCumulative(const Difference& one, const Comparison& compared, Judge judge);
 
  private:
@@ -65,10 +69,11 @@ class Bookkeeping {
   bool IsVersion(const Difference& one, const Comparison& compared);
   bool IsCopyOfVersion(const Difference& one, const Comparison& compared);
   bool IsLog(const Place& place, const Comparison& compared);
-  Entries SkippedInDowntime(const Place& place, int64_t step);
   std::vector<History> CoarserRuns(const Place& place, const Comparison& compared);
 
   bool MovesOn(const Difference& one, const Comparison& compared, Judge judge);
+  bool IsLastFailure(const Place& place, const Comparison& compared);
+  std::vector<RunRequest> Rejections(const History& history, int64_t step) const;
   Trend AfterIdleRestarts(const Probe& probe, const History& history);
   Trend AfterRejections(const Probe& probe, const History& history);
   Trend AfterOwnFault(const Probe& probe, const History& history);
@@ -81,6 +86,7 @@ class Bookkeeping {
   Alternatives& alternatives_;
   SnapshotStore& snapshots_;
   std::vector<RunRequest> lagging_runs_;
+  std::vector<WriteTarget> targets_;
 };
 
 }  // namespace try_

@@ -41,12 +41,15 @@ struct Process {
   // How often its first write fails.
   uint32_t failures() const {
     if (request.fault.kind == Fault::Kind::kRejectedWrite) return request.fault.rejections;
-    return request.fault.kind == Fault::Kind::kLostRequest ? 1 : 0;
+    const bool fails_once = request.fault.kind == Fault::Kind::kLostRequest ||
+                            request.fault.kind == Fault::Kind::kStepAfterWrite;  // By a conflict.
+    return fails_once ? 1 : 0;
   }
   // The hosts that it sees, one state after the other.
   std::vector<std::string> views() const {
     if (request.fault.kind == Fault::Kind::kDisconnectedWatch) return {"a", "a b c"};
     if (request.fault.kind == Fault::Kind::kStaleState) return {"a b", "a b c"};
+    if (request.fault.kind == Fault::Kind::kDowntime) return {"a b c"};
     return {"a", "a b", "a b c"};
   }
 };
@@ -68,6 +71,10 @@ class BookkeepingTest : public testing::Test, public Runner {
       run.writes.emplace_back().set_snapshot(run.snapshot = Save(process.objects));
       run.writes.back().set_changed(true);
     };
+    if (request.fault.kind == Fault::Kind::kDowntime) {
+      process.store();
+      run.writes.back().set_by(WriteRecord::CLUSTER);
+    }
     controller_(process);
     run.converged.emplace_back().set_snapshot(run.snapshot);
     run.converged.back().set_writes(static_cast<uint32_t>(run.writes.size()));
@@ -101,7 +108,8 @@ class BookkeepingTest : public testing::Test, public Runner {
     start_ = Save({{"App", {{"spec", {{"size", 3}}}}}});
     snapshots_.SetMask({});
     oracle_.emplace(*Run({.snapshot = start_}), *this, snapshots_, OracleOptions{start_});
-    oracle_->set_lagging_runs(
+    oracle_->bookkeeping().set_targets({{.verb = "create", .occurrence = 1}});
+    oracle_->bookkeeping().set_lagging_runs(
         {{.snapshot = start_, .fault = {.kind = Fault::Kind::kDisconnectedWatch}}});
   }
 
@@ -182,12 +190,14 @@ TEST_F(BookkeepingTest, ASizeFromTheSpecMustNotBeAddedTwice) {
 TEST_F(BookkeepingTest, FailuresMayBeCountedInTheStatusOrInMemory) {
   Given([](Process& process) { process.Set("/App/status/n", process.failures()); });
   EXPECT_EQ(After(Fault::Kind::kLostRequest), "warning");
+  EXPECT_EQ(After(Fault::Kind::kStepAfterWrite), "warning");
   // Its back-off outlasts further rejections.
   Given([](Process& process) {
     if (process.failures() > 0) CountStart(process);
     process.Set("/App/status/phase", "Ready");
   });
   EXPECT_EQ(After(Fault::Kind::kLostRequest), "warning");
+  EXPECT_EQ(After(Fault::Kind::kStepAfterWrite), "warning");
 }
 
 TEST_F(BookkeepingTest, ACounterExcusesADatedFailureButNoStuckStatus) {
@@ -200,6 +210,31 @@ TEST_F(BookkeepingTest, ACounterExcusesADatedFailureButNoStuckStatus) {
     });
     EXPECT_EQ(After(Fault::Kind::kLostRequest), left == dated ? "warning" : "bug") << left;
   }
+}
+
+TEST_F(BookkeepingTest, TheLastFailureMayStayButNoResultOfIt) {
+  const auto verdict_if_left = [&](const std::string& pointer,
+                                   std::function<json(std::string)> of) {
+    Given([=](Process& process) {
+      process.At("/App/status/message") = "fine";
+      if (process.failures() > 0)
+        process.At(pointer) = of(absl::StrCat("HTTP ", process.request.fault.code));
+      process.store();
+    });
+    return After(Fault::Kind::kLostRequest);
+  };
+  const auto text = [](const std::string& error) { return json(error); };
+  const auto time = [](const std::string&) { return json("2026-01-01T00:00:00Z"); };
+  const auto word = [](const std::string&) { return json("Failed"); };
+  const auto condition = [](const std::string& error) {
+    return json::array({{{"type", "Degraded"}, {"status", "True"}, {"message", error}}});
+  };
+  EXPECT_EQ(verdict_if_left("/App/status/last", text), "warning");
+  EXPECT_EQ(verdict_if_left("/App/status/last", time), "warning");
+  EXPECT_EQ(verdict_if_left("/App/status/last", word), "bug");
+  EXPECT_EQ(verdict_if_left("/App/status/message", text), "bug");
+  EXPECT_EQ(verdict_if_left("/App/status/conditions", condition), "bug");
+  EXPECT_EQ(verdict_if_left("/ConfigMap/data/last", text), "bug");
 }
 
 TEST_F(BookkeepingTest, AProcessMayStoreItsIdentityButNotReplaceACredential) {
@@ -308,6 +343,32 @@ TEST_F(BookkeepingTest, ALogOfViewsMaySkipAStateButNotTheLast) {
   });
   EXPECT_EQ(After(Fault::Kind::kDisconnectedWatch), "warning");
   EXPECT_EQ(After(Fault::Kind::kLostRequest), "bug");
+}
+
+TEST_F(BookkeepingTest, ALogMayDropItsOldestEntryButNoOther) {
+  for (const int dropped : {0, 1}) {
+    Given([&](Process& process) {
+      for (const std::string& hosts : process.views()) {
+        json& log = process.At("/App/status/log");
+        if (log.size() == 2) log.erase(log.begin() + dropped);
+        log.push_back({{"time", "2026-01-01T00:00:00Z"}, {"seen", hosts}});
+        process.store();
+      }
+    });
+    const bool is_oldest = dropped == 0;
+    EXPECT_EQ(After(is_oldest ? Fault::Kind::kDisconnectedWatch : Fault::Kind::kStaleState),
+              is_oldest ? "warning" : "bug");
+  }
+}
+
+TEST_F(BookkeepingTest, AVersionMaySkipWhatHappenedDuringADowntime) {
+  Given([](Process& process) {
+    process.Set("/Job/spec/a", 1);
+    PublishViews(process);
+  });
+  oracle_->bookkeeping().set_lagging_runs({});  // It reads without a cache.
+  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "warning");
+  EXPECT_EQ(AfterCrash(1, Fault::Kind::kStaleState), "bug");
 }
 
 TEST_F(BookkeepingTest, AnOrderMayDependOnEntropyButNoOtherWrongValue) {

@@ -36,11 +36,8 @@ class Oracle {
   Oracle(const RunRecord& reference, Runner& runner, SnapshotStore& snapshots,
          OracleOptions options);
 
-  // See Bookkeeping::set_lagging_runs. Their targets depend on the mask that the constructor
-  // learns.
-  void set_lagging_runs(std::vector<RunRequest> runs) {
-    bookkeeping_.set_lagging_runs(std::move(runs));
-  }
+  // For the inputs of its experiments, which depend on the mask that the constructor learns.
+  Bookkeeping& bookkeeping() { return bookkeeping_; }
 
   // `faults` are those of `history`. May execute other runs.
   Verdict Check(const History& history, const InjectedFaults& faults);

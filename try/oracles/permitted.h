@@ -28,8 +28,6 @@ struct Permitted {
 // The orders that the search tries too. Six miss a race that half of all orders show once in 64
 // campaigns.
 inline constexpr uint32_t kOrders = 6;
-// The delay of a restart, also in the search. It is longer than a Pod's default grace period.
-inline constexpr uint32_t kDowntimeSeconds = 60;
 
 // Ends the last run at its convergence point after `step`, and returns whether it has one.
 bool CutAfter(int64_t step, History& history);

@@ -22,6 +22,7 @@ constexpr size_t kStaleSamplesEarlier = 3;
 
 constexpr uint32_t kThoroughOrders = 32;
 constexpr uint32_t kWatchDelaySeconds = 5;
+constexpr uint32_t kDowntimeSeconds = 60;  // Longer than a Pod's default grace period.
 
 // Returns up to `most` evenly spaced elements, including the first and the last. Requires most > 1.
 std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most) {

@@ -141,12 +141,14 @@ void AddOpaqueFiles(const RunRecord& reference, const Rules& rules, SnapshotStor
   }
 }
 
-// Returns whether a fault that did not fire in a converged run cannot occur at all.
-bool MayBeImpossible(const PlannedRun& run) {
-  using enum Fault::Kind;
-  const Fault::Kind kind = run.request.fault.kind;
-  const bool reads_after_restart = kind == kFailedRead && !run.before.empty();
-  return AppliesSteps(kind) || kind == kLostLease || reads_after_restart;
+std::vector<WriteTarget> TargetsOfController(const RunRecord& record, SnapshotStore& snapshots) {
+  const std::vector<WriteTarget> all = TargetsOf(record, snapshots);
+  std::vector<WriteTarget> own;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (all[i].by == WriteRecord::CONTROLLER && IsSignificant(record.writes[i]))
+      own.push_back(all[i]);
+  }
+  return own;
 }
 
 std::vector<config::Rule> RulesOf(const config::Campaign& campaign) {
@@ -269,7 +271,8 @@ absl::Status Search::Begin() {
   const Planner lags(snapshots_, {.start = opened_.snapshot(),
                                   .faults = {DefinitionOf(Fault::Kind::kDelayedWatch).key,
                                              DefinitionOf(Fault::Kind::kDisconnectedWatch).key}});
-  oracle_->set_lagging_runs(lags.RunsAfter({}, *reference));
+  oracle_->bookkeeping().set_lagging_runs(lags.RunsAfter({}, *reference));
+  oracle_->bookkeeping().set_targets(TargetsOfController(*reference, snapshots_));
   if (has_cluster_faults) {
     const RunRecord* baseline = pool_.Run(without_faults);
     if (baseline == nullptr) return absl::CancelledError("interrupted");
