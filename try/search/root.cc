@@ -1,5 +1,6 @@
 #include "try/search/root.h"
 
+#include <array>
 #include <map>
 #include <utility>
 #include <vector>
@@ -190,18 +191,19 @@ Subject GeneralSubjectOf(const Difference& one) {
 Root RootAt(const Departure& departure, const Difference& one) {
   const std::string path = GenericPath(one.field);
   Root root = {.subject = GeneralSubjectOf(one), .path = path.substr(0, path.find("[]"))};
+  // A record of history or a random choice takes any number of values for one cause.
+  const bool is_record =
+      absl::c_any_of(std::array{Qualifier::kCumulative, Qualifier::kRevision, Qualifier::kReordered,
+                                Qualifier::kVaries},
+                     [&](Qualifier qualifier) { return one.when.contains(qualifier); });
   // An outdated value may have been kept or written again.
-  const bool is_content = one.kind == kField && !IsInStatus(one);
+  const bool is_content = one.kind == kField && (!IsInStatus(one) || is_record);
   if (departure.is_omitted() && !is_content) root.type = Root::Type::kOmitted;
   const bool omits_deletion = departure.is_omitted() && one.kind == kExtra;
   const bool is_about_behaviour =
       OracleOf(one) == OracleKind::kProgress || OracleOf(one) == OracleKind::kAvailability;
   if (omits_deletion || is_about_behaviour) root.check = one.kind;
   const bool writes_wrong_status = one.kind == kField && IsInStatus(one) && !departure.is_omitted();
-  // A record of history takes any number of values for one cause.
-  const bool is_record = one.when.contains(Qualifier::kCumulative) ||
-                         one.when.contains(Qualifier::kRevision) ||
-                         one.when.contains(Qualifier::kReordered);
   if (writes_wrong_status && !is_record) root.value = one.found;
   return root;
 }
