@@ -3,7 +3,7 @@
 import os
 
 import kube
-from common import FIXED, case, memory
+from common import FIXED, case, job_spec, memory, owned_by
 from kube import ensure, get, name_of, set_status
 
 
@@ -47,3 +47,13 @@ def middle_phase(app):
         if not memory.get("skips"):
             ensure("ConfigMap", "migrated")
         set_status(app, phase="Ready")
+
+
+@case()
+def claims_ready(app):
+    """Says that it is ready whatever becomes of its Job. $GATE keeps the Pod from starting."""
+    spec = {**job_spec(), "backoffLimit": 0}
+    if gate := os.environ.get("GATE"):
+        spec["template"]["spec"]["schedulingGates"] = [{"name": gate}]
+    ensure("Job", "setup", owned_by(app), spec=spec)
+    set_status(app, conditions=[{"type": "Ready", "status": "True"}])

@@ -200,6 +200,10 @@ CASES = (
            campaign("fails-at-once", {"env": [f"FIELD={field}"], "faults": ["crash"]}),
            output=f"ended with  status.{field}: Failed", is_inconclusive=True)
       for field in ("phase", "stage")),
+    Case("ready-but-failed", campaign("claims-ready", {"pod-stub": "exit 1", "faults": ["crash"]}),
+         output="ended with  Ready=True; Job/shop/setup has Failed=True", is_inconclusive=True),
+    Case("ready-but-gated", campaign("claims-ready", {"env": ["GATE=example.dev/quota"]}),
+         output="cannot start: it has the scheduling gate example.dev/quota", is_inconclusive=True),
     *bug("stuck-recovering", "ConfigMap shop/settings|status.phase", "crashes.*; then .*crashes",
          {"faults": ["crash"]}),
     *bug("middle-phase", "ConfigMap shop/migrated", "2nd time", {"faults": ["lost-response"]}),

@@ -178,6 +178,16 @@ void AddStuckPods(const ClusterViews& views, Problems& problems) {
   }
 }
 
+// Returns a clause such as "exited with code 1". A Job may have deleted its failed Pods.
+std::optional<std::string> FailureOf(const ObjectView& object, const ClusterView& view) {
+  if (object.is_terminating()) return std::nullopt;
+  if (object.obstacle().kind() == protocol::Obstacle::POD_FAILED) return ObstacleText(object, view);
+  const bool is_job = object.kind() == "Job" && !object.is_custom();
+  const Condition* failed = FindCondition(object, "Failed");
+  if (is_job && IsTrueAndCurrent(object, failed)) return "has " + ConditionText(object, *failed);
+  return std::nullopt;
+}
+
 Problem UnmetProblem(const protocol::InvariantResult& result) {
   std::string text = absl::StrCat("expect '", result.invariant(), "' does not hold");
   if (!result.object().empty()) absl::StrAppend(&text, ": ", result.object());
@@ -232,6 +242,21 @@ bool HasOwnerWithReadyCondition(const ObjectView& object, const ClusterView& vie
 std::optional<std::string> StuckDependentOf(const ObjectView& owner, const ClusterView& view) {
   std::set<std::string> seen;
   return StuckDependent(owner, view, seen);
+}
+
+std::optional<std::string> FailedWorkOf(const ObjectView& sample, const ClusterView& view) {
+  for (const ObjectView& object : view.objects()) {
+    const std::optional<std::string> failure = FailureOf(object, view);
+    if (!failure) continue;
+    const std::vector<const ObjectView*> chain = WithOwners(object, view);
+    const auto at_sample = absl::c_find(chain, &sample);
+    const bool is_of_another = at_sample == chain.end() && chain.back()->is_given();
+    const bool was_retried = std::any_of(chain.begin(), at_sample, [](const ObjectView* owner) {
+      return !owner->is_custom() && StatesSuccess(*owner);
+    });
+    if (!is_of_another && !was_retried) return absl::StrCat(ViewName(object), " ", *failure);
+  }
+  return std::nullopt;
 }
 
 Readiness ReadinessOf(const ClusterViews& views) {

@@ -44,6 +44,11 @@ bool HasOwnerWithReadyCondition(const protocol::ObjectView& object,
 std::optional<std::string> StuckDependentOf(const protocol::ObjectView& owner,
                                             const protocol::ClusterView& view);
 
+// Returns a clause such as "Pod/a/b exited with code 1" if a Pod or Job has failed that belongs
+// to `sample` or to no given object, and no owner below the sample has succeeded all the same.
+std::optional<std::string> FailedWorkOf(const protocol::ObjectView& sample,
+                                        const protocol::ClusterView& view);
+
 // The last state of the custom resources. That of a deleted one is the state before its deletion.
 // All lists are sorted.
 struct Readiness {

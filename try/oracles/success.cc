@@ -155,10 +155,14 @@ Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges
                                   DescribeOutcome(object, *generation.view));
   if (!changes.HasAnyWhileCurrent(generation)) {
     absl::StrAppend(&text, "; the controller changed nothing after step ", generation.first_step);
-  } else if (StatesSuccess(object)) {
+  } else if (StatesSuccess(object) && !IsConditionOfController(object, changes)) {
     text += "; the controller did not write that condition";
   }
-  if (const auto cause = StuckDependentOf(object, *generation.view)) text += "; it " + *cause;
+  if (const auto failure = FailedWorkOf(object, *generation.view)) {
+    text += "; " + *failure;
+  } else if (const auto cause = StuckDependentOf(object, *generation.view)) {
+    text += "; it " + *cause;
+  }
   return {SubjectOf(object), OneLine(text)};
 }
 
@@ -173,7 +177,8 @@ void AddSample(const std::vector<Generation>& generations, const GivenObjects& s
     const bool is_left_over = !changes.HasAnyWhileCurrent(one);
     if (is_left_over && one.first_step > 0) success.ignored_steps.push_back(one.first_step);
     const bool has_condition = StatesSuccess(*one.object) && !is_left_over &&
-                               IsConditionOfController(*one.object, changes);
+                               IsConditionOfController(*one.object, changes) &&
+                               !FailedWorkOf(*one.object, *one.view);
     if (has_condition || IsExpected(one, samples, views)) {
       success.has_evidence = true;
       continue;

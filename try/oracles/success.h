@@ -3,8 +3,8 @@
 //
 // A *sample* is a custom resource that the user gives. If there is none, the given built-in objects
 // that the controller touches are the samples. Each generation of each sample needs evidence: a
-// true and current condition (readiness.h), or an expectation that the controller has achieved.
-// See: "Evidence of success" in docs/try/debugging.md
+// true and current condition that no failed Pod or Job belies (readiness.h), or an expectation that
+// the controller has achieved. See: "Evidence of success" in docs/try/debugging.md
 
 #ifndef TRY_ORACLES_SUCCESS_H_
 #define TRY_ORACLES_SUCCESS_H_

@@ -59,6 +59,25 @@ TEST(SuccessTest, OnlyAStandardConditionIsEvidence) {
   EXPECT_THAT(Missing(RunWith(View(0, ""))), ElementsAre(HasSubstr("No resource")));
 }
 
+TEST(SuccessTest, AConditionIsNoEvidenceIfAPodOrJobHasFailed) {
+  const auto job = [](const std::string& type, const std::string& owner = "owner_uids: 'a'") {
+    return absl::StrCat("objects {kind: 'Job' name: 'j' uid: 'j' ", owner, " conditions {type: '",
+                        type, "' status: 'True'}} ");
+  };
+  const auto missing = [](const std::string& more) {
+    return Missing(RunWith(View(0, App(kReady) + more)));
+  };
+  const std::string pod =
+      "objects {kind: 'Pod' name: 'p' owner_uids: 'j' obstacle {kind: POD_FAILED exit_code: 3}} ";
+  EXPECT_THAT(missing(job("Failed")),
+              ElementsAre("App a ended with  Ready=True; Job/j has Failed=True"));
+  EXPECT_THAT(missing(job("Failed", "")), SizeIs(1));
+  EXPECT_THAT(missing(pod + job("Suspended")), ElementsAre(HasSubstr("Pod/p exited with code 3")));
+  EXPECT_THAT(missing(pod + job("Complete")), IsEmpty());
+  EXPECT_THAT(missing(job("Failed", "is_given: true")), IsEmpty());
+  EXPECT_THAT(missing(job("Failed") + kAchieved), IsEmpty());
+}
+
 TEST(SuccessTest, EachGenerationNeedsEvidence) {
   const std::vector<std::string> writes = {"kind: 'App' name: 'a'", "step: 1", "step: 2"};
   const auto run_with = [&](const std::string& second, const std::string& last = "") {

@@ -44,7 +44,7 @@ func untaint(w *state, node *object) *Act {
 // node labels.
 func schedulePod(w *state) *Act {
 	for _, pod := range w.kinds[podKind] {
-		if pod.deleting || ended(pod) || text(pod.spec, "nodeName") != "" || len(list(pod.spec, "schedulingGates")) > 0 || unboundClaim(w, pod) != "" {
+		if pod.deleting || ended(pod) || text(pod.spec, "nodeName") != "" || schedulingGate(pod) != "" || unboundClaim(w, pod) != "" {
 			continue
 		}
 		node := affinityNode(pod)
@@ -62,6 +62,15 @@ func schedulePod(w *state) *Act {
 		})
 	}
 	return nil
+}
+
+// schedulingGate describes the first gate that keeps a Pod from being scheduled, or returns "".
+func schedulingGate(pod *object) string {
+	gates := list(pod.spec, "schedulingGates")
+	if len(gates) == 0 {
+		return ""
+	}
+	return "it has the scheduling gate " + text(gates[0], "name")
 }
 
 // unboundClaim describes the first claim that keeps a Pod from being scheduled, or returns "".

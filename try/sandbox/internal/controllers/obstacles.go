@@ -36,12 +36,23 @@ func Obstacles(objects []*unstructured.Unstructured) map[types.UID]*protocol.Obs
 func podObstacle(w *state, pod *object) *protocol.Obstacle {
 	switch phase(pod) {
 	case "Pending":
-		if message := cmp.Or(unboundClaim(w, pod), missingInput(w, pod)); message != "" {
+		if message := cmp.Or(schedulingGate(pod), unboundClaim(w, pod), missingInput(w, pod)); message != "" {
 			return &protocol.Obstacle{Kind: protocol.Obstacle_POD_NOT_STARTED, Message: message}
 		}
+	case "Running":
+		if text(firstStatus(pod), "state", "waiting", "reason") == "CrashLoopBackOff" {
+			return failure(part(firstStatus(pod), "lastState", "terminated"))
+		}
 	case "Failed":
-		end := part(firstStatus(pod), "state", "terminated")
-		return &protocol.Obstacle{Kind: protocol.Obstacle_POD_FAILED, Message: text(end, "message"), ExitCode: int32(number(0, end, "exitCode"))}
+		return failure(part(firstStatus(pod), "state", "terminated"))
 	}
 	return nil
+}
+
+func failure(terminated fields) *protocol.Obstacle {
+	return &protocol.Obstacle{
+		Kind:     protocol.Obstacle_POD_FAILED,
+		Message:  text(terminated, "message"),
+		ExitCode: int32(number(0, terminated, "exitCode")),
+	}
 }
