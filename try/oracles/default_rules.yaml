@@ -36,9 +36,15 @@ rules:
     action: ignore
     reason: Pods may start before their template is final.
   - match:
-      check: [deleted]
-      when: [unfinished]
-      object: [PersistentVolumeClaim, Namespace, Deployment, StatefulSet, DaemonSet, Pod]
+      when: [duplicate]
+      object: &acting [PersistentVolumeClaim, Namespace, Deployment, StatefulSet, DaemonSet, Pod]
+      fault: [{kind: [delayed-watch, disconnected-watch]}]
+    action: fail
+    reason: A process can remember what it has created until its cache shows it.
+  - match: {when: [duplicate]}
+    action: ignore
+    reason: After a crash or a lost response, a generated name cannot be found again at once.
+  - match: {check: [deleted], when: [unfinished], object: *acting}
     action: fail
     reason: It may hold data or run a process as soon as it exists.
   - match: {check: [replaced], when: [unfinished], object: [Secret], field: [data]}

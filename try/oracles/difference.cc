@@ -11,10 +11,9 @@ namespace try_ {
 
 const char* NameOf(Qualifier qualifier) {
   static constexpr const char* kNames[] = {
-      "varies",     "longer-run",  "skipped-steps",   "upgraded",  "never-repaired",
-      "unfinished", "established", "early-deletion",  "no-claims", "resurrected",
-      "exchanged",  "timestamp",   "false-condition", "command",   "revision",
-      "cumulative", "reordered"};
+      "varies",    "longer-run",      "skipped-steps",  "upgraded",  "never-repaired", "unfinished",
+      "duplicate", "established",     "early-deletion", "no-claims", "resurrected",    "exchanged",
+      "timestamp", "false-condition", "command",        "revision",  "cumulative",     "reordered"};
   static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kReordered) + 1);
   return kNames[static_cast<size_t>(qualifier)];
 }
@@ -31,7 +30,7 @@ const Check& CheckOf(Difference::Kind kind) {
       {"invariant", OracleKind::kInvariant, "violates the invariant $field$detail"},
       {"repeated", OracleKind::kEffects, "was run more than once$counts"},
       {"deleted", OracleKind::kEffects, "is deleted needlessly$counts"},
-      {"replaced", OracleKind::kEffects, "$field loses its generated value"},
+      {"replaced", OracleKind::kEffects, "$field is replaced needlessly"},
       {"outage", OracleKind::kAvailability, "has an outage$detail"},
       {"disruption-budget", OracleKind::kAvailability, "is exceeded$detail"},
       {"leaderless", OracleKind::kAvailability, "is left without a leader$detail"},

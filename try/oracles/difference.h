@@ -29,6 +29,7 @@ enum class Qualifier : uint8_t {
   kUpgraded,
   kNeverRepaired,
   kUnfinished,
+  kDuplicate,
   kEstablished,
   kEarlyDeletion,
   kNoClaims,

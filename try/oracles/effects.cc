@@ -95,7 +95,8 @@ std::optional<Difference> CheckNoNeedlessLoss(const Effect& loss, const Stage& e
   // An unfinished object with a generated name may be a duplicate that the controller cleans up.
   const bool is_generated =
       absl::StrContains(loss.subject.name, '*') || absl::StrContains(loss.subject.name_space, '*');
-  const bool loses_unfinished = found.all > usual.all && lasts && !is_generated;
+  const bool loses_unfinished =
+      found.all > usual.all && lasts && (!is_generated || loss.type == kDeletion);
   if (!loses_established && !loses_unfinished) return std::nullopt;
   Difference difference = {.kind = NeedlessKindOf(loss),
                            .object = loss.subject,
@@ -103,6 +104,7 @@ std::optional<Difference> CheckNoNeedlessLoss(const Effect& loss, const Stage& e
                            .expected = absl::StrCat(usual.all),
                            .found = absl::StrCat(found.all)};
   if (!loses_established) difference.when = {Qualifier::kUnfinished};
+  if (!loses_established && is_generated) difference.when.insert(Qualifier::kDuplicate);
   return difference;
 }
 
