@@ -2,8 +2,8 @@
 
 import os
 
-from common import FIXED, case, is_ready, owned_by, pod_spec, workload_spec
-from kube import delete, ensure, get, name_of, patch, set_status
+from common import FIXED, case, has_ready_condition, is_ready, owned_by, pod_spec, workload_spec
+from kube import delete, ensure, get, is_terminating, name_of, patch, set_status
 
 
 def image_of(spec):
@@ -42,3 +42,21 @@ def racks_at_once(app):
         if not pod or (FIXED and not (is_ready(pod) and image_of(pod["spec"]) == image)):
             return
     set_status(app, phase="Ready")
+
+
+@case()
+def trusts_condition(app):
+    """Polls its Pods, and takes a terminating one for ready because its condition says so."""
+    image = get("App", name_of(app))["spec"]["image"]
+    labels = {"app": "db"}
+    budget = {"minAvailable": 1, "selector": {"matchLabels": labels}}
+    ensure("PodDisruptionBudget", "db", spec=budget)
+    pods = [ensure("Pod", name, {**owned_by(app), "labels": labels}, spec=pod_spec(image))
+            for name in ("db-0", "db-1")]
+    are_all_ready = all(map(is_ready if FIXED else has_ready_condition, pods))
+    outdated = [pod for pod in pods if image_of(pod["spec"]) != image and not is_terminating(pod)]
+    if all(map(is_ready, pods)) and not outdated:
+        return set_status(app, phase="Ready")
+    if are_all_ready and outdated:
+        delete(outdated[0])
+    return 2

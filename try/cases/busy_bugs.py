@@ -4,9 +4,9 @@ import os
 import threading
 import time
 
-from common import FIXED, PROCESS_ID, case, memory, owned_by
-from kube import (TRANSIENT_ERRORS, Retry, cache, create, delete, ensure, get, list_objects,
-                  name_of, patch, set_status, uid_of)
+from common import FIXED, PROCESS_ID, case, memory, owned_by, pod_spec
+from kube import (TRANSIENT_ERRORS, Retry, cache, call, create, delete, ensure, get, is_terminating,
+                  list_objects, name_of, patch, path, set_status, uid_of, watch)
 
 SOURCES = set()  # The UIDs of the Apps that may have a copy.
 
@@ -105,4 +105,81 @@ def stand_by():
 @case(start=stand_by)
 def standby_works(app):
     """A replica that does not lead still writes."""
+    set_status(app, phase="Ready")
+
+
+@case("ConfigMap")
+def exists_is_done(app):
+    """Takes AlreadyExists for success, although its cache has merely not shown the old version."""
+    if memory.get("done") == app["metadata"]["generation"]:
+        return
+    data = {"image": app["spec"]["image"]}
+    if not (settings := cache["ConfigMap"].get("settings")):
+        try:
+            create("ConfigMap", "settings", owned_by(app), data=data)
+        except Retry as error:
+            if FIXED or error.code != 409:
+                raise
+    elif settings["data"] != data:
+        patch(dict(settings), data=data)
+    set_status(app, phase="Ready")
+    memory["done"] = app["metadata"]["generation"]
+
+
+def remove_routes():
+    """Deletes the route when its App is deleted. Unless FIXED, only an event counts, not a list."""
+    version = None
+    while True:
+        try:
+            if version is None:
+                found = call("GET", path("App") + "?resourceVersion=0")
+                if FIXED and not found["items"]:
+                    delete(get("ConfigMap", "route"))
+                version = found["metadata"]["resourceVersion"]
+            for event in watch("App", version):
+                if event["type"] == "ERROR":
+                    break
+                if event["type"] == "DELETED":
+                    delete(get("ConfigMap", "route"))
+        except TRANSIENT_ERRORS:
+            time.sleep(0.05)
+        version = None
+
+
+@case(start=lambda: threading.Thread(target=remove_routes, daemon=True).start())
+def ignores_tombstone(app):
+    """Misses a deletion that client-go would report as DeletedFinalStateUnknown."""
+    ensure("ConfigMap", "route")
+    set_status(app, phase="Ready")
+
+
+@case()
+def forbidden_is_absent(app):
+    """Takes a 403 to mean that an optional feature is off, and remembers that."""
+    if "has_feature" not in memory:
+        try:
+            memory["has_feature"] = bool(get("App", name_of(app)))
+        except Retry as error:
+            if FIXED or error.code != 403:
+                raise
+            memory["has_feature"] = False
+    if memory["has_feature"]:
+        ensure("ConfigMap", "feature", owned_by(app))
+    set_status(app, phase="Ready")
+
+
+@case("Pod")
+def counts_cached(app):
+    """Counts its Pods in a cache that may lack the newest. See ray-project/kuberay#715.
+
+    If FIXED, it waits until the cache shows them, as the ReplicaSet controller does.
+    """
+    pods = [pod for pod in cache["Pod"].values() if not is_terminating(pod)]
+    if FIXED and not memory.get("expected", set()) <= set(cache["Pod"]):
+        return
+    lacking = app["spec"]["size"] - len(pods)
+    memory["expected"] = {name_of(create("Pod", "worker-", owned_by(app), spec=pod_spec()))
+                          for _ in range(lacking)}
+    for pod in pods[app["spec"]["size"]:]:
+        delete(pod)
     set_status(app, phase="Ready")

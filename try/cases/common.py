@@ -61,10 +61,13 @@ def workload_spec(replicas):
     return {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
 
 
-def is_ready(pod):
+def has_ready_condition(pod):
     conditions = pod["status"].get("conditions", [])
-    ready = any(item["type"] == "Ready" and item["status"] == "True" for item in conditions)
-    return ready and not is_terminating(pod)
+    return any(item["type"] == "Ready" and item["status"] == "True" for item in conditions)
+
+
+def is_ready(pod):
+    return has_ready_condition(pod) and not is_terminating(pod)
 
 
 def add_finalizer(app):
