@@ -251,6 +251,15 @@ TEST_F(BookkeepingTest, AProcessMayStoreItsIdentityButNotReplaceACredential) {
   EXPECT_EQ(AfterCrash(), "bug");
 }
 
+TEST_F(BookkeepingTest, APasswordOfPunctuationMarksIsNoRandomOrder) {
+  Given([](Process& process) {
+    std::string password = "!";
+    for (const char c : process.random) password += "!$#%&*+-?@"[c % 10];
+    process.Set("/Secret/data/password", absl::Base64Escape(password));
+  });
+  EXPECT_EQ(AfterCrash(), "bug");
+}
+
 TEST_F(BookkeepingTest, AnIdentifierMustNotLeaveItsCopyOrChangeAfterAnError) {
   Given([](Process& process) {
     if (!process.objects.contains("external")) process.Set("/external/id", process.random);

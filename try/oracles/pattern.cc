@@ -8,22 +8,17 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
+#include "try/oracles/text.h"
 
 namespace try_ {
 namespace {
 
 using Tokens = std::vector<std::string>;
 
-// A token is a word or any other character.
-Tokens TokensOf(const std::string& text) {
-  Tokens tokens;
-  for (const char c : text) {
-    const bool continues_word =
-        !tokens.empty() && absl::ascii_isalnum(c) && absl::ascii_isalnum(tokens.back()[0]);
-    if (!continues_word) tokens.emplace_back();
-    tokens.back() += c;
-  }
-  return tokens;
+// What texts without a word have in common is chance, as in passwords of punctuation marks.
+Tokens PartsOf(const std::string& text) {
+  const bool has_word = absl::c_any_of(text, absl::ascii_isalnum);
+  return has_word || text.empty() ? TokensOf(text) : Tokens{text};
 }
 
 // Extends `literals` with the common beginning and end of `parts`, and a gap for the rest.
@@ -89,7 +84,7 @@ bool Patterns::Learn(const std::vector<Texts>& samples, Source source) {
   for (const Texts& sample : samples) {
     own.emplace_back();
     for (const std::string& text : sample) {
-      if (counts[text] == 1) own.back().push_back(TokensOf(text));
+      if (counts[text] == 1) own.back().push_back(PartsOf(text));
     }
     if (own.back().empty()) return false;
   }

@@ -67,15 +67,20 @@ std::string WithTokens(absl::string_view text, const char* separators, Replaceme
   return out;
 }
 
-std::multiset<std::string> WordsIn(absl::string_view text) {
-  std::multiset<std::string> words;
-  while (!text.empty()) {
-    const size_t length =
-        std::find_if_not(text.begin(), text.end(), absl::ascii_isalnum) - text.begin();
-    if (length > 0) words.emplace(text.substr(0, length));
-    text.remove_prefix(std::max<size_t>(length, 1));
+std::vector<std::string> TokensOf(absl::string_view text) {
+  std::vector<std::string> tokens;
+  for (const char c : text) {
+    const bool continues_word =
+        !tokens.empty() && absl::ascii_isalnum(c) && absl::ascii_isalnum(tokens.back()[0]);
+    if (!continues_word) tokens.emplace_back();
+    tokens.back() += c;
   }
-  return words;
+  return tokens;
+}
+
+std::multiset<std::string> WordsIn(absl::string_view text) {
+  const std::vector<std::string> tokens = TokensOf(text);
+  return {tokens.begin(), tokens.end()};
 }
 
 bool MatchesGlob(absl::string_view pattern, absl::string_view text) {

@@ -5,6 +5,7 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
@@ -23,7 +24,10 @@ std::string WithTokens(absl::string_view text, const char* separators, Replaceme
 std::string WithWord(const std::string& text, const std::string& word,
                      const std::string& replacement);
 
-// Returns the maximal sequences of letters and digits, without their order.
+// Returns the maximal sequences of letters and digits, and the other characters one by one.
+std::vector<std::string> TokensOf(absl::string_view text);
+
+// The same without their order.
 std::multiset<std::string> WordsIn(absl::string_view text);
 
 // Returns whether all of `text` matches `pattern`, in which "*" matches any text.
