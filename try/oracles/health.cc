@@ -1,8 +1,11 @@
 #include "try/oracles/health.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "try/oracles/errors.h"
 #include "try/oracles/readiness.h"
 
@@ -59,8 +62,21 @@ Problem OpaqueFileProblem(const std::string& path) {
                                path, "]}")};
 }
 
-std::string WithCauseOrRemedy(const Problem& problem) {
+std::string UnreachableText(const Health& health) {
+  constexpr size_t kListedMax = 3;
+  const std::vector<std::string>& all = health.unreachable;
+  STOPGAP_CHECK(!all.empty(), "nothing is unreachable");
+  const size_t listed = std::min(all.size(), kListedMax);
+  return absl::StrCat(
+      "the controller could not reach ", absl::StrJoin(all.begin(), all.begin() + listed, ", "),
+      listed == all.size() ? "" : absl::StrCat(" and ", all.size() - listed, " more"),
+      "; the sandbox has no outside network, and only `app-stub` serves Pods and Services");
+}
+
+std::string WithCauseOrRemedy(const Problem& problem, const Health& health) {
   if (!problem.cause.empty()) return absl::StrCat(problem.text, "; it ", problem.cause);
+  if (ConcernsTheOutcome(problem) && !health.unreachable.empty())
+    return absl::StrCat(problem.text, "; ", UnreachableText(health));
   if (problem.kind != Problem::Kind::kUnready) return problem.text;
   return absl::StrCat(problem.text,
                       "; if that is intended, add a rule that matches {check: [unready], object: [",

@@ -37,8 +37,12 @@ std::optional<Problem> BlockedStepIn(const protocol::Observations& observed);
 // Returns the problem of a stub's binary file that differs between the reference runs.
 Problem OpaqueFileProblem(const std::string& path);
 
-// Returns the text of a problem, followed by its cause or by the rule that would accept it.
-std::string WithCauseOrRemedy(const Problem& problem);
+// Returns a sentence on `health.unreachable`, which must not be empty.
+std::string UnreachableText(const Health& health);
+
+// Returns the text of one of `health.problems`, followed by what else was observed to be stuck or
+// out of reach, or else by the rule that would accept it.
+std::string WithCauseOrRemedy(const Problem& problem, const Health& health);
 
 }  // namespace try_
 

@@ -265,7 +265,8 @@ TEST(ReadinessTest, TheCauseLeadsToTheDeepestStuckObject) {
         "objects {uid: 'job' kind: 'Job' name: 'j' owner_uids: ['app', 'pod']} "
         "objects {uid: 'pod' kind: 'Pod' name: 'p' owner_uids: 'job' " +
         pod + "} ";
-    return WithCauseOrRemedy(HealthOf(Observed(View(objects + more))).problems.at(0));
+    const Health health = HealthOf(Observed(View(objects + more)));
+    return WithCauseOrRemedy(health.problems.at(0), health);
   };
   const std::string unready = "App/shop/a did not become ready: Ready=False (Waiting); ";
   const std::string job = unready + "it owns Job/j, which ", pod = job + "owns Pod/p, which ";
@@ -279,6 +280,13 @@ TEST(ReadinessTest, TheCauseLeadsToTheDeepestStuckObject) {
   EXPECT_EQ(explain(Is("Ready", "True")),
             unready + "if that is intended, add a rule that matches {check: [unready], object: " +
                 "[App shop/a]}");
+}
+
+TEST(ReadinessTest, AnUnreachableApplicationIsNamedInsteadOfARule) {
+  const Health health =
+      HealthOf(Observed(View(App(Is("Ready", "False"))) + "unreachable: 'port 1 of Pod a'"));
+  EXPECT_THAT(WithCauseOrRemedy(health.problems.at(0), health),
+              HasSubstr("Ready=False; the controller could not reach port 1 of Pod a; "));
 }
 
 TEST(ReadinessTest, ListsTheConditions) {

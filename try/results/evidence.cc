@@ -294,18 +294,8 @@ SavedReference SaveReference(const std::string& schedule_dir, Search& search,
 }
 
 void WarnOfUnreachable(Search& search, const Environment& environment) {
-  constexpr size_t kListedMax = 3;
-  const auto& all = search.health().unreachable;
-  if (all.empty()) return;
-  const size_t listed = std::min(all.size(), kListedMax);
-  base::Warn(
-      WithSecretsOf(search, environment)
-          .Redact(absl::StrCat(
-              "the controller could not reach ",
-              absl::StrJoin(all.begin(), all.begin() + listed, ", "),
-              listed == all.size() ? "" : absl::StrCat(" and ", all.size() - listed, " more"),
-              "; the sandbox has no outside network, and only `app-stub` serves Pods and "
-              "Services")));
+  if (search.health().unreachable.empty()) return;
+  base::Warn(WithSecretsOf(search, environment).Redact(UnreachableText(search.health())));
 }
 
 void SaveFindings(const std::string& schedule_dir, reports::Result& result) {

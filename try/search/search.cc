@@ -122,6 +122,14 @@ absl::Status CheckHealth(const Health& health) {
                                                  are_errors ? remedy : ""));
 }
 
+// Returns the error for a reference run that has not converged. What the controller could not do
+// comes first, because its last output is often only that of its shutdown.
+absl::Status FailureOf(const RunRecord& reference, const Health& health) {
+  const absl::Status error = RunError(reference);
+  if (health.problems.empty() || reference.observations.has_hot_loop()) return error;
+  return {error.code(), absl::StrCat(health.problems[0].text, "\n  ", error.message())};
+}
+
 // Adds a problem for each binary file of a stub that differs between the reference runs. Its digest
 // is masked, so nothing of it is compared. See viewOf in sandbox/internal/stubs/files.go.
 void AddOpaqueFiles(const RunRecord& reference, const Rules& rules, SnapshotStore& snapshots,
@@ -202,7 +210,7 @@ void Search::SetHealth(Health health, const RunRecord& without_faults) {
   std::erase_if(success_.unproven, [&](const Unproven& one) {
     return is_accepted({.kind = Problem::Kind::kUnready, .object = one.object, .text = one.text});
   });
-  for (Problem& problem : health.problems) problem.text = WithCauseOrRemedy(problem);
+  for (Problem& problem : health.problems) problem.text = WithCauseOrRemedy(problem, health);
   health_ = std::move(health);
 }
 
@@ -213,7 +221,7 @@ absl::Status Search::CheckReference(const RunRecord* reference) {
   }
   attempt_ = reference;
   SetHealth(HealthOf(*reference), *reference);
-  if (reference->end != RunRecord::End::kConverged) return RunError(*reference);
+  if (reference->end != RunRecord::End::kConverged) return FailureOf(*reference, health_);
   RETURN_IF_ERROR(CheckControllerWrote(*reference));
   if (absl::Status status = CheckInputs(*reference, snapshots_); !status.ok()) {
     health_ = {};  // Invalid input takes precedence.

@@ -311,6 +311,11 @@ TEST_F(SearchTest, RestartsAfterAShutdownEvenIfNoCrashIsSelected) {
   EXPECT_EQ(Bugs().size(), 1u);
 }
 
+TEST_F(SearchTest, AnExitIsExplainedByTheErrorBeforeIt) {
+  EXPECT_THAT(std::string(BeginOnce(WithFake({"exits", "boom"}, directory_)).message()),
+              testing::StartsWith("the controller panicked: boom\n  the controller exited"));
+}
+
 TEST_F(SearchTest, ASampleDependsOnlyOnItsSeed) {
   const auto sample = [&](uint32_t seed, uint32_t offset = 0) {
     SearchOptions options = Options("many", 1);

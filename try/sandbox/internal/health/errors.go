@@ -3,6 +3,7 @@
 package health
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"slices"
@@ -79,7 +80,7 @@ func (e *Errors) Logged(line string) bool {
 	case panicLine.MatchString(line):
 		e.panics[patternOf(line)] = clip(line)
 	case failedWatchMessage.MatchString(line):
-		e.failedWatch = clip(line)
+		e.failedWatch = clip(cmp.Or(causeIn(line), line))
 	case isError(line):
 		e.lastError = parseErrorLine(line)
 		pattern := patternOf(line)
