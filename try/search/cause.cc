@@ -44,7 +44,8 @@ std::string TitleOf(const Difference& difference) {
   const std::string found = WordIn(difference.found), expected = WordIn(difference.expected);
   if (IsInStatus(difference) && !found.empty() && !expected.empty())
     return absl::StrCat(TitleOf(family), ": ", field, " is ", found, " instead of ", expected);
-  return absl::StrCat(TitleOf(family), ": ", field, " differs");
+  const bool is_unset = difference.found.empty() && field == difference.field;
+  return absl::StrCat(TitleOf(family), ": ", field, is_unset ? " is not set" : " differs");
 }
 
 std::vector<uint32_t> ComplexityOf(const RunResult& result) {

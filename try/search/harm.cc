@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "try/oracles/mask.h"
 #include "try/oracles/readiness.h"
 #include "try/oracles/text.h"
@@ -41,7 +42,11 @@ HarmContext HarmContextOf(const History& history) {
 bool IsNamedIn(const std::string& expression, const Difference& one) {
   const bool names_kind = WithWord(expression, KindNameOf(one.object), "") != expression;
   const bool has_no_path = one.field.empty() || one.object == ExternalState();
-  return names_kind && (has_no_path || absl::StrContains(expression, one.field));
+  if (!names_kind || has_no_path) return names_kind;
+  // An expression finds an item by its key: status.conditions.exists(c, c.type == "Synced").
+  const std::vector<std::string> parts = absl::StrSplit(one.field, absl::ByAnyChar("[]"));
+  return absl::c_all_of(parts,
+                        [&](const auto& part) { return absl::StrContains(expression, part); });
 }
 
 bool IsSuccessCondition(const std::string& field) {
@@ -65,7 +70,9 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
       one.kind == kField && IsInStatus(one) && context.custom_kinds.contains(one.object.kind);
   const bool is_expected =
       absl::c_any_of(context.unmet, [&](const std::string& text) { return IsNamedIn(text, one); });
-  if (is_expected || (is_own_status && IsSuccessCondition(one.field))) return Harm::kUnmetEvidence;
+  const bool is_condition = is_own_status && IsWithin(one.field, "status.conditions");
+  if (is_condition && (is_expected || IsSuccessCondition(one.field))) return Harm::kUnmetCondition;
+  if (is_expected) return Harm::kUnmetEvidence;
   if (one.object == ExternalState()) return Harm::kExternalState;
   return is_own_status ? Harm::kOwnStatus : Harm::kOther;
 }

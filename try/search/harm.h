@@ -14,9 +14,10 @@ namespace try_ {
 
 // The gravest first.
 enum class Harm : uint8_t {
-  kIrreversible,   // Lost data, a repeated effect or a violated invariant.
-  kUnmetEvidence,  // In a condition that states success, or in what an unmet `expect` names.
-  kStuck,          // The controller or a deletion does not proceed.
+  kIrreversible,    // Lost data, a repeated effect or a violated invariant.
+  kUnmetCondition,  // In a condition that states success, or that an unmet `expect` names.
+  kUnmetEvidence,   // In anything else that an unmet `expect` names.
+  kStuck,           // The controller or a deletion does not proceed.
   kExternalState,
   kOwnStatus,  // In the status of a custom resource.
   kOther,

@@ -30,6 +30,11 @@ TEST(HarmTest, TheTitleIsTheGravestDifference) {
   EXPECT_EQ(title(), "App a: status.note is FAILED instead of COMPLETED");
   view.add_unmet()->set_invariant("App: object.status.run.state == 'COMPLETED'");
   EXPECT_EQ(title(), "App a: status.run.state is FAILED instead of COMPLETED");
+  view.add_unmet()->set_invariant("App: object.status.conditions.exists(c, c.type == 'Synced')");
+  all.push_back(in_status("App", "conditions[Synced]"));
+  all.back().found.clear();
+  EXPECT_EQ(title(), "App a: status.conditions[Synced] is not set");
+  all.pop_back();
   all.push_back({.kind = Difference::Kind::kRepeated, .object = ObjectNamed("Job", "", "a")});
   EXPECT_EQ(title(), "Job a was run more than once");
   all.back().severity = Severity::kWarning;
