@@ -207,22 +207,26 @@ std::vector<std::string> ExpectationsOf(const std::set<Subject>& samples,
                                         const std::vector<const RunRecord*>& runs) {
   STOPGAP_CHECK(!runs.empty(), "an outcome needs a run");
   const ClusterView* view = ViewBeforeFinalDeletions(*runs[0]);
+  std::map<Subject, std::vector<std::string>> expressions;
+  for (const Subject& sample : samples) expressions[sample] = ExpressionsAbout(sample, runs);
+  // `KIND:` applies to every object of the kind, also to those that Kubernetes creates.
+  const auto holds_for_whole_kind = [&](const std::string& kind, const std::string& expression) {
+    return absl::c_all_of(view->objects(), [&](const ObjectView& object) {
+      if (object.kind() != kind) return true;
+      const auto own = expressions.find(SubjectOf(object));
+      return object.is_custom() && own != expressions.end() &&
+             absl::c_linear_search(own->second, expression);
+    });
+  };
   std::vector<std::string> expectations;
-  for (const Subject& sample : samples) {
-    for (const std::string& expression : ExpressionsAbout(sample, runs)) {
-      // `KIND:` applies to every object of the kind, also to those that Kubernetes creates.
-      const auto is_other = [&](const ObjectView& object) {
-        return object.kind() == sample.kind && SubjectOf(object) != sample;
-      };
-      const auto is_custom = [&](const ObjectView& object) {
-        return object.is_custom() && SubjectOf(object) == sample;
-      };
-      const bool is_only_one =
-          absl::c_none_of(view->objects(), is_other) && absl::c_any_of(view->objects(), is_custom);
+  for (const auto& [sample, own] : expressions) {
+    for (const std::string& expression : own) {
       const std::string guard =
-          is_only_one ? ""
-                      : absl::StrCat("object.metadata.name != ", PrintJson(sample.name), " || ");
-      expectations.push_back(absl::StrCat(sample.kind, ": ", guard, expression));
+          holds_for_whole_kind(sample.kind, expression)
+              ? ""
+              : absl::StrCat("object.metadata.name != ", PrintJson(sample.name), " || ");
+      const std::string text = absl::StrCat(sample.kind, ": ", guard, expression);
+      if (!absl::c_linear_search(expectations, text)) expectations.push_back(text);
     }
   }
   return expectations;

@@ -154,6 +154,14 @@ std::vector<std::string> Proposed(const std::vector<std::string>& views) {
   return ExpectationsOf({ObjectNamed("App", "", "a")}, pointers);
 }
 
+TEST(OutcomeTest, SamplesOfOneKindShareWhatTheyHaveInCommon) {
+  const RunRecord run = RunWith(View(
+      0, App(Status(R"({"on": true, "role": "main"})")) + App(Status(R"({"on": true})"), "b")));
+  EXPECT_THAT(ExpectationsOf({ObjectNamed("App", "", "a"), ObjectNamed("App", "", "b")}, {&run}),
+              ElementsAre("App: object.status.on == true",
+                          R"(App: object.metadata.name != "a" || object.status.role == "main")"));
+}
+
 TEST(OutcomeTest, ExpectsTheWordsThatNoSeedChanges) {
   const auto in_zone = [](const std::string& zone) {
     return App("generation: 2" + Status(R"({"stage": "In sync", "up": true, "ip": "10.0.0.1",)"
