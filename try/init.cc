@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cstdint>
 #include <cstdio>
 #include <filesystem>
 #include <optional>
@@ -68,7 +69,9 @@ std::string ProcessesText(const Survey& survey) {
 std::string InstallText(const Survey& survey) {
   std::string text;
   if (survey.tool.empty()) {
-    text += "# Uncertain: no install bundle was found, so the controller gets no flags or RBAC.\n";
+    text +=
+        "# Uncertain: no usable install bundle was found, so the controller gets no flags or "
+        "RBAC.\n";
   } else {
     const std::string source = YamlScalar(survey.source);
     absl::StrAppend(&text, "install:\n  ", survey.tool, ": ",
@@ -93,6 +96,7 @@ struct Attempt {
   size_t children = 0;                // The objects that the sample owns in the end.
   std::string problem = "not tried";  // Empty if the run has none. It may have several lines.
   bool is_final = false;              // Whether another sample would fail in the same way.
+  bool has_opened = true;             // Whether the sandbox has accepted the bundle and the sample.
   bool is_touched = false;            // Whether the controller has acted on the sample.
 
   // These are empty if the run shows success. The first two also are if it has a problem.
@@ -247,6 +251,7 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
     attempt.is_final = true;
   } else if (!result->headline().empty()) {  // The sandbox has not opened, and that is printed.
     attempt.problem = result->headline();
+    attempt.has_opened = false;
     const auto is_named = [&](const std::string& file) {
       return absl::StrContains(attempt.problem, file);
     };
@@ -333,20 +338,27 @@ absl::StatusOr<ProjectFile> FileOf(const Survey& survey, Attempts attempts) {
 }
 
 // If the controller does not even start, the bundle may be left over from scaffolding, so it tries
-// others. The first is the default.
+// others. If none can be installed, it tries the CRDs alone. The first is the default.
 absl::StatusOr<ProjectFile> BestFile(Survey survey, const std::string& scratch,
                                      const InitOptions& options) {
   std::optional<ProjectFile> first;
+  bool has_installed_one = false;
   for (size_t tried = 1;; ++tried) {
     const Attempts attempts = BestAttempt(survey, options);
     const Attempt& best = attempts.best;
     ASSIGN_OR_RETURN(const ProjectFile file, FileOf(survey, attempts));
     if (!first) first = file;
     if (!best.is_final) return best.problem.empty() || best.changes > 0 ? file : *first;
-    if (tried == kBundlesMax) break;
-    survey = config::SurveyRepository(scratch, /*skipped=*/tried);
     if (survey.tool.empty()) break;
-    base::Warn("trying the bundle " + survey.source);
+    has_installed_one |= best.has_opened;
+    survey = config::SurveyRepository(scratch, /*skipped=*/tried < kBundlesMax ? tried : SIZE_MAX);
+    if (!survey.tool.empty()) {
+      base::Warn("trying the bundle " + survey.source);
+    } else if (!has_installed_one && !survey.crds.empty()) {
+      base::Warn("trying without a bundle, with the CRDs of " + survey.crds);
+    } else {
+      break;
+    }
   }
   return *first;
 }

@@ -695,6 +695,15 @@ class VerifiedInitTest(RealTestCase):
         self.assertIn("using <redacted>", self.stopgap(0, "init"))
         self.assertEqual(yaml.safe_load(self.read())["install"], {"manifests": ["all.yaml"]})
 
+    def test_uses_the_crds_alone_if_no_bundle_can_be_installed(self):
+        self.write({
+            "deploy/all.yaml": OPERATOR.replace("ARGS", "[]")
+            + "---\n{apiVersion: v1, kind: Namespace, metadata: {}}",
+            "crds/tasks.yaml": CRD, "examples/task.yaml": TASK,
+            "Dockerfile": f'CMD ["{CONTROLLERS}", "random-name"]'})
+        self.assertIn("trying without a bundle, with the CRDs of crds", self.stopgap(0, "init"))
+        self.assertIn("# Uncertain: no usable install bundle", self.read())
+
     def test_skips_a_webhook_that_another_deployment_serves(self):
         self.write({"examples/task.yaml": TASK, "all.yaml": "\n---\n".join([
             CRD, OPERATOR.replace("/manager", CONTROLLERS).replace("ARGS", "[random-name]"),
