@@ -5,49 +5,53 @@ other calls change nothing. Port 6379 greets its client, adds each line but "LIS
 the addressed Pod, and responds with those members.
 """
 
-import http.server
-import json
 import os
-import pathlib
-import socket
-import socketserver
 import threading
 
-STATE = pathlib.Path(os.environ["STUB_DIR"])
+import wire
+
+os.chdir(os.environ["STUB_DIR"])
 
 
 def load(name):
-    return json.loads((STATE / name).read_text()) if (STATE / name).exists() else []
+    if not os.path.exists(name):
+        return []
+    with open(name, "rb") as file:
+        return wire.from_json(file.read())
 
 
-class Web(http.server.BaseHTTPRequestHandler):
-    def respond(self):
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        name = self.path[1:]
-        if self.command == "PUT":
-            (STATE / name).write_bytes(body)
-        elif (self.command, name) == ("POST", "folders"):
-            (STATE / name).write_text(json.dumps([*load(name), json.loads(body)]))
-        self.send_response(200)
-        self.end_headers()
-        self.wfile.write(json.dumps(load(name)).encode())
-
-    do_GET = do_POST = do_PUT = respond
+def store(name, content):
+    with open(name, "wb") as file:
+        file.write(content)
 
 
-class Members(socketserver.StreamRequestHandler):
-    def handle(self):
-        pod = socket.gethostbyaddr(self.client_address[0])[0].split(".")[0]
-        self.wfile.write(b"hello\n")
-        for line in self.rfile:
+def append(name, item):
+    store(name, wire.to_json([*load(name), item]).encode())
+
+
+def respond(method, path, body):
+    name = path[1:]
+    if method == "PUT":
+        store(name, body)
+    elif (method, name) == ("POST", "folders"):
+        append(name, wire.from_json(body))
+    return wire.to_json(load(name))
+
+
+def serve_members(connection, address):
+    pod = wire.host_name(address).split(".")[0]
+    with connection:
+        connection.send("hello\n")
+        for line in connection.input:
             if line != b"LIST\n":
-                (STATE / pod).write_text(json.dumps([*load(pod), line.decode().strip()]))
-            self.wfile.write(json.dumps(load(pod)).encode() + b"\n")
+                append(pod, line.decode().strip())
+            connection.send(wire.to_json(load(pod)) + "\n")
 
 
-members = socketserver.ThreadingTCPServer(("127.0.0.1", 6379), Members, bind_and_activate=False)
-members.allow_reuse_address = True
-members.server_bind()
-members.server_activate()
-threading.Thread(target=members.serve_forever, args=[None]).start()
-http.server.HTTPServer(("127.0.0.1", 3000), Web).serve_forever(None)
+def accept_members(connections):
+    for accepted in connections:
+        threading.Thread(target=serve_members, args=accepted).start()
+
+
+threading.Thread(target=accept_members, args=[wire.listen(6379)]).start()
+wire.serve_http(3000, respond)

@@ -1,9 +1,7 @@
 """Controllers that call their application, which is app.py."""
 
-import json
-import socket
-
 import webhook
+import wire
 from common import FIXED, case, is_ready, pod_spec
 from kube import Retry, cache, call, ensure, get, name_of, set_status
 
@@ -52,13 +50,12 @@ def reload_skipped(app):
 
 def add_members(host):
     """Adds two members over TCP. Unless FIXED, it starts over until it has added both."""
-    with socket.create_connection((host, 6379)) as connection:
-        stream = connection.makefile("rw")
-        stream.readline()
+    with wire.connect(host, 6379) as connection:
+        connection.input.readline()
 
         def send(line):
-            print(line, file=stream, flush=True)
-            return json.loads(stream.readline())
+            connection.send(line + "\n")
+            return wire.from_json(connection.input.readline())
 
         members = send("LIST")
         for member in ("a", "b"):

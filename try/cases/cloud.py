@@ -5,32 +5,25 @@
 POST /TAG creates a resource and returns its id. GET returns all resources, and PUT replaces them.
 """
 
-import http.server
-import json
 import os
 import sys
+
+import wire
 
 resources = {}
 
 
-class Cloud(http.server.BaseHTTPRequestHandler):
-    def respond(self, value):
-        self.send_response(200)
-        self.end_headers()
-        self.wfile.write(json.dumps(value, indent=0).encode())
-
-    def do_GET(self):
-        self.respond(resources)
-
-    def do_POST(self):
+def respond(method, path, body):
+    if method == "POST":
         key = f"net-{os.urandom(8).hex() if sys.argv[1] == 'random' else len(resources)}"
-        resources[key] = self.path[1:]
-        self.respond(key)
-
-    def do_PUT(self):
+        resources[key] = path[1:]
+        return wire.to_json(key)
+    if method == "PUT":
         resources.clear()
-        resources.update(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-        self.respond(None)
+        resources.update(wire.from_json(body))
+        return "null"
+    lines = [f"{wire.to_json(key)}: {wire.to_json(tag)}" for key, tag in resources.items()]
+    return "{\n" + ",\n".join(lines) + "\n}" if lines else "{}"
 
 
-http.server.HTTPServer(("127.0.0.1", 18099), Cloud).serve_forever()
+wire.serve_http(18099, respond)

@@ -1,7 +1,6 @@
 """The registry of controllers, and the helpers that they share."""
 
-import base64
-import hashlib
+import binascii
 import os
 import sys
 import time
@@ -36,11 +35,17 @@ def log_damage(occurred, text):
 
 
 def encoded(text):
-    return base64.b64encode(text.encode()).decode()
+    return binascii.b2a_base64(text.encode(), newline=False).decode()
 
 
-def digest(text):
-    return hashlib.sha256(text.encode()).hexdigest()
+def decoded(text):
+    return binascii.a2b_base64(text).decode()
+
+
+def digest(text, algorithm="sha256"):
+    import hashlib  # See wire.py.
+
+    return hashlib.new(algorithm, text.encode()).hexdigest()
 
 
 def timestamp():

@@ -1,7 +1,5 @@
 """Correct controllers whose state or behaviour differs from the reference run after a fault."""
 
-import calendar
-import hashlib
 import sys
 import time
 
@@ -31,8 +29,7 @@ def fine_version(app):
     """Copies a ConfigMap's resourceVersion, which a retry shifts, and a digest of it."""
     set_status(app, attempts=memory.setdefault("attempts", app["status"].get("attempts", 0) + 1))
     version = ensure("ConfigMap", "settings")["metadata"]["resourceVersion"]
-    ensure("ConfigMap", "reload",
-           data={"source": version, "sum": hashlib.sha1(version.encode()).hexdigest()})
+    ensure("ConfigMap", "reload", data={"source": version, "sum": digest(version, "sha1")})
     set_status(app, phase="Ready")
 
 
@@ -93,6 +90,8 @@ def fine_exit(app):
 @case()
 def fine_expiry(app):
     """Expires after 30 minutes, which only a run with a restart reaches, and writes a heartbeat."""
+    import calendar  # See wire.py.
+
     created = time.strptime(app["metadata"]["creationTimestamp"], "%Y-%m-%dT%H:%M:%SZ")
     if time.time() >= memory.get("due", 0):
         expired = time.time() - calendar.timegm(created) > 1800

@@ -1,11 +1,10 @@
 """Controllers with bugs that a field-by-field comparison of end states cannot show."""
 
-import base64
 import os
 
 from common import (
-    CLAIM, FIXED, PROCESS_ID, back_up_once, case, digest, encoded, job_spec, memory, owned_by,
-    pod_spec, timestamp, workload_spec)
+    CLAIM, FIXED, PROCESS_ID, back_up_once, case, decoded, digest, encoded, job_spec, memory,
+    owned_by, pod_spec, timestamp, workload_spec)
 from kube import Retry, delete, ensure, get, name_of, patch, set_status
 
 
@@ -77,7 +76,7 @@ def digest_diverges(app):
     """Stores the digest of a new password if only the Secret with the old one exists."""
     data = {"password": encoded(os.urandom(16).hex())}
     secret = ensure("Secret", "login", data=data)
-    password = base64.b64decode((secret["data"] if FIXED else data)["password"]).decode()
+    password = decoded((secret["data"] if FIXED else data)["password"])
     ensure("ConfigMap", "users", data={"admin": digest(password)})
     set_status(app, phase="Ready")
 

@@ -1,13 +1,11 @@
 """A minimal controller library: requests, informer caches, and one worker with retries."""
 
-import json
 import os
-import re
-import socket
 import threading
 import time
 
 import renaming
+import wire
 
 GROUPS = {
     "App": "example.dev/v1", "Deployment": "apps/v1", "StatefulSet": "apps/v1", "Job": "batch/v1",
@@ -15,7 +13,7 @@ GROUPS = {
 }
 NAMESPACE = "shop"
 with open(os.environ["KUBECONFIG"]) as config:
-    SERVER = re.search(r"https://([\d.:]+)", config.read())[1]
+    SERVER = config.read().partition('"https://')[2].partition('"')[0]
 
 cache = {}  # Kind -> name -> object.
 wake = threading.Event()
@@ -39,23 +37,20 @@ def path(kind, name=""):
 
 
 def send(method, url, body=None, server=SERVER):
-    """Returns the response's body as a binary file, with the HTTP status in `status`.
-
-    It speaks HTTP itself, because importing http.client would double the time of each start.
-    """
+    """Returns the response's body as a binary file, with the HTTP status in `status`."""
     form = "apply-patch+yaml" if "fieldManager" in url else "merge-patch+json"
     content_type = "application/" + (form if method == "PATCH" else "json")
     body = renaming.body(url, body)
-    content = json.dumps(body) if body else ""
+    content = wire.to_json(body) if body else ""
     host, _, port = server.partition(":")
-    with socket.create_connection((host.encode(), port or 80)) as connection:
-        connection.sendall(f"{method} {url} HTTP/1.1\r\nHost: {server}\r\nConnection: close\r\n"
-                           f"Content-Type: {content_type}\r\nContent-Length: {len(content)}\r\n"
-                           f"\r\n{content}".encode())
-        response = connection.makefile("rb")
-    head = list(iter(lambda: response.readline().strip(), b""))
+    connection = wire.connect(host, int(port or 80))
+    connection.send(f"{method} {url} HTTP/1.1\r\nHost: {server}\r\nConnection: close\r\n"
+                    f"Content-Type: {content_type}\r\nContent-Length: {len(content)}\r\n"
+                    f"\r\n{content}")
+    head = connection.read_head()
     if not head:
         raise ConnectionError("the server closed the connection without a response")
+    response = connection.input
     response.status = int(head[0].split()[1])
     return response
 
@@ -68,7 +63,7 @@ def call(method, url, body=None, ignore=None, server=SERVER):
         return None
     if response.status >= 400:
         raise Retry(f"{method} {url}: {response.status} {text.decode()[:300]}", response.status)
-    return renaming.body(url, json.loads(text))
+    return renaming.body(url, wire.from_json(text))
 
 
 def name_of(obj):
@@ -131,7 +126,7 @@ def delete(obj):
 def watch(kind, version):
     """Yields the events after a resourceVersion. The other lines frame them as HTTP chunks."""
     with send("GET", f"{path(kind)}?watch=true&resourceVersion={version}") as response:
-        yield from (json.loads(line) for line in response if line.startswith(b"{"))
+        yield from (wire.from_json(line) for line in response if line.startswith(b"{"))
 
 
 def inform(kind, listed):

@@ -4,15 +4,14 @@ The controllers keep their source. kube.py renames their requests, and renames t
 """
 
 import os
-import re
-import string
 
 CONVENTIONS = ("conditions", "observedGeneration")  # Kubernetes defines these for every kind.
 
 
 def swaps(seed):
     """Returns a translation table that exchanges pairs of letters, and so is its own inverse."""
-    import random  # It would slow down the start of every controller.
+    import random  # See wire.py.
+    import string
 
     letters = "".join(random.Random(seed).sample(string.ascii_lowercase, 26))
     return str.maketrans(letters + letters.upper(), letters[::-1] + letters[::-1].upper())
@@ -54,6 +53,8 @@ def body(url, value):
 
 def text(source):
     """Renames the kind and its fields in a manifest or in settings."""
+    import re  # See wire.py.
+
     source = re.sub(r"\b(App|app)(s?)\b(?!\.py|\.yaml|-stub)", lambda m: word(m[1]) + m[2], source)
     source = re.sub(r"(?<=status\.)(?!lastSuccessfulTime)\w+", lambda m: word(m[0]), source)
     return re.sub(r"(?<=^spec: )\{image: (.*), size", lambda m: (

@@ -1,11 +1,11 @@
 """Controllers with bugs that appear or disappear only as time passes."""
 
-import json
 import os
 import threading
 import time
 
 import kube
+import wire
 from common import CLAIM, FIXED, PROCESS_ID, back_up_once, case, memory, timestamp
 from kube import ensure, get, name_of, patch, set_status
 
@@ -55,12 +55,13 @@ def take_lock():
     """Acquires or renews a ConfigMap lock as client-go did. Returns whether it succeeded."""
     record = {"holderIdentity": PROCESS_ID, "leaseDurationSeconds": LOCK_SECONDS,
               "renewTime": timestamp()}
-    metadata = {"annotations": {LEADER_ANNOTATION: json.dumps(record)}}
+    metadata = {"annotations": {LEADER_ANNOTATION: wire.to_json(record)}}
     try:
         lock = ensure("ConfigMap", "leader", metadata)
         stored = lock["metadata"]["annotations"][LEADER_ANNOTATION]
         # Another holder's record expires LOCK_SECONDS after this process first saw it.
-        if json.loads(stored)["holderIdentity"] != PROCESS_ID and remaining(stored, LOCK_SECONDS):
+        holder = wire.from_json(stored)["holderIdentity"]
+        if holder != PROCESS_ID and remaining(stored, LOCK_SECONDS):
             return False
         patch(lock, metadata)
         return True

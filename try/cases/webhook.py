@@ -1,13 +1,13 @@
 """A webhook server that admits every request."""
 
-import json
 import os
 import threading
 
 
 def serve():
     """Listens on port 9443 in the background, with the certificate that the sandbox provides."""
-    import http.server  # These imports would slow down the start of every other controller.
+    import http.server  # See wire.py.
+    import json
     import ssl
 
     class Admit(http.server.BaseHTTPRequestHandler):
