@@ -114,7 +114,7 @@ def fine(name, *options):
 
 
 CASES = (
-    # It takes ten times as long as most others, so it starts first.
+    # It takes several times as long as most others, so it starts first.
     Case("cronjob", ({
         "apply": ["objects/cronjob.yaml"],
         "expect": ["CronJob: has(object.status.lastSuccessfulTime)"],
