@@ -3,6 +3,7 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <set>
 #include <vector>
@@ -29,11 +30,15 @@ constexpr size_t kEmbeddedBytes = 6;
 
 // Returns `value` and the prefixes of its digests, in hexadecimal and in base64.
 Texts FormsOf(const std::string& value) {
+  // Looking an algorithm up costs more than hashing a short text, so it is done once.
+  static const std::array<const EVP_MD*, 4> algorithms = {
+      EVP_MD_fetch(nullptr, "MD5", nullptr), EVP_MD_fetch(nullptr, "SHA1", nullptr),
+      EVP_MD_fetch(nullptr, "SHA256", nullptr), EVP_MD_fetch(nullptr, "SHA512", nullptr)};
   Texts forms = {value};
   for (const std::string& input : {value, absl::Base64Escape(value)}) {
-    for (const EVP_MD* algorithm : {EVP_md5(), EVP_sha1(), EVP_sha256(), EVP_sha512()}) {
+    for (const EVP_MD* algorithm : algorithms) {
       unsigned char bytes[EVP_MAX_MD_SIZE];
-      // The system's cryptographic policy may disable an algorithm.
+      if (algorithm == nullptr) continue;  // The system's cryptographic policy has disabled it.
       if (EVP_Digest(input.data(), input.size(), bytes, nullptr, algorithm, nullptr) != 1) continue;
       const std::string digest(bytes, bytes + kEmbeddedBytes);
       forms.insert({absl::BytesToHexString(digest).substr(0, 8), absl::Base64Escape(digest)});
@@ -175,9 +180,12 @@ std::map<Copy, size_t> CopiesIn(const Snapshot& state) {
       }
     }
   }
-  for (const auto& [place, texts] : ValuesIn(state, &Content::versions)) {
-    for (const uint64_t version : state.versions) {
-      if (HasCopy(FormsOf(absl::StrCat(version)), texts)) ++copies[{place, std::nullopt}];
+  const ValuesByPlace versions = ValuesIn(state, &Content::versions);
+  if (versions.empty()) return copies;
+  for (const uint64_t version : state.versions) {
+    const Texts forms = FormsOf(absl::StrCat(version));
+    for (const auto& [place, texts] : versions) {
+      if (HasCopy(forms, texts)) ++copies[{place, std::nullopt}];
     }
   }
   return copies;
