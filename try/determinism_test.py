@@ -85,7 +85,9 @@ class DeterminismTest(unittest.TestCase):
 
     def test_kopf(self):
         self.check(["/usr/bin/python3", EXAMPLES / "left_behind.py"], "--faults=crash", {
-            "env": ["NO_FINALIZER=1", f"PYTHONPATH={TREE}/.stopgap/kopf"],
+            # Loading the system's certificates takes a fifth of each start.
+            "env": ["NO_FINALIZER=1", f"PYTHONPATH={TREE}/.stopgap/kopf",
+                    "SSL_CERT_FILE=/dev/null"],
             "steps": [{"delete": "Task/default/backup"}]})
 
     def test_node(self):

@@ -34,6 +34,8 @@ CRASH = "crashes after"
 # Most examples set no condition, so the Task's script, Job or Pod shows their success.
 HAS_CHILD = {"expect": ["objects.exists(o, o.kind in ['ConfigMap', 'Job', 'Pod'] && "
                         "o.metadata.name.startsWith('backup'))"]}
+# Loading the system's certificates takes a fifth of each start of kopf.
+NO_CERTIFICATES = {"env": ["SSL_CERT_FILE=/dev/null"]}
 KOPF_BUG = {"rules": [{
     "match": {"check": ["state"], "fault": [
         {"kind": ["lost-response"], "verb": "patch", "object": "Task default/backup"}]},
@@ -57,8 +59,8 @@ IN_GO = (
 )
 # The same, plus the command and the environment variable that enables the bug.
 OTHERS = (
-    ("left-behind", {**DELETED, **KOPF_BUG}, "Extra ConfigMap scripts/backup", CRASH,
-     ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER"),
+    ("left-behind", {**DELETED, **KOPF_BUG, **NO_CERTIFICATES}, "Extra ConfigMap scripts/backup",
+     CRASH, ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER"),
     ("missed-events", {}, "Task default/backup: status", "watch on Job is disconnected",
      ["/usr/bin/node", "missed_events.js"], "LISTS_ONCE"),
 )
