@@ -97,10 +97,15 @@ class Watched {
   std::set<sim::Handle> seen_;  // Never iterated.
 };
 
-absl::Status Collect(const LoadedScenario& scenario, Objects& objects) {
+absl::Status Collect(const LoadedScenario& scenario, std::shared_ptr<Caches> caches,
+                     Objects& objects) {
   CheckOptions options;
+  options.caches = std::move(caches);
+  // The gate checks the properties. Only the states matter here.
   options.journal = false;
   options.vary_jobs = false;
+  options.search_only = true;
+  options.probe = false;
   // A second fault yields no new shapes.
   options.faults_max = 1;
   options.states_max = 300;
@@ -113,8 +118,9 @@ absl::Status Collect(const LoadedScenario& scenario, Objects& objects) {
 absl::Status CollectAll(const std::string& directory, Objects& objects) {
   ASSIGN_OR_RETURN(const std::vector<std::string> names, ScenarioNames(directory));
   ASSIGN_OR_RETURN(const std::vector<LoadedScenario> scenarios, LoadScenarios(directory, names));
+  const std::shared_ptr<Caches> caches = MakeCaches();
   for (const LoadedScenario& scenario : scenarios) {
-    RETURN_IF_ERROR(Collect(scenario, objects));
+    RETURN_IF_ERROR(Collect(scenario, caches, objects));
   }
   return absl::OkStatus();
 }
