@@ -40,8 +40,8 @@ def main():
     os.environ["STOPGAP_CLOCK"] = os.path.abspath(sys.argv[1])
     go = [os.path.join(TREE, "tools/go")]
     where = {"cwd": os.path.join(TREE, MODULE), "text": True, "check": False}
-    vet = subprocess.run(go + ["vet", "./..."], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                         **where)
+    vet = subprocess.run(go + ["vet", f"-toolexec='{TREE}/tools/go_vet_filter'", "./..."],
+                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **where)
     # `go test` would analyze every dependency again, for a subset of the same checks.
     test = subprocess.run(go + ["test", "-json", "-vet=off", "-timeout=30m", "./..."],
                           stdout=subprocess.PIPE, **where)
