@@ -12,7 +12,14 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
+
+// timerSlack is how late the server's timers may fire. Go's monitor thread would otherwise wake up
+// every 20 microseconds, which takes up to 8 % of the server's time. No request waits for a timer.
+const timerSlack = 2 * time.Millisecond
 
 func (s *Server) path(name string) string { return filepath.Join(s.options.Dir, name) }
 
@@ -81,7 +88,8 @@ func (s *Server) runChild(command, environment []string) (<-chan struct{}, func(
 	child.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	started, ended := make(chan error), make(chan struct{})
 	go func() {
-		runtime.LockOSThread() // the parent-death signal is tied to this thread
+		runtime.LockOSThread()                                           // the parent-death signal is tied to this thread
+		unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(timerSlack), 0, 0, 0) // the child inherits it
 		started <- child.Start()
 		child.Wait()
 		close(ended)
