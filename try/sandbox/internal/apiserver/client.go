@@ -36,7 +36,10 @@ func (s *Server) Request(method, path, contentType string, body []byte) (int, []
 	}
 	defer response.Body.Close()
 	content, err := io.ReadAll(response.Body)
-	return response.StatusCode, content, err
+	if err != nil {
+		return 0, nil, fmt.Errorf("reading the API server's response: %w", err)
+	}
+	return response.StatusCode, content, nil
 }
 
 // ErrorMessage returns the message of a JSON or protobuf Status response. For any other response it

@@ -41,12 +41,13 @@ func Link(path, target, private string) error {
 	// A cover is reused if possible, because each one over the root doubles the number of mounts.
 	if _, err := os.Lstat(entry); err == nil || coverOf(dir, private) == "" {
 		isReadOnly := unix.Access(dir, unix.W_OK) == unix.EROFS
-		err = cover(dir, filepath.Base(entry), private)
-		if err == nil && isReadOnly {
-			err = ReadOnly(dir)
-		}
-		if err != nil {
+		if err := cover(dir, filepath.Base(entry), private); err != nil {
 			return err
+		}
+		if isReadOnly {
+			if err := ReadOnly(dir); err != nil {
+				return fmt.Errorf("keeping %s read-only: %w", dir, err)
+			}
 		}
 	}
 	writable := coverOf(dir, private)
@@ -131,7 +132,10 @@ func cover(dir, omitted, private string) error {
 		}
 	}
 	if dir != "/" {
-		return unix.Mount(mirrored, dir, "", unix.MS_BIND|unix.MS_REC, "")
+		if err := unix.Mount(mirrored, dir, "", unix.MS_BIND|unix.MS_REC, ""); err != nil {
+			return fmt.Errorf("mounting over %s: %w", dir, err)
+		}
+		return nil
 	}
 	// A mount over the root does not change any process's root.
 	current, err := os.Getwd()

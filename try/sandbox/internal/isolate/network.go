@@ -2,6 +2,7 @@ package isolate
 
 import (
 	"encoding/binary"
+	"fmt"
 	"net/netip"
 	"os"
 	"runtime"
@@ -67,7 +68,7 @@ func (n *Network) Do(f func() error) error {
 func AddLocalRoute(prefix netip.Prefix) error {
 	socket, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE)
 	if err != nil {
-		return err
+		return fmt.Errorf("opening a netlink socket: %w", err)
 	}
 	defer unix.Close(socket)
 	const loopbackIndex = 1
@@ -87,13 +88,13 @@ func AddLocalRoute(prefix netip.Prefix) error {
 	request.Header.Len = uint32(binary.Size(request))
 	message, _ := binary.Append(nil, binary.NativeEndian, request)
 	if _, err := unix.Write(socket, message); err != nil {
-		return err
+		return fmt.Errorf("requesting a route: %w", err)
 	}
 	if _, err := unix.Read(socket, message); err != nil {
-		return err
+		return fmt.Errorf("reading the response to the request for a route: %w", err)
 	}
 	if code := int32(binary.NativeEndian.Uint32(message[unix.SizeofNlMsghdr:])); code != 0 {
-		return unix.Errno(-code)
+		return fmt.Errorf("adding a route to %s: %w", prefix, unix.Errno(-code))
 	}
 	return nil
 }

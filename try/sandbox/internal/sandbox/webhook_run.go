@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"fmt"
 	"time"
 
 	"stopgap.dev/sandbox/internal/protocol"
@@ -40,7 +41,9 @@ func (w webhookRun) ListensAt(port int64) bool  { return w.run.sandbox.network.I
 
 func (w webhookRun) End(err error) error {
 	if err == nil {
-		_, err = w.run.sandbox.snapshots.Refresh()
+		if _, err = w.run.sandbox.snapshots.Refresh(); err != nil {
+			err = fmt.Errorf("reading the objects that the webhooks have admitted: %w", err)
+		}
 	}
 	w.run.end()
 	return w.run.withLog(err)

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -113,7 +114,10 @@ func (w *Store) Load(name string) (*protocol.Snapshot, error) {
 		return nil, protocol.InputErrorf("unknown snapshot %s", name)
 	}
 	saved := &protocol.Snapshot{Logs: map[string]string{}}
-	return saved, proto.UnmarshalOptions{Merge: true}.Unmarshal(text, saved)
+	if err := (proto.UnmarshalOptions{Merge: true}).Unmarshal(text, saved); err != nil {
+		return nil, fmt.Errorf("decoding the snapshot %s: %w", name, err)
+	}
+	return saved, nil
 }
 
 // ObjectsOf returns the objects of a stored snapshot in key order, without restoring it.
@@ -126,11 +130,11 @@ func (w *Store) ObjectsOf(name string) ([]*unstructured.Unstructured, error) {
 	for _, key := range slices.Sorted(maps.Keys(saved.Objects)) {
 		text, err := w.Blob(saved.Objects[key])
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("reading the saved object %s: %w", key, err)
 		}
 		o := &unstructured.Unstructured{}
 		if err := o.UnmarshalJSON(text); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("decoding the saved object %s: %w", key, err)
 		}
 		all = append(all, o)
 	}

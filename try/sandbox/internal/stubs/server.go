@@ -2,6 +2,7 @@ package stubs
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -48,7 +49,7 @@ func (s *server) start(checkReady func() error) (err error) {
 		Stdout:      s.output,
 	})
 	if err != nil {
-		return err
+		return fmt.Errorf("starting %s: %w", s.setting, err)
 	}
 	var waited time.Duration
 	for {
@@ -71,7 +72,7 @@ func (s *server) settle() error {
 		return protocol.InputErrorf("%s did not become idle within %v", s.setting, realStartLimit)
 	}
 	if err != nil {
-		return err
+		return fmt.Errorf("waiting for %s to become idle: %w", s.setting, err)
 	}
 	return s.checkAlive()
 }
