@@ -5,7 +5,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/files.h"
+#include "base/sha256.h"
 #include "base/status_macros.h"
 
 namespace reports {
@@ -13,11 +15,21 @@ namespace {
 
 // Returns the "version" field of any JSON object, or 0. A report of another version may not parse
 // as a Result.
-uint32_t VersionIn(const std::string& json) {
-  google::protobuf::Struct any;
-  if (!google::protobuf::util::JsonStringToMessage(json, &any).ok()) return 0;
+uint32_t VersionIn(const google::protobuf::Struct& any) {
   const auto found = any.fields().find("version");
   return found == any.fields().end() ? 0 : static_cast<uint32_t>(found->second.number_value());
+}
+
+// Returns Shard.checksum as ToJson prints it. No string contains this, because of its quotes.
+std::string ChecksumMember(const std::string& checksum) {
+  return absl::StrCat("\"checksum\": \"", checksum, "\"");
+}
+
+// Returns whether `json`, from which `shard` was parsed, is unchanged since WithChecksum.
+bool IsIntact(const Shard& shard, const std::string& json) {
+  const std::string original =
+      absl::StrReplaceAll(json, {{ChecksumMember(shard.checksum()), ChecksumMember("")}});
+  return base::Sha256Hex(original) == shard.checksum();
 }
 
 }  // namespace
@@ -29,26 +41,42 @@ Result NewResult(const std::string& command) {
   return result;
 }
 
+std::string WithChecksum(const std::string& json) {
+  return absl::StrReplaceAll(json, {{ChecksumMember(""), ChecksumMember(base::Sha256Hex(json))}});
+}
+
 absl::StatusOr<Result> ParseResult(const std::string& json) {
   Result result;
   const auto parsed = google::protobuf::util::JsonStringToMessage(json, &result);
   if (parsed.ok() && result.version() == kResultVersion) return result;
-  if (const uint32_t version = VersionIn(json); version != kResultVersion && version != 0) {
+  google::protobuf::Struct any;
+  if (!google::protobuf::util::JsonStringToMessage(json, &any).ok())
+    return absl::InvalidArgumentError("this is not a complete JSON object; it may be truncated");
+  const uint32_t version = VersionIn(any);
+  if (version == 0) return absl::InvalidArgumentError("this JSON object has no version");
+  if (version != kResultVersion) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the report has version ", version, ", but this build reads version ", kResultVersion));
   }
-  if (parsed.ok()) return absl::InvalidArgumentError("the report has no version");
   // Later lines of the parser's message quote the raw input.
   const absl::string_view message(parsed.message().data(), parsed.message().size());
-  return absl::InvalidArgumentError(absl::CHexEscape(message.substr(0, message.find('\n'))));
+  return absl::InvalidArgumentError(
+      absl::StrCat("the report has an invalid field: ",
+                   absl::CHexEscape(message.substr(0, message.find('\n')))));
 }
 
 absl::StatusOr<Result> ReadResult(const std::string& file) {
   ASSIGN_OR_RETURN(const std::string json, base::ReadFile(file));
   absl::StatusOr<Result> result = ParseResult(json);
-  if (result.ok()) return result;
-  return absl::InvalidArgumentError(
-      absl::StrCat(file, ": expected the output of --json: ", result.status().message()));
+  if (!result.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(file, ": expected the output of --json: ", result.status().message()));
+  }
+  if (result->has_shard() && !IsIntact(result->shard(), json)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        file, ": has been changed since it was written (wrong checksum); run this shard again"));
+  }
+  return result;
 }
 
 void SetVerdict(CampaignReport::Verdict verdict, const std::string& headline, Result& result) {

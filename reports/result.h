@@ -48,9 +48,13 @@ inline constexpr char kNoEvidence[] = "nothing shows that the workload succeeded
 // Returns an empty result of the current version for a command such as "stopgap try".
 Result NewResult(const std::string& command);
 
+// Fills in the empty Shard.checksum in the JSON of a result. Other results are returned unchanged.
+std::string WithChecksum(const std::string& json);
+
 // Parses the output of --json. Errors: InvalidArgument if it is malformed or of another version.
 absl::StatusOr<Result> ParseResult(const std::string& json);
-// The same for a file. Errors: also those of base::ReadFile. All name the file.
+// The same for a file. Errors: also those of base::ReadFile, and InvalidArgument for a shard with a
+// wrong checksum. All name the file.
 absl::StatusOr<Result> ReadResult(const std::string& file);
 
 // Sets the verdict of a result of `try`, its name, and the line that explains it.

@@ -292,9 +292,11 @@ class MergeShardsTest : public testing::Test {
   // Writes the shards to files, and returns the arguments of `merge`.
   static std::vector<std::string> Files(const std::vector<reports::Result>& shards) {
     std::vector<std::string> files;
-    for (const reports::Result& shard : shards) {
+    for (reports::Result shard : shards) {
+      shard.mutable_shard()->clear_checksum();
+      const std::string json = reports::WithChecksum(reports::ToJson(shard));
       files.push_back(Temporary(absl::StrCat("part-", files.size() + 1, ".json")));
-      EXPECT_TRUE(base::WriteFile(files.back(), reports::ToJson(shard)).ok());
+      EXPECT_TRUE(base::WriteFile(files.back(), json).ok());
     }
     return files;
   }

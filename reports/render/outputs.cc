@@ -10,6 +10,7 @@
 #include "reports/render/ci.h"
 #include "reports/render/json.h"
 #include "reports/render/page.h"
+#include "reports/result.h"
 
 namespace reports {
 namespace {
@@ -20,6 +21,8 @@ bool HasNonJsonContent(const std::string& file) {
   const int first = std::ifstream(file, std::ios::binary).get();
   return first != std::ifstream::traits_type::eof() && first != '{';
 }
+
+std::string JsonFileOf(const Result& result) { return WithChecksum(ToJson(result)); }
 
 }  // namespace
 
@@ -54,7 +57,7 @@ bool WriteOutputs(const OutputFiles& files, const Result& result, const Result* 
   const auto write = [&](const std::string& file, auto render, const Result& content) {
     if (!file.empty()) written &= WriteOrWarn(file, render(content));
   };
-  write(files.json, ToJson, result);
+  write(files.json, JsonFileOf, result);
   write(files.junit, RenderJunit, result);
   write(files.sarif, RenderSarif, result);
   write(files.summary, RenderMarkdown, result);

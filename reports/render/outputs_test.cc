@@ -7,8 +7,10 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
 #include "base/files.h"
 #include "reports/render/schedule_directory.h"
+#include "reports/result.h"
 
 namespace reports {
 namespace {
@@ -37,6 +39,48 @@ TEST(OutputsTest, JsonNeverReplacesAnotherKindOfFile) {
   }
   files.html = testing::TempDir() + "/./report";
   EXPECT_TRUE(absl::StrContains(CheckOutputs(files).message(), "named twice"));
+}
+
+class ShardFileTest : public testing::Test {
+ protected:
+  ShardFileTest() {
+    Result result = NewResult(kTryCommand);
+    result.mutable_shard()->add_taken("first");
+    *result.add_workloads() = Result(result);
+    files_.json = testing::TempDir() + "/shard.json";
+    EXPECT_TRUE(WriteOutputs(files_, result));
+    json_ = base::ReadFile(files_.json).value();
+  }
+
+  // Returns why ReadResult rejects a file with `text`, or "".
+  std::string ErrorFor(const std::string& text) {
+    EXPECT_TRUE(base::WriteFile(files_.json, text).ok());
+    return std::string(ReadResult(files_.json).status().message());
+  }
+
+  OutputFiles files_;
+  std::string json_;
+};
+
+TEST_F(ShardFileTest, AnEditedShardIsRejected) {
+  EXPECT_EQ(ErrorFor(json_), "");
+  const std::string checksum = ParseResult(json_)->shard().checksum();
+  for (const std::string& removed : {std::string("\"first\""), checksum}) {
+    EXPECT_EQ(ErrorFor(absl::StrReplaceAll(json_, {{removed, ""}})),
+              files_.json +
+                  ": has been changed since it was written (wrong checksum); run this shard again");
+  }
+}
+
+TEST_F(ShardFileTest, DamageIsDescribedWithoutTheParsersTerms) {
+  const std::string prefix = files_.json + ": expected the output of --json: ";
+  for (const size_t size : {size_t{0}, json_.size() / 2, json_.rfind('}')}) {
+    EXPECT_EQ(ErrorFor(json_.substr(0, size)),
+              prefix + "this is not a complete JSON object; it may be truncated");
+  }
+  EXPECT_EQ(ErrorFor(R"({"name": 1})"), prefix + "this JSON object has no version");
+  EXPECT_TRUE(ErrorFor(absl::StrReplaceAll(json_, {{"taken", "token"}}))
+                  .starts_with(prefix + "the report has an invalid field: "));
 }
 
 }  // namespace
