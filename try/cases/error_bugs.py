@@ -103,3 +103,17 @@ def status_skipped(app):
 def lease_abandoned(app):
     """After losing its Lease, it neither exits nor campaigns again."""
     accept(app)
+
+
+@case()
+def healed_by_timer(app):
+    """Only logs a failed write, but happens to run once more for an earlier request to requeue."""
+    set_status(app, phase="Ready")
+    leftover_at = memory.setdefault("leftover", time.time() + 10)
+    try:
+        ensure("ConfigMap", "connection")
+    except Retry as error:
+        if FIXED:
+            raise
+        print("cannot publish the connection:", error, flush=True)
+    return max(0, leftover_at - time.time())

@@ -222,6 +222,8 @@ CASES = (
     *bug("partial-group", "Pod shop/group-.-worker is missing", "crashes",
          {"faults": ["crash", "lost-request"]}),
     *bug("created-once", "ConfigMap shop/.* is missing", "crashes", {"faults": ["crash"]}),
+    *bug("healed-by-timer", "Missing ConfigMap shop/connection", "is temporarily rejected",
+         {"faults": ["lost-request", "rejected-write"]}),
     *bug("response-fails", "SchedulingFailure", "is lost"),
     *bug("cloud-4xx", "status.severity", "PUT Service.*HTTP 403", APP),
     *bug("conflict-dropped", "ConfigMap shop/settings data.image", "another writer", CHANGE),

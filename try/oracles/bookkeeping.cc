@@ -490,7 +490,7 @@ Bookkeeping::Trend Bookkeeping::AfterRejections(const Probe& probe, const Histor
       return alternatives_.Extend(request, run) ? std::optional(run) : std::nullopt;
     };
     Trend trend = Follow(probe, first, reject_more, 1);
-    // A rejection ends when the controller is idle, so it may be over before a slow retry.
+    // The rejections may be over before a slow retry.
     if (trend == Trend::kSteady) trend = AfterOwnFault(probe, first);
     if (trend != Trend::kSteady) return trend;
   }

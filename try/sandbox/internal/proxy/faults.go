@@ -3,6 +3,7 @@ package proxy
 import (
 	"fmt"
 	"net/http"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -84,29 +85,36 @@ func timeout() *metav1.Status {
 
 // rejection is the state of a REJECTED_WRITE fault.
 type rejection struct {
-	kind string
-	left uint32
+	kind  string
+	left  uint32
+	until time.Time // zero until the controller has been idle
 }
 
 // covers reports whether a rejection in progress extends to a later write.
-func (r rejection) covers(a *attempt) bool { return r.left > 0 && r.kind == a.groupKind() && !a.isLock }
+func (r rejection) covers(a *attempt, now time.Time) bool {
+	isOver := r.left == 0 || (!r.until.IsZero() && !now.Before(r.until))
+	return !isOver && r.kind == a.groupKind() && !a.isLock
+}
 
 // rejects reports whether to reject a write, and counts it if so.
 func (s *Session) rejects(a *attempt) bool {
 	if s.isTarget(a) {
 		s.rejection = rejection{kind: a.groupKind(), left: max(1, s.fault.MaxRejections)}
-	} else if !s.rejection.covers(a) {
+	} else if !s.rejection.covers(a, s.World.Now()) {
 		return false
 	}
 	s.rejection.left--
 	return true
 }
 
-// EndRejection ends a REJECTED_WRITE fault and reports whether one was in progress.
-func (s *Session) EndRejection() bool {
-	wasActive := s.rejection.left > 0
-	s.rejection.left = 0
-	return wasActive
+// EndRejectionIn sets the end of a REJECTED_WRITE fault, and reports whether one was in progress that had
+// none.
+func (s *Session) EndRejectionIn(d time.Duration) bool {
+	isOpen := s.rejection.left > 0 && s.rejection.until.IsZero()
+	if isOpen {
+		s.rejection.until = s.World.Now().Add(d)
+	}
+	return isOpen
 }
 
 var reasons = map[int32]metav1.StatusReason{

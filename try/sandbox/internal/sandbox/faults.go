@@ -100,6 +100,16 @@ func (in *injector) obstacle() string {
 	return ""
 }
 
+// rejectionWhileIdle returns how long a REJECTED_WRITE fault goes on once the controller is idle. A timer
+// that is left over from an earlier reconcile would otherwise make up for a retry that is missing. A
+// controller that exits on any error must not be taken to be in a crash loop.
+func (in *injector) rejectionWhileIdle() time.Duration {
+	if in.run.replicas.IsDown() {
+		return 0
+	}
+	return min(15*time.Second, in.run.sandbox.horizon/4)
+}
+
 // isOver reports at a convergence point whether the fault, if there is one, lies in the past.
 func (in *injector) isOver() bool {
 	return (in.injects(protocol.Fault_NONE) || in.hasFired()) && !in.run.steps.HasDue()

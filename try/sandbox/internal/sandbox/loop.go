@@ -48,7 +48,7 @@ func (r *run) act() bool {
 	if r.leadership.ResumeStandbys() {
 		return true
 	}
-	if r.session.EndRejection() {
+	if r.session.EndRejectionIn(r.faults.rejectionWhileIdle()) {
 		r.disturb()
 	}
 	if !r.replicas.HoldsCluster() && r.builtIn.StepUntilWatched() {
