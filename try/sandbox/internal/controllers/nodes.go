@@ -135,7 +135,10 @@ func missingKey(source *object, from fields) string {
 		keys = append(keys, text(item, "key"))
 	}
 	for _, key := range keys {
-		if at(source.all, "data", key.(string)) == nil && at(source.all, "binaryData", key.(string)) == nil {
+		// An empty value may be null.
+		_, isText := part(source.all, "data")[key.(string)]
+		_, isBinary := part(source.all, "binaryData")[key.(string)]
+		if !isText && !isBinary {
 			return key.(string)
 		}
 	}

@@ -109,6 +109,13 @@ func TestAPodWaitsForWhatItIsGiven(t *testing.T) {
 	s.expect("Pod/", "status: {phase: Running}")
 }
 
+func TestAKeyWithoutAValueExists(t *testing.T) {
+	secret := &object{all: fields{"data": fields{"key": nil}}}
+	if missing := missingKey(secret, fields{"key": "key"}); missing != "" {
+		t.Errorf("it lacks %s", missing)
+	}
+}
+
 func TestADeletedPodIsRemovedByTheKubelet(t *testing.T) {
 	s := newStore(t, podWith("restartPolicy: Always"))
 	s.settle()
