@@ -129,6 +129,13 @@ func TestTheCauseOfALongLineIsKept(t *testing.T) {
 	}
 }
 
+func TestALongLineKeepsBothEnds(t *testing.T) {
+	got := clip("Traceback " + strings.Repeat("x", lineBytesMax) + " IndexError")
+	if !strings.HasPrefix(got, "Traceback x") || !strings.HasSuffix(got, "x IndexError") {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestTheFirstLogLevelDecides(t *testing.T) {
 	for line, want := range map[string]bool{
 		"ERRO[0000] no database": true, "3:04PM ERR no database": true, "CRITICAL:root:no database": true, "fail: Operator[0]": true,

@@ -8,7 +8,7 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-const lineBytesMax = 1000 // see protocol.ErrorLine
+const lineBytesMax = 500 // see protocol.ErrorLine
 
 // The formats of logging libraries.
 var (
@@ -67,7 +67,12 @@ func topicOf(line string) protocol.ErrorLine_Topic {
 	return protocol.ErrorLine_OTHER
 }
 
-// clip returns the valid UTF-8 in the first lineBytesMax bytes of a text.
+// clip returns valid UTF-8 of at most lineBytesMax bytes. It omits the middle of a longer text, because a
+// traceback ends with its cause.
 func clip(text string) string {
-	return strings.ToValidUTF8(text[:min(len(text), lineBytesMax)], "")
+	const gap, endBytes = " ... ", 200
+	if len(text) > lineBytesMax {
+		text = text[:lineBytesMax-len(gap)-endBytes] + gap + text[len(text)-endBytes:]
+	}
+	return strings.ToValidUTF8(text, "")
 }

@@ -46,7 +46,7 @@ const (
 	// Respond with 504 Timeout without storing `write`.
 	Fault_LOST_REQUEST Fault_Kind = 2
 	// Reject `write` with `code`. Also reject later writes to the same resource kind until
-	// `max_rejections` is reached or the controller is idle.
+	// `max_rejections` is reached, or for up to 15 s from when the controller is first idle.
 	Fault_REJECTED_WRITE Fault_Kind = 3
 	// Send SIGTERM after storing `write`.
 	Fault_TERMINATION Fault_Kind = 4
@@ -3084,7 +3084,7 @@ func (x *Obstacle) GetExitCode() int32 {
 	return 0
 }
 
-// A line of the controller's output at the level of an error. Its texts end after 1000 bytes.
+// A line of the controller's output at the level of an error. Its texts have at most 500 bytes.
 type ErrorLine struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
