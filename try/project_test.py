@@ -447,6 +447,12 @@ class InitTest(ProjectTestCase):
         self.assertEqual(config["processes"], [{"command": ["python3", "main.py"]}])
         self.assertIn("may be built from images/a/Dockerfile, or from images/ui/Dockerfile", output)
 
+    def test_an_init_process_is_left_out(self):
+        config, _ = self.init({
+            "all.yaml": CRD + "---\n" + re.sub(", command: .*ARGS", "", OPERATOR),
+            "Dockerfile": 'ENTRYPOINT ["tini", "-g", "--", "kopf", "run"]'})
+        self.assertEqual(config["processes"], [{"command": ["kopf", "run"]}])
+
     def test_the_program_may_be_the_first_of_the_containers_args(self):
         bundle = re.sub("command: .*ARGS", "args: [shell, --run]", OPERATOR)
         config, output = self.init({"all.yaml": CRD + "---\n" + bundle, "Dockerfile": "FROM a"})

@@ -2,6 +2,7 @@
 
 #include <glob.h>
 
+#include <algorithm>
 #include <compare>
 #include <filesystem>
 #include <map>
@@ -211,7 +212,13 @@ Image ImageOf(const std::string& dockerfile, const std::string& text) {
 Words StartOf(const Image& image, const Yaml& container) {
   Words words = TextsAt(container, {"command"});
   if (!words.empty()) return words;
-  words = image.entrypoint;
+  // Up to a "--", it is an init process such as tini, and the sandbox reaps orphans itself.
+  const Words& entry = image.entrypoint;
+  const auto dashes = absl::c_find(entry, "--");
+  const auto is_flag = [](const std::string& word) { return word.starts_with('-'); };
+  const bool has_init =
+      dashes != entry.end() && std::all_of(entry.begin() + 1, dashes + 1, is_flag);
+  words.assign(has_init ? dashes + 1 : entry.begin(), entry.end());
   if (At(container, {"args"}).empty()) absl::c_copy(image.arguments, std::back_inserter(words));
   return words;
 }

@@ -139,7 +139,7 @@ func inDirectory(directory string, command []string) ([]string, error) {
 func NotStarted(program string, err error) error {
 	switch {
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
-		return protocol.InputErrorf("%s: no such program; build the controller and pass its path after --", program)
+		return protocol.InputErrorf("%s: no such program; build or install it, or name another one in `command` or after --", program)
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EISDIR):
 		return protocol.InputErrorf("%s is not executable; run chmod +x on it", program)
 	case errors.Is(err, syscall.ENOEXEC):
