@@ -134,7 +134,13 @@ std::string MissingStubOf(const RunRecord& run, const Snapshot& end) {
     return "`app-stub`, because the controller calls a Pod or a Service";
   if (absl::c_any_of(run.writes, [](const WriteRecord& write) { return write.verb() == "exec"; }))
     return "`exec-stub`, because the controller runs commands in Pods";
-  if (absl::c_any_of(end.objects, [](const auto& entry) { return entry.second->is_one_off; }))
+  const auto has_run_to_its_end = [](const auto& entry) {
+    const Object& object = *entry.second;
+    const bool is_waiting = object.kind == "Job" ? object.Text("status.succeeded").empty()
+                                                 : object.Text("status.phase") == "Pending";
+    return object.is_one_off && !is_waiting;
+  };
+  if (absl::c_any_of(end.objects, has_run_to_its_end))
     return "`pod-stub`, because the controller starts a Job or a Pod that ends without output";
   return "";
 }
@@ -173,7 +179,8 @@ std::string WorkloadsText(const Survey& survey, const Attempts& attempts) {
     return text +
            "  # Uncertain: no sample was found; write one.\n  basic:\n    sample: sample.yaml\n";
   if (!best.problem.empty()) {
-    text += "  # Uncertain: this sample is not verified.\n";
+    const std::string reason = best.problem.substr(0, best.problem.find('\n'));
+    absl::StrAppend(&text, "  # Uncertain: this sample is not verified: ", reason, "\n");
   } else if (!best.unproven.empty()) {
     text += "  # Uncertain: no condition shows success. `stopgap check --confirm` adds `expect`.\n";
   } else if (best.children == 0) {
@@ -338,18 +345,22 @@ absl::StatusOr<ProjectFile> FileOf(const Survey& survey, Attempts attempts) {
 }
 
 // If the controller does not even start, the bundle may be left over from scaffolding, so it tries
-// others. If none can be installed, it tries the CRDs alone. The first is the default.
+// others. If none can be installed, it tries the CRDs alone. If all fail, it keeps the first.
 absl::StatusOr<ProjectFile> BestFile(Survey survey, const std::string& scratch,
                                      const InitOptions& options) {
   std::optional<ProjectFile> first;
+  std::string dropped;  // Comments.
   bool has_installed_one = false;
   for (size_t tried = 1;; ++tried) {
     const Attempts attempts = BestAttempt(survey, options);
     const Attempt& best = attempts.best;
-    ASSIGN_OR_RETURN(const ProjectFile file, FileOf(survey, attempts));
+    ASSIGN_OR_RETURN(ProjectFile file, FileOf(survey, attempts));
+    file.text += dropped;
     if (!first) first = file;
-    if (!best.is_final) return best.problem.empty() || best.changes > 0 ? file : *first;
+    if (!best.is_final) return file;
     if (survey.tool.empty()) break;
+    absl::StrAppend(&dropped, "# Dropped the bundle ", survey.source, ": ",
+                    best.problem.substr(0, best.problem.find('\n')), "\n");
     has_installed_one |= best.has_opened;
     survey = config::SurveyRepository(scratch, /*skipped=*/tried < kBundlesMax ? tried : SIZE_MAX);
     if (!survey.tool.empty()) {

@@ -700,6 +700,11 @@ class VerifiedInitTest(RealTestCase):
             "examples/task.yaml": TASK})
         self.assertIn("using <redacted>", self.stopgap(0, "init"))
         self.assertEqual(yaml.safe_load(self.read())["install"], {"manifests": ["all.yaml"]})
+        self.assertIn("# Dropped the bundle a.yaml: the controller exited with code 1", self.read())
+        self.write({"all.yaml": bundle.replace("ARGS", f"[-c, 'exec {CONTROLLERS} random-name']")
+                    .replace('verbs: ["*"]', "verbs: [get, list, watch]")})
+        self.stopgap(3, "init", "--force")  # It starts, and so has got further.
+        self.assertEqual(yaml.safe_load(self.read())["install"], {"manifests": ["all.yaml"]})
 
     def test_uses_the_crds_alone_if_no_bundle_can_be_installed(self):
         self.write({

@@ -27,6 +27,7 @@ struct Problem {
   std::string request = {};  // For kRefusal: "VERB RESOURCE[/SUBRESOURCE]".
   std::string text = {};     // One line for the user.
   std::string cause = {};    // For kUnready, the chain of owners down to a stuck object, if any.
+  bool lacks_input = false;  // For kUnready, whether it is about a Pod that cannot start.
 };
 using Problems = std::vector<Problem>;
 

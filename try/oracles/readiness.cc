@@ -175,6 +175,7 @@ void AddStuckPods(const ClusterViews& views, Problems& problems) {
     problems.push_back(UnreadyProblem(
         *chain.back(),
         absl::StrCat(ViewName(*object), of_owner, " ", ObstacleText(*object, *view).value())));
+    problems.back().lacks_input = true;
   }
 }
 
