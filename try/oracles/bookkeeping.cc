@@ -376,10 +376,24 @@ bool Bookkeeping::IsLog(const Place& place, const Comparison& compared) {
   return varies && missing->empty();
 }
 
+// A value that runs without faults disagree on is what the controller happened to see last. One
+// that was down has seen something else again, or nothing.
+bool Bookkeeping::IsLastSighting(const Place& place, const Comparison& compared) {
+  const int64_t step = compared.stage.last;
+  const Object* usual = ObjectAt(reference_, step, place);
+  if (usual == nullptr || !MissesStates(compared.history, step)) return false;
+  const Permitted orders = alternatives_.Orders(*reference_[0].record);
+  return absl::c_any_of(orders.histories, [&](const History& run) {
+    const Object* other = ObjectAt(run, step, place);
+    return other != nullptr && ValueAt(*other, place.path) != ValueAt(*usual, place.path);
+  });
+}
+
 bool Bookkeeping::IsRevision(const Difference& one, const Comparison& compared) {
+  const Place place = PlaceOf(one, compared.differences);
   return IsHealthy(compared.history) &&
-         (IsVersion(one, compared) || IsCopyOfVersion(one, compared) ||
-          IsLog(PlaceOf(one, compared.differences), compared));
+         (IsVersion(one, compared) || IsCopyOfVersion(one, compared) || IsLog(place, compared) ||
+          (IsInStatus(one) && IsLastSighting(place, compared)));
 }
 
 bool Bookkeeping::IsReordered(const Difference& one, const Comparison& compared) {

@@ -69,6 +69,7 @@ class Bookkeeping {
   bool IsVersion(const Difference& one, const Comparison& compared);
   bool IsCopyOfVersion(const Difference& one, const Comparison& compared);
   bool IsLog(const Place& place, const Comparison& compared);
+  bool IsLastSighting(const Place& place, const Comparison& compared);
   std::vector<History> CoarserRuns(const Place& place, const Comparison& compared);
 
   bool MovesOn(const Difference& one, const Comparison& compared, Judge judge);

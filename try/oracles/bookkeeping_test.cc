@@ -380,6 +380,18 @@ TEST_F(BookkeepingTest, AVersionMaySkipWhatHappenedDuringADowntime) {
   EXPECT_EQ(AfterCrash(1, Fault::Kind::kStaleState), "bug");
 }
 
+TEST_F(BookkeepingTest, ADowntimeMayMissAValueOnlyIfARaceChangesIt) {
+  for (const bool races : {true, false}) {
+    Given([&](Process& process) {
+      process.Set("/Job/spec/a", 1);
+      if (process.request.snapshot != start_) return;  // The Job's Pods have ended.
+      process.Set("/App/status/active", races && process.request.fault.order == 1 ? 4 : 5);
+    });
+    EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), races ? "warning" : "bug");
+    EXPECT_EQ(AfterCrash(1), "bug");
+  }
+}
+
 TEST_F(BookkeepingTest, AnOrderMayDependOnEntropyButNoOtherWrongValue) {
   constexpr uint32_t kUnlucky = 50;
   for (const std::string wrong : {"b,a", "a,a"}) {
