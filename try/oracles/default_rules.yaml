@@ -12,9 +12,10 @@ rules:
   - match: {check: [order, late], when: [varies]}
     action: ignore
     reason: It depends on the order of events or on a random choice.
+  # A race must not change which objects exist, or repeat a Job.
   - match: {check: [field, omitted, keeps-changing, stops-changing], when: [varies]}
     action: warn
-    reason: The same, for a value. A race must not change which objects exist, or repeat a Job.
+    reason: The value also differs between runs without faults.
 
   # Faults that can take Pods down by themselves.
   - match:

@@ -93,7 +93,8 @@ struct Difference {
   std::optional<Subject> stem = {};  // See Object::stem. Set if a compared state has the object.
   std::set<Qualifier> when = {};
   Severity severity = Severity::kError;
-  int64_t step = 0;  // Workload steps applied when the difference first appeared.
+  std::string reason = {};  // Of the rule that has made it a warning.
+  int64_t step = 0;         // Workload steps applied when the difference first appeared.
 };
 using Differences = std::vector<Difference>;
 

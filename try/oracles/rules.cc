@@ -79,7 +79,10 @@ bool Rules::Apply(Difference& difference, const Circumstances& circumstances,
                           Matches(rules_[same].match(), difference, circumstances);
       if (agrees) used.insert(same);
     }
-    if (action == Action::kWarn) difference.severity = Severity::kWarning;
+    if (action == Action::kWarn) {
+      difference.severity = Severity::kWarning;
+      difference.reason = rules_[i].reason();
+    }
     return action == Action::kWarn || action == Action::kFail;
   }
   return true;

@@ -69,6 +69,8 @@ reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
   report.set_severity(cause.IsBug() ? reports::CauseReport::error : reports::CauseReport::warning);
   report.set_property(NameOf(OracleOf(differences[0])));
   report.set_expected(RequirementOf(OracleOf(differences[0])));
+  if (const std::string& reason = differences[0].reason; !reason.empty())
+    absl::StrAppend(report.mutable_expected(), " A rule makes this a warning: ", reason);
   for (const Difference& difference : differences) {
     reports::StateDifference* added = report.add_differences();
     added->set_object(TitleOf(difference.object));
