@@ -129,10 +129,17 @@ OutcomeFacts NamesakeFactsOf(const ObjectView& sample, const RunRecord& run, int
   }
   OutcomeFacts facts;
   for (const Subject& object : created) {
-    facts.push_back({"", absl::StrCat("objects.exists(o, o.kind == ", PrintJson(object.kind),
-                                      " && o.metadata.name == ", PrintJson(object.name), ")")});
+    facts.push_back({"created " + TitleOf(object),
+                     absl::StrCat("objects.exists(o, o.kind == ", PrintJson(object.kind),
+                                  " && o.metadata.name == ", PrintJson(object.name), ")")});
   }
   return facts;
+}
+
+OutcomeFacts ChildOrNamesakeFactsOf(const ObjectView& sample, const ClusterView& view,
+                                    const RunRecord& run) {
+  const OutcomeFacts children = ChildFactsOf(sample, view);
+  return children.empty() ? NamesakeFactsOf(sample, run, view.step()) : children;
 }
 
 OutcomeFacts Joined(OutcomeFacts facts, const OutcomeFacts& more) {
@@ -166,8 +173,7 @@ std::vector<std::string> ExpressionsAbout(const Subject& subject,
     const auto sample = absl::c_find_if(
         view->objects(), [&](const ObjectView& object) { return SubjectOf(object) == subject; });
     if (sample == view->objects().end()) return {};
-    OutcomeFacts children = ChildFactsOf(*sample, *view);
-    if (children.empty()) children = NamesakeFactsOf(*sample, *run, view->step());
+    const OutcomeFacts children = ChildOrNamesakeFactsOf(*sample, *view, *run);
     const StatusFacts status = StatusFactsOf(*sample);
     all.push_back({status.states, Joined(status.values, children), status.currency});
   }
@@ -191,11 +197,12 @@ std::vector<std::string> ExpressionsAbout(const Subject& subject,
 
 }  // namespace
 
-std::string DescribeOutcome(const ObjectView& sample, const ClusterView& view) {
+std::string DescribeOutcome(const ObjectView& sample, const ClusterView& view,
+                            const RunRecord& run) {
   const StatusFacts status = StatusFactsOf(sample);
   const OutcomeFacts facts =
       Joined(status.states, OnlyRepeatsSpec(status.states)
-                                ? Joined(status.values, ChildFactsOf(sample, view))
+                                ? Joined(status.values, ChildOrNamesakeFactsOf(sample, view, run))
                                 : status.messages);
   std::vector<std::string> texts;
   if (sample.status().empty() && sample.conditions().empty()) texts.emplace_back("no status");

@@ -19,7 +19,8 @@
 namespace try_ {
 
 // Returns a text such as "status.phase: Failed", or "no status, child Job (Complete)".
-std::string DescribeOutcome(const protocol::ObjectView& sample, const protocol::ClusterView& view);
+std::string DescribeOutcome(const protocol::ObjectView& sample, const protocol::ClusterView& view,
+                            const RunRecord& run);
 
 // Returns values of `expect` that state the outcome of `samples` before the final deletions, or
 // none for a sample that is gone by then. They hold in all `runs`, which must not be empty, have

@@ -145,14 +145,15 @@ bool IsConditionOfController(const ObjectView& object, const OwnChanges& changes
   return (object.is_custom() ? changes.objects : changes.statuses).contains(SubjectOf(object));
 }
 
-Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges& changes) {
+Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges& changes,
+                    const RunRecord& run) {
   const ObjectView& object = *generation.object;
   const int32_t step = generation.view->step();
   const std::string when = is_last     ? " ended"
                            : step == 0 ? " began"
                                        : absl::StrCat(" ended step ", step);
   std::string text = absl::StrCat(TitleOf(SubjectOf(object)), when, " with  ",
-                                  DescribeOutcome(object, *generation.view));
+                                  DescribeOutcome(object, *generation.view, run));
   if (!changes.HasAnyWhileCurrent(generation)) {
     absl::StrAppend(&text, "; the controller changed nothing after step ", generation.first_step);
   } else if (StatesSuccess(object) && !IsConditionOfController(object, changes)) {
@@ -168,7 +169,8 @@ Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges
 
 // Adds the last generation without evidence, and each earlier one with another outcome.
 void AddSample(const std::vector<Generation>& generations, const GivenObjects& samples,
-               const ClusterViews& views, const OwnChanges& changes, Success& success) {
+               const RunRecord& run, const OwnChanges& changes, Success& success) {
+  const ClusterViews& views = run.observations.views();
   std::vector<Unproven> unproven;
   std::set<std::string> outcomes;
   for (size_t at = generations.size(); at-- > 0;) {
@@ -183,8 +185,8 @@ void AddSample(const std::vector<Generation>& generations, const GivenObjects& s
       success.has_evidence = true;
       continue;
     }
-    if (outcomes.insert(DescribeOutcome(*one.object, *one.view)).second)
-      unproven.push_back(UnprovenAt(one, /*is_last=*/at + 1 == generations.size(), changes));
+    if (outcomes.insert(DescribeOutcome(*one.object, *one.view, run)).second)
+      unproven.push_back(UnprovenAt(one, /*is_last=*/at + 1 == generations.size(), changes, run));
   }
   success.unproven.insert(success.unproven.end(), unproven.rbegin(), unproven.rend());
 }
@@ -199,7 +201,7 @@ Success SuccessOf(const RunRecord& run) {
   const GivenObjects samples =
       TouchedSamples(given, TouchedObjects(given, views, changes), success.untouched);
   for (const auto& [subject, generations] : samples)
-    AddSample(generations, samples, views, changes, success);
+    AddSample(generations, samples, run, changes, success);
   std::set<std::string> vacuous;
   for (const ClusterView& view : views) {
     for (const protocol::MetExpectation& met : view.met()) {

@@ -78,6 +78,12 @@ TEST(SuccessTest, AConditionIsNoEvidenceIfAPodOrJobHasFailed) {
   EXPECT_THAT(missing(job("Failed") + kAchieved), IsEmpty());
 }
 
+TEST(SuccessTest, TheOutcomeShowsWhatWouldBeConfirmed) {
+  EXPECT_THAT(Missing(RunWith(View(0, App("")), {"kind: 'App' name: 'a'",
+                                                 "verb: 'create' kind: 'Namespace' name: 'a'"})),
+              ElementsAre("App a ended with  no status, created Namespace a"));
+}
+
 TEST(SuccessTest, EachGenerationNeedsEvidence) {
   const std::vector<std::string> writes = {"kind: 'App' name: 'a'", "step: 1", "step: 2"};
   const auto run_with = [&](const std::string& second, const std::string& last = "") {
