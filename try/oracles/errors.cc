@@ -209,14 +209,17 @@ Problems BlockedClusterWrites(const Observations& observed) {
 }  // namespace
 
 Problems ErrorsIn(const RunRecord& run) {
-  Problems problems = Panics(run.observations);
-  Append(LastingLoggedErrors(run.observations), problems);
-  Append(UnservedApisInRequests(run.observations), problems);
-  Append(UnservedApiInLog(run), problems);
-  Append(RejectedControllerWrites(run), problems);
-  Append(BlockedClusterWrites(run.observations), problems);
-  Append(LastingRefusals(run.observations), problems);
-  return Sorted(std::move(problems));
+  // These come first, because they cause other errors.
+  Problems unserved = UnservedApisInRequests(run.observations);
+  Append(UnservedApiInLog(run), unserved);
+  Problems others = Panics(run.observations);
+  Append(LastingLoggedErrors(run.observations), others);
+  Append(RejectedControllerWrites(run), others);
+  Append(BlockedClusterWrites(run.observations), others);
+  Append(LastingRefusals(run.observations), others);
+  Problems problems = Sorted(std::move(unserved));
+  Append(Sorted(std::move(others)), problems);
+  return problems;
 }
 
 std::string HotLoopText(const protocol::HotLoop& loop) {

@@ -12,7 +12,7 @@
 
 namespace try_ {
 
-// Returns the problems of the kinds kError and kRefusal, sorted.
+// Returns the problems of the kinds kError and kRefusal. Unserved APIs come first.
 Problems ErrorsIn(const RunRecord& run);
 
 // Returns the problems of the kind kRefusal, sorted.

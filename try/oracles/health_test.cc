@@ -148,6 +148,11 @@ TEST(HealthTest, AnUnservedApiCountsIfItIsWatchedOrListedInALoop) {
   EXPECT_THAT(ProblemsOf("failed_watch: 'no Thing'"), ElementsAre(HasSubstr("--crds): no Thing")));
 }
 
+TEST(HealthTest, AnUnservedApiPrecedesTheErrorsThatFollowFromIt) {
+  EXPECT_THAT(ProblemsOf("failed_watch: 'no Thing' logged_errors {streaks {count: 3}}"),
+              ElementsAre(HasSubstr("no Thing"), HasSubstr("keeps logging")));
+}
+
 TEST(HealthTest, TheLastErrorOfAFailedControllerIsNotAProbe) {
   RunRecord run = Observed("last_error {text: 'no Thing' topic: UNSERVED_API}");
   EXPECT_THAT(ProblemsOf(run), IsEmpty());
