@@ -313,10 +313,10 @@ class JobOffers {
  private:
   // A rejected Pod create is retried only once it would succeed.
   bool IsTriedNow(const api::Job& job) const {
+    if (job.status().start_time_ms() == 0) return true;
     const std::optional<int64_t> deadline = DeadlineOf(job);
-    if (!deadline.has_value()) return true;
-    return world_.now_ms < *deadline &&
-           MayCreate(server_, world_, kJobControllerUser, PodFor(job, 0));
+    if (deadline.has_value() && world_.now_ms >= *deadline) return false;
+    return MayCreate(server_, world_, kJobControllerUser, PodFor(job, 0));
   }
 
   // Failed Pods are replaced up to backoffLimit times.

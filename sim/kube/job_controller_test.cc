@@ -407,6 +407,21 @@ TEST(JobControllerTest, RejectedPodStartsTheJobAndIsRetried) {
   EXPECT_EQ(at.TheJob()->status().start_time_ms(), kTestStartMs);
 }
 
+// An endless retry would keep the clock from advancing.
+TEST(JobControllerTest, RejectedPodOfAJobWithoutADeadlineIsNotRetriedInVain) {
+  ActorWorld at;
+  at.AddJob();
+  auto job = std::make_shared<api::Job>(*at.TheJob());
+  job->mutable_spec()->clear_active_deadline_seconds();
+  ASSERT_TRUE(Update(at.server, at.world, "test", job, api::Subresource::kMain).status.ok());
+  TakeAccountAway(at);
+  at.Take(StepKind::kStartPod);
+  EXPECT_FALSE(at.Find(StepKind::kStartPod).has_value());
+
+  BringAccountBack(at);
+  EXPECT_TRUE(at.Find(StepKind::kStartPod).has_value());
+}
+
 TEST(JobControllerTest, AJobThatNeverHadAPodFailsAtItsDeadlineAndStartsNoneAfterIt) {
   ActorWorld at;
   at.AddJob();
