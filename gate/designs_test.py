@@ -20,7 +20,8 @@ sys.path.insert(0, os.path.join(TREE, "tools"))
 import cases  # noqa: E402
 
 STOPGAP = os.path.abspath(sys.argv.pop(1))
-NEWER = {"missing-job-is-unknown", "unclear-create-is-unknown"}
+NEWER = {"missing-job-is-unknown", "unclear-create-is-unknown",
+         "unresolved-run-does-not-hold-deletion"}
 GUARANTEES = NEWER | {"uncertain-release-is-unrecorded"}
 OLDER = GUARANTEES | {"refused-create-is-unknown", "ordinary-release-is-unrecorded"}
 

@@ -44,7 +44,7 @@ const AdmissionSnapshot* SnapshotOfProof(const api::PtahSchemaStatus& status, co
 
 absl::Status CheckPod(const AdmissionSnapshot* snapshot, const Job& job, const api::Pod& pod,
                       const api::DirectReader& reader) {
-  if (snapshot == nullptr) return absl::OkStatus();
+  if (snapshot == nullptr) return Refused("no claim or proof has a snapshot for the Pod's Job");
   const auto& annotations = pod.metadata().annotations();
   const auto digest = annotations.find(api::annotation::kAdmissionSnapshotDigest);
   if (digest == annotations.end() || digest->second != snapshot->digest()) {
@@ -58,25 +58,37 @@ absl::Status CheckPod(const AdmissionSnapshot* snapshot, const Job& job, const a
   return Refused("the Pod does not match its Job's template");
 }
 
+bool IsOfKind(const api::OwnerReference& owner, api::Kind kind) {
+  return owner.kind() == api::KindName(kind) && owner.api_version() == api::ApiVersionOf(kind);
+}
+
+// Returns the resource that `owner` names, or null if it is gone or was replaced.
+template <class Resource>
+std::shared_ptr<const Resource> ReadOwner(const Job& job, const api::OwnerReference& owner,
+                                          const api::DirectReader& reader) {
+  auto resource = Read<Resource>(reader, job.metadata().namespace_(), owner.name());
+  return resource != nullptr && resource->metadata().uid() == owner.uid() ? resource : nullptr;
+}
+
 }  // namespace
 
 absl::Status ReviewPod(const api::Pod& pod, const api::DirectReader& reader) {
+  constexpr char kOwnerIsGone[] = "the owner of the Pod's Job is gone";
   const std::shared_ptr<const Job> job = JobOf(pod, reader);
   if (job == nullptr) return absl::OkStatus();
-  const std::string& namespace_ = pod.metadata().namespace_();
-  if (const auto* owner = SoleOwner(job->metadata(), api::Kind::kPtahSchema)) {
-    const auto schema = Read<api::PtahSchema>(reader, namespace_, owner->name());
-    if (schema == nullptr || schema->metadata().uid() != owner->uid()) return absl::OkStatus();
-    const AdmissionSnapshot* snapshot = SnapshotOfClaim(schema->status(), *job);
-    if (snapshot == nullptr) snapshot = SnapshotOfProof(schema->status(), *job);
-    return CheckPod(snapshot, *job, pod, reader);
-  }
-  if (const auto* owner = SoleOwner(job->metadata(), api::Kind::kPtahMigration)) {
-    const auto migration = Read<api::PtahMigration>(reader, namespace_, owner->name());
-    if (migration == nullptr || migration->metadata().uid() != owner->uid()) {
-      return absl::OkStatus();
+  for (const api::OwnerReference& owner : job->metadata().owner_references()) {
+    if (IsOfKind(owner, api::Kind::kPtahSchema)) {
+      const auto schema = ReadOwner<api::PtahSchema>(*job, owner, reader);
+      if (schema == nullptr) return Refused(kOwnerIsGone);
+      const AdmissionSnapshot* snapshot = SnapshotOfClaim(schema->status(), *job);
+      if (snapshot == nullptr) snapshot = SnapshotOfProof(schema->status(), *job);
+      return CheckPod(snapshot, *job, pod, reader);
     }
-    return CheckPod(SnapshotOfClaim(migration->status(), *job), *job, pod, reader);
+    if (IsOfKind(owner, api::Kind::kPtahMigration)) {
+      const auto migration = ReadOwner<api::PtahMigration>(*job, owner, reader);
+      if (migration == nullptr) return Refused(kOwnerIsGone);
+      return CheckPod(SnapshotOfClaim(migration->status(), *job), *job, pod, reader);
+    }
   }
   return absl::OkStatus();
 }

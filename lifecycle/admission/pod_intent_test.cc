@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "absl/strings/match.h"
 #include "lifecycle/admission/operator_admission.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/migration.pb.h"
@@ -71,12 +72,35 @@ TEST_F(MigrationPodTest, RejectsPodWithDifferentSpecOrSnapshot) {
   EXPECT_FALSE(Admits(pod));
 }
 
-TEST_F(MigrationPodTest, AdmitsPodWithoutClaimOrProof) {
+TEST_F(MigrationPodTest, RejectsPodOfARetiredClaim) {
+  const api::Pod pod = PodOf(fixture_.job());
+  fixture_.EditMigration(
+      [](api::PtahMigration& migration) { migration.mutable_status()->clear_active_operation(); });
+  EXPECT_FALSE(Admits(pod));
+}
+
+TEST_F(MigrationPodTest, RejectsPodOfADeletedMigration) {
+  const api::Job job = fixture_.job();
+  fixture_.store.Erase<api::PtahMigration>("app", job.metadata().owner_references(0).name());
+  EXPECT_FALSE(Admits(PodOf(job)));
+}
+
+TEST_F(MigrationPodTest, ChecksPodOfAJobWithASecondOwner) {
+  api::Pod pod = PodOf(fixture_.job());
+  fixture_.store.Edit<api::Job>("app", fixture_.job().metadata().name(), [](api::Job& job) {
+    job.mutable_metadata()->add_owner_references()->set_kind("ConfigMap");
+  });
+  EXPECT_TRUE(Admits(pod));
+  pod.mutable_spec()->mutable_containers(0)->set_image("another");
+  EXPECT_FALSE(Admits(pod));
+}
+
+TEST_F(MigrationPodTest, AdmitsPodOfNoOperation) {
   api::Pod pod = PodOf(fixture_.job());
   pod.mutable_spec()->mutable_containers(0)->set_image("another");
   ASSERT_FALSE(Admits(pod));
-  fixture_.EditMigration([](api::PtahMigration& migration) {
-    migration.mutable_status()->mutable_active_operation()->set_job_name("another");
+  fixture_.store.Edit<api::Job>("app", fixture_.job().metadata().name(), [](api::Job& job) {
+    job.mutable_metadata()->clear_owner_references();
   });
   EXPECT_TRUE(Admits(pod));
   pod.mutable_metadata()->mutable_owner_references(0)->set_uid("another");
@@ -139,7 +163,8 @@ TEST(SchemaPodTest, ChecksPodAgainstClaimAndThenProof) {
   WriteOnAccount(fixture.env, schema::SchemaFixture::kNamespace);
   EXPECT_FALSE(ReviewPod(pod, fixture.env).ok());
   fixture.EditStatus([](api::PtahSchemaStatus& status) { status.clear_pending_observation(); });
-  EXPECT_TRUE(ReviewPod(pod, fixture.env).ok()) << "no claim or proof names the Job";
+  const absl::Status unnamed = ReviewPod(pod, fixture.env);
+  EXPECT_TRUE(absl::StrContains(unnamed.message(), "no claim or proof")) << unnamed;
 }
 
 }  // namespace

@@ -190,7 +190,7 @@ void Contracts::OfStep(const sim::World& before, const sim::World& after, engine
   if (!options_.vary_inputs) return;
   for (const sim::Entry& entry : after.objects) {
     const api::Key& key = entry.object->key;
-    // After a fault, a Pod may have lost its claim, and is then not checked.
+    // After a fault, a Pod may belong to a Job that no resource owns.
     const bool checked =
         key.kind == api::Kind::kPod ? run.faults() == 0 : IsInput(Input::kDecision, *entry.object);
     if (!checked || before.Find(key) != nullptr ||

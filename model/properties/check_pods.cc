@@ -35,6 +35,14 @@ bool Owns(const ResourceView& view, const api::Job& job) {
   });
 }
 
+// Whether the Job names a PtahSchema or PtahMigration as an owner, even one that is gone.
+bool IsOfAnOperation(const api::Job& job) {
+  const auto& owners = job.metadata().owner_references();
+  return std::any_of(owners.begin(), owners.end(), [](const api::OwnerReference& owner) {
+    return owner.kind() == "PtahSchema" || owner.kind() == "PtahMigration";
+  });
+}
+
 // Returns the snapshot of the claim or proof that names the Job, or null.
 const api::AdmissionSnapshot* SnapshotOf(const sim::World& world, const api::Job& job) {
   for (const sim::Entry& entry : world.objects) {
@@ -145,8 +153,15 @@ void CheckPods(const sim::World& before, const sim::World& after, Findings& find
         before.Get<api::Pod>(entry.object->key.namespace_, entry.object->key.name);
     if (existing != nullptr && existing->metadata().uid() == pod.metadata().uid()) continue;
     const api::Job* job = ControllerOf(before, pod);
-    const api::AdmissionSnapshot* snapshot = job == nullptr ? nullptr : SnapshotOf(before, *job);
-    if (snapshot == nullptr) continue;
+    if (job == nullptr || !IsOfAnOperation(*job)) continue;
+    const api::AdmissionSnapshot* snapshot = SnapshotOf(before, *job);
+    if (snapshot == nullptr) {
+      findings.Violate(Property::kPodStartsAsBound, [&] {
+        return absl::StrCat(api::ShortName(entry.object->key),
+                            " starts although no claim or proof has its snapshot");
+      });
+      continue;
+    }
     const std::string unbound = Unbound(before, pod, *job, *snapshot);
     findings.Expect(Property::kPodStartsAsBound, unbound.empty(), [&] {
       return absl::StrCat(api::ShortName(entry.object->key), " starts with ", unbound,

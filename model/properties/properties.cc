@@ -672,12 +672,11 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kState,
      .promise = "a Pod matches its admission snapshot",
      .risk = kUnauthorized,
-     .definition = "While a claim or proof names a Job, a Pod of that Job starts only if it "
-                   "matches the admission snapshot.",
-     .check = "At Pod creation, the service account, runtime class, priority class and limit "
-              "ranges match by name, UID and version, and the containers match the template. An "
-              "unresolved run stores no snapshot, so a Pod that starts after its claim was retired "
-              "is not checked."},
+     .definition =
+         "A Pod of a resource's Job starts only if it matches the admission snapshot of its claim.",
+     .check = "At Pod creation, a claim or proof has the snapshot. The service account, runtime "
+              "class, priority class and limit ranges match it by name, UID and version, and the "
+              "containers match the template."},
     {.name = "job-matches-its-spec",
      .kind = kWrite,
      .promise = "a Job matches its resource's spec",
