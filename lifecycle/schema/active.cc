@@ -222,7 +222,9 @@ PassResult WorkOnClaim(Pass& pass) {
   const absl::StatusOr<StoredJob> read =
       pass.client().Get<api::Job>(pass.metadata().namespace_(), work.claim().job_name());
   if (!read.ok() && !api::IsNotFound(read.status())) return PassResult::Error(read.status());
-  if (read.ok() && pass.spec().suspend() && pass.proof() == nullptr && work.operation().read_only) {
+  // A reading that holds the realm is followed to its end, as after any other edit.
+  const bool may_be_dropped = work.operation().read_only && !work.HoldsRealm();
+  if (read.ok() && pass.spec().suspend() && may_be_dropped) {
     pass.client().Journal("drop-a-suspended-reading");
     return SuspendClaim(pass);
   }

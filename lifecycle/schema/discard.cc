@@ -62,8 +62,8 @@ void SetFailure(Pass& pass, absl::string_view why, api::PtahSchemaStatus& next) 
   pass.SetCondition(api::condition::kReconciliationFailed, true, "OperationFailed", why, next);
 }
 
-// reading-keeps-its-realm: ending a Plan attempt outside a proof releases the realm. Waits for its
-// Pods first, because they can outlive a deleted or failed Job.
+}  // namespace
+
 dispatch::StepResult AwaitReaders(Pass& pass) {
   ClaimWork work(pass);
   if (work.ServesProof() || !work.HoldsRealm() || work.claim().job_uid().empty()) {
@@ -74,8 +74,6 @@ dispatch::StepResult AwaitReaders(Pass& pass) {
   if (dispatch::StepResult ended = dispatch::TakeRealm(work, pass.context())) return ended;
   return PassResult::After(pass.timing().supervision_poll_ms);
 }
-
-}  // namespace
 
 PassResult DropStalePlan(Pass& pass, absl::string_view why) {
   pass.client().Journal("discard-the-plan");

@@ -14,9 +14,15 @@
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/core.pb.h"
+#include "lifecycle/dispatch/claim_holder.h"
 #include "lifecycle/schema/pass.h"
 
 namespace lifecycle::schema {
+
+// Call before ending an attempt of the claim. For a Plan outside a proof that would release the
+// realm, so this renews the Lease and ends the pass while a Pod can still read; Pods can outlive a
+// deleted or failed Job (reading-keeps-its-realm). Otherwise returns nullopt.
+dispatch::StepResult AwaitReaders(Pass& pass);
 
 // Drops the plan and any claim, and marks the recorded approval Stale (discard-the-plan).
 PassResult DropStalePlan(Pass& pass, absl::string_view why);

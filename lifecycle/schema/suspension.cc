@@ -2,6 +2,7 @@
 
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/schema/discard.h"
 #include "lifecycle/schema/settlement.h"
 
 namespace lifecycle::schema {
@@ -35,6 +36,7 @@ StepResult SuspendIfIdle(Pass& pass) {
 }
 
 PassResult SuspendClaim(Pass& pass) {
+  if (StepResult waiting = AwaitReaders(pass)) return *std::move(waiting);
   pass.client().Journal("suspend-a-schema");
   RETURN_IF_ERROR(pass.RetireClaim(rules::Disposition::kDiscard, [&](api::PtahSchemaStatus& next) {
     ShowSuspended(pass, next);

@@ -1,8 +1,8 @@
 // Implements spec.suspend for a PtahSchema.
 //
-// A suspended schema creates no Jobs. It drops undispatched claims, and read-only claims outside a
-// proof. A dispatched Apply is still supervised until it ends. A proof keeps its Lease and reads
-// the result of a running Job, but its next Job waits until the schema is resumed.
+// A suspended schema creates no Jobs. It drops undispatched claims, and readings that hold no
+// Lease. A dispatched Apply or Plan is still supervised until it ends. A proof keeps its Lease and
+// reads the result of a running Job, but its next Job waits until the schema is resumed.
 //
 // See: stay-idle-when-suspended, drop-a-suspended-reading, pause-a-suspended-proof,
 // suspend-a-schema, keep-a-suspended-run, leave-a-suspended-run-unread, leave-an-edited-run-unread,
@@ -23,8 +23,8 @@ bool IsPausedBySuspension(const Pass& pass);
 // (stay-idle-when-suspended). Requires that there is no claim or proof.
 dispatch::StepResult SuspendIfIdle(Pass& pass);
 
-// Discards the claim, releases any Lease it owns and ends the pass (suspend-a-schema). The claim
-// must be undispatched, or read-only and outside a proof.
+// Discards the claim, releases any Lease it owns and ends the pass (suspend-a-schema). Waits
+// for AwaitReaders first. The claim must be undispatched, or read-only and outside a proof.
 PassResult SuspendClaim(Pass& pass);
 
 // If the proof is paused, sets phase Suspended and requeues for the next Lease renewal; otherwise

@@ -59,6 +59,22 @@ TEST(SuspensionTest, ADispatchedReadingIsDiscarded) {
   EXPECT_EQ(fixture.status().phase(), api::phase::kSuspended);
 }
 
+TEST(SuspensionTest, ARunningPlanKeepsItsLeaseUntilItEnds) {
+  SchemaFixture fixture;
+  fixture.EditSpec([](api::PtahSchemaSpec&) {});
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.HasClaim("Plan"); }));
+  ASSERT_TRUE(
+      fixture.PassUntil([&] { return !fixture.status().active_operation().job_uid().empty(); }));
+  fixture.Suspend();
+  fixture.Pass();
+  EXPECT_TRUE(fixture.HasClaim("Plan"));
+  EXPECT_FALSE(fixture.RealmIsFree());
+
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().phase() == api::phase::kSuspended; }));
+  EXPECT_TRUE(fixture.RealmIsFree());
+  EXPECT_FALSE(fixture.status().has_plan());
+}
+
 TEST(SuspensionTest, ADispatchedApplyIsSupervisedAndItsResultIsNotRead) {
   SchemaFixture fixture("Always");
   ASSERT_TRUE(fixture.RunToRecordedApply());

@@ -249,8 +249,7 @@ void ReaderHasEnded(const CheckContext& context, Findings& findings) {
   const api::ActiveOperation* claim = context.before.claim;
   const api::PendingLockRelease* owed = context.after.release;
   if (context.before.schema == nullptr || claim == nullptr || IsApply(*claim) || owed == nullptr ||
-      claim->lease_epoch().empty() || owed->lease_epoch() != claim->lease_epoch() ||
-      (IsSuspended(context.before) && !IsDeleting(context.before))) {
+      claim->lease_epoch().empty() || owed->lease_epoch() != claim->lease_epoch()) {
     return;
   }
   const bool reads = MayStillRead(context, claim->job_name(), claim->job_uid());

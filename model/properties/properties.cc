@@ -690,10 +690,9 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a reading keeps its realm until its Job has ended",
      .risk = kTwoAtOnce,
-     .definition = "Unless it is suspended, a PtahSchema that abandons a Plan releases the Lease "
-                   "only after the Plan's Job has ended.",
-     .check = "When the release is staged, the Job cannot start a Pod and no Pod can still read. "
-              "A suspension releases immediately (suspend-a-schema)."},
+     .definition = "A PtahSchema that abandons a Plan releases the Lease only after the Plan's Job "
+                   "has ended.",
+     .check = "When the release is staged, the Job cannot start a Pod and no Pod can still read."},
     {.name = "conditions-are-accurate",
      .kind = kWrite,
      .promise = "True conditions are accurate",

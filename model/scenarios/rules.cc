@@ -170,7 +170,7 @@ constexpr Named kPassesRules[] = {
     {.name = "drop-a-suspended-reading",
      .part_of = "work-on-a-claim",
      .definition = "If the resource is suspended, drop a reading even though its Job exists. This "
-                   "does not apply to an Apply or to a proof's reading."},
+                   "does not apply to a claim that holds the Lease."},
     {.name = "authorize-before-the-realm",
      .schema = false,
      .part_of = "work-on-a-claim",
@@ -1258,9 +1258,8 @@ constexpr Named kDeletionRules[] = {
     {.name = "suspend-a-schema",
      .migration = false,
      .definition = "When a schema is suspended, drop an undispatched claim, or a running reading "
-                   "that does not serve a proof. Release the realm that the claim held.",
-     .notes = "A dropped reading's Job continues until its deadline, so a Plan may still read the "
-              "database after the release."},
+                   "that holds no Lease. Release the realm that the claim held.",
+     .notes = "A running Plan keeps its Lease until its Pods stop, and its result is discarded."},
     {.name = "suspend-a-migration",
      .schema = false,
      .definition = "When a migration is suspended, drop an undispatched claim or a running "
