@@ -148,8 +148,7 @@ std::string TextOf(const NextActions& next) {
       "the same pass " + Listed({next.same_pass.begin(), next.same_pass.end()}, "or");
   if (!next.same_pass.empty()) return next.pass_ends ? same_pass + ", or ends" : same_pass;
   // Several later actions would repeat the third column.
-  return next.later.size() == 1 ? "the pass ends; a later one " + *next.later.begin()
-                                : "the pass ends";
+  return next.later.size() == 1 ? "a later pass " + *next.later.begin() : "the pass ends";
 }
 
 // Returns the second column.

@@ -326,6 +326,9 @@ Action ActionOf(const SentWrite& sent) {
   if (writes == kCopyWritten) return {kUnnamed, phrase};
   if (writes == kJobCleanupSet) return {kRoutine, "gives the Job a TTL"};
   if (writes == kClaimWritten && !IsApply(*after.claim)) {
+    const bool starts_proof =
+        after.proof != nullptr && after.claim->type() == api::operation::kObserve;
+    if (starts_proof) return {kDecisive, "starts the proof"};
     return {kDecisive,
             absl::StrCat(after.proof != nullptr ? "claims the proof's " : "claims the next ",
                          after.claim->type())};
@@ -369,14 +372,10 @@ absl::string_view PhraseOf(Hazard hazard) {
       return "rewrites a projection";
     case Hazard::kBothOrNeither:
       return "keeps both claim and outcome, or neither";
-    case Hazard::kReleaseDuringProof:
-      return "releases the Lease during a proof";
-    case Hazard::kApplyWhileUnresolved:
-      return "claims an Apply despite `unresolvedRun`";
     case Hazard::kClaimDuringRetirement:
-      return "makes a claim before this record is cleared";
+      return "claims before this record is cleared";
     case Hazard::kSecondRotation:
-      return "rotates while a record is stored";
+      return "rotates again meanwhile";
     case Hazard::kRelease:
       return "releases the Lease afterwards";
   }
@@ -401,13 +400,9 @@ uint32_t HazardsOf(const SentWrite& sent) {
           !MatchesSnapshot(static_cast<const api::Job&>(*sent.request.body), *before.claim));
   add(Hazard::kOtherProjection, creates && !CanBeProjected(*sent.world_before, before));
   add(Hazard::kProjectionRewritten, IsProjection(sent.before));
-  add(Hazard::kApplyWhileUnresolved,
-      claims && HasApplyClaim(after) && before.unresolved != nullptr);
   add(Hazard::kBothOrNeither, HasApplyClaim(before) && MayHaveDispatched(*before.claim) &&
                                   HasApplyClaim(after) == HasOutcomeOf(*before.claim, after));
   add(Hazard::kRelease, sent.writes.Has(Write::kLeaseReleased));
-  add(Hazard::kReleaseDuringProof,
-      sent.writes.Has(Write::kLeaseReleased) && before.proof != nullptr);
   add(Hazard::kClaimDuringRetirement, claims && HasRetirement(before));
   add(Hazard::kSecondRotation,
       sent.writes.Has(Write::kSchemaBindingRotated) && HasRetirement(before));

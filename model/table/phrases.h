@@ -134,8 +134,6 @@ enum class Hazard : uint8_t {
   kOtherProjection,
   kProjectionRewritten,
   kBothOrNeither,
-  kReleaseDuringProof,
-  kApplyWhileUnresolved,
   kClaimDuringRetirement,
   kSecondRotation,
   kRelease,

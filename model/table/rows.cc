@@ -94,8 +94,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .covers = {kKilledPod},
        .names_user_actions = true,
 
-       .anywhere = {Hazard::kBothOrNeither, Hazard::kReleaseDuringProof,
-                    Hazard::kApplyWhileUnresolved},
+       .anywhere = {Hazard::kBothOrNeither},
        .scenarios = {"schema-pod-killed", "migration-unattended"}},
       {.id = "release",
        .title = "`pendingLockRelease`",
