@@ -141,9 +141,9 @@ void Contracts::RunWhatIfs(const SentWrite& write, engine::Run& run) {
       [&] { return "a what-if before " + WriteNames(write.writes) + " breaks"; }, *failures);
 }
 
-std::vector<std::string> Contracts::ErrorsIgnoredBy(const PassRecord& record) const {
+Contracts::RerunFindings Contracts::RerunsOf(const PassRecord& record) const {
   const OriginalPass pass{record, options_.timing, options_.design};
-  if (options_.careful == nullptr) return IgnoredErrors(pass);
+  if (options_.careful == nullptr) return {IgnoredErrors(pass), WrongEvents(pass)};
   const PassTrace& trace = record.trace;
   base::Hasher hasher;
   hasher.Int(trace.id.process).Int(trace.id.work);
@@ -152,9 +152,9 @@ std::vector<std::string> Contracts::ErrorsIgnoredBy(const PassRecord& record) co
   // The result covers the random tokens, which depend on the ground truth.
   const base::Hash128 inputs = hasher.Hash(sim::ViewDigest(record.end, {.exact = true})).Finish();
   if (options_.careful->contains(inputs)) return {};
-  std::vector<std::string> ignored = IgnoredErrors(pass);
-  if (ignored.empty()) options_.careful->insert(inputs);
-  return ignored;
+  RerunFindings found = {IgnoredErrors(pass), WrongEvents(pass)};
+  if (found.ignored_errors.empty() && found.wrong_events.empty()) options_.careful->insert(inputs);
+  return found;
 }
 
 void Contracts::OfPass(const PassRecord& record, engine::Run& run) {
@@ -175,15 +175,15 @@ void Contracts::OfPass(const PassRecord& record, engine::Run& run) {
     for (const SentWrite& write : record.writes) VaryInputs(record, write, run);
   }
   if (!IsNew(KindOfPass(record, start), run)) return;
-  const OriginalPass pass{record, options_.timing, options_.design};
+  const RerunFindings reruns = RerunsOf(record);
   const std::string name =
       trace.writes.empty() ? "a pass without writes" : "the pass with " + WriteNames(trace.writes);
   Report(
       Findings(run), Property::kErrorsAreNotIgnored, trace.resource,
-      [&] { return name + " would ignore"; }, ErrorsIgnoredBy(record));
+      [&] { return name + " would ignore"; }, reruns.ignored_errors);
   Report(
       Findings(run), Property::kEventsFollowWrites, trace.resource,
-      [&] { return name + " has a missing or wrong Event:"; }, WrongEvents(pass));
+      [&] { return name + " has a missing or wrong Event:"; }, reruns.wrong_events);
 }
 
 void Contracts::OfStep(const sim::World& before, const sim::World& after, engine::Run& run) {

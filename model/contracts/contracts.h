@@ -26,7 +26,8 @@
 
 namespace model::contracts {
 
-// The inputs of the passes that handled every error. They do not depend on the scenario.
+// The inputs of the passes that handled every error and emitted the right Events. They do not
+// depend on the scenario.
 using CarefulPasses = absl::flat_hash_set<base::Hash128, base::HashOfHash>;
 
 class Contracts {
@@ -51,11 +52,16 @@ class Contracts {
   const WhatIfs& what_ifs() const { return what_ifs_; }
 
  private:
+  struct RerunFindings {
+    std::vector<std::string> ignored_errors;
+    std::vector<std::string> wrong_events;
+  };
+
   bool IsNew(const base::Hasher& kind, const engine::Run& run);
   void CheckContent(const SentWrite& write, engine::Run& run);
   void VaryInputs(const PassRecord& record, const SentWrite& write, engine::Run& run);
   void RunWhatIfs(const SentWrite& write, engine::Run& run);
-  std::vector<std::string> ErrorsIgnoredBy(const PassRecord& record) const;
+  RerunFindings RerunsOf(const PassRecord& record) const;
 
   const Options options_;
   WhatIfs what_ifs_;

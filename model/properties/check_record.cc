@@ -11,6 +11,7 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "model/properties/checks.h"
+#include "sim/apiserver/message_walk.h"
 
 namespace model {
 namespace {
@@ -178,16 +179,30 @@ void ClaimAndRecordExcludeEachOther(const ResourceView& view, Findings& findings
   });
 }
 
+base::Hash128 HashOfRecord(const api::PtahMigration& migration) {
+  return sim::HashOfPart(migration.status().unresolved_run());
+}
+
+// Returns the hash of the copied record, or zero if the copy is missing or invalid.
+base::Hash128 HashOfCopy(const api::PtahMigration& migration) {
+  const auto& annotations = migration.metadata().annotations();
+  const auto copy = annotations.find(api::annotation::kUnresolvedRun);
+  api::UnresolvedRun copied;
+  if (copy == annotations.end() || !api::FromJson(copy->second, &copied).ok()) return {};
+  return sim::HashOfPart(copied);
+}
+
 // The record and its copy must be equal, with two exceptions: a crash can leave the copy of the
 // current claim, and an external edit lasts until the next pass.
 void CopyEqualsTheRecord(const sim::World& world, const ResourceView& view, Findings& findings) {
   if (view.unresolved == nullptr || world.truth.copy_tampered) return;
-  const auto& annotations = view.meta->annotations();
-  const auto copy = annotations.find(api::annotation::kUnresolvedRun);
+  // Many states share the object, which keeps these hashes, so its copy is parsed once.
+  const sim::Handle object = world.Find(*view.key)->object;
+  const bool equal = object->Digest<api::PtahMigration, HashOfCopy>() ==
+                     object->Digest<api::PtahMigration, HashOfRecord>();
   api::UnresolvedRun copied;
-  const bool equal = copy != annotations.end() && api::FromJson(copy->second, &copied).ok() &&
-                     SameMessage(copied, *view.unresolved);
-  const bool of_claim = view.claim != nullptr && copied.operation_id() == view.claim->id();
+  const bool of_claim = !equal && view.claim != nullptr && CopyOf(view, copied) &&
+                        copied.operation_id() == view.claim->id();
   findings.Expect(Property::kUnresolvedRunHasACopy, equal || of_claim, [&] {
     return absl::StrCat(api::ShortName(*view.key), ": an unresolved run without an equal copy");
   });
