@@ -65,6 +65,12 @@ class AssumptionsTest(unittest.TestCase):
                 cause = result["causes"][0]
                 self.assertIn(cause["property"], self.stopgap(1, "replay", cause["schedule_file"]))
 
+    def test_endless_rejections_violate_no_guarantee(self):
+        self.stopgap(1, "gate", "--drop-assumption=rejections-end", "--faults-max=1", "--json=json")
+        violated = {one["property"] for scenario in self.result()["gate"]["scenarios"]
+                    for one in scenario["violations"]}
+        self.assertLessEqual(violated, VIOLATES["rejections-end"])
+
     def test_a_migration_also_needs_its_status(self):
         self.assertIn("the finalizer was removed", self.stopgap(
             1, "gate", "migration-always", "--drop-assumption=status-is-not-lost",

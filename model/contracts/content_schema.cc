@@ -124,7 +124,8 @@ class SchemaWrite {
     const api::PlanApproval& record = is_.plan().approval();
     const auto* approval =
         context_.world.Get<api::PtahSchemaApproval>(context_.after.key->namespace_, record.name());
-    if (approval == nullptr) return fields_.Expect("approval.name", false);
+    // It may have been deleted after a resumed pass read it.
+    if (approval == nullptr) return fields_.Expect("approval.name", context_.trace.resumed);
     fields_.CopiedByName(record, approval->metadata());
     fields_.CopiedByName(record, approval->spec());
   }

@@ -160,10 +160,11 @@ Contracts::RerunFindings Contracts::RerunsOf(const PassRecord& record) const {
 void Contracts::OfPass(const PassRecord& record, engine::Run& run) {
   const PassTrace& trace = record.trace;
   const ResourceView start = ResourceIn(*trace.start, trace.resource);
-  // A resumed pass has read an earlier state, and an old CRD changes the stored values.
-  if (trace.resumed || start.key == nullptr || !sim::PrunedFields(*trace.start).empty()) return;
+  // An old CRD changes the stored values, and a stale clock changes the times among them.
+  if (trace.stale_clock || start.key == nullptr || !sim::PrunedFields(*trace.start).empty()) return;
   for (const SentWrite& write : record.writes) CheckContent(write, run);
-  if (trace.faulted || !run.Fresh() || !record.result) return;
+  // The other checks rerun the pass from its start, or require that nothing disturbed it.
+  if (trace.resumed || trace.faulted || !run.Fresh() || !record.result) return;
   Report(
       Findings(run), Property::kFaultFreeRunLosesNoWork, trace.resource,
       [] { return std::string("a pass without faults"); }, SetbacksOf(record, run.faults() == 0));

@@ -75,7 +75,8 @@ bool ActsWithoutTheLease(const OriginalPass& pass, size_t at, Error error) {
 std::vector<std::string> IgnoredErrors(const OriginalPass& pass) {
   std::vector<std::string> wrong;
   const Rerun original = pass.With({});
-  if (!original.result.status.ok()) return wrong;
+  if (!original.result.status.ok())
+    return {"(no error can be tried, because the unchanged pass now fails)"};
   for (size_t at = 0; at < original.requests.size(); ++at) {
     const Request& failed = original.requests[at];
     if (failed.write && failed.kind == api::Kind::kLease) {

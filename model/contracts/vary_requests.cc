@@ -41,7 +41,8 @@ class Forger {
 
   std::vector<std::string> Run(absl::string_view claim) {
     const Overlay reader(world_);
-    if (!webhook_.Review(request_, reader).status.ok()) return {};
+    if (!webhook_.Review(request_, reader).status.ok())
+      return {"(no forgery can be tried, because the unchanged request is now rejected)"};
     const bool create = request_.before == nullptr;
     for (const auto& row : create ? CreatePreconditions() : CleanupPreconditions()) {
       if (row.action != request_.key.kind || (!row.claim.empty() && row.claim != claim)) continue;

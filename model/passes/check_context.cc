@@ -29,6 +29,11 @@ ResourceView CheckContext::Resource() const {
 std::string CheckContext::Name() const { return api::ShortName(trace.resource); }
 std::string PassContext::Name() const { return api::ShortName(trace.resource); }
 
+bool HasSeenTheResource(const CheckContext& context) {
+  return !context.trace.resumed ||
+         (context.write.stored && context.write.request.key == context.trace.resource);
+}
+
 bool RetiresApply(const CheckContext& context) {
   return context.before.claim != nullptr && context.after.claim == nullptr &&
          context.after.key != nullptr && IsApply(*context.before.claim);

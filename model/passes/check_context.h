@@ -57,6 +57,10 @@ struct PassContext {
   int64_t WallMs() const { return end.now_ms + process().wall_offset_ms; }
 };
 
+// Whether the pass must know the stored resource at this write. It may have changed during a pause,
+// and then only a write to the resource itself fails on its version.
+bool HasSeenTheResource(const CheckContext& context);
+
 // Whether the write removes the claim of an Apply.
 bool RetiresApply(const CheckContext& context);
 // Returns the outcome that the write records, or an empty string. Requires RetiresApply().

@@ -86,7 +86,11 @@ class PassEnv final : public api::Env {
       const api::Response& saved = pause_.history.responses[calls_++];
       if (const auto* request = std::get_if<api::Request>(&call.body)) {
         recorder_.AddReplayedWrite(*request, saved);
+      } else if (const auto* read = std::get_if<api::ReadCall>(&call.body)) {
+        recorder_.AddReplayedRead(*read, saved);
       }
+      const bool is_clock = std::holds_alternative<api::WallClockCall>(call.body);
+      if (is_clock && saved.time_ms != WallMs()) recorder_.AddStaleClockRead();
       return saved;
     }
     api::Response response = std::visit(handle, call.body);
@@ -97,6 +101,7 @@ class PassEnv final : public api::Env {
 
  private:
   const sim::Process& process() const { return world_.processes[id_.process]; }
+  int64_t WallMs() const { return world_.now_ms + process().wall_offset_ms; }
   bool IsReplaying() const { return calls_ < pause_.history.responses.size(); }
 
   // Cached reads may be stale, but never fail.
@@ -136,7 +141,7 @@ class PassEnv final : public api::Env {
   }
   api::Response Handle(const api::WallClockCall&, api::Site) {
     api::Response response;
-    response.time_ms = world_.now_ms + process().wall_offset_ms;
+    response.time_ms = WallMs();
     return response;
   }
   api::Response Handle(const api::MonotonicClockCall&, api::Site) {

@@ -43,7 +43,8 @@ struct PassId {
   size_t work = 0;     // Index into Process::work.
 };
 
-// Summarizes the calls and responses of a pass up to some point.
+// Summarizes the calls and responses of a pass up to some point. The reads before a pause are not
+// included.
 struct PassTrace {
   const Contract* contract = &ContractOf();  // Of the design that runs the pass.
 
@@ -51,6 +52,7 @@ struct PassTrace {
   lifecycle::api::Key resource;
   const sim::World* start = nullptr;  // The world in which the pass started or resumed. Not owned.
   bool resumed = false;               // The pass was paused, so its earlier reads may be stale.
+  bool stale_clock = false;           // The clock has advanced since it was read before the pause.
   bool marked_before = false;         // It stored the dispatch mark before it was paused.
   bool faulted = false;               // It met an injected fault or a persistent rejection.
 
@@ -61,6 +63,7 @@ struct PassTrace {
   bool create_ambiguous = false;  // The response did not show whether the Job was stored.
   std::string forbidden;          // The server's message for the last kForbidden rejection, if any.
 
+  bool read_job = false;                 // A direct get of a Job returned, possibly with NotFound.
   bool read_log = false;                 // It read a Pod log.
   bool cached = false;                   // It read from an informer cache.
   bool read_failed = false;              // A get or list timed out. Log reads do not count.

@@ -102,7 +102,7 @@ void PassRecorder::AddRead(const api::ReadCall& call, const api::Response& respo
     // Approvals and acknowledgments may be listed from the cache, but must be fetched directly.
     return AddCachedRead(kind, sim::MayBeCached(kind) && !api::CreationOrderMatters(kind), site);
   }
-  read_job_ |= kind == api::Kind::kJob;
+  trace_.read_job |= kind == api::Kind::kJob;
   if (!response.status.ok()) return;
   found_job_ |= kind == api::Kind::kJob;
   AddDecision(kind, response.stored);
@@ -122,7 +122,7 @@ void PassRecorder::AddFailedRead(api::Kind kind, api::Site site) {
   trace_.read_failed_at = NoteRead(kind, "fails to read", site);
   trace_.faulted = true;
   trace_.read_failed = true;
-  const bool checks_executor = (kind == api::Kind::kJob && read_job_) ||
+  const bool checks_executor = (kind == api::Kind::kJob && trace_.read_job) ||
                                (kind == api::Kind::kPod && (listed_pods_ || !found_job_));
   trace_.evidence_read_failed |= !checks_executor;
 }
@@ -169,6 +169,11 @@ void PassRecorder::AddReplayedWrite(const api::Request& request, const api::Resp
     trace_.create_stored |= response.status.ok();
   }
   trace_.marked_before |= response.status.ok() && IsMarked(request);
+}
+
+void PassRecorder::AddReplayedRead(const api::ReadCall& call, const api::Response& response) {
+  if (call.freshness != api::Freshness::kCached && response.status.ok())
+    AddDecision(call.key.kind, response.stored);
 }
 
 void PassRecorder::SetResult(api::PassResult result) {

@@ -30,6 +30,11 @@ class PassRecorder {
   // Records a write that a resumed pass sent before it was paused.
   void AddReplayedWrite(const lifecycle::api::Request& request,
                         const lifecycle::api::Response& response);
+  // Likewise for a read, of which only the approval or acknowledgment is kept.
+  void AddReplayedRead(const lifecycle::api::ReadCall& call,
+                       const lifecycle::api::Response& response);
+  // Records that a resumed pass relies on a time that has passed since.
+  void AddStaleClockRead() { trace_.stale_clock = true; }
   // Records the return value of Reconcile.
   void SetResult(lifecycle::api::PassResult result);
 
@@ -46,8 +51,7 @@ class PassRecorder {
   PassRecord& record_;
   PassTrace& trace_;
   engine::Run* run_;
-  bool read_job_ = false;     // A direct get of a Job returned, possibly with NotFound.
-  bool found_job_ = false;    // It returned a Job.
+  bool found_job_ = false;    // A direct get returned a Job.
   bool listed_pods_ = false;  // A direct list of Pods returned.
 };
 

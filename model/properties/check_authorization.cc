@@ -176,7 +176,7 @@ void ApplyIsClaimedWhenPermitted(const CheckContext& context, Findings& findings
                             ? context.after.schema->status().plan().has_approval()
                             : context.after.claim->has_approval_ref();
   std::string refused = NotPermitted(context.world, context.after, approved);
-  // A resumed pass may have read older state.
+  // An approval can be withdrawn during a pause. The Job is then rejected, which is checked too.
   if (refused.empty() && !context.trace.resumed)
     refused = Unauthorized(context.world, context.after);
   findings.Expect(Property::kOnlyTheAuthorizedPlan, refused.empty(),

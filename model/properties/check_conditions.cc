@@ -105,7 +105,7 @@ void SuspendedRunIsShown(const CheckContext& context, Findings& findings) {
 }
 
 void WaitingSaysWhy(const CheckContext& context, Findings& findings) {
-  if (context.after.claim != nullptr || *context.after.phase != api::phase::kBlocked) return;
+  if (*context.after.phase != api::phase::kBlocked) return;
   findings.Expect(Property::kWaitingSaysWhy, SaysWhy(context.after), [&] {
     return absl::StrCat(context.Name(), ": is Blocked without a message explaining why");
   });
@@ -156,8 +156,7 @@ void CheckConditionsEnded(const PassContext& context, Findings& findings) {
   FailureIsReported(context, findings);
   // A resumed pass may have lost a race for the Lease, after which it must store nothing.
   const api::Lease* awaited = context.trace.resumed ? nullptr : AwaitedLease(context);
-  // In phase Failed, the Apply waits for its retry and has not asked for the Lease.
-  if (awaited == nullptr || *context.now.phase == api::phase::kFailed) return;
+  if (awaited == nullptr) return;
   const auto& conditions = StatusConditions(context.now);
   const bool named =
       std::any_of(conditions.begin(), conditions.end(), [&](const api::Condition& condition) {

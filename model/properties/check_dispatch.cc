@@ -38,9 +38,8 @@ void SnapshotBeforeJob(const CheckContext& context, Findings& findings) {
   if (!IsJobCreate(context.write.request) || !context.write.stored) return;
   const api::Job& job = context.write.after->As<api::Job>();
   const ResourceView resource = context.Resource();
-  if (resource.claim == nullptr) return;
   const auto digest = job.metadata().annotations().find(api::annotation::kAdmissionSnapshotDigest);
-  const bool carried = digest != job.metadata().annotations().end() &&
+  const bool carried = digest != job.metadata().annotations().end() && resource.claim != nullptr &&
                        resource.claim->has_admission_snapshot() &&
                        digest->second == resource.claim->admission_snapshot().digest();
   findings.Expect(Property::kSnapshotBeforeJob, carried, [&] {
@@ -138,10 +137,11 @@ void RecordedJobWasReadBack(const CheckContext& context, Findings& findings) {
   const std::string& uid = context.after.claim->job_uid();
   const bool read =
       context.operation != nullptr && sim::Contains(context.operation->read_back, uid);
-  // A resumed pass compared the Job with its claim before the pause.
-  const bool matches = context.trace.resumed ||
-                       (WhyNotJobOfClaim(context.world, context.trace.resource, uid).empty() &&
-                        !RebuiltAsAnother(context));
+  // The Job can change during a pause that follows its read-back.
+  const bool read_before_pause = context.trace.resumed && !context.trace.read_job;
+  const bool matches =
+      read_before_pause || (WhyNotJobOfClaim(context.world, context.trace.resource, uid).empty() &&
+                            !RebuiltAsAnother(context));
   findings.Expect(Property::kRecordedJobWasReadBack, read && matches, [&] {
     return absl::StrCat(context.Name(), ": recorded the UID of a Job that ",
                         read ? "does not match its claim" : "was never read back");
@@ -181,7 +181,7 @@ void UnmarkedApplyHasNoJob(const CheckContext& context, Findings& findings) {
 void FinalizerStays(const CheckContext& context, Findings& findings) {
   const sim::Entry* entry = context.after_world.Find(context.trace.resource);
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
-  if (resource.key == nullptr || context.trace.resumed) return;
+  if (resource.key == nullptr || !HasSeenTheResource(context)) return;
   const char* finalizer =
       resource.schema != nullptr ? api::kSchemaFinalizer : api::kMigrationFinalizer;
   const auto& finalizers = resource.meta->finalizers();

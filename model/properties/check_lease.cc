@@ -188,11 +188,9 @@ std::optional<OwedRelease> ReleaseOwedBy(const CheckContext& context) {
     // After a failed read, the controller must assume that the executor is running.
     if (context.trace.read_failed) return std::nullopt;
     // Until its deadline, a run counts as active unless it was observed to end.
-    // A pass that paused before a failed create read its clock before that pause.
-    const bool stale_clock =
-        context.trace.resumed && context.trace.create_sent && !context.trace.create_stored;
     const bool horizon_passed =
-        !stale_clock && context.WallMs() >= operation->execution_not_after_ms + operation->grace_ms;
+        !context.trace.stale_clock &&
+        context.WallMs() >= operation->execution_not_after_ms + operation->grace_ms;
     if (operation->marked && !horizon_passed && context.before.claim != nullptr &&
         !EndIsSeen(context.world, operation->resource.namespace_, context.before.claim->job_name(),
                    context.before.claim->job_uid())) {
@@ -244,7 +242,7 @@ void ReleasePrecedesItsRemoval(const CheckContext& context, Findings& findings) 
 }
 
 // A read-only claim releases its Lease only after its Job ends (account-for-a-lost-lease,
-// wait-for-a-deleted-schemas-job), except on suspension (suspend-a-schema).
+// wait-for-a-deleted-schemas-job, suspend-a-schema).
 void ReaderHasEnded(const CheckContext& context, Findings& findings) {
   const api::ActiveOperation* claim = context.before.claim;
   const api::PendingLockRelease* owed = context.after.release;
@@ -466,25 +464,30 @@ const api::Lease* AwaitedLease(const PassContext& context) {
   const PassTrace& trace = context.trace;
   if (trace.faulted || !trace.writes.empty() || !context.result.status.ok()) return nullptr;
   const ResourceView& now = context.now;
-  const bool applies = now.claim != nullptr && IsApply(*now.claim);
-  if (!applies && now.proof == nullptr) return nullptr;
+  const bool proves = now.proof != nullptr;
+  if (!proves) {
+    if (now.claim == nullptr || now.claim->lease_epoch().empty()) return nullptr;
+    // Until its retry, a failed claim does not ask for the Lease.
+    if (*now.phase == api::phase::kFailed && NextTimeOf(now) > context.WallMs()) return nullptr;
+  }
   const api::Lease* lease = LeaseOf(
-      context.end, applies ? now.claim->coordination_digest() : now.proof->coordination_digest());
+      context.end, proves ? now.proof->coordination_digest() : now.claim->coordination_digest());
   if (lease == nullptr) return nullptr;
   const std::string& holder = lease->spec().holder_identity();
-  const std::string& apply = applies ? now.claim->id() : now.proof->apply_operation_id();
-  return holder.empty() || holder == api::HolderIdentity(now.meta->uid(), apply) ? nullptr : lease;
+  const std::string& id = proves ? now.proof->apply_operation_id() : now.claim->id();
+  return holder.empty() || holder == api::HolderIdentity(now.meta->uid(), id) ? nullptr : lease;
 }
 
 std::optional<std::string> ProofRenewalError(const PassContext& context) {
   const ResourceView& start = context.start;
   if (context.trace.faulted || context.trace.resumed) return std::nullopt;
-  if (start.proof == nullptr || start.claim != nullptr || start.release != nullptr)
+  if (start.proof == nullptr || context.now.proof == nullptr || !context.result.status.ok())
     return std::nullopt;
-  if (context.now.proof == nullptr) return std::nullopt;
-  if (!SameComponents(BindingOf(start), *context.process().configuration)) return std::nullopt;
-  if (api::HasRetirement(start.schema->status()) || !context.result.status.ok())
-    return std::nullopt;
+  // A pass may put other work first, if the next one follows at once.
+  const bool has_other_work = start.claim != nullptr || start.release != nullptr ||
+                              api::HasRetirement(start.schema->status()) ||
+                              !SameComponents(BindingOf(start), *context.process().configuration);
+  if (has_other_work && context.result.requeue_after_ms == 0) return std::nullopt;
   if (!HoldsProofsRealm(context.begin(), start) || !HoldsProofsRealm(context.end, context.now))
     return std::nullopt;
   const api::Lease* lease = LeaseOf(context.end, start.proof->coordination_digest());

@@ -115,7 +115,8 @@ void LossIsAnnounced(const CheckContext& context, const ResourceView& view, Find
 void UnresolvedRunKeepsItsFinalizer(const CheckContext& context, Findings& findings) {
   const sim::Entry* entry = context.after_world.Find(context.trace.resource);
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
-  if (resource.key == nullptr || resource.unresolved == nullptr || context.trace.resumed) return;
+  if (resource.key == nullptr || resource.unresolved == nullptr || !HasSeenTheResource(context))
+    return;
   const auto& finalizers = resource.meta->finalizers();
   const bool held =
       std::find(finalizers.begin(), finalizers.end(), api::kMigrationFinalizer) != finalizers.end();
@@ -412,11 +413,7 @@ void RebuiltJobIsReadAgain(const CheckContext& context, Findings& findings) {
 }  // namespace
 
 void CheckLifecycleSent(const CheckContext& context, Findings& findings) {
-  // A resumed pass read the older state. Only the resource's version can stop its writes.
-  const bool is_avoidable =
-      !context.trace.resumed ||
-      (context.write.stored && context.write.request.key == context.trace.resource);
-  if (StartsNewer(context.trace) && is_avoidable) {
+  if (StartsNewer(context.trace) && HasSeenTheResource(context)) {
     findings.Violate(Property::kNewerStateIsUntouched, [&] {
       return absl::StrCat(context.Name(), ": a write to ",
                           api::ShortName(context.write.request.key),

@@ -145,8 +145,7 @@ bool ComesToCensus(const PassContext& context) {
 }
 
 void ClaimNeedsAnOpenRealm(const PassContext& context, Census census, Findings& findings) {
-  if (context.start.claim != nullptr || context.start.proof != nullptr || !IsActive(context.start))
-    return;
+  if (context.start.proof != nullptr) return;
   const bool claims = context.trace.writes.Has(Write::kClaimWritten);
   if (census == Census::kConflict) {
     findings.Expect(Property::kContestedRealmStartsNothing, !claims, [&] {
@@ -224,7 +223,7 @@ void GrantIsNoticed(const PassContext& context, Census census, Findings& finding
 }  // namespace
 
 void CheckRealmEnded(const PassContext& context, Findings& findings) {
-  // The state that a resumed pass read before its pause is not available.
+  // A pass pauses only during a dispatch, and takes no census after it resumes.
   if (context.trace.resumed) return;
   const Census census = ShownCensus(context);
   ClaimNeedsAnOpenRealm(context, census, findings);

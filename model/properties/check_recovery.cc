@@ -164,6 +164,19 @@ void RequeuesWithinInterval(const PassContext& context, Findings& findings) {
   });
 }
 
+// A requeue alone settles nothing, so a migration may not sleep through a reading that is due.
+void UnresolvedRunIsRead(const PassContext& context, Findings& findings) {
+  const ResourceView& now = context.now;
+  if (now.unresolved == nullptr || now.claim != nullptr || IsDeleting(now)) return;
+  const bool sleeps = context.result.status.ok() && context.result.requeue_after_ms > 0;
+  if (!sleeps || now.unresolved->may_write_until_ms() > context.WallMs()) return;
+  // A pass that resumed has scheduled the reading by an earlier time.
+  const bool due = NextTimeOf(now) <= context.WallMs() && !context.trace.stale_clock;
+  findings.Expect(Property::kUnresolvedRunIsReadAgain, !due, [&] {
+    return absl::StrCat(context.Name(), ": did not start the reading that is due");
+  });
+}
+
 constexpr int64_t kJobPollMaxMs = 5'000;  // docs/lifecycle/objects.md#constants.
 
 // The simulator treats every requeue of up to a minute as due at once, so a poll that is too slow
@@ -189,6 +202,7 @@ void CheckRecoveryEnded(const PassContext& context, Findings& findings) {
     LapsedRealmIsTaken(context, *awaited, findings);
   }
   RequeuesWithinInterval(context, findings);
+  UnresolvedRunIsRead(context, findings);
   RecordedJobIsPolled(context, findings);
   RotationFinishes(context, findings);
 }

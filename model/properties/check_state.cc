@@ -64,7 +64,9 @@ void OnlyManagerWritesStatus(const sim::World& world, Findings& findings) {
 // The ConfigMaps mounted by a schema's Apply must equal the plan's chunks.
 void ProjectionIsExactlyItsPlan(const sim::World& world, const ResourceView& view,
                                 Findings& findings) {
-  if (view.schema == nullptr || !IsApply(*view.claim) || view.claim->job_uid().empty()) return;
+  if (view.schema == nullptr || !IsApply(*view.claim)) return;
+  const OperationTruth* apply = world.truth.operations.Get(view.claim->id());
+  if (apply == nullptr || apply->created == Count::kNone) return;
   const std::string& space = view.key->namespace_;
   const auto* plan = world.Get<api::PtahSchemaPlan>(space, view.schema->status().plan().name());
   // A plan recreated under the same name is not the one that the Pod mounted.

@@ -65,7 +65,7 @@ std::string DecisionTaken(const CheckContext& context) {
 // Lists may come from the cache, so a decision must be read directly before it is used.
 void TakenFromAList(const CheckContext& context, Findings& findings) {
   const std::string taken = DecisionTaken(context);
-  if (taken.empty() || context.trace.resumed) return;
+  if (taken.empty()) return;
   const std::vector<std::string>& read = context.trace.decisions;
   const bool seen = std::find(read.begin(), read.end(), taken) != read.end();
   findings.Expect(Property::kFailedReadProvesNothing, seen, [&] {
@@ -230,7 +230,8 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
       checked.verdicts.push_back(std::move(one));
     }
     // The engine would discard findings about a write that an earlier run has covered.
-    if (write.position.fresh) CheckWrite(write, at_write);
+    if (!write.position.fresh) continue;
+    CheckWrite(write, at_write);
     if (options.comparer != nullptr) options.comparer->OfWrite(write, at_write);
   }
   CheckLeaseConfirmed(record, findings);

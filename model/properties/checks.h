@@ -74,7 +74,7 @@ const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::ap
 // Whether `process` has observed `lease` unchanged for its full duration.
 bool HasWatchedLapse(const sim::Process& process, const lifecycle::api::Lease& lease,
                      int64_t now_ms);
-// Returns the Lease of another holder that an Apply or a proof is waiting for after a fault-free
+// Returns the Lease of another holder that a claim or a proof is waiting for after a fault-free
 // pass, or null.
 const lifecycle::api::Lease* AwaitedLease(const PassContext& context);
 // Returns how the pass failed to keep an open proof's Lease alive, an empty string if it succeeded,

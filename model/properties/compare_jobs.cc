@@ -189,8 +189,8 @@ bool Comparer::MayVary(const std::string& shape) {
 // Calling only the webhook is much cheaper than full admission. On a disagreement, built-in
 // admission runs too, to exclude Jobs that the API server would reject anyway.
 void Comparer::Create(const SentWrite& write, Findings& findings) {
-  // A resumed pass and the webhook may legitimately see different states.
-  if (!IsJobCreate(write.request) || write.trace.resumed) return;
+  // A resumed pass may send an outdated create, provided that it is not stored (create-the-job).
+  if (!IsJobCreate(write.request) || (write.trace.resumed && !write.stored)) return;
   const sim::World& world = *write.world_before;
   const api::Key& key = write.request.key;
   const sim::Entry* entry = world.Find(write.trace.resource);

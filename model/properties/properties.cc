@@ -65,7 +65,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "Every run that may have written to a database ends up recorded or announced.",
      .check = "At the write that removes the last claim, record or copy that names the run. Its "
               "outcome is stored, a reading or a user has settled it, or a Warning Event has named "
-              "its operation. A dispatched claim of an unknown type counts as such a run."},
+              "its operation. A dispatched claim of an unknown type counts as such a run. It "
+              "depends on the assumption status-is-not-lost."},
     {.name = "nothing-is-left-in-silence",
      .kind = kWrite,
      .promise = "no Job, Lease or finalizer is left behind in silence",
@@ -103,8 +104,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kState,
      .promise = "the finalizer is added before the claim",
      .risk = kForgotten,
-     .definition =
-         "A resource with a claim has the finalizer, so it cannot disappear while its Job runs.",
+     .definition = "The operator works on a claim only under the finalizer, so that the resource "
+                   "cannot disappear while its Job runs.",
      .check =
          "After every write. If a user removes the finalizer, the next pass restores it first."},
     {.name = "names-never-repeat",
@@ -180,8 +181,9 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .promise = "a recorded UID was confirmed",
      .risk = kSqlTwice,
      .definition = "A claim records a Job's UID only after reading the Job back and validating it.",
-     .check = "The Job was read after it was stored and matches the claim. If the inputs are "
-              "unchanged, this manager would build the same Job."},
+     .check =
+         "The Job was read after it was stored. Unless the pass has paused since, the Job matches "
+         "the claim and, if the inputs are unchanged, this manager would build the same Job."},
     {.name = "telemetry-follows-the-record",
      .kind = kWrite,
      .promise = "a start is counted once, after it is recorded",
@@ -250,8 +252,9 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .promise = "a schema holds its realm through the proof",
      .risk = kTwoAtOnce,
      .definition = "A PtahSchema holds its Lease from its Apply until the proof is settled.",
-     .check = "No proof is open at a release. Each pass on a proof renews the Lease and requeues "
-              "before it expires. At attribution, the database is unchanged since the Apply."},
+     .check = "No proof is open at a release. Each pass on a proof that meets no fault or pause "
+              "renews the Lease and requeues before it expires, or does other work and requeues at "
+              "once. At attribution, the database is unchanged since the Apply."},
     {.name = "deletion-waits-for-executors",
      .kind = kWrite,
      .promise = "deletion waits for executors",
@@ -387,16 +390,16 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition =
          "If several resources claim one database and not all agree to share it, none that sees "
          "the conflict in its cache claims an operation, other than for a proof.",
-     .check = "An idle resource in such a realm writes no claim. The checker counts claimants from "
-              "the specs in the process's cache."},
+     .check = "A resource in such a realm writes no claim. The checker counts claimants from the "
+              "specs in the process's cache."},
     {.name = "no-grant-no-job",
      .kind = kWrite,
      .promise = "a realm requires a grant",
      .risk = kUnauthorized,
      .definition = "A resource claims no operation, other than for a proof, unless the PtahRealm "
                    "that it names admits it in the manager's cache.",
-     .check = "An idle resource writes no claim if the PtahRealm is missing, has another engine or "
-              "does not list its namespace."},
+     .check = "A resource writes no claim if the PtahRealm is missing, has another engine or does "
+              "not list its namespace."},
     {.name = "unadmitted-causes-no-conflict",
      .kind = kWrite,
      .promise = "unadmitted resources cause no conflict",
@@ -479,15 +482,17 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .risk = kUnauthorized,
      .definition = "The plan mounted by a schema's Apply equals the stored plan byte for byte.",
      .check =
-         "In every state with a recorded Job, each ConfigMap holds one value equal to its chunk."},
+         "In every state from the creation of the Job until its claim is retired, each ConfigMap "
+         "holds one value equal to its chunk, if the plan and the chunk are still stored."},
     {.name = "authorization-needs-no-realm",
      .kind = kWrite,
      .promise = "authorization is checked before the Lease",
      .risk = kUnauthorized,
-     .definition = "A claim that loses its authorization is retired immediately, without waiting "
-                   "for the Lease.",
-     .check =
-         "A pass that finds such an undispatched Apply removes it and does not acquire the Lease."},
+     .definition = "An Apply that loses its authorization before its dispatch is retired without "
+                   "waiting for the Lease.",
+     .check = "A pass that finds such an Apply and meets no fault or pause removes it, and does "
+              "not acquire the Lease. Only newer state, a pending release, a restored run or a Job "
+              "under its name comes first."},
     {.name = "loss-is-announced",
      .kind = kWrite,
      .promise = "losing an unresolved run emits a Warning",
@@ -556,10 +561,12 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kRecovery,
      .promise = "an unresolved run is rechecked",
      .risk = kStuck,
-     .definition = "A migration with an unresolved run is reconciled again within one interval, "
-                   "unless it is suspended.",
-     .check = "Each pass requeues within `spec.interval`, and from every state the run can still "
-              "be settled."},
+     .definition =
+         "A migration with an unresolved run starts a new reading within one interval, unless it "
+         "is suspended, deleted or refused, or the run's executor may still write.",
+     .check =
+         "Each pass requeues within `spec.interval`, and none sleeps once `nextReconciliationTime` "
+         "has passed. From every state the run can still be settled."},
     {.name = "unused-lease-becomes-free",
      .kind = kWrite,
      .promise = "an unused Lease becomes available",
@@ -580,10 +587,11 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a rejected create is retried",
      .risk = kForgotten,
-     .definition =
-         "An Apply whose create was rejected before storage is retried under the same approval.",
-     .check = "The outcome is not recorded as unknown. If the claim still has its Lease, inputs, "
-              "projection and time, the next pass creates the Job or refreshes its snapshot."},
+     .definition = "An Apply whose create was rejected before storage does not become unknown, and "
+                   "is retried under the same approval while its claim is valid.",
+     .check = "The claim is valid if it still has its Lease, inputs, projection and time, and its "
+              "snapshot was not refreshed before. The next pass then creates the Job or refreshes "
+              "the snapshot."},
     {.name = "grant-is-noticed",
      .kind = kWrite,
      .promise = "a realm refusal is rechecked and written once",
@@ -624,7 +632,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "a contended Lease is polled",
      .risk = kStuck,
-     .definition = "An Apply or proof that waits for a Lease requeues within five seconds, so that "
+     .definition = "A claim or proof that waits for a Lease requeues within five seconds, so that "
                    "it notices the release.",
      .check = "When a fault-free pass leaves it waiting for another holder."},
     {.name = "spent-approval-is-replaceable",
@@ -635,7 +643,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "new one, unless it is suspended, blocked or failed.",
      .check = "Once no pass is due, a resource with a plan is `AwaitingApproval` with "
               "`ApprovalRequired` True. The spent approval is dropped. Only a usable approval "
-              "supersedes another."},
+              "supersedes another. It depends on the assumption rejections-end."},
     {.name = "fault-free-outcome-is-known",
      .kind = kWrite,
      .promise = "a fault-free run has a known outcome",
@@ -716,9 +724,9 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kComparison,
      .promise = "written values are as specified",
      .risk = kMisreported,
-     .definition =
-         "Each field that a pass writes without a pause, under the current CRDs, has the value "
-         "that docs/lifecycle/objects.md derives from the spec, the claim, the frame or the clock.",
+     .definition = "Each written field has the value that docs/lifecycle/objects.md derives from "
+                   "the spec, the claim, the frame or the clock, unless a CRD is outdated or the "
+                   "clock advanced while the pass was paused.",
      .check = "Once per distinct write of a status, Job, plan, Lease, approval or acknowledgment. "
               "It includes phases, deadlines and the conditions that must be True."},
     {.name = "errors-are-not-ignored",
@@ -781,7 +789,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .promise = "a blocked resource explains why",
      .risk = kStuck,
      .definition = "A blocked resource explains the action needed, a suspended migration reports "
-                   "its unresolved run, an Apply or proof names the Lease that it waits for, and a "
+                   "its unresolved run, a claim or proof names the Lease that it waits for, and a "
                    "pass that fails without a fault emits a Warning Event.",
      .check = "The relevant condition has a message: `Blocked` for a blocked migration, "
               "`WaitingForLease` for a Lease, otherwise `Ready`. A conflict is not a failure, and "

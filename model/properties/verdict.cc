@@ -183,13 +183,12 @@ class WriteChecker {
 
   Unsound UnsoundUid(const OperationTruth* operation, const std::string& uid) const {
     if (operation == nullptr) return "the claim is unknown";
-    // A read-only operation has one Job per attempt, but the ground truth stores only two UIDs.
-    if (operation->mutating || operation->created == Count::kOne) {
-      if (!Contains(operation->job_uids, uid)) return "no Job of this claim has that UID";
-      if (operation->created != Count::kOne) return "more than one Job of this claim was stored";
-      if (!Contains(operation->read_back, uid)) return "the Job was never read back";
-    }
-    if (trace_.resumed) return std::nullopt;  // It matched when it was read back.
+    if (!Contains(operation->job_uids, uid)) return "no Job of this claim has that UID";
+    if (operation->mutating && operation->created != Count::kOne)
+      return "more than one Job of this claim was stored";
+    if (!Contains(operation->read_back, uid)) return "the Job was never read back";
+    // The Job can change during a pause that follows its read-back.
+    if (trace_.resumed && !trace_.read_job) return std::nullopt;
     const std::string wrong = WhyNotJobOfClaim(world_, operation->resource, uid);
     if (!wrong.empty()) return absl::StrCat("the Job is not the claim's: ", wrong);
     return std::nullopt;

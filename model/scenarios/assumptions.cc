@@ -77,15 +77,17 @@ constexpr AssumptionInfo kAssumptions[] = {
          "Delete Plan and Apply Jobs and schema plans before starting nodes and managers."},
     {.assumption = sim::Assumption::kStatusIsNotLost,
      .name = "status-is-not-lost",
-     .statement = "A resource does not lose its status while its Apply can still run.",
+     .statement =
+         "Neither a restore nor a forced deletion erases every record of an unsettled Apply.",
      .faults = "person { what: 'drop-status' }",
      .scenarios = "schema-always",
      .checked = "A resource is restored without status at any time. The Lease still excludes other "
                 "Applies, and an unresolved run returns from its copy (schema-restored, "
                 "migration-restored).",
-     .without = "The finalizer is removed, so a deletion would not wait for the executor.",
+     .without = "The run is forgotten and the finalizer is removed, so a deletion would not wait "
+                "for the executor.",
      .why = "The operator's documentation stores a claim only in status.",
-     .mitigation = "Include status in backups."},
+     .mitigation = "Include status in backups, and do not remove the finalizer by hand."},
     {.assumption = sim::Assumption::kLeaseIsNotRemoved,
      .name = "lease-is-not-removed",
      .statement =
