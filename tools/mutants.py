@@ -1,36 +1,39 @@
 #!/usr/bin/env python3
 """Mutation testing: checks that the properties detect deliberate lifecycle bugs.
 
-Applies each entry of mutants.toml to a copy of the tree, builds it and runs the entry's scenarios
-or tests. A mutant is caught if all its listed properties are violated or a test fails. A
-time-out is no catch. The copy is reused, so only the first run needs a full build.
+Builds the gate or a test with the edits of each entry of mutants.toml, and runs the entry's
+scenarios or tests. A mutant is caught if all its listed properties are violated or a test fails.
+A time-out is no catch. The tree is not changed, and must not be during a run.
 
 Exit codes: 0 all caught; 1 a mutant was missed; 2 an entry does not apply or build.
 """
 
 import argparse
-import contextlib
-import fcntl
 import fnmatch
 import json
 import os
 import pathlib
 import random
-import re
-import shutil
 import subprocess
 import sys
 import tempfile
 import time
 import tomllib
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
+import mutant_build  # noqa: E402
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 ENTRIES = ROOT / "tools" / "mutants.toml"
-# Generated paths that are not copied. Keep in sync with .gitignore.
-GENERATED = (".git", ".stopgap", "schedules", "bazel-*", "__pycache__")
 GATE = "//cli/gate:stopgap-gate"
-# Time limit per scenario, because a mutant's state space may be unbounded.
+# Time limits per run of the gate or a test, because a mutant may make either endless.
 SECONDS_MAX = 60
+TEST_SECONDS_MAX = 300
+# Most mutants show early, so each scenario is first searched only up to this many states.
+FIRST_STATES = 300
+# Likewise, a test first tries few random cases. The last setting is that of .bazelrc.
+RANDOM_CASES = ("seed=20240601 max_success=2", "seed=20240601 max_success=200")
 KEYS = {"name", "fails", "edit"}
 EDIT_KEYS = {"file", "old", "new"}
 PLACES = ("scenarios", "tests")
@@ -72,146 +75,102 @@ def log(message):
     print(f"mutants: {message}", file=sys.stderr, flush=True)
 
 
-@contextlib.contextmanager
-def lock_copy(copy):
-    """Locks `copy`, which all checkouts share, waiting for any other run to finish.
-
-    The lock is released when the process exits; the Bazel server does not inherit it.
-    """
-    copy.mkdir(parents=True, exist_ok=True)
-    with open(copy / "lock", "a") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            log(f"waiting for another run to release {copy}; use --copy for a separate directory")
-            fcntl.flock(lock, fcntl.LOCK_EX)
-        yield
+def mutated_texts(entry, root=ROOT):
+    """Returns the text of each file that the mutant edits, by its path in the tree."""
+    texts = {}
+    for edit in entry["edit"]:
+        text = texts.get(edit["file"]) or (root / edit["file"]).read_text()
+        texts[edit["file"]] = text.replace(edit["old"], edit["new"])
+    return texts
 
 
-def add_copy_option(parser, name):
-    """Adds --copy to `parser`, defaulting to stopgap/`name` in the user's cache directory."""
-    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
-    parser.add_argument("--copy", type=pathlib.Path, default=cache / "stopgap" / name,
-                        help="directory for the mutated copy (default: %(default)s)")
-
-
-def copy_tree(copy, root=ROOT):
-    """Copies the source tree to `copy`, preserving timestamps."""
-    ignored = shutil.ignore_patterns(*GENERATED)
-    names = sorted(path.name for path in root.iterdir())
-    for name in names:
-        source, target = root / name, copy / name
-        if ignored(root, [name]):
-            continue
-        if source.is_file():
-            shutil.copy2(source, target)
-            continue
-        shutil.rmtree(target, ignore_errors=True)
-        shutil.copytree(source, target, ignore=ignored)
-
-
-def bazel(copy, *arguments):
-    """Runs Bazel in `copy` and returns (exit code, output)."""
-    done = subprocess.run(["bazel", *arguments], cwd=copy, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True)
-    return done.returncode, done.stdout
-
-
-def run_gate(copy, scenarios, directory, design="current", enough=None):
+def run_gate(program, arguments):
     """Returns the set of violated properties, or None if the gate wrote no report.
 
-    A scenario that cannot run adds "error", and one that reaches a limit adds "undecided". Skips
-    the remaining globs once all properties in `enough` are violated.
+    A scenario that cannot run adds "error", and one that reaches a limit adds "undecided".
     """
-    violated = set()
-    for number, glob in enumerate(scenarios):
-        report = pathlib.Path(directory) / f"{number}.json"
-        subprocess.run(
-            [copy / "bazel-bin/cli/gate/stopgap-gate", "gate", "--quiet", glob, "--design", design,
-             "--timeout", f"{SECONDS_MAX}s", "--json", report,
-             "--schedule-dir", pathlib.Path(directory) / "schedules"],
-            env={**os.environ, "STOPGAP_ROOT": str(copy)}, stdout=subprocess.DEVNULL)
+    with tempfile.TemporaryDirectory() as directory:
+        report = pathlib.Path(directory, "report.json")
+        subprocess.run([program, "gate", "--quiet", *arguments, "--timeout", f"{SECONDS_MAX}s",
+                        "--json", report, "--schedule-dir", pathlib.Path(directory, "schedules")],
+                       env={**os.environ, "STOPGAP_ROOT": str(ROOT)}, stdout=subprocess.DEVNULL)
         if not report.is_file():
             return None
-        for scenario in json.loads(report.read_text())["gate"]["scenarios"]:
-            violated.update(one["property"] for one in scenario["violations"])
-            if scenario["error"]:
-                violated.add("error")
-            if scenario["verdict"] == "undecided":
-                violated.add("undecided")
-        if enough and violated.issuperset(enough):
-            break
+        scenarios = json.loads(report.read_text())["gate"]["scenarios"]
+    violated = {one["property"] for scenario in scenarios for one in scenario["violations"]}
+    if any(scenario["error"] for scenario in scenarios):
+        violated.add("error")
+    if any(scenario["verdict"] == "undecided" for scenario in scenarios):
+        violated.add("undecided")
     return violated
 
 
-def apply_edits(copy, entry):
-    """Applies a mutant's edits and returns {file: original text}."""
-    before = {}
-    for edit in entry["edit"]:
-        file = copy / edit["file"]
-        before.setdefault(file, file.read_text())
-        file.write_text(file.read_text().replace(edit["old"], edit["new"]))
-    return before
+def try_scenarios(program, entry):
+    """Returns (caught, details), as soon as all listed properties are violated."""
+    violated = set()
+    for limit in (["--states-max", str(FIRST_STATES)], []):
+        for glob in entry["scenarios"]:
+            found = run_gate(program, [glob, "--design", entry.get("design", "current"), *limit])
+            if found is None:
+                return None, "the gate wrote no report"
+            violated |= found - {"undecided"} if limit else found
+            if violated.issuperset(entry["fails"]):
+                return True, " ".join(sorted(violated))
+    missing = " ".join(one for one in entry["fails"] if one not in violated)
+    return False, f"not by {missing}: {' '.join(sorted(violated)) or 'nothing violated'}"
 
 
-def undo_edits(before):
-    for file, text in before.items():
-        file.write_text(text)
+def try_test(program):
+    """Returns (caught, details). A busy machine can cause a time-out without any bug."""
+    for cases in RANDOM_CASES:
+        try:
+            done = subprocess.run([program], cwd=ROOT, capture_output=True,
+                                  timeout=TEST_SECONDS_MAX,
+                                  env={**os.environ, "GTEST_FAIL_FAST": "1", "RC_PARAMS": cases})
+        except subprocess.TimeoutExpired:
+            return False, f"timed out: {program.name}"
+        if done.returncode != 0:
+            return True, program.name
+    return False, program.name
 
 
-def verdict_of_tests(tests, output):
-    """Returns (caught, details) from the summary of `bazel test`.
-
-    Bazel's exit code does not distinguish a failure from a time-out, which a busy machine can cause
-    without any bug.
-    """
-    statuses = set(re.findall(r"^//\S+ +(?:\(.*\) )?(FAILED|TIMEOUT) in ", output, re.MULTILINE))
-    if statuses == {"TIMEOUT"}:
-        return False, f"timed out: {' '.join(tests)}"
-    return "FAILED" in statuses, " ".join(tests)
+def program_of(target):
+    return target.partition(":")[2]
 
 
-def try_mutant(copy, entry):
+def try_mutant(builder, entry):
     """Returns (caught, details). `caught` is None if the mutant could not be evaluated."""
-    before = apply_edits(copy, entry)
+    texts = mutated_texts(entry)
     try:
-        if "tests" in entry:
-            code, output = bazel(copy, "test", "--config=mutants", *entry["tests"])
-            if code in (0, 3):
-                return verdict_of_tests(entry["tests"], output)
-        else:
-            code, output = bazel(copy, "build", "--config=mutants", GATE)
-        if code != 0:
-            sys.stderr.write(output)
-            return None, "does not build"
-        with tempfile.TemporaryDirectory() as directory:
-            violated = run_gate(copy, entry["scenarios"], directory, entry.get("design", "current"),
-                                enough=entry["fails"])
-    finally:
-        undo_edits(before)
-    if violated is None:
-        return None, "the gate wrote no report"
-    missing = [one for one in entry["fails"] if one not in violated]
-    output = " ".join(sorted(violated)) or "nothing violated"
-    return not missing, f"not by {' '.join(missing)}: {output}" if missing else output
+        if "scenarios" in entry:
+            return try_scenarios(builder.build(program_of(GATE), texts), entry)
+        for test in entry["tests"]:
+            caught, details = try_test(builder.build(program_of(test), texts))
+            if caught:
+                break
+        return caught, details
+    except mutant_build.BuildError as error:
+        sys.stderr.write(str(error))
+        return None, "does not build"
 
 
-def try_all(copy, entries):
+def try_all(entries, scratch):
     """Runs the mutants, prints their results and returns the exit code."""
-    log(f"building the copy in {copy}, which takes minutes the first time")
-    copy_tree(copy)
-    # A test that already fails would count every one of its mutants as caught.
+    log("building the tree without a mutant, which takes minutes the first time")
     tests = sorted({test for entry in entries for test in entry.get("tests", [])})
-    code, output = bazel(copy, "test" if tests else "build", "--config=mutants", GATE,
-                         *tests)
-    if code != 0:
-        sys.stderr.write(output)
+    try:
+        builder = mutant_build.builder_of(ROOT, [GATE, *tests], scratch)
+        # A test that already fails would count every one of its mutants as caught.
+        if tests:
+            mutant_build.bazel(ROOT, "test", *tests)
+    except mutant_build.BuildError as error:
+        sys.stderr.write(str(error))
         log("the tree does not build or pass its tests even without a mutant")
         return 2
     outcomes = []
     for entry in entries:
         start = time.monotonic()
-        caught, output = try_mutant(copy, entry)
+        caught, output = try_mutant(builder, entry)
         log(f"{entry['name']} took {time.monotonic() - start:.0f} s")
         label = {True: "caught", False: "MISSED", None: "ERROR"}[caught]
         print(f"{label:7} {entry['name']:44} {output}", flush=True)
@@ -228,7 +187,6 @@ def main():
     parser.add_argument("--list", action="store_true", help="list the mutants without running them")
     parser.add_argument("--sample", type=int, metavar="N", help="run N randomly chosen mutants")
     parser.add_argument("--seed", type=int, default=1, help="seed for --sample (default: 1)")
-    add_copy_option(parser, "mutants")
     arguments = parser.parse_args()
     if arguments.sample is not None and arguments.sample < 1:
         parser.error("--sample needs a positive integer")
@@ -251,8 +209,8 @@ def main():
             print(f"{' '.join(entry['fails']):14} {entry['name']}")
         return 0
 
-    with lock_copy(arguments.copy):
-        return try_all(arguments.copy, chosen)
+    with tempfile.TemporaryDirectory() as scratch:
+        return try_all(chosen, pathlib.Path(scratch))
 
 
 if __name__ == "__main__":

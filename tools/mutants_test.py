@@ -1,20 +1,20 @@
 #!/usr/bin/env python3
-"""Tests mutants.py, and checks that mutants.toml applies and covers every property."""
+"""Tests mutants.py and its builds, and that mutants.toml applies and covers every property."""
 
 import contextlib
 import io
 import os
 import pathlib
+import subprocess
 import sys
 import tempfile
-import threading
-import time
 import unittest
 from unittest import mock
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import cases  # noqa: E402
+import mutant_build  # noqa: E402
 import mutants  # noqa: E402
 import vocabulary  # noqa: E402
 
@@ -89,80 +89,90 @@ class EntryTest(unittest.TestCase):
         text = ENTRY.format(name="a", old="once").replace('scenarios = ["one-*"]\n', "")
         self.assertEqual(len(self.problems(text)), 1)
 
-    def test_undo_restores_the_file(self):
-        entries, _ = (self.problems(ENTRY.format(name="a", old="once")),
-                      mutants.read_entries(self.root / "mutants.toml", self.root))[1]
-        before = mutants.apply_edits(self.root, entries[0])
-        self.assertEqual((self.root / "a.cc").read_text(), "if (false) twice(twice);")
-        mutants.undo_edits(before)
-        self.assertEqual((self.root / "a.cc").read_text(), "if (once) twice(twice);")
+    def test_applies_the_edits_of_one_file_in_turn(self):
+        edits = [{"file": "a.cc", "old": "once", "new": "false"},
+                 {"file": "a.cc", "old": "(twice)", "new": "()"}]
+        self.assertEqual(mutants.mutated_texts({"edit": edits}, self.root),
+                         {"a.cc": "if (false) twice();"})
 
 
 class VerdictTest(unittest.TestCase):
-    def caught(self, code, summary):
-        with mock.patch.object(mutants, "bazel", lambda *_: (code, summary)):
-            return mutants.try_mutant(pathlib.Path(), {"tests": ["//a:a_test"], "edit": []})[0]
+    def caught_by_test(self, script):
+        program = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "a_test")
+        program.write_text(f"#!/bin/sh\n{script}\n")
+        program.chmod(0o755)
+        return mutants.try_test(program)[0]
 
     def test_a_failed_test_is_a_catch(self):
-        self.assertTrue(self.caught(3, "INFO: done\n//a:a_test          FAILED in 0.4s\n"))
+        self.assertTrue(self.caught_by_test("exit 1"))
 
     def test_a_passed_test_is_no_catch(self):
-        self.assertFalse(self.caught(0, "//a:a_test          (cached) PASSED in 0.4s\n"))
+        self.assertFalse(self.caught_by_test("exit 0"))
 
+    @mock.patch.object(mutants, "TEST_SECONDS_MAX", 0.1)
     def test_a_time_out_is_no_catch(self):
-        self.assertFalse(self.caught(3, "//a:a_test          TIMEOUT in 60.0s\n"))
+        self.assertFalse(self.caught_by_test("exec sleep 60"))
 
+    def caught_by_gate(self, *runs):
+        """Returns the verdict if the gate's runs violate `runs`, which must all be needed."""
+        with mock.patch.object(mutants, "run_gate", side_effect=runs) as run_gate:
+            caught, _ = mutants.try_scenarios("gate", {"scenarios": ["one"], "fails": ["a", "b"]})
+        self.assertEqual(run_gate.call_count, len(runs))
+        return caught
 
-class CopyTest(unittest.TestCase):
-    def setUp(self):
-        directory = tempfile.TemporaryDirectory()
-        self.addCleanup(directory.cleanup)
-        self.copy = pathlib.Path(directory.name) / "made" / "copy"
+    def test_the_search_ends_once_all_listed_properties_are_violated(self):
+        self.assertTrue(self.caught_by_gate({"a", "b", "undecided"}))
+        self.assertTrue(self.caught_by_gate({"a", "undecided"}, {"a", "b"}))
 
-    def test_concurrent_run_waits_for_the_lock(self):
-        err = io.StringIO()
-        order = []
+    def test_some_of_the_listed_properties_are_no_catch(self):
+        self.assertFalse(self.caught_by_gate({"a"}, {"a", "c", "undecided"}))
 
-        def second():
-            with mutants.lock_copy(self.copy):
-                order.append("second")
-
-        with contextlib.redirect_stderr(err):
-            thread = threading.Thread(target=second)
-            with mutants.lock_copy(self.copy):
-                self.assertEqual(err.getvalue(), "")
-                thread.start()
-                while "waiting for another run" not in err.getvalue() and thread.is_alive():
-                    time.sleep(0.01)
-                order.append("first")
-            thread.join()
-        self.assertEqual(order, ["first", "second"])
-
-    def test_copy_skips_generated_files(self):
-        with tempfile.TemporaryDirectory() as directory:
-            root = pathlib.Path(directory)
-            for name in ("try/sandbox", "bazel-out", ".stopgap", "tools/__pycache__"):
-                (root / name).mkdir(parents=True)
-            (root / ".bazelignore").write_text("")
-            self.copy.mkdir(parents=True)
-            mutants.copy_tree(self.copy, root)
-        self.assertEqual(sorted(str(path.relative_to(self.copy)) for path in self.copy.rglob("*")),
-                         [".bazelignore", "tools", "try", "try/sandbox"])
-
-    @mock.patch.multiple(mutants, bazel=lambda *_: (3, ""), copy_tree=lambda _: None)
-    def test_a_test_that_already_fails_catches_no_mutant(self):
+    @mock.patch.object(mutant_build, "builder_of")
+    @mock.patch.object(mutant_build, "bazel", side_effect=mutant_build.BuildError("FAILED"))
+    def test_a_test_that_already_fails_catches_no_mutant(self, *_):
         with contextlib.redirect_stderr(io.StringIO()):
             entry = {"name": "a", "tests": ["//a:a_test"], "edit": []}
-            self.assertEqual(mutants.try_all(self.copy, [entry]), 2)
+            self.assertEqual(mutants.try_all([entry], pathlib.Path()), 2)
 
-    @mock.patch.object(mutants, "bazel", lambda *_: (0, ""))
-    def test_logs_before_copying(self):
-        err = io.StringIO()
-        with contextlib.redirect_stderr(err), mock.patch.object(mutants, "copy_tree") as copy_tree:
-            copy_tree.side_effect = lambda _: self.assertIn("building the copy", err.getvalue())
-            with contextlib.redirect_stdout(io.StringIO()):
-                self.assertEqual(mutants.try_all(self.copy, []), 0)
-        copy_tree.assert_called_once_with(self.copy)
+
+class BuilderTest(unittest.TestCase):
+    """Builds a program whose optimized unit has inlined the function that a mutant replaces."""
+
+    SOURCES = {
+        "step.h": "constexpr int kStep = 1;\nint Inner();\nint Outer();\n",
+        "inner.cc": '#include "a/step.h"\nint Inner() { return kStep; }\n',
+        "outer.cc": '#include "a/step.h"\nint Outer() { return Inner() + 10; }\n',
+        "main.cc": "int Outer();\nint main() { return Outer(); }\n",
+    }
+
+    def setUp(self):
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in ("a", "out", "scratch"):
+            (root / name).mkdir()
+        for name, text in self.SOURCES.items():
+            (root / "a" / name).write_text(f"#pragma once\n{text}")
+        (root / "out/unit.cc").write_text('#include "a/inner.cc"\n#include "a/outer.cc"\n')
+        actions = [f"g++ -O2 -fPIC -fno-semantic-interposition -iquote . -MD -MF {name}.d "
+                   f"-c {name}.cc -o {name}.o".split() for name in ("out/unit", "a/main")]
+        actions.append("g++ -o out/program a/main.o out/unit.o".split())
+        for command in actions:
+            mutant_build.run(command, root)
+        self.builder = mutant_build.Builder(actions, root, root / "scratch")
+
+    def exit_code_with(self, name, old, new):
+        text = "#pragma once\n" + self.SOURCES[name].replace(old, new)
+        return subprocess.run([self.builder.build("program", {f"a/{name}": text})]).returncode
+
+    def test_each_variant_has_only_its_own_edit(self):
+        self.assertEqual(self.exit_code_with("inner.cc", "return kStep", "return 2"), 12)
+        self.assertEqual(self.exit_code_with("outer.cc", "10", "20"), 21)
+        self.assertEqual(self.exit_code_with("step.h", "1", "3"), 13)
+        self.assertEqual(self.exit_code_with("main.cc", "return ", "return 5 + "), 16)
+
+    def test_rejects_an_edit_that_cannot_matter_or_compile(self):
+        for texts in ({"a/unused.cc": ""}, {"a/inner.cc": "no C++"}):
+            with self.assertRaises(mutant_build.BuildError):
+                self.builder.build("program", texts)
 
 
 if __name__ == "__main__":

@@ -22,11 +22,15 @@ unmutated run failed.
 import argparse
 import collections
 import concurrent.futures
+import contextlib
 import dataclasses
+import fcntl
 import fnmatch
 import math
 import os
+import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tomllib
@@ -36,6 +40,8 @@ sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import mutants  # noqa: E402
 import mutation_sites  # noqa: E402
 
+# Generated paths that are not copied. Keep in sync with .gitignore.
+GENERATED = (".git", ".stopgap", "schedules", "bazel-*", "__pycache__")
 EQUIVALENT = mutants.ROOT / "tools" / "equivalent_mutants.toml"
 # These small scenarios kill many mutants, which then need not be observed in the others.
 FIRST_SCENARIOS = "*-from-start"
@@ -47,6 +53,44 @@ OTHER_FAILURES = {"crash": "crash", "setup": "set-up failure", "unreached": "mis
 WHAT_IF_PROPERTY = "edited-states-follow-the-rules"
 
 Reference = collections.namedtuple("Reference", "states passes")
+
+
+@contextlib.contextmanager
+def lock_copy(copy):
+    """Locks `copy`, which all checkouts share, waiting for any other run to finish.
+
+    The lock is released when the process exits; the Bazel server does not inherit it.
+    """
+    copy.mkdir(parents=True, exist_ok=True)
+    with open(copy / "lock", "a") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            mutants.log(f"waiting for another run to release {copy}; use --copy for another one")
+            fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def copy_tree(copy, root=mutants.ROOT):
+    """Copies the source tree to `copy`, preserving timestamps."""
+    ignored = shutil.ignore_patterns(*GENERATED)
+    names = sorted(path.name for path in root.iterdir())
+    for name in names:
+        source, target = root / name, copy / name
+        if ignored(root, [name]):
+            continue
+        if source.is_file():
+            shutil.copy2(source, target)
+            continue
+        shutil.rmtree(target, ignore_errors=True)
+        shutil.copytree(source, target, ignore=ignored)
+
+
+def bazel(copy, *arguments):
+    """Runs Bazel in `copy` and returns (exit code, output)."""
+    done = subprocess.run(["bazel", *arguments], cwd=copy, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True)
+    return done.returncode, done.stdout
 
 
 class Failure(Exception):
@@ -102,8 +146,8 @@ def build(copy, candidates, count):
         for file, text in originals.items():
             own = {number: one for number, one in numbered.items() if one.file == file}
             (copy / file).write_text(mutation_sites.instrument(text, own, switches))
-        code, output = mutants.bazel(copy, "build", "--config=mutation", "--keep_going",
-                                     "//model/mutation:run_mutant")
+        code, output = bazel(copy, "build", "--config=mutation", "--keep_going",
+                             "//model/mutation:run_mutant")
         if code == 0:
             return dict(list(numbered.items())[:count])
         rejected = rejected_by(output, numbered)
@@ -222,7 +266,7 @@ def select(root, arguments):
 
 def score_sample(arguments):
     copy = arguments.copy
-    mutants.copy_tree(copy)
+    copy_tree(copy)
     candidates = select(copy, arguments)
     scenarios = sorted((copy / "scenarios").rglob(f"{arguments.scenario}.textproto"))
     if not scenarios:
@@ -253,7 +297,9 @@ def main():
                             help=f"{text} (default: %(default)s)")
     parser.add_argument("--scenario", default="*", help="only these scenarios (default: all)")
     parser.add_argument("--list", action="store_true", help="print the sample and exit")
-    mutants.add_copy_option(parser, "mutation")
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
+    parser.add_argument("--copy", type=pathlib.Path, default=cache / "stopgap" / "mutation",
+                        help="directory for the instrumented copy (default: %(default)s)")
     arguments = parser.parse_args()
     if min(arguments.sample, arguments.jobs) < 1 or arguments.effort < 0:
         parser.error("--sample and --jobs must be positive, and --effort not negative")
@@ -261,7 +307,7 @@ def main():
         if arguments.list:
             print(*map(describe, select(mutants.ROOT, arguments)[:arguments.sample]), sep="\n")
             return 0
-        with mutants.lock_copy(arguments.copy):
+        with lock_copy(arguments.copy):
             return score_sample(arguments)
     except Failure as failure:
         mutants.log(str(failure))

@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
 """Tests for mutation_sites.py and mutation_score.py."""
 
+import contextlib
+import io
 import math
 import os
 import pathlib
 import subprocess
 import sys
 import tempfile
+import threading
+import time
 import tomllib
 import unittest
 
@@ -153,6 +157,43 @@ class CampaignTest(unittest.TestCase):
         score, text = mutation_score.report(sample, {case.mutant.id for case in sample[:2]})
         self.assertEqual(score, 50)
         self.assertIn(sample[2].mutant.id, text)
+
+
+class CopyTest(unittest.TestCase):
+    def setUp(self):
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.copy = pathlib.Path(directory.name) / "made" / "copy"
+
+    def test_concurrent_run_waits_for_the_lock(self):
+        err = io.StringIO()
+        order = []
+
+        def second():
+            with mutation_score.lock_copy(self.copy):
+                order.append("second")
+
+        with contextlib.redirect_stderr(err):
+            thread = threading.Thread(target=second)
+            with mutation_score.lock_copy(self.copy):
+                self.assertEqual(err.getvalue(), "")
+                thread.start()
+                while "waiting for another run" not in err.getvalue() and thread.is_alive():
+                    time.sleep(0.01)
+                order.append("first")
+            thread.join()
+        self.assertEqual(order, ["first", "second"])
+
+    def test_copy_skips_generated_files(self):
+        with tempfile.TemporaryDirectory() as directory:
+            root = pathlib.Path(directory)
+            for name in ("try/sandbox", "bazel-out", ".stopgap", "tools/__pycache__"):
+                (root / name).mkdir(parents=True)
+            (root / ".bazelignore").write_text("")
+            self.copy.mkdir(parents=True)
+            mutation_score.copy_tree(self.copy, root)
+        self.assertEqual(sorted(str(path.relative_to(self.copy)) for path in self.copy.rglob("*")),
+                         [".bazelignore", "tools", "try", "try/sandbox"])
 
 
 if __name__ == "__main__":

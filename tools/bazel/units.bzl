@@ -66,12 +66,7 @@ def _compile(rule, name, srcs, deps, is_test, **kwargs):
         )
         _cc_library(name = name + "_sources", textual_hdrs = joined, visibility = private)
         deps.append(":%s_sources" % name)
-        unit = [name + "_unit.cc"] + [src for src in srcs if src not in joined]
-        is_mutated = _package_is_in(["lifecycle"]) and not is_test
-        srcs = select({
-            "//tools/bazel:mutants": srcs if is_mutated else unit,
-            "//conditions:default": unit,
-        })
+        srcs = [name + "_unit.cc"] + [src for src in srcs if src not in joined]
     rule(name = name, srcs = srcs, deps = deps, copts = copts, **kwargs)
 
 def cc_library(name, srcs = [], deps = [], **kwargs):
