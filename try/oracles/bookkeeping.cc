@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -93,8 +94,12 @@ Texts OthersThan(const Place& place, const Differences& differences) {
 
 // What the updates of an object have added to a list.
 struct Log {
-  Entries all;     // Also those that it has dropped since.
-  Entries newest;  // Of the last update that added any.
+  Entries all;      // Also those that it has dropped since.
+  Entries newest;   // Of the last update that added any.
+  size_t size = 0;  // In the end.
+
+  // Whether it has dropped entries at a size that `other` exceeds, and so not for lack of room.
+  bool DropsSoonerThan(const Log& other) const { return size < all.size() && size < other.size; }
 };
 
 // Returns nothing if an update removes entries, other than the oldest ones to make room.
@@ -105,7 +110,11 @@ std::optional<Log> ReadLog(const std::vector<Update>& updates, const std::string
     const Entries before = update.before ? EntriesIn(*update.before, path) : Entries();
     const Entries after = EntriesIn(*update.after, path);
     if (after.size() < before.size()) return std::nullopt;
-    if (update.before == nullptr) batches.clear();
+    if (update.before == nullptr) {
+      batches.clear();
+      log = {};
+    }
+    log.size = after.size();
     for (Entries dropped = Without(before, after); !dropped.empty();) {
       if (batches.empty()) return std::nullopt;
       Entries kept = Without(batches.front(), dropped);
@@ -122,16 +131,23 @@ std::optional<Log> ReadLog(const std::vector<Update>& updates, const std::string
   return log;
 }
 
-// Returns whether the built-in controllers went on while no process of the controller was at work.
+// Returns whether the built-in controllers go on before a restarted controller can act, because it
+// is down or waits for its lock.
+bool StartsLate(const Segment& restart, int64_t step) {
+  bool has_cluster_moved = false;
+  for (size_t i = 0; i < restart.writes; ++i) {
+    const WriteRecord& write = restart.record->writes[i];
+    if (!write.changed()) continue;
+    if (write.election()) return has_cluster_moved;
+    if (write.by() != WriteRecord::CLUSTER || write.step() > step) break;
+    has_cluster_moved = true;
+  }
+  return has_cluster_moved && restart.request.fault.kind == Fault::Kind::kDowntime;
+}
+
 bool MissesStates(const History& history, int64_t step) {
-  return std::any_of(history.begin() + 1, history.end(), [&](const Segment& restart) {
-    for (size_t i = 0; i < restart.writes; ++i) {
-      const WriteRecord& write = restart.record->writes[i];
-      if (!write.changed() || write.election() || write.by() == WriteRecord::USER) continue;
-      return write.by() == WriteRecord::CLUSTER && write.step() <= step;
-    }
-    return false;
-  });
+  return std::any_of(history.begin() + 1, history.end(),
+                     [&](const Segment& restart) { return StartsLate(restart, step); });
 }
 
 // Returns the text of a field or a list with its fresh values, which tell two versions apart.
@@ -296,7 +312,7 @@ std::vector<History> Bookkeeping::CoarserRuns(const Place& place, const Comparis
 
 bool Bookkeeping::IsVersion(const Difference& one, const Comparison& compared) {
   const std::optional<Counter> counter = CounterOf(one, compared);
-  if (!counter) return false;
+  if (!counter || !NumberIn(*compared.expected.state->Find(one.object), *counter)) return false;
   const Place place = {one.object, one.field};
   const Gauge gauge = {[&](const Object& object) { return NumberIn(object, *counter); },
                        [&](const Object& object) { return FieldsWithout(object, *counter); }};
@@ -358,6 +374,7 @@ bool Bookkeeping::IsLog(const Place& place, const Comparison& compared) {
     std::vector<Update> updates = UpdatesOf(place.subject, history, step, snapshots_);
     const std::optional<Log> log = ReadLog(updates, place.path);
     if (!log || log->newest != expected->newest) return std::nullopt;
+    if (log->DropsSoonerThan(*expected) || expected->DropsSoonerThan(*log)) return std::nullopt;
     updates.insert(updates.end(), usual_updates.begin(), usual_updates.end());
     const bool is_log =
         AreDated(usual) || CountsChanges(gauge, updates, OthersThan(place, compared.differences));
@@ -376,12 +393,14 @@ bool Bookkeeping::IsLog(const Place& place, const Comparison& compared) {
   return varies && missing->empty();
 }
 
-// A value that runs without faults disagree on is what the controller happened to see last. One
-// that was down has seen something else again, or nothing.
+// A number that runs without faults disagree on is what the controller happened to see last. One
+// that was down has seen another one again, or a zero, which may be omitted.
 bool Bookkeeping::IsLastSighting(const Place& place, const Comparison& compared) {
   const int64_t step = compared.stage.last;
   const Object* usual = ObjectAt(reference_, step, place);
   if (usual == nullptr || !MissesStates(compared.history, step)) return false;
+  const std::string text = usual->Text(place.path);
+  if (text.empty() || !absl::c_all_of(text, absl::ascii_isdigit)) return false;
   const Permitted orders = alternatives_.Orders(*reference_[0].record);
   return absl::c_any_of(orders.histories, [&](const History& run) {
     const Object* other = ObjectAt(run, step, place);
@@ -583,6 +602,14 @@ bool Bookkeeping::IsCumulative(const Difference& one, const Comparison& compared
   if (MovesOn(one, compared, judge)) return true;
   const std::optional<std::string> addition = AdditionAround(one, *versions);
   if (!addition) return false;
+  // What the reference run sets and then clears marks work in progress.
+  const auto sets_it = [&](const Update& update) {
+    const Object& object = *update.after;
+    const bool is_empty_text = object.fields.contains(*addition) && object.Text(*addition).empty();
+    return !is_empty_text && !ValueAt(object, *addition).empty();
+  };
+  if (absl::c_any_of(UpdatesOf(one.object, reference_, compared.stage.last, snapshots_), sets_it))
+    return false;
   const auto is_counter_beside_it = [&](const Difference& other) {
     return other.object == one.object && MovesOn(other, compared, judge);
   };

@@ -71,11 +71,13 @@ class BookkeepingTest : public testing::Test, public Runner {
       run.writes.emplace_back().set_snapshot(run.snapshot = Save(process.objects));
       run.writes.back().set_changed(true);
     };
-    if (request.fault.kind == Fault::Kind::kDowntime) {
+    const auto let_cluster_write = [&] {
       process.store();
       run.writes.back().set_by(WriteRecord::CLUSTER);
-    }
+    };
+    if (request.fault.kind == Fault::Kind::kDowntime) let_cluster_write();
     controller_(process);
+    if (run.writes.empty()) let_cluster_write();
     run.converged.emplace_back().set_snapshot(run.snapshot);
     run.converged.back().set_writes(static_cast<uint32_t>(run.writes.size()));
     if (process.objects.contains("Panic")) run.observations.add_panics("panic: a");
@@ -380,16 +382,52 @@ TEST_F(BookkeepingTest, AVersionMaySkipWhatHappenedDuringADowntime) {
   EXPECT_EQ(AfterCrash(1, Fault::Kind::kStaleState), "bug");
 }
 
-TEST_F(BookkeepingTest, ADowntimeMayMissAValueOnlyIfARaceChangesIt) {
-  for (const bool races : {true, false}) {
-    Given([&](Process& process) {
-      process.Set("/Job/spec/a", 1);
+TEST_F(BookkeepingTest, ADowntimeMayMissOnlyANumberThatARaceChanges) {
+  const auto given = [&](const json& usual, const json& in_race) {
+    Given([=, this](Process& process) {
       if (process.request.snapshot != start_) return;  // The Job's Pods have ended.
-      process.Set("/App/status/active", races && process.request.fault.order == 1 ? 4 : 5);
+      process.Set("/Job/spec/a", 1);
+      process.Set("/App/status/seen", process.request.fault.order == 1 ? in_race : usual);
     });
-    EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), races ? "warning" : "bug");
-    EXPECT_EQ(AfterCrash(1), "bug");
-  }
+  };
+  given(5, 4);
+  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "warning");
+  EXPECT_EQ(AfterCrash(1), "bug");
+  given(5, 5);
+  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "bug");
+  given("east", "west");
+  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "bug");
+}
+
+TEST_F(BookkeepingTest, ANumberThatOnlyADowntimeLeavesIsNoVersion) {
+  Given([](Process& process) {
+    process.Set("/Job/spec/a", 1);
+    if (process.request.fault.kind == Fault::Kind::kDowntime) process.Set("/App/status/failed", 1);
+  });
+  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "bug");
+}
+
+TEST_F(BookkeepingTest, AMarkerOfWorkInProgressIsNoLastFailure) {
+  Given([](Process& process) {
+    process.Set("/App/status/work", {{"since", "2026-01-01T00:00:00Z"}});
+    if (process.failures() == 0) process.Set("/App/status", json::object());
+  });
+  EXPECT_EQ(After(Fault::Kind::kLostRequest), "bug");
+}
+
+TEST_F(BookkeepingTest, AReplacedMemberMustNotStayInItsList) {
+  const auto member = [](const char* ip) {
+    return json{{"ip", ip}, {"at", "2026-01-01T00:00:00Z"}};
+  };
+  Given([&](Process& process) {
+    if (process.request.snapshot == start_) {
+      process.Set("/App/status/members", json::array({member("old")}));
+      process.Set("/App/status/members", json::array({member("new")}));
+    } else {
+      process.Set("/App/status/members", json::array({member("old"), member("new")}));
+    }
+  });
+  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "bug");
 }
 
 TEST_F(BookkeepingTest, AnOrderMayDependOnEntropyButNoOtherWrongValue) {
