@@ -33,9 +33,15 @@ rules:
         - kind: [upgrade]
     action: ignore
     reason: A later step or version has superseded it.
-  - match: {check: [deleted], when: [unfinished], owner: [Deployment, StatefulSet, DaemonSet, Job]}
+  - match:
+      check: [deleted]
+      when: [unfinished]
+      owner: [Deployment, ReplicaSet, StatefulSet, DaemonSet, Job]
     action: ignore
     reason: Pods may start before their template is final.
+  - match: {when: [duplicate], fault: [{kind: [crash, shutdown]}]}
+    action: ignore
+    reason: &not-found A generated name may be unknown after a restart or a failed request.
   - match:
       when: [duplicate]
       object: &acting [PersistentVolumeClaim, Namespace, Deployment, StatefulSet, DaemonSet, Pod]
@@ -44,7 +50,7 @@ rules:
     reason: A process can remember what it has created until its cache shows it.
   - match: {when: [duplicate]}
     action: ignore
-    reason: After a crash or a lost response, a generated name cannot be found again at once.
+    reason: *not-found
   - match: {check: [deleted], when: [unfinished], object: *acting}
     action: fail
     reason: It may hold data or run a process as soon as it exists.
