@@ -514,7 +514,9 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
       return history;
     }
     const std::string& obstacle = segment->record->fault_obstacle;
-    if (!obstacle.empty()) return skip(UntestedFault::Reason::kImpossible, obstacle);
+    // The reference run has made each read that a run from the initial snapshot is to fail.
+    const bool must_read = kind == kFailedRead && next.run.before.empty();
+    if (!obstacle.empty() && !must_read) return skip(UntestedFault::Reason::kImpossible, obstacle);
   }
   return skip(UntestedFault::Reason::kNeverFired);
 }
