@@ -4,6 +4,7 @@ package protocol
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -81,12 +82,13 @@ func (w *Writer) Send(message proto.Message) {
 	w.to.Write(append(line, '\n'))
 }
 
-// Fail sends err. An error that is not a Failure is attributed to the server.
+// Fail sends err. An error that wraps no Failure is attributed to the server.
 func (w *Writer) Fail(err error) {
-	f, ok := err.(*Failure)
-	if !ok {
-		f = &Failure{Source: Failure_SERVER, Message: err.Error()}
+	f := &Failure{Source: Failure_SERVER}
+	if cause, ok := errors.AsType[*Failure](err); ok {
+		f = proto.CloneOf(cause)
 	}
+	f.Message = err.Error()
 	w.Send(f)
 }
 

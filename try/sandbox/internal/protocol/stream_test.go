@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -34,5 +35,17 @@ func TestReadRequestsContinuesAfterAMalformedLine(t *testing.T) {
 	}
 	if <-requests != nil || !ended || !strings.Contains(out.String(), "malformed request") {
 		t.Errorf("ended: %v, output: %s", ended, &out)
+	}
+}
+
+func TestAWrappedInputErrorKeepsItsSource(t *testing.T) {
+	var line bytes.Buffer
+	NewWriter(&line).Fail(fmt.Errorf("reading: %w", InputErrorf("no such file")))
+	got := &Response{}
+	if err := protojson.Unmarshal(line.Bytes(), got); err != nil {
+		t.Fatal(err)
+	}
+	if want := (&Failure{Source: Failure_INPUT, Message: "reading: no such file"}); !proto.Equal(got.GetFailed(), want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

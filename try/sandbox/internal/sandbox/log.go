@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"crypto/rand"
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -72,8 +73,8 @@ func storedEvents(client *upstream.Client) (lines []byte) {
 
 // withLog adds the log of a run that has ended to an error about the user's input.
 func (r *run) withLog(err error) error {
-	if failure, ok := err.(*protocol.Failure); ok {
-		return &protocol.Failure{Source: failure.Source, Message: failure.Message, Log: r.saveLog(), Snapshot: r.name}
+	if failure, ok := errors.AsType[*protocol.Failure](err); ok {
+		return &protocol.Failure{Source: failure.Source, Message: err.Error(), Log: r.saveLog(), Snapshot: r.name}
 	}
 	return err
 }
