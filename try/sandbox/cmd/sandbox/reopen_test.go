@@ -69,3 +69,26 @@ func TestACampaignDoesNotDependOnEarlierOnes(t *testing.T) {
 		t.Errorf("another seed gives %v", s.failed)
 	}
 }
+
+func TestOtherStepsKeepTheInstallation(t *testing.T) {
+	crd, sample := write(t, "crd.yaml", versioned), write(t, "task.yaml", task)
+	campaign := func(steps ...*protocol.Step) *protocol.OpenRequest {
+		return &protocol.OpenRequest{Campaign: &protocol.Campaign{Crds: []string{crd}, Apply: []string{sample}, Steps: steps}}
+	}
+	again := &protocol.Step{Action: &protocol.Step_Apply{Apply: sample}}
+	wait := &protocol.Step{Action: &protocol.Step_Advance{Advance: "1h"}}
+	whole := reused(t)
+	whole.open(t, campaign(wait, again))
+	_, want := whole.record(t, whole.start, nil)
+
+	c := reused(t)
+	c.open(t, campaign())
+	c.record(t, c.start, nil)
+	if err := os.Remove(crd); err != nil { // a whole set-up would now fail
+		t.Fatal(err)
+	}
+	c.open(t, campaign(wait, again))
+	if _, got := c.record(t, c.start, nil); c.start != whole.start || got != want {
+		t.Errorf("got %s from %s\nwant %s from %s", got, c.start, want, whole.start)
+	}
+}

@@ -97,7 +97,13 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 			}
 		}
 	}
-	for _, w := range q.Campaign.GetSteps() {
+	return in, in.ReadSteps(q.Campaign)
+}
+
+// ReadSteps replaces Workload with the steps of a campaign. Its errors are those of ReadInput.
+func (in *Input) ReadSteps(campaign *protocol.Campaign) error {
+	in.Workload = nil
+	for _, w := range campaign.GetSteps() {
 		step := Step{Step: w}
 		var err error
 		switch action := w.Action.(type) {
@@ -114,11 +120,11 @@ func ReadInput(q *protocol.OpenRequest) (*Input, error) {
 			}
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 		in.Workload = append(in.Workload, step)
 	}
-	return in, nil
+	return nil
 }
 
 // readPatch returns a merge patch in JSON. Its errors do not quote the file, which may hold secrets.

@@ -4,11 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/storage"
+	"stopgap.dev/sandbox/internal/webhooks"
+	"stopgap.dev/sandbox/internal/workload"
 )
 
 // Starting kube-apiserver takes longer than many campaigns, so a sandbox serves one after another. Each
@@ -44,13 +50,56 @@ func (s *sandbox) saveBaseline(q *protocol.OpenRequest) {
 	s.baseline.contents, s.baseline.revision = s.server.Storage.Contents()
 }
 
+// isReusable reports whether only runs have happened in this sandbox, and it still works.
+func (s *sandbox) isReusable() bool {
+	hasServedOthers := s.hasServedHost || s.manual != nil
+	return !hasServedOthers && s.interrupted.Err() == nil && s.checkControlPlane() == nil
+}
+
+// changeSteps serves q with the installation of the last campaign, and reports whether that was possible.
+// If not, the sandbox must return to its baseline, and a whole set-up then reports any error in q.
+func (s *sandbox) changeSteps(q *protocol.OpenRequest) bool {
+	if s.opened == nil || !s.isReusable() || !haveSameInstallation(s.opened, q) || webhooks.AppearIn(s.input.Workload) {
+		return false
+	}
+	// A run may have defined kinds that a step must not rely on.
+	if _, _, err := restore(s, &protocol.RunRequest{Snapshot: s.start}); err != nil || s.kinds.Refresh() != nil {
+		return false
+	}
+	if s.input.ReadSteps(q.Campaign) != nil || webhooks.AppearIn(s.input.Workload) {
+		return false
+	}
+	planner := workload.Planner{Kinds: s.kinds, Namespace: q.Campaign.GetNamespace()}
+	steps, err := planner.Plan(s.input.Workload)
+	if err != nil {
+		return false
+	}
+	s.workload, s.given = steps, workload.NewGiven(s.initial, steps)
+	s.checks, err = invariant.NewChecks(q.Campaign, s.kinds)
+	return err == nil
+}
+
+// haveSameInstallation reports whether two requests differ only in the campaign's name and in steps that
+// apply no further files. The set-up looks into those for Services and for documents to skip.
+func haveSameInstallation(a, b *protocol.OpenRequest) bool {
+	a, b = proto.CloneOf(a), proto.CloneOf(b)
+	for _, campaign := range []*protocol.Campaign{a.GetCampaign(), b.GetCampaign()} {
+		if campaign == nil {
+			return false
+		}
+		campaign.Name = nil
+		campaign.Steps = slices.DeleteFunc(campaign.Steps, func(step *protocol.Step) bool {
+			return step.GetApply() == "" || slices.Contains(campaign.Apply, step.GetApply())
+		})
+	}
+	return proto.Equal(a, b)
+}
+
 // returnToBaseline undoes the last campaign, apart from its mounts. Its error is errUsed if the sandbox
 // cannot serve q.
 func (s *sandbox) returnToBaseline(q *protocol.OpenRequest) error {
-	hasServedOthers := s.hasServedHost || s.manual != nil
 	mayHideFiles := s.mounts != "" && q.WorkingDirectory != s.workingDirectory
-	isBroken := s.interrupted.Err() != nil || s.checkControlPlane() != nil
-	if controlPlaneSettingsOf(q) != s.baseline.settings || hasServedOthers || mayHideFiles || isBroken {
+	if controlPlaneSettingsOf(q) != s.baseline.settings || mayHideFiles || !s.isReusable() {
 		return errUsed
 	}
 	s.endWorld()

@@ -93,9 +93,12 @@ type campaign struct {
 	bootstrap *webhooks.Bootstrap
 	stubs     *stubs.Stubs
 	cluster   *builtin.Cluster
+	initial   *workload.Initial
 	workload  workload.Steps
 	given     workload.Given
 	start     string // ID of the initial snapshot
+
+	opened *protocol.OpenRequest // nil unless the set-up has succeeded
 }
 
 // Serve handles requests and exits at the end of in. Other sandboxes may share dir. It must run in the
@@ -120,6 +123,9 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 				return err
 			}
 			s.saveBaseline(q.GetOpen())
+		} else if q.GetOpen() != nil && s.changeSteps(q.GetOpen()) {
+			s.reportOpened(q.GetOpen())
+			continue
 		} else if q.GetOpen() != nil {
 			if err := s.returnToBaseline(q.GetOpen()); err != nil {
 				return err

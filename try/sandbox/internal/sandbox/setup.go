@@ -33,7 +33,6 @@ type setUp struct {
 	sandbox  *sandbox
 	request  *protocol.OpenRequest
 	campaign *protocol.Campaign
-	initial  *workload.Initial
 	state    *protocol.Snapshot // the part of the initial state that is not in etcd
 }
 
@@ -57,6 +56,12 @@ func open(s *sandbox, q *protocol.OpenRequest) error {
 		return err
 	}
 	s.cluster.EnableFaults(q.Campaign.GetClusterFault())
+	s.reportOpened(q)
+	return nil
+}
+
+func (s *sandbox) reportOpened(q *protocol.OpenRequest) {
+	s.opened = q
 	s.out.Send(&protocol.Opened{
 		Snapshot:       s.start,
 		Isolated:       s.isolated,
@@ -66,7 +71,6 @@ func open(s *sandbox, q *protocol.OpenRequest) error {
 		ServiceAccount: s.account.Name,
 		VirtualClock:   s.world.Virtual(),
 	})
-	return nil
 }
 
 func (u *setUp) readInput() (err error) {
@@ -186,10 +190,10 @@ func (u *setUp) populate() (err error) {
 	if err := u.startStubs(); err != nil {
 		return err
 	}
-	if u.initial, err = planner.PlanInitial(s.upstream.Admin, s.input, s.pods.Namespace); err != nil {
+	if s.initial, err = planner.PlanInitial(s.upstream.Admin, s.input, s.pods.Namespace); err != nil {
 		return err
 	}
-	s.given = workload.NewGiven(u.initial, s.workload)
+	s.given = workload.NewGiven(s.initial, s.workload)
 	if err := u.aggregateRoles(); err != nil {
 		return err
 	}
@@ -215,11 +219,11 @@ func (u *setUp) populate() (err error) {
 }
 
 func (u *setUp) applyStage(stage workload.Stage) error {
-	if err := u.initial.ApplyStage(stage); err != nil {
+	if err := u.sandbox.initial.ApplyStage(stage); err != nil {
 		return err
 	}
 	if stage == workload.Prerequisites {
-		if err := u.sandbox.pods.Create(u.initial.CreateOptional); err != nil {
+		if err := u.sandbox.pods.Create(u.sandbox.initial.CreateOptional); err != nil {
 			return err
 		}
 	}
@@ -297,7 +301,7 @@ func (u *setUp) aggregateRoles() error {
 // the first run must make them again, where faults can hit them. The built-in controllers' work is left to
 // that run too, because a Pod's effects must not be undone.
 func (u *setUp) admitLate() error {
-	s, late := u.sandbox, u.initial.Late()
+	s, late := u.sandbox, u.sandbox.initial.Late()
 	if len(late) == 0 {
 		return nil
 	}
@@ -310,7 +314,7 @@ func (u *setUp) admitLate() error {
 	}
 	var requests []webhooks.Request
 	for _, q := range late {
-		requests = append(requests, func() error { return u.initial.Apply(q) })
+		requests = append(requests, func() error { return s.initial.Apply(q) })
 	}
 	start := func() (webhooks.Controller, error) { return startForWebhooks(s, u.request, before) }
 	if err := s.bootstrap.Admit(start, requests); err != nil {
@@ -324,7 +328,7 @@ func (u *setUp) admitLate() error {
 }
 
 func (u *setUp) saveInitial() (err error) {
-	if err := u.initial.CheckUsable(); err != nil {
+	if err := u.sandbox.initial.CheckUsable(); err != nil {
 		return err
 	}
 	u.sandbox.start, err = u.save()

@@ -61,6 +61,12 @@ func Trust(input *manifest.Input, authority *pki.Authority) (*Services, error) {
 	return s, nil
 }
 
+// AppearIn reports whether a workload step applies a webhook, which Trust must then have seen.
+func AppearIn(steps []manifest.Step) bool {
+	hasWebhook := func(m *manifest.Manifest) bool { return len(serviceConfigs(m.Object)) > 0 }
+	return slices.ContainsFunc(steps, func(step manifest.Step) bool { return slices.ContainsFunc(step.Apply, hasWebhook) })
+}
+
 // TargetPort returns the controller's port for a call to a Service. The stored objects precede the
 // inputs, because the controller may create its own Service.
 func (s *Services) TargetPort(stored []*unstructured.Unstructured, to apiserver.Service) uint16 {
