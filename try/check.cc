@@ -21,9 +21,9 @@ namespace try_ {
 namespace {
 
 // Prints the reference run, and returns a result with only a verdict and a headline. These assume
-// that there is evidence of success.
+// that there is evidence of success. Adds the plan to `plans`, if there is one.
 reports::Result ShowReference(Search& search, const Environment& environment,
-                              const History& history) {
+                              const History& history, std::vector<PlanSummary>& plans) {
   PrintHistory({.history = history, .differences = {}}, search, environment);
   std::string text;
   for (const std::string& condition : search.health().conditions)
@@ -36,13 +36,13 @@ reports::Result ShowReference(Search& search, const Environment& environment,
     reports::SetVerdict(reports::CampaignReport::inconclusive,
                         "inconclusive; " + search.health().problems[0].text, result);
   } else if (search.has_begun()) {
-    const PlanSummary plan = search.Preview();
+    const PlanSummary& plan = plans.emplace_back(search.Preview());
     absl::StrAppend(&text, "plan: ", plan.Text(), "\n");
     for (const std::string& line : search.unplanned())
       absl::StrAppend(&text, "not planned: ", line, "\n");
     const std::string writes = reports::Plural(search.labels().size(), "write");
     reports::SetVerdict(reports::CampaignReport::passed,
-                        absl::StrCat("ready; ", writes, "; ", plan.size), result);
+                        absl::StrCat("ready; ", writes, "; ", plan.Size()), result);
   }
   const Environment redactor = WithSecretsOf(search, environment);
   redactor.RedactFields(result);
@@ -109,10 +109,11 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   // must meet them.
   std::map<std::string, std::vector<std::string>> confirmed;  // By entry.
   config::Workload current;
+  std::vector<PlanSummary> plans;
   const auto show = [&](Search& search,
                         const Environment& environment) -> absl::StatusOr<reports::Result> {
     const History history = {WholeRun({.snapshot = search.opened().snapshot()}, *search.attempt())};
-    reports::Result result = ShowReference(search, environment, history);
+    reports::Result result = ShowReference(search, environment, history, plans);
     if (result.campaign().verdict() == reports::CampaignReport::passed) {
       bool is_proven = search.success().IsProven();
       if (!is_proven && options.confirms) {
@@ -143,6 +144,7 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   std::puts("\n== Summary");
   for (const reports::Result& result : results)
     reports::Print(absl::StrCat(result.workload(), ": ", result.headline(), "\n"));
+  for (const std::string& line : CostOf(plans, /*may_sample=*/true)) reports::Print(line + "\n");
   return ExitCodeOf(results);
 }
 

@@ -592,6 +592,16 @@ class RulesTest(ProjectTestCase):
         self.assertIn("<error ", self.read("r.xml"))
 
 
+class WorkloadsTest(ProjectTestCase):
+    def test_all_are_planned_and_their_riskiest_faults_tried_before_any_report(self):
+        self.write({"stopgap.yaml": "processes: [{command: [random-name]}]\n"
+                    "workloads: {a: {}, b: {steps: [delete: Task/a]}}\n"})
+        self.assertRegex(self.stopgap(1, "try"),
+                         r"(?s)a: plan: .*b: plan: .*all 2 plans: \d+ runs \(\d+ shared\), about "
+                         r".*a: found: .*b: found: .*== Workload a")
+        self.assertIn("all 2 plans: ", self.stopgap(0, "check"))
+
+
 class ConfirmTest(ProjectTestCase):
     SILENT = "# Kept.\nprocesses: [{command: [good, silent]}]\n"
     EXPECTED = 'Task: object.status.stage == "Over"'
@@ -670,6 +680,17 @@ class KustomizeTest(RealTestCase):
         line = self.read().splitlines().index("invariant:") + 2
         self.assertIn(f"stopgap.yaml:{line}: invalid invariant",
                       self.stopgap(2, "try", "--workload=task-create"))
+
+    def test_a_workload_has_the_same_report_alone_and_with_shared_runs(self):
+        self.init(KUBEBUILDER)
+        flags = ["try", "--faults=crash,lost-request", "--workload=task-recreate"]
+        reports = [subprocess.run([STOPGAP, *flags, *more], cwd=self.root, env=self.environment,
+                                  text=True, check=False, capture_output=True)
+                   for more in ([], ["--workload=task-create"])]
+        self.assertRegex(reports[1].stderr, r"task-recreate: plan: \d+ runs \(\d+ shared\)")
+        alone, shared = (re.sub(r"schedules/\S*", "", one.stdout) for one in reports)
+        self.assertIn("BUG 1", alone)
+        self.assertIn(alone, shared)
 
 
 class VerifiedInitTest(RealTestCase):

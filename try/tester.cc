@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "base/command.h"
 #include "base/component.h"
 #include "base/files.h"
@@ -36,10 +37,10 @@ uint32_t DefaultParallelism() {
 }
 
 // Updates one line on a terminal; otherwise logs a line every 15 seconds.
-void ShowProgress(const Search& search) {
+void ShowProgress(const std::string& prefix, const Search& search) {
   static const bool is_terminal = isatty(STDERR_FILENO) == 1;
   if (is_terminal) {
-    std::fprintf(stderr, "\r\033[K%s", search.Progress().c_str());
+    std::fprintf(stderr, "\r\033[K%s%s", prefix.c_str(), search.Progress().c_str());
     return;
   }
   constexpr std::chrono::seconds kEvery(15);
@@ -47,7 +48,7 @@ void ShowProgress(const Search& search) {
   const auto now = std::chrono::steady_clock::now();
   if (now - last < kEvery) return;
   last = now;
-  std::fprintf(stderr, "stopgap: %s\n", search.Progress().c_str());
+  std::fprintf(stderr, "stopgap: %s%s\n", prefix.c_str(), search.Progress().c_str());
 }
 
 // Returns the file that CI annotates, since the controller's source is unknown.
@@ -106,6 +107,24 @@ absl::Status NoDirectory() {
 
 }  // namespace
 
+// What the workloads with the same InstallationOf share.
+struct Tester::Installation {
+  explicit Installation(const std::string& parent) : directory({parent}) {}
+
+  const base::TempDirectory directory;  // For snapshots and logs.
+  FirstSteps first_steps;
+};
+
+// A workload whose reference runs are over.
+struct Tester::Trial {
+  std::shared_ptr<Installation> installation;
+  Environment environment;
+  std::optional<Search> search = {};
+  std::optional<Result> result = {};  // Set if nothing is left to test or to report.
+  bool has_failed = false;            // Whether invalid input or the controller is the reason.
+  PlanSummary plan = {};
+};
+
 absl::Status Tester::Prepare(config::File file) {
   RETURN_IF_ERROR(reports::CheckOutputs(options_.outputs, {options_.table, file.name}));
   if (!options_.table.empty() && !file.name.empty() && base::IsSameFile(options_.table, file.name))
@@ -125,38 +144,60 @@ absl::Status Tester::Prepare(config::File file) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
-                                    const Shortcut& shortcut) {
-  const base::TempDirectory directory({shared_.name()});
-  if (directory.name().empty()) return NoDirectory();
+std::shared_ptr<Tester::Installation> Tester::InstallationFor(const config::Campaign& campaign) {
+  std::weak_ptr<Installation>& known = installations_[InstallationOf(campaign)];
+  last_installation_ = known.lock();
+  if (last_installation_ == nullptr)
+    known = last_installation_ = std::make_shared<Installation>(shared_.name());
+  return last_installation_;
+}
+
+// `prefix` starts the lines of progress.
+absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workload& workload,
+                                                             const std::string& prefix,
+                                                             const Shortcut& shortcut) {
   const auto& entries = workload.campaign.env();
-  const Environment environment({entries.begin(), entries.end()});
+  std::unique_ptr<Trial> owner(
+      new Trial{InstallationFor(workload.campaign), Environment({entries.begin(), entries.end()})});
+  Trial& trial = *owner;
+  if (trial.installation->directory.name().empty()) return NoDirectory();
   for (const std::string& entry : entries) {
-    if (!environment.variables().contains(entry.substr(0, entry.find('='))))
+    if (!trial.environment.variables().contains(entry.substr(0, entry.find('='))))
       base::Warn("env: cannot inherit " + entry + ", because it is not set");
   }
-  SearchOptions settings = SearchOptionsFor(workload.campaign, environment);
-  settings.pool.directory = directory.name();
-  Search* running = nullptr;
-  settings.announce = [&](const std::string& line) {
+  SearchOptions settings = SearchOptionsFor(workload.campaign, trial.environment);
+  settings.pool.directory = trial.installation->directory.name();
+  if (project_.workloads().size() > 1) settings.first_steps = &trial.installation->first_steps;
+  settings.announce = [&trial, prefix](const std::string& line) {
     ClearProgress();
-    base::Warn(WithSecretsOf(*running, environment).Redact(line));
+    base::Warn(prefix + WithSecretsOf(*trial.search, trial.environment).Redact(line));
   };
   if (options_.sample) {  // An equal part of what the earlier workloads have left.
     settings.sample_offset = tested_;
     const size_t left = project_.workloads().size() - tested_++;
     settings.sample = (sample_left_ + left - 1) / left;
   }
-  settings.pool.on_progress = [&running] { ShowProgress(*running); };
-  Search search(std::move(settings));
-  running = &search;
+  settings.pool.on_progress = [&trial, prefix] { ShowProgress(prefix, *trial.search); };
+  Search& search = trial.search.emplace(std::move(settings));
   absl::Status status =
       search.was_interrupted() ? absl::CancelledError("interrupted") : search.Open();
   if (status.ok() && shortcut) {
-    if (auto result = shortcut(search, environment)) return *std::move(result);
+    if (auto result = shortcut(search, trial.environment)) {
+      ASSIGN_OR_RETURN(trial.result, *std::move(result));
+      return owner;
+    }
   }
   if (status.ok()) status = search.Begin();
   ClearProgress();
+  ReportReference(workload, status, trial);
+  return owner;
+}
+
+// Prints how the reference runs have ended, and ends the trial unless they can be reported.
+void Tester::ReportReference(const config::Workload& workload, const absl::Status& status,
+                             Trial& trial) {
+  Search& search = *trial.search;
+  const Environment& environment = trial.environment;
   Result untested = reports::NewResult(reports::kTryCommand);
   untested.set_workload(workload.campaign.name());
   if (absl::IsCancelled(status)) {
@@ -167,7 +208,8 @@ absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
     if (const RunRecord* run = search.attempt(); run != nullptr && !run->detail.empty())
       base::Warn(WithSecretsOf(search, environment).Redact("the controller: " + run->detail));
     Save(search, environment, untested.headline());
-    return untested;
+    trial.result = untested;
+    return;
   }
   for (const auto& skipped : search.opened().skipped()) {
     if (skipped.unusable() && status.ok()) continue;  // The report lists it.
@@ -180,21 +222,71 @@ absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
     std::fprintf(stderr, "stopgap: %s\n", project_.file().Locate(workload.entry, message).c_str());
     untested.set_headline(message.substr(0, message.find('\n')));
     Save(search, environment, untested.headline());
-    if (!search.is_inconclusive()) {
-      if (includes_failures_ && search.attempt() != nullptr)
-        RETURN_IF_ERROR(body(search, environment).status());
-      return untested;
-    }
-  } else {
-    for (const std::string& limit : search.opened().limits()) base::Warn(limit);
-    if (workload.campaign.has_horizon() && !search.opened().virtual_clock()) {
-      base::Warn("horizon has no effect in real time; real-horizon is " +
-                 workload.campaign.real_horizon());
-    }
+    trial.has_failed = !search.is_inconclusive();
+    if (trial.has_failed) trial.result = untested;
+    return;
   }
-  absl::StatusOr<Result> result = body(search, environment);
-  sample_left_ -= std::min(sample_left_, search.planned().size());
-  return result;
+  for (const std::string& limit : search.opened().limits()) base::Warn(limit);
+  if (workload.campaign.has_horizon() && !search.opened().virtual_clock()) {
+    base::Warn("horizon has no effect in real time; real-horizon is " +
+               workload.campaign.real_horizon());
+  }
+}
+
+absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
+                                    const Shortcut& shortcut) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<Trial> trial, Begin(workload, "", shortcut));
+  Search& search = *trial->search;
+  if (!trial->result) return body(search, trial->environment);
+  if (includes_failures_ && trial->has_failed && search.attempt() != nullptr)
+    RETURN_IF_ERROR(body(search, trial->environment).status());
+  return *trial->result;
+}
+
+absl::StatusOr<std::vector<Result>> Tester::TestAll(
+    absl::FunctionRef<void(const config::Workload&)> introduce, Body finish) {
+  const std::vector<config::Workload>& workloads = project_.workloads();
+  const bool takes_turns = workloads.size() > 1;
+  std::vector<std::unique_ptr<Trial>> trials;
+  std::vector<Trial*> planned;
+  std::vector<PlanSummary> plans;
+  for (const config::Workload& workload : workloads) {
+    const std::string prefix = takes_turns ? workload.campaign.name() + ": " : "";
+    if (takes_turns) base::Warn(prefix + "executing the reference runs");
+    ASSIGN_OR_RETURN(trials.emplace_back(), Begin(workload, prefix, nullptr));
+    Trial& trial = *trials.back();
+    if (!trial.result && trial.search->has_begun()) {
+      plans.push_back(trial.plan = trial.search->Prepare());
+      planned.push_back(&trial);
+      sample_left_ -= std::min(sample_left_, trial.search->planned().size());
+      ClearProgress();
+      if (trial.plan.runs > 0) base::Warn(prefix + "plan: " + trial.plan.Text());
+    }
+    if (takes_turns) trial.search->Suspend();
+  }
+  for (const std::string& line : CostOf(plans, !options_.sample && !shard_)) base::Warn(line);
+  absl::c_stable_sort(planned, [](const Trial* a, const Trial* b) {
+    return a->plan.highest_risk > b->plan.highest_risk;
+  });
+  if (planned.size() > 1) {
+    for (const Risk risk : {Risk::kHighest, Risk::kHigh}) {
+      for (Trial* trial : planned) {
+        trial->search->ExploreDownTo(risk);
+        trial->search->Suspend();
+      }
+    }
+    ClearProgress();
+  }
+  std::vector<Result> results;
+  for (size_t i = 0; i < trials.size(); ++i) {
+    const std::unique_ptr<Trial> trial = std::move(trials[i]);
+    introduce(workloads[i]);
+    if (!trial->result) {
+      ASSIGN_OR_RETURN(trial->result, finish(*trial->search, trial->environment));
+    }
+    results.push_back(*std::move(trial->result));
+  }
+  return results;
 }
 
 Result Tester::Collect(Search& search, const Environment& environment,
@@ -228,8 +320,7 @@ SearchOptions Tester::SearchOptionsFor(const config::Campaign& campaign,
   settings.pool.open.mutable_environment()->insert(environment.variables().begin(),
                                                    environment.variables().end());
   if (shard_) settings.shard = {shard_->number(), shard_->count()};
-  settings.is_out_of_time = [start = std::chrono::steady_clock::now(),
-                             budget = options_.time_budget] {
+  settings.is_out_of_time = [start = start_, budget = options_.time_budget] {
     return absl::FromChrono(std::chrono::steady_clock::now() - start) >= budget;
   };
   return settings;

@@ -4,7 +4,10 @@
 #ifndef TRY_TESTER_H_
 #define TRY_TESTER_H_
 
+#include <chrono>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,6 +39,11 @@ class Tester {
   // fails or is inconclusive is saved, unless `schedule_dir` is empty.
   absl::StatusOr<reports::Result> Test(const config::Workload& workload, Body body,
                                        const Shortcut& shortcut = nullptr);
+  // Tests all workloads: first their reference runs, then the riskiest faults of each, and then the
+  // rest. For each workload in the project's order, calls `introduce` and then `finish`, which must
+  // explore what is left. As with Test, some workloads end without `finish`.
+  absl::StatusOr<std::vector<reports::Result>> TestAll(
+      absl::FunctionRef<void(const config::Workload&)> introduce, Body finish);
   // Makes Test call `body` for any reference run that has failed.
   void IncludeFailures() { includes_failures_ = true; }
 
@@ -50,13 +58,23 @@ class Tester {
   const std::optional<reports::Shard>& shard() const { return shard_; }
 
  private:
+  struct Installation;
+  struct Trial;
+
+  std::shared_ptr<Installation> InstallationFor(const config::Campaign& campaign);
+  absl::StatusOr<std::unique_ptr<Trial>> Begin(const config::Workload& workload,
+                                               const std::string& prefix, const Shortcut& shortcut);
+  void ReportReference(const config::Workload& workload, const absl::Status& status, Trial& trial);
   SearchOptions SearchOptionsFor(const config::Campaign& campaign,
                                  const Environment& environment) const;
 
   const TryOptions& options_;
   const base::TempDirectory scratch_;
-  const base::TempDirectory shared_;  // Holds a directory for each workload.
+  const base::TempDirectory shared_;  // Holds a directory for each installation.
   SpareSandboxes spares_;
+  std::map<std::string, std::weak_ptr<Installation>> installations_;  // By InstallationOf.
+  std::shared_ptr<Installation> last_installation_;  // The next workload may have it too.
+  const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
   std::optional<reports::Shard> shard_;
   Project project_;
   WorkerPoolOptions pool_;

@@ -137,13 +137,12 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
     }
     return result;
   };
-  std::vector<Result> results;
-  for (const config::Workload& workload : project.workloads()) {
-    if (!is_single) reports::Print(WorkloadHeading(workload.campaign.name(), results.empty()));
+  const auto introduce = [&](const config::Workload& workload) {
+    const bool is_first = &workload == &project.workloads()[0];
+    if (!is_single) reports::Print(WorkloadHeading(workload.campaign.name(), is_first));
     std::fflush(stdout);
-    ASSIGN_OR_RETURN(Result result, tester.Test(workload, explore));
-    results.push_back(std::move(result));
-  }
+  };
+  ASSIGN_OR_RETURN(const std::vector<Result> results, tester.TestAll(introduce, explore));
   const int code = Finish(results, options.outputs, project.UnusedRules(results), tester.shard());
   if (!options.accept.empty()) RETURN_IF_ERROR(project.Accept(results, options.accept));
   return base::FinalExitCode(code, has_tables);

@@ -8,7 +8,7 @@ Without names, it runs all cases. With names, it also prints their reports.
 A bug that a crash exposes gets only crashes, unless --nightly is set. Correct controllers get all
 faults.
 --rename gives the custom kind and fields random names, and checks only the exit codes.
---compare-cuts also runs each case that has steps with --whole-runs, and compares the findings.
+--compare-cuts also runs each case with --whole-runs, and compares the findings.
 Exit codes: 0 all results are as expected; 1 one is not; 2 bad input.
 """
 
@@ -107,8 +107,7 @@ def run_case(case, command, directory):
 def run_with_and_without_cuts(case, command, directory):
     """Like run_case. The result is also wrong if cutting runs changes a bug or a warning."""
     findings = []
-    has_steps = any("steps" in one for one in case.settings)
-    for flags in ([], ["--whole-runs"]) if has_steps else ([],):
+    for flags in ([], ["--whole-runs"]):
         outcome = run_case(case, [*command, *flags], directory)
         if outcome[0]:
             return outcome

@@ -49,7 +49,8 @@ bool CutAfter(int64_t step, History& history) {
   return false;
 }
 
-bool Alternatives::Extend(const RunRequest& request, History& history) {
+bool Alternatives::Extend(RunRequest request, History& history) {
+  request.may_be_cut = false;  // Nobody would repeat an experiment that a shortcut has changed.
   const RunRecord* run = runner_.Run(request);
   if (run != nullptr) history.push_back(WholeRun(request, *run));
   return run != nullptr && run->end == RunRecord::End::kConverged;

@@ -52,8 +52,8 @@ class Alternatives {
   // The runs with other orders and entropy that are as healthy as `reference`.
   Permitted Orders(const RunRecord& reference);
 
-  // Appends a run to `history`, and returns whether it converges.
-  bool Extend(const RunRequest& request, History& history);
+  // Appends a whole run to `history`, and returns whether it converges.
+  bool Extend(RunRequest request, History& history);
 
  private:
   using StepRanges = std::vector<std::pair<int64_t, int64_t>>;  // First and last step.

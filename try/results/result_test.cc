@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/temp_directory.h"
 #include "reports/matrix.h"
 #include "reports/render/ci.h"
@@ -71,7 +72,8 @@ TEST_F(SearchResultTest, NamesEachKindOfFaultThatIsNotPlanned) {
     const bool is_injected = absl::c_any_of(
         result_.campaign().faults(), [&](const auto& one) { return one.name() == kind.plural; });
     const bool is_named = absl::c_any_of(result_.campaign().unplanned(), [&](const auto& line) {
-      return absl::StrContains(line.substr(0, line.find(':')), kind.key);
+      const std::set<std::string> keys = absl::StrSplit(line.substr(0, line.find(':')), ", ");
+      return keys.contains(kind.key);
     });
     EXPECT_NE(is_injected, is_named) << kind.key;
   }

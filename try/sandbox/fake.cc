@@ -476,8 +476,9 @@ void Open(const OpenRequest& request) {
                                           "host-network");
   response.mutable_opened()->set_virtual_clock(request.campaign().processes(0).command(0) !=
                                                "real-time");
-  response.mutable_opened()->set_snapshot(
-      Save({{kTask, NewObject("Task", "a", {{"command", "true"}})}}, 0));
+  Json task = NewObject("Task", "a", {{"command", "true"}});
+  task["metadata"]["uid"] = "initial";  // Each sandbox must have the same initial snapshot.
+  response.mutable_opened()->set_snapshot(Save({{kTask, task}}, 0));
   Respond(response);
 }
 

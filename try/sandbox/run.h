@@ -56,11 +56,12 @@ struct RunRecord {
   std::vector<std::string> notified = {};           // Watched kinds that had an event.
   bool streams_lists = false;
   bool was_preempted = false;
-  bool was_cut = false;             // It has converged, and omits the later workload steps.
-  int64_t longest_wait_ms = 0;      // See protocol::Ended.
-  bool fault_fired = false;         // Whether the requested fault was injected.
-  std::string fault_obstacle = {};  // See protocol::Ended.
-  uint32_t restarts = 0;            // Exits after which the controller restarted.
+  bool was_cut = false;          // It has converged, and omits the later workload steps.
+  bool polls_when_idle = false;  // See protocol::Ended.
+  std::vector<int64_t> longest_wait_ms = {};  // See protocol::Ended.
+  bool fault_fired = false;                   // Whether the requested fault was injected.
+  std::string fault_obstacle = {};            // See protocol::Ended.
+  uint32_t restarts = 0;                      // Exits after which the controller restarted.
 
   std::string snapshot = {};             // ID of the last snapshot.
   int64_t code = 0;                      // The controller's exit code.
@@ -91,6 +92,11 @@ inline Segment WholeRun(const RunRequest& request, const RunRecord& record) {
           .writes = record.writes.size(),
           .converged = record.converged.size(),
           .snapshot = record.snapshot};
+}
+
+// Returns whether RunRequest::may_be_cut may have kept the run from showing something.
+inline bool IsShortened(const Segment& run) {
+  return run.record->was_cut || (run.request.may_be_cut && run.record->polls_when_idle);
 }
 
 // An execution from the initial snapshot across restarts, oldest segment first. Each segment starts

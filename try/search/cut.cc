@@ -44,7 +44,8 @@ bool EndsAtConvergence(Fault::Kind kind) {
   STOPGAP_UNREACHABLE("a fault has an unknown kind");
 }
 
-// Returns the number of steps that are applied when the controller converges after the fault.
+}  // namespace
+
 int64_t StepOfRecovery(const RunRequest& request, SnapshotStore& snapshots) {
   const Fault& fault = request.fault;
   const int64_t step =
@@ -52,23 +53,21 @@ int64_t StepOfRecovery(const RunRequest& request, SnapshotStore& snapshots) {
   return AppliesSteps(fault.kind) ? step + fault.steps : step;
 }
 
-}  // namespace
-
-void AllowCuts(size_t steps, SnapshotStore& snapshots, std::vector<PlannedRun>& runs) {
+void AllowCuts(SnapshotStore& snapshots, std::vector<PlannedRun>& runs) {
   std::set<std::pair<Fault::Kind, int64_t>> has_whole_run;  // By kind and step.
   for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
     const Fault::Kind kind = run->request.fault.kind;
     const int64_t step = StepOfRecovery(run->request, snapshots);
     // What an old version leaves behind may matter only in a later step.
     const bool is_upgrade = !run->before.empty() && run->before[0].request.old_version;
-    if (!EndsAtConvergence(kind) || is_upgrade || std::cmp_greater_equal(step, steps)) continue;
+    if (!EndsAtConvergence(kind) || is_upgrade) continue;
     const bool stays_whole = has_whole_run.emplace(kind, step).second;
     run->request.may_be_cut = !stays_whole;
   }
 }
 
 bool HasRejoined(const RunRecord& run, const RunRecord& reference, SnapshotStore& snapshots) {
-  STOPGAP_CHECK(run.was_cut && !run.converged.empty(), "a run is cut at a convergence point");
+  if (run.end != RunRecord::End::kConverged || run.converged.empty()) return false;
   const protocol::Converged& end = run.converged.back();
   return absl::c_any_of(reference.converged, [&](const protocol::Converged& point) {
     return point.step() == end.step() &&

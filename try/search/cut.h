@@ -13,12 +13,14 @@
 
 namespace try_ {
 
-// Sets RunRequest::may_be_cut in a plan for a workload with `steps` steps. The last run of each
-// kind of fault in each step stays whole: the later a restart, the less of its memory a controller
-// rebuilds by redoing work.
-void AllowCuts(size_t steps, SnapshotStore& snapshots, std::vector<PlannedRun>& runs);
+// Sets RunRequest::may_be_cut in a plan. The last run of each kind of fault in each step stays
+// whole: the later a restart, the less of its memory a controller rebuilds by redoing work.
+void AllowCuts(SnapshotStore& snapshots, std::vector<PlannedRun>& runs);
 
-// Returns whether a run that was cut has the state of `reference` after the same step.
+// Returns the number of steps that are applied when the controller converges after the fault.
+int64_t StepOfRecovery(const RunRequest& request, SnapshotStore& snapshots);
+
+// Returns whether a run has converged in the state that `reference` has after the same step.
 bool HasRejoined(const RunRecord& run, const RunRecord& reference, SnapshotStore& snapshots);
 
 }  // namespace try_

@@ -18,7 +18,7 @@ Plan::Plan(const Planner& planner, Oracle& oracle, SnapshotStore& snapshots,
   AddCrashes({DescribedRun({.snapshot = start}, reference)}, first_);
   if (old_version != nullptr)
     AddCrashes({DescribedRun({.snapshot = start, .old_version = true}, *old_version)}, first_);
-  if (planner.options().cuts_runs) AllowCuts(planner.options().workload.size(), snapshots, first_);
+  if (planner.options().cuts_runs) AllowCuts(snapshots, first_);
 }
 
 // The key also covers the properties of a history that change the planner's choice of faults.

@@ -337,7 +337,7 @@ std::vector<Fault> Planner::InterferencesWith(const RunRecord& reference) const 
   return faults;
 }
 
-std::string Planner::ThinnedKinds(const RunRecord& reference) const {
+std::vector<std::string> Planner::Omissions(const RunRecord& reference) const {
   const std::vector<Fault> all = InterferencesWith(reference);
   const std::vector<Fault> kept = OncePerKindOfWrite(all, options_.thorough);
   std::set<std::string> keys;
@@ -345,7 +345,18 @@ std::string Planner::ThinnedKinds(const RunRecord& reference) const {
     if (Selects(fault.kind) && !absl::c_linear_search(kept, fault))
       keys.insert(DefinitionOf(fault.kind).key);
   }
-  return absl::StrJoin(keys, ", ");
+  std::vector<std::string> omissions;
+  if (options_.thorough) return omissions;
+  if (!keys.empty())
+    omissions.push_back(absl::StrJoin(keys, ", ") + " at more than one write to a kind");
+  const size_t changes = absl::c_count_if(TargetsIn(reference), [&](size_t i) {
+    return reference.writes[i].by() == WriteRecord::CONTROLLER;
+  });
+  if (Selects(Fault::Kind::kTermination) && changes > kTerminationsMax)
+    omissions.push_back(absl::StrCat("shutdown at more than ", kTerminationsMax, " writes"));
+  if (Selects(Fault::Kind::kRejectedWrite) && changes > 0)
+    omissions.emplace_back("rejected-write with each status code at each write");
+  return omissions;
 }
 
 // A child is an object that only the controller creates, and that lasts until convergence. Returns

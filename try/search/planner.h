@@ -50,8 +50,9 @@ class Planner {
   // Returns why a plan for `reference` has no run of this kind, as a clause.
   std::string WhyUnplanned(Fault::Kind kind, const RunRecord& reference) const;
 
-  // Returns the keys of the kinds of fault that skip groups of writes, separated by commas.
-  std::string ThinnedKinds(const RunRecord& reference) const;
+  // Returns what the selected kinds of fault leave out without --thorough, beyond the writes that
+  // are no targets: "shutdown at more than 2 writes".
+  std::vector<std::string> Omissions(const RunRecord& reference) const;
 
   const PlannerOptions& options() const { return options_; }
 

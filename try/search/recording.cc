@@ -56,7 +56,7 @@ absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const Histo
                         .fault = FaultOf(run, options.workload),
                         .seed = run.recording().seed(),
                         .repetition = kExactRepetition,
-                        .may_be_cut = run.recording().was_cut(),
+                        .may_be_cut = run.recording().may_be_cut(),
                         .old_version = run.old_version()};
   if (request.fault.kind != Fault::Kind::kStaleState) return request;
   const size_t stale_writes = run.recording().stale_writes();
@@ -82,7 +82,7 @@ absl::StatusOr<Segment> RecordedCrash(const schedule::Run& run, const Segment& w
 schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
                                 const SnapshotStore& snapshots) {
   schedule::Recording recording;
-  recording.set_was_cut(segment.record->was_cut);
+  recording.set_may_be_cut(IsShortened(segment));
   recording.set_seed(segment.request.seed);
   if (const Fault& fault = segment.request.fault; fault.kind == Fault::Kind::kStaleState) {
     const std::vector<std::string> states = StatesOf(first);
@@ -107,7 +107,8 @@ schedule::Schedule RecordedScheduleOf(const History& history, const RunRecord& r
     *schedule.mutable_runs(at)->mutable_recording() =
         RecordingOf(history[at], history[0], snapshots);
   }
-  schedule.set_longest_wait_ms(pool.longest_wait_ms());
+  schedule.mutable_longest_wait_ms()->Assign(pool.longest_wait_ms().begin(),
+                                             pool.longest_wait_ms().end());
   schedule.mutable_locks()->Assign(pool.locks().begin(), pool.locks().end());
   if (history[0].record != &reference)
     schedule.set_reference_trace(DigestsOf(snapshots.TraceOf(reference)));
@@ -117,7 +118,7 @@ schedule::Schedule RecordedScheduleOf(const History& history, const RunRecord& r
 absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const PlannerOptions& options,
                                WorkerPool& pool, SnapshotStore& snapshots) {
   STOPGAP_CHECK(!schedule.runs().empty(), "a schedule has at least one run");
-  pool.set_longest_wait_ms(schedule.longest_wait_ms());
+  pool.set_longest_wait_ms({schedule.longest_wait_ms().begin(), schedule.longest_wait_ms().end()});
   pool.set_locks({schedule.locks().begin(), schedule.locks().end()});
   History history;
   for (const schedule::Run& run : schedule.runs()) {

@@ -170,6 +170,31 @@ std::string Approximately(int64_t ms) {
 
 }  // namespace
 
+std::string PlanSummary::Size() const {
+  if (runs == 0) return "no runs";
+  return absl::StrCat(runs, runs == 1 ? " run" : " runs",
+                      shared == 0 ? "" : absl::StrCat(" (", shared, " shared)"), ", about ",
+                      Approximately(estimate_ms));
+}
+
+std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_sample) {
+  constexpr int64_t kSampleMs = 120'000;
+  PlanSummary all;
+  for (const PlanSummary& plan : plans) {
+    all.runs += plan.runs;
+    all.shared += plan.shared;
+    all.estimate_ms += plan.estimate_ms;
+  }
+  std::vector<std::string> lines;
+  if (plans.size() > 1) lines.push_back(absl::StrCat("all ", plans.size(), " plans: ", all.Size()));
+  if (may_sample && all.estimate_ms > 2 * kSampleMs) {
+    const size_t runs = (all.runs - all.shared) * kSampleMs / all.estimate_ms;
+    lines.push_back(
+        absl::StrCat("a sample of about 2m: stopgap try --sample ", std::max(runs, plans.size())));
+  }
+  return lines;
+}
+
 Search::Search(SearchOptions options)
     : options_(std::move(options)), snapshots_(options_.pool.directory), pool_(options_.pool) {}
 
@@ -264,6 +289,10 @@ absl::Status Search::Begin() {
   if (reference != nullptr && reference->end == RunRecord::End::kConverged) {
     pool_.set_longest_wait_ms(reference->longest_wait_ms);
     pool_.set_locks(reference->locks);
+    if (options_.first_steps != nullptr && opened_.virtual_clock()) {
+      first_step_ = &(*options_.first_steps)[BeginningOf(opened_.snapshot(), *reference)];
+      pool_.ShareRuns(*first_step_);
+    }
     if (has_cluster_faults) pool_.Prefetch(without_faults, 1);
     PrefetchExperiments(opened_.snapshot(), pool_);
     reference = pool_.Run({.snapshot = opened_.snapshot()});
@@ -355,13 +384,16 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   for (const std::string& reason : reasons)
     unplanned_.push_back(absl::StrCat(absl::StrJoin(kinds[reason], ", "), ": ", reason));
   const auto may_be_cut = [](const PlannedRun& run) { return run.request.may_be_cut; };
-  if (absl::c_any_of(sample, may_be_cut)) {
-    unplanned_.emplace_back(
-        "the later steps of most runs that reach the reference run's state: only with "
-        "--whole-runs");
+  std::vector<std::string> cut;
+  if (!planner.options().workload.empty()) cut.emplace_back("later steps");
+  if (reference_->polls_when_idle) cut.emplace_back("idle polls");
+  if (!cut.empty() && absl::c_any_of(sample, may_be_cut)) {
+    unplanned_.push_back(
+        absl::StrCat("the ", absl::StrJoin(cut, " and "),
+                     " of most runs that reach the reference run's state: only with --whole-runs"));
   }
-  if (const std::string thinned = planner.ThinnedKinds(*reference_); !thinned.empty())
-    unplanned_.push_back(thinned + " at more than one write to a kind: only with --thorough");
+  if (const auto omissions = planner.Omissions(*reference_); !omissions.empty())
+    unplanned_.push_back(absl::StrJoin(omissions, "; ") + ": only with --thorough");
   if (old_version_ == nullptr) unplanned_.emplace_back("upgrade: `upgrade-from` is not set");
 }
 
@@ -372,8 +404,12 @@ PlanSummary Search::Select(const Plan& plan) {
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
   const std::vector<RatedRun> rated = Rate(plan.first(), reference, snapshots_);
   std::vector<PlannedRun> runs;
-  for (const size_t i : ExecutionOrder(rated, options_.sample ? std::optional(seed) : std::nullopt))
+  std::vector<Risk> risks;
+  for (const size_t i :
+       ExecutionOrder(rated, options_.sample ? std::optional(seed) : std::nullopt)) {
     runs.push_back(plan.first()[i]);
+    risks.push_back(rated[i].risk);
+  }
   runs.resize(std::min(runs.size(), options_.sample.value_or(runs.size())));
   ExplainUnplanned(plan, runs);
   // Dealing the runs out by kind gives each shard its part of the slow and the fast ones.
@@ -383,22 +419,28 @@ PlanSummary Search::Select(const Plan& plan) {
                       [&](size_t a, size_t b) { return KindOf(runs[a]) < KindOf(runs[b]); });
   for (size_t i = 0; i < runs.size(); ++i) shards[by_kind[i]] = i % options_.shard.count + 1;
   std::map<Fault::Kind, size_t> counts;
+  PlanSummary summary;
   for (uint32_t i = 0; i < runs.size(); ++i) {
     planned_.push_back(Describe(runs[i]));
     if (shards[i] != options_.shard.number) continue;
     taken_.push_back(planned_.back());
-    ++counts[KindOf(runs[i])];
-    Enqueue(std::move(runs[i]), {i});
+    const bool is_first_of_kind = ++counts[KindOf(runs[i])] == 1;
+    const RunRequest& request = runs[i].request;
+    const bool ends_before_steps = request.may_be_cut && StepOfRecovery(request, snapshots_) == 0;
+    if (ends_before_steps && first_step_ != nullptr && !first_step_->Claim(request))
+      ++summary.shared;
+    summary.highest_risk = std::max(summary.highest_risk, risks[i]);
+    Enqueue({std::move(runs[i]), {i}, is_first_of_kind ? Risk::kHighest : risks[i]});
   }
   std::vector<std::string> parts;
   for (const FaultDefinition& kind : FaultDefinitions()) {
     if (const size_t count = counts[kind.kind]; count > 0)
       parts.push_back(absl::StrCat(count, " ", count == 1 ? kind.name : kind.plural));
   }
-  if (parts.empty()) return {};
-  return {.size = absl::StrCat(pending_.size(), pending_.size() == 1 ? " run" : " runs", ", about ",
-                               Approximately(pool_.EstimateMs(pending_.size()))),
-          .kinds = absl::StrJoin(parts, ", ")};
+  summary.runs = pending_.size();
+  summary.estimate_ms = pool_.EstimateMs(summary.runs - summary.shared);
+  summary.kinds = absl::StrJoin(parts, ", ");
+  return summary;
 }
 
 PlanSummary Search::Preview() {
@@ -410,9 +452,9 @@ PlanSummary Search::Preview() {
   return summary;
 }
 
-void Search::Enqueue(PlannedRun run, std::vector<uint32_t> position) {
-  pool_.Prefetch(run.request, 1);
-  pending_.push_back({std::move(run), std::move(position)});
+void Search::Enqueue(Pending next) {
+  pool_.Prefetch(next.run.request, 1);
+  pending_.push_back(std::move(next));
 }
 
 // Returns whether to inject further faults into a history. In one with a new or known bug, they
@@ -425,55 +467,73 @@ bool Search::MayExtend(const RunResult& result) const {
   return !is_sample && !HasError(result.differences) && !has_known_bug;
 }
 
-// Returns whether a history whose last run was cut shows nothing that later steps could add to.
+// Returns whether a history whose last run is shortened shows nothing that the rest could add to.
 bool Search::MayStayCut(const History& history) {
   if (!HasRejoined(*history.back().record, *reference_, snapshots_)) return false;
   const RunResult result = ResultOf(history);
   return result.differences.empty() && result.rules.empty();
 }
 
-void Search::Explore() {
-  STOPGAP_CHECK(has_begun(), "a search is explored before it has begun");
+PlanSummary Search::Prepare() {
+  STOPGAP_CHECK(has_begun() && !plan_, "a search is prepared once, after it has begun");
   CheckDeterminism();
-  const Planner planner(snapshots_, PlannerOptionsOf());
-  Plan plan(planner, *oracle_, snapshots_, *reference_, old_version_);
+  planner_.emplace(snapshots_, PlannerOptionsOf());
+  plan_.emplace(*planner_, *oracle_, snapshots_, *reference_, old_version_);
   Check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)}, {});
   if (old_version_ != nullptr)
     upgrade_effects_ = EffectsOfUpgrade(*old_version_, pool_, snapshots_);
-  const PlanSummary summary = Select(plan);
-  if (!pending_.empty()) options_.announce("plan: " + summary.Text());
+  const PlanSummary summary = Select(*plan_);
   if (plan_size_ == 0)
     incomplete_.push_back("none of the selected faults applies to this workload");
-  for (; !pending_.empty() && !was_interrupted(); pending_.pop_front(), ++done_) {
-    const Pending& next = pending_.front();
-    if (plan.states() > campaign().states_max()) {
-      incomplete_.push_back(absl::StrCat("the search reached its limit of ",
-                                         campaign().states_max(),
-                                         " states; raise states-max in stopgap.yaml"));
-      break;
-    }
-    std::optional<History> history = RunUntilFired(next);
-    if (history && history->back().record->was_cut && !MayStayCut(*history)) {
-      Pending whole = next;
-      whole.run.request.may_be_cut = false;
-      history = RunUntilFired(whole);
-    }
-    if (!history) continue;
-    const RunRecord& record = *history->back().record;
-    if (record.was_preempted && nondeterminism_.empty()) nondeterminism_ = kPreemption;
-    const bool is_shut_down = record.end == RunRecord::End::kTerminated;
-    const bool differs = !is_shut_down && Check(*history, next.position);
-    std::vector<PlannedRun> further;
-    if (is_shut_down || MayExtend(results_.back())) further = plan.After(*history);
-    for (uint32_t i = 0; i < further.size(); ++i) {
-      std::vector<uint32_t> position = next.position;
-      position.push_back(i);
-      Enqueue(std::move(further[i]), std::move(position));
-    }
-    // A plain restart from a snapshot may serve another history too.
-    const bool is_plain_restart = next.run.request.fault.kind == Fault::Kind::kNone;
-    const bool may_be_reported = differs || !further.empty() || is_plain_restart;
-    if (!may_be_reported) snapshots_.DiscardLog(record);
+  return summary;
+}
+
+void Search::ExploreDownTo(Risk risk) {
+  STOPGAP_CHECK(plan_.has_value(), "a search is explored before it is prepared");
+  const auto has_runs_left = [&] {
+    return absl::c_any_of(pending_, [&](const Pending& one) { return one.risk >= risk; });
+  };
+  while (has_runs_left() && !was_interrupted() && plan_->states() <= campaign().states_max()) {
+    Inject(pending_.front());
+    pending_.pop_front();
+    ++done_;
+  }
+}
+
+// Executes and checks a run, and queues those that continue it.
+void Search::Inject(const Pending& next) {
+  std::optional<History> history = RunUntilFired(next);
+  if (history && IsShortened(history->back()) && !MayStayCut(*history)) {
+    Pending whole = next;
+    whole.run.request.may_be_cut = false;
+    history = RunUntilFired(whole);
+  }
+  if (!history) return;
+  const RunRecord& record = *history->back().record;
+  if (record.was_preempted && nondeterminism_.empty()) nondeterminism_ = kPreemption;
+  const bool is_shut_down = record.end == RunRecord::End::kTerminated;
+  const bool differs = !is_shut_down && Check(*history, next.position);
+  std::vector<PlannedRun> further;
+  if (is_shut_down || MayExtend(results_.back())) further = plan_->After(*history);
+  for (uint32_t i = 0; i < further.size(); ++i) {
+    std::vector<uint32_t> position = next.position;
+    position.push_back(i);
+    Enqueue({std::move(further[i]), std::move(position)});
+  }
+  // A plain restart from a snapshot may serve another history too, and a shared run another
+  // workload.
+  const bool is_plain_restart = next.run.request.fault.kind == Fault::Kind::kNone;
+  const bool is_shared = first_step_ != nullptr && first_step_->Has(history->back().request);
+  const bool may_be_reported = differs || !further.empty() || is_plain_restart || is_shared;
+  if (!may_be_reported) snapshots_.DiscardLog(record);
+}
+
+void Search::Explore() {
+  if (!plan_) Prepare();
+  ExploreDownTo(Risk::kLow);
+  if (!pending_.empty() && !was_interrupted()) {
+    incomplete_.push_back(absl::StrCat("the search reached its limit of ", campaign().states_max(),
+                                       " states; raise states-max in stopgap.yaml"));
   }
   pending_.clear();
   pool_.DropQueued();

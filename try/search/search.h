@@ -1,6 +1,7 @@
 // The search for bugs in one workload: injects faults, and groups the failing runs by cause.
 //
-// Call Open and Begin, then Explore or Replay, then read the results through the accessors.
+// Call Open and Begin, then Explore or Replay, then read the results through the accessors. To
+// take turns with other searches, call Prepare, ExploreDownTo and Suspend before Explore.
 
 #ifndef TRY_SEARCH_SEARCH_H_
 #define TRY_SEARCH_SEARCH_H_
@@ -20,6 +21,7 @@
 #include "try/oracles/success.h"
 #include "try/search/cause.h"
 #include "try/search/horizon.h"
+#include "try/search/order.h"
 #include "try/search/plan.h"
 #include "try/search/schedule.pb.h"
 #include "try/search/upgrade.h"
@@ -37,7 +39,9 @@ struct SearchOptions {
   ShardOptions shard = {};
   std::optional<size_t> sample = {};  // The number of planned runs to execute, at most.
   uint32_t sample_offset = 0;  // Added to its seed, so that similar workloads draw different runs.
-  // Receives a line with the plan, and one for each new bug.
+  FirstSteps* first_steps =
+      nullptr;  // If set, runs are shared with the other searches that use it.
+  // Receives a line for each new bug.
   std::function<void(const std::string&)> announce = [](const std::string&) {};
   // Called before each run of the search. Once it returns true, the remaining runs are untested.
   std::function<bool()> is_out_of_time = [] { return false; };
@@ -56,13 +60,21 @@ struct UntestedFault {
   std::string obstacle = {};       // For kImpossible. See protocol::Ended::fault_obstacle.
 };
 
-// A shard's part of the plan, in words.
+// A shard's part of the plan.
 struct PlanSummary {
-  std::string size = "no runs";  // "12 runs, about 5s".
-  std::string kinds = {};        // "3 crashes, 9 races".
+  size_t runs = 0;
+  size_t shared = 0;        // Those of them that an earlier workload has planned too.
+  int64_t estimate_ms = 0;  // The real time for the others.
+  Risk highest_risk = Risk::kLow;
+  std::string kinds = {};  // "3 crashes, 9 races".
 
-  std::string Text() const { return kinds.empty() ? size : size + ": " + kinds; }
+  std::string Size() const;  // "12 runs, about 5s".
+  std::string Text() const { return kinds.empty() ? Size() : Size() + ": " + kinds; }
 };
+
+// Returns the size of several workloads' plans together. If they take long and `may_sample` is set,
+// a second line suggests a sample.
+std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_sample);
 
 class Search {
  public:
@@ -83,10 +95,19 @@ class Search {
   // executes further runs, and requires a successful Probe or Begin.
   std::vector<std::string> ProposeExpectations();
 
-  // Returns the plan of Explore, without executing it.
+  // Returns the plan of Explore. Only Suspend may follow.
   PlanSummary Preview();
 
-  // Injects faults, and groups the failing runs by cause.
+  // Checks that the reference run repeats, and queues and returns the plan. Call it at most once.
+  PlanSummary Prepare();
+
+  // Executes the plan up to its last run of at least this risk, and one run of each kind.
+  void ExploreDownTo(Risk risk);
+
+  // Lets other searches use the sandboxes until the next run.
+  void Suspend() { pool_.Suspend(); }
+
+  // Injects the remaining faults, and groups the failing runs by cause.
   void Explore();
 
   // See try_::Repeat. It needs only Open. On success, the history is the only result, unchecked.
@@ -156,6 +177,7 @@ class Search {
   struct Pending {
     PlannedRun run;
     std::vector<uint32_t> position;
+    Risk risk = Risk::kLow;  // The first run of each kind counts as the highest.
   };
 
   PlannerOptions PlannerOptionsOf() const;
@@ -164,7 +186,8 @@ class Search {
   absl::Status CheckReference(const RunRecord* reference);
   PlanSummary Select(const Plan& plan);
   void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& sample);
-  void Enqueue(PlannedRun run, std::vector<uint32_t> position);
+  void Enqueue(Pending next);
+  void Inject(const Pending& next);
   std::optional<History> RunUntilFired(const Pending& next);
   void SetHealth(Health health, const RunRecord& without_faults);
   RunRequest RunWithoutFaults() const;
@@ -183,6 +206,9 @@ class Search {
   std::vector<WriteTarget> targets_;  // Of the reference run.
   std::vector<std::string> labels_;
   const RunRecord* old_version_ = nullptr;
+  FirstStep* first_step_ = nullptr;
+  std::optional<Planner> planner_;  // Both from Prepare on.
+  std::optional<Plan> plan_;
   std::string nondeterminism_;
   size_t plan_size_ = 0;
   std::vector<std::string> planned_, taken_, unplanned_;

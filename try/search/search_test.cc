@@ -83,6 +83,16 @@ class SearchTest : public testing::Test {
   std::unique_ptr<Search> search_;
 };
 
+TEST(CostOfTest, AddsUpThePlansAndSuggestsASampleOnlyForALongCampaign) {
+  const PlanSummary first = {.runs = 200, .estimate_ms = 200'000};
+  const PlanSummary second = {.runs = 300, .shared = 100, .estimate_ms = 200'000};
+  const char* total = "all 2 plans: 500 runs (100 shared), about 7m";
+  EXPECT_THAT(CostOf({first, second}, /*may_sample=*/true),
+              ElementsAre(total, "a sample of about 2m: stopgap try --sample 120"));
+  EXPECT_THAT(CostOf({first, second}, /*may_sample=*/false), ElementsAre(total));
+  EXPECT_THAT(CostOf({first}, /*may_sample=*/true), IsEmpty());
+}
+
 TEST_F(SearchTest, FindsNothingInAGoodController) {
   Search search(Options("good"));
   ASSERT_TRUE(Begin(search).ok());
@@ -293,8 +303,7 @@ TEST_F(SearchTest, TakesTheKindsOfFaultInTurnsAndAnnouncesABugAtOnce) {
     lines.push_back(absl::StrCat(search_->results().size(), " ", line));
   };
   Explore(options);
-  EXPECT_THAT(lines,
-              ElementsAre(HasSubstr("1 plan: "), HasSubstr("2 found: Job default/a-* was run")));
+  EXPECT_THAT(lines, ElementsAre(HasSubstr("2 found: Job default/a-* was run")));
 }
 
 TEST_F(SearchTest, InjectsOnlyTheSelectedFaults) {
@@ -522,10 +531,62 @@ TEST_F(SearchTest, CutsOnlyRunsThatHaveRejoinedAndKeepsOneOfEachKindWhole) {
   EXPECT_THAT(cuts(whole)[kLostRequest], ElementsAre(false, false));
 }
 
+// Describes each history and its differences.
+std::vector<std::string> OutcomesOf(const Search& search) {
+  std::vector<std::string> outcomes;
+  for (const RunResult& result : search.results()) {
+    const Segment& last = result.history.back();
+    absl::StrAppend(&outcomes.emplace_back(), Describe(result.history), last.record->was_cut,
+                    last.record->converged.size());
+    for (const Difference& difference : result.differences) outcomes.back() += LineOf(difference);
+  }
+  return outcomes;
+}
+
+TEST_F(SearchTest, SharingTheFirstStepSavesRunsAndChangesNoResult) {
+  for (const char* controller : {"good", "random-name", "leaky-edit"}) {
+    FirstSteps first_steps;
+    size_t shared = 0;
+    for (const int steps : {1, 0, 2}) {
+      SearchOptions options = Options(controller, steps);
+      const std::vector<std::string> alone = OutcomesOf(Explore(options));
+      const uint64_t runs_alone = search_->pool().runs_done();
+      options.first_steps = &first_steps;
+      Search search(options);
+      ASSERT_TRUE(Begin(search).ok());
+      const PlanSummary plan = search.Prepare();
+      search.Explore();
+      EXPECT_EQ(OutcomesOf(search), alone) << controller << steps;
+      EXPECT_EQ(search.pool().runs_done() + plan.shared, runs_alone) << controller << steps;
+      shared += plan.shared;
+    }
+    EXPECT_GT(shared, 0u) << controller;
+  }
+}
+
+TEST_F(SearchTest, TakingTurnsChangesNoResult) {
+  SearchOptions options = Options("random-name", 1);
+  const std::vector<std::string> alone = OutcomesOf(Explore(options));
+  SpareSandboxes spares = {.directory = directory_, .idle = {}};
+  options.pool.spares = &spares;
+  options.pool.parallel = 2;
+  options.pool.backlog_min_ms = 0;
+  Search search(options);
+  ASSERT_TRUE(Begin(search).ok());
+  search.Prepare();
+  search.ExploreDownTo(Risk::kHighest);
+  search.Suspend();
+  EXPECT_EQ(spares.idle.size(), 2u);
+  EXPECT_THAT(search.results().size(), testing::AllOf(testing::Gt(1u), testing::Lt(alone.size())));
+  search.Explore();
+  EXPECT_EQ(OutcomesOf(search), alone);
+}
+
 TEST_F(SearchTest, RotatesTheCodesOfRejectedWrites) {
   Explore(Options("good"));
   EXPECT_THAT(Injected(Fault::Kind::kRejectedWrite),
               ElementsAre(HasSubstr("403"), HasSubstr("429")));
+  EXPECT_THAT(search_->unplanned(), Contains(HasSubstr("rejected-write with each status code")));
 }
 
 TEST_F(SearchTest, UpgradesAfterEachWriteOfTheOldVersion) {

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <filesystem>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status_macros.h"
@@ -60,7 +61,8 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.notified.assign(ended.notified().begin(), ended.notified().end());
   record.streams_lists = ended.streams_lists();
   record.was_preempted = ended.was_preempted();
-  record.longest_wait_ms = ended.longest_wait_ms();
+  record.polls_when_idle = ended.polls_when_idle();
+  record.longest_wait_ms.assign(ended.longest_wait_ms().begin(), ended.longest_wait_ms().end());
   record.fault_fired = ended.fault_fired();
   record.fault_obstacle = ended.fault_obstacle();
   record.restarts = ended.restarts();
@@ -91,7 +93,9 @@ absl::Status RunError(const RunRecord& record) {
 
 WorkerPool::WorkerPool(WorkerPoolOptions options) : options_(std::move(options)) {}
 
-WorkerPool::~WorkerPool() {
+WorkerPool::~WorkerPool() { ReleaseSandboxes(); }
+
+void WorkerPool::ReleaseSandboxes() {
   if (options_.spares == nullptr) return;
   for (Worker& worker : workers_) {
     const bool is_idle = worker.is_open && worker.job == nullptr && worker.sandbox->IsAlive();
@@ -99,6 +103,15 @@ WorkerPool::~WorkerPool() {
     if (is_idle && !serves_host && !worker.has_failed)
       options_.spares->idle.push_back(std::move(worker.sandbox));
   }
+  workers_.clear();
+}
+
+void WorkerPool::Suspend() {
+  const auto is_busy = [](const Worker& one) { return one.job != nullptr || !one.is_open; };
+  const auto may_wait = [&] { return opened_ && !IsInterrupted() && lost_in_a_row_ < kLostMax; };
+  while (may_wait() && absl::c_any_of(workers_, is_busy)) HandleResponses();
+  // Nobody is going to wait for a run that is left now.
+  ReleaseSandboxes();
 }
 
 bool WorkerPool::IsInterrupted() const {
@@ -152,12 +165,25 @@ WorkerPool::Job& WorkerPool::Enqueue(const RunRequest& request, uint32_t priorit
   return job;
 }
 
+// Completes a queued job if another workload has executed it.
+bool WorkerPool::TakeShared(Job& job) {
+  if (first_step_ == nullptr || !job.position) return false;
+  std::optional<RunRecord> record = first_step_->Find(job.request, options_.open.campaign());
+  if (!record) return false;
+  queue_.erase(*job.position);
+  job.position.reset();
+  job.record = *std::move(record);
+  job.done = true;
+  return true;
+}
+
 void WorkerPool::Prefetch(const RunRequest& request, uint32_t priority) {
   Enqueue(request, priority + 1);
 }
 
 const RunRecord* WorkerPool::Run(const RunRequest& request) {
   Job& job = Enqueue(request, 0);
+  TakeShared(job);
   while (!job.done && !IsInterrupted() && lost_in_a_row_ < kLostMax) Poll();
   if (!job.done && IsInterrupted()) return nullptr;
   if (!job.done) job.record.detail = failed_->message();
@@ -167,8 +193,8 @@ const RunRecord* WorkerPool::Run(const RunRequest& request) {
 
 const RunRecord* WorkerPool::Interrupt() {
   DropQueued();
+  if (current() == nullptr) return nullptr;
   const Job* job = workers_[0].job;
-  if (job == nullptr) return nullptr;
   protocol::Request request;
   request.mutable_interrupt();
   workers_[0].sandbox->Send(request);
@@ -278,7 +304,9 @@ void WorkerPool::Grow() {
 }
 
 void WorkerPool::AssignJobs() {
+  if (workers_.empty()) Start(workers_.emplace_back());
   for (Worker& worker : workers_) {
+    while (!queue_.empty() && TakeShared(jobs_.at(queue_.begin()->second))) continue;
     if (queue_.empty()) return;
     if (!worker.is_open || worker.job != nullptr) continue;
     Job& job = jobs_.at(queue_.begin()->second);
@@ -302,8 +330,10 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   run.mutable_fault()->set_skipped_versions(request.skipped_versions);
   run.mutable_fault()->set_skipped_seconds(request.skipped_seconds);
   run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);
-  run.set_longest_wait_ms(request.avoids_shortcuts ? 0 : longest_wait_ms_);
-  if (!request.avoids_shortcuts) run.mutable_locks()->Assign(locks_.begin(), locks_.end());
+  if (!request.avoids_shortcuts) {
+    run.mutable_longest_wait_ms()->Assign(longest_wait_ms_.begin(), longest_wait_ms_.end());
+    run.mutable_locks()->Assign(locks_.begin(), locks_.end());
+  }
   run.set_may_be_cut(request.may_be_cut);
   run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
   return run;
@@ -331,9 +361,13 @@ void WorkerPool::Send(Worker& worker, const protocol::Request& request, int64_t 
   worker.sandbox->Send(request);
 }
 
-// Waits up to kPollMs and handles the responses of all sandboxes.
 void WorkerPool::Poll() {
   AssignJobs();
+  HandleResponses();
+}
+
+// Waits up to kPollMs and handles the responses of all sandboxes.
+void WorkerPool::HandleResponses() {
   std::vector<pollfd> fds;
   for (const Worker& worker : workers_) {
     fds.push_back({.fd = worker.sandbox->fd(), .events = POLLIN, .revents = 0});
@@ -401,6 +435,7 @@ void WorkerPool::HandleFailure(Worker& worker, const protocol::Failure& failed) 
 }
 
 void WorkerPool::Finish(Worker& worker) {
+  if (first_step_ != nullptr) first_step_->Offer(worker.job->request, worker.job->record);
   worker.job->done = true;
   worker.job = nullptr;
   busy_ms_ += last_run_ms_ = NowMs() - worker.started_ms;

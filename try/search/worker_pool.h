@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "try/sandbox/client.h"
 #include "try/sandbox/runner.h"
+#include "try/search/first_step.h"
 
 namespace try_ {
 
@@ -64,6 +65,13 @@ class WorkerPool final : public Runner {
   const RunRecord* Interrupt();
   // Discards the prefetched runs that have not started.
   void DropQueued();
+  // Completes the runs that have started, and gives the sandboxes to `spares`, if that is set. The
+  // next run takes some from there again.
+  void Suspend();
+
+  // From now on, takes the runs that `first_step` has from there, and adds those that it lacks. It
+  // must outlive the pool.
+  void ShareRuns(FirstStep& first_step) { first_step_ = &first_step; }
 
   // Serves `snapshot` on the host's loopback interface until the pool is destroyed, and returns the
   // text of a kubeconfig. No run may follow. Errors: Unavailable; Cancelled if interrupted.
@@ -83,8 +91,8 @@ class WorkerPool final : public Runner {
 
   // Sets protocol::RunRequest::longest_wait_ms for the runs that start later and are not marked
   // `avoids_shortcuts`.
-  void set_longest_wait_ms(int64_t longest_wait_ms) { longest_wait_ms_ = longest_wait_ms; }
-  int64_t longest_wait_ms() const { return longest_wait_ms_; }
+  void set_longest_wait_ms(std::vector<int64_t> waits) { longest_wait_ms_ = std::move(waits); }
+  const std::vector<int64_t>& longest_wait_ms() const { return longest_wait_ms_; }
 
   // The same for protocol::RunRequest::locks.
   void set_locks(std::vector<std::string> locks) { locks_ = std::move(locks); }
@@ -118,10 +126,13 @@ class WorkerPool final : public Runner {
 
   Job& Enqueue(const RunRequest& request, uint32_t priority);
   void Start(Worker& worker);
+  void ReleaseSandboxes();
+  bool TakeShared(Job& job);
   void Grow();
   void AssignJobs();
   void Begin(Worker& worker, Job& job);
   void Poll();
+  void HandleResponses();
   void Handle(Worker& worker, const protocol::Response& response);
   void HandleFailure(Worker& worker, const protocol::Failure& failed);
   void Send(Worker& worker, const protocol::Request& request, int64_t timeout_ms);
@@ -145,7 +156,8 @@ class WorkerPool final : public Runner {
   uint64_t runs_done_ = 0;
   int64_t busy_ms_ = 0;  // The real duration of the completed runs.
   int64_t last_run_ms_ = 0;
-  int64_t longest_wait_ms_ = 0;
+  std::vector<int64_t> longest_wait_ms_;
+  FirstStep* first_step_ = nullptr;
   std::vector<std::string> locks_;
   std::optional<protocol::Opened> opened_;
   std::optional<protocol::Failure> failed_;  // Why a sandbox failed to open.

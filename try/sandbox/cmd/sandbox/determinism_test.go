@@ -82,15 +82,33 @@ func TestARunDependsOnlyOnItsRequest(t *testing.T) {
 
 func TestShortcutsKeepTheChangesOfARun(t *testing.T) {
 	c := given(t)
-	defer func() { c.longestWaitMs = 0 }()
+	defer func() { c.longestWaitMs = nil }()
 	for _, command := range [][]string{{"timed", "late"}, {"electing"}} {
-		c.longestWaitMs = 0
+		c.longestWaitMs = nil
 		whole := finished(t, c.run(t, c.start, nil, command...))
 		c.longestWaitMs = whole.ended.LongestWaitMs
 		expect(t, writes(finished(t, c.run(t, c.start, nil, command...))), writes(whole))
 	}
-	c.longestWaitMs = 1000 // a recovery may wait for longer than the reference run
+	c.longestWaitMs = []int64{1000} // a recovery may wait for longer than the reference run
 	expect(t, writes(finished(t, c.run(t, c.start, nil, "timed", "late"))), []string{"apply ConfigMap 201", "apply ConfigMap 200"})
+}
+
+func TestOnlyARunThatMayBeCutSkipsRepeatedPolls(t *testing.T) {
+	c := given(t)
+	defer func() { c.longestWaitMs, c.mayBeCut = nil, false }()
+	c.longestWaitMs = []int64{1000}
+	polls := func(mayBeCut bool, line string) (count int, isNoticed bool) {
+		c.mayBeCut = mayBeCut
+		s := c.run(t, c.start, nil, "bash", "-c", hello+"while sleep 30; do echo '"+line+"'; done")
+		return int(s.converged[0].LogLines), s.ended.PollsWhenIdle
+	}
+	all, isNoticed := polls(false, "nothing to do")
+	if some, _ := polls(true, "nothing to do"); !isNoticed || some > all/2 {
+		t.Errorf("%d of %d polls remain; noticed: %v", some, all, isNoticed)
+	}
+	if some, isNoticed := polls(true, `{"level":"error","msg":"stuck"}`); isNoticed || some < all {
+		t.Errorf("%d of %d failed polls remain; noticed: %v", some, all, isNoticed)
+	}
 }
 
 func TestAJVMSharesNoFileWithOtherSandboxes(t *testing.T) {

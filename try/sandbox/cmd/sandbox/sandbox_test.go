@@ -62,7 +62,8 @@ type client struct {
 	// For the following runs.
 	hasWorkLeft   bool // the answer to each question
 	seed          uint64
-	longestWaitMs int64
+	longestWaitMs []int64
+	mayBeCut      bool
 }
 
 // launch starts a sandbox, optionally through a wrapper command.
@@ -163,7 +164,7 @@ func (c *client) open(t *testing.T, q *protocol.OpenRequest) *protocol.Opened {
 // run executes a whole run of a test controller or another command.
 func (c *client) run(t *testing.T, id string, fault *protocol.Fault, command ...string) *transcript {
 	t.Helper()
-	q := &protocol.RunRequest{Snapshot: id, Command: command, Fault: fault, TimeoutMs: 60000, Seed: c.seed, LongestWaitMs: c.longestWaitMs}
+	q := &protocol.RunRequest{Snapshot: id, Command: command, Fault: fault, TimeoutMs: 60000, Seed: c.seed, LongestWaitMs: c.longestWaitMs, MayBeCut: c.mayBeCut}
 	if _, ok := testControllers[command[0]]; ok {
 		q.Environment = map[string]string{controllerVariable: command[0]}
 		q.Command = append([]string{os.Args[0]}, command[1:]...)
@@ -493,7 +494,7 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 		}
 		twice := func(change string) string { return "for i in 1 2; do sleep 5; " + change + "; done" }
 		const connect, send = "exec 4<>/dev/tcp/127.0.0.1/5433; ", "echo $i >&4; read reply <&4"
-		c.longestWaitMs = 10000
+		c.longestWaitMs = []int64{10000}
 		os.Remove(notes + ".dumps")
 		changes("true")
 		if dumps, _ := os.ReadFile(notes + ".dumps"); len(dumps) > 10 {
@@ -505,8 +506,8 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 		if changes("sleep 5; echo 0 >> "+notes) != 1 {
 			t.Error("a change through a file was missed")
 		}
-		c.longestWaitMs = 0
-		if s := c.run(t, c.start, nil, "bash", "-c", hello+twice("echo $i >> "+notes)+"; sleep infinity"); len(s.writes) != 2 || s.ended.LongestWaitMs != 0 {
+		c.longestWaitMs = nil
+		if s := c.run(t, c.start, nil, "bash", "-c", hello+twice("echo $i >> "+notes)+"; sleep infinity"); len(s.writes) != 2 || len(s.ended.LongestWaitMs) != 0 {
 			t.Error("changes through a file must prevent the shortcut:", s.writes, s.ended)
 		}
 	})

@@ -36,15 +36,17 @@ func (t *Tracker) Jump(now time.Time, nextTimer time.Duration) time.Duration {
 
 // LongJump returns a longer jump than Jump once nothing relevant has changed for longestWait, and
 // otherwise 0. Each is less than three times as long as any before it, so that a series stays regular.
-// A controller that has been active since then gets none, because it may be counting its polls.
-func (t *Tracker) LongJump(now, lastActive time.Time, longestWait time.Duration) time.Duration {
-	from := t.origin.Add(longestWait)
-	hasWaited := longestWait > 0 && now.After(from)
-	isSilent := !lastActive.After(from)
-	if !hasWaited || !isSilent || t.createsPeriodically(now) {
+func (t *Tracker) LongJump(now time.Time, longestWait time.Duration) time.Duration {
+	hasWaited := longestWait > 0 && now.After(t.origin.Add(longestWait))
+	if !hasWaited || t.createsPeriodically(now) {
 		return 0
 	}
 	return min(2*now.Sub(t.origin), t.lastJump*5/2)
+}
+
+// IsSilent reports whether a controller was last active within longestWait of the last relevant change.
+func (t *Tracker) IsSilent(lastActive time.Time, longestWait time.Duration) bool {
+	return !lastActive.After(t.origin.Add(longestWait))
 }
 
 // LongestWait returns the longest time without a relevant change that was followed by one.
@@ -71,16 +73,19 @@ type ShortTimers struct {
 // Changed records a change that the controller may react to.
 func (s *ShortTimers) Changed() { s.spent, s.known = 0, nil }
 
-// Requested records a request that changed nothing. Equal requests must have equal descriptions.
-func (s *ShortTimers) Requested(description string) {
+// Requested records a request that changed nothing, and reports whether it is the first of its kind since
+// the last change. Equal requests must have equal descriptions.
+func (s *ShortTimers) Requested(description string) (isNew bool) {
 	if s.known == nil {
 		s.known = map[string]bool{}
 	}
 	s.requested = true
-	if !s.known[description] {
-		s.known[description] = true
-		s.spent = 0
+	if s.known[description] {
+		return false
 	}
+	s.known[description] = true
+	s.spent = 0
+	return true
 }
 
 // Jump returns how far to advance for a timer due in nextTimer, or 0 if it is not pending work.

@@ -931,7 +931,8 @@ func (*Response_Paused) isResponse_Response() {}
 func (*Response_Recorded) isResponse_Response() {}
 
 // Starts the control plane and creates the initial objects. Must be the first request. A later one
-// reuses the control plane, and has the same results as in a new sandbox.
+// reuses the control plane, and has the same results as in a new sandbox. If it differs from the
+// last one only in the campaign's name and steps, the files of the other settings are not read again.
 type OpenRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One workload. Its controller is started here only if the initial objects need its webhooks.
@@ -1059,15 +1060,17 @@ type RunRequest struct {
 	// Decides the random numbers of all programs, and the API server's generated values. On the
 	// virtual clock, equal requests give equal runs.
 	Seed uint64 `protobuf:"varint,6,opt,name=seed,proto3" json:"seed,omitempty"`
-	// If positive, the run takes two shortcuts. Jumps grow quickly if the controller is silent once
+	// By the number of workload steps that are applied; the last one also serves for more. If there
+	// is any, the run takes two shortcuts. Jumps grow quickly if the controller is silent once
 	// nothing relevant has changed for this long, and the dependency is dumped only if it has run.
-	LongestWaitMs int64 `protobuf:"varint,7,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
+	LongestWaitMs []int64 `protobuf:"varint,7,rep,packed,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
 	// As PauseRequest.address. If set, a client on the host takes the place of the workload, from the
 	// first convergence point on. The run ends only if the controller fails.
 	RecordAt string `protobuf:"bytes,8,opt,name=record_at,json=recordAt,proto3" json:"record_at,omitempty"`
 	// Ended.locks of an earlier run. These Leases are leader election locks from their first write.
 	Locks []string `protobuf:"bytes,9,rep,name=locks,proto3" json:"locks,omitempty"`
-	// End at the first convergence point after the fault, even if workload steps remain.
+	// End at the first convergence point after the fault, even if workload steps remain. On the way
+	// there, a controller that only repeats its polls counts as silent.
 	MayBeCut      bool `protobuf:"varint,10,opt,name=may_be_cut,json=mayBeCut,proto3" json:"may_be_cut,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1145,11 +1148,11 @@ func (x *RunRequest) GetSeed() uint64 {
 	return 0
 }
 
-func (x *RunRequest) GetLongestWaitMs() int64 {
+func (x *RunRequest) GetLongestWaitMs() []int64 {
 	if x != nil {
 		return x.LongestWaitMs
 	}
-	return 0
+	return nil
 }
 
 func (x *RunRequest) GetRecordAt() string {
@@ -3585,9 +3588,11 @@ type Ended struct {
 	Locks         []string `protobuf:"bytes,19,rep,name=locks,proto3" json:"locks,omitempty"`                                    // The Leases that are leader election locks, as NAMESPACE/NAME.
 	Notified      []string `protobuf:"bytes,14,rep,name=notified,proto3" json:"notified,omitempty"`                              // Kinds for which a watch had an event after its initial ones.
 	StreamsLists  bool     `protobuf:"varint,15,opt,name=streams_lists,json=streamsLists,proto3" json:"streams_lists,omitempty"` // Whether the controller asked for a streaming list.
-	// A RunRequest.longest_wait_ms with which this run would make the same changes; 0 if there is
-	// none.
-	LongestWaitMs int64 `protobuf:"varint,16,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
+	// A RunRequest.longest_wait_ms with which this run would make the same changes; empty if there is
+	// none. No value depends on a later step.
+	LongestWaitMs []int64 `protobuf:"varint,16,rep,packed,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
+	// Whether the controller went on repeating its polls after RunRequest.longest_wait_ms.
+	PollsWhenIdle bool `protobuf:"varint,21,opt,name=polls_when_idle,json=pollsWhenIdle,proto3" json:"polls_when_idle,omitempty"`
 	// Whether real time has decided the course of the run: a thread was stopped in a computation, or
 	// the run has timed out after a spin.
 	WasPreempted bool `protobuf:"varint,17,opt,name=was_preempted,json=wasPreempted,proto3" json:"was_preempted,omitempty"`
@@ -3750,11 +3755,18 @@ func (x *Ended) GetStreamsLists() bool {
 	return false
 }
 
-func (x *Ended) GetLongestWaitMs() int64 {
+func (x *Ended) GetLongestWaitMs() []int64 {
 	if x != nil {
 		return x.LongestWaitMs
 	}
-	return 0
+	return nil
+}
+
+func (x *Ended) GetPollsWhenIdle() bool {
+	if x != nil {
+		return x.PollsWhenIdle
+	}
+	return false
 }
 
 func (x *Ended) GetWasPreempted() bool {
@@ -4859,7 +4871,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x05 \x01(\x03R\ttimeoutMs\x12\x12\n" +
 	"\x04seed\x18\x06 \x01(\x04R\x04seed\x12&\n" +
-	"\x0flongest_wait_ms\x18\a \x01(\x03R\rlongestWaitMs\x12\x1b\n" +
+	"\x0flongest_wait_ms\x18\a \x03(\x03R\rlongestWaitMs\x12\x1b\n" +
 	"\trecord_at\x18\b \x01(\tR\brecordAt\x12\x14\n" +
 	"\x05locks\x18\t \x03(\tR\x05locks\x12\x1c\n" +
 	"\n" +
@@ -5142,7 +5154,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\xed\x05\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\x95\x06\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -5163,7 +5175,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05locks\x18\x13 \x03(\tR\x05locks\x12\x1a\n" +
 	"\bnotified\x18\x0e \x03(\tR\bnotified\x12#\n" +
 	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
-	"\x0flongest_wait_ms\x18\x10 \x01(\x03R\rlongestWaitMs\x12#\n" +
+	"\x0flongest_wait_ms\x18\x10 \x03(\x03R\rlongestWaitMs\x12&\n" +
+	"\x0fpolls_when_idle\x18\x15 \x01(\bR\rpollsWhenIdle\x12#\n" +
 	"\rwas_preempted\x18\x11 \x01(\bR\fwasPreempted\x12\x10\n" +
 	"\x03log\x18x \x01(\tR\x03log\"Y\n" +
 	"\x06Reason\x12\x0f\n" +

@@ -110,9 +110,11 @@ func (in *injector) rejectionWhileIdle() time.Duration {
 	return min(15*time.Second, in.run.sandbox.horizon/4)
 }
 
-// isOver reports at a convergence point whether the fault, if there is one, lies in the past.
+// isOver reports whether the fault, if there is one, lies in the past.
 func (in *injector) isOver() bool {
-	return (in.injects(protocol.Fault_NONE) || in.hasFired()) && !in.run.steps.HasDue()
+	_, holdsEvents := in.run.session.Deadline()
+	isActive := holdsEvents || in.interference != nil || in.run.steps.HasDue()
+	return (in.injects(protocol.Fault_NONE) || in.hasFired()) && !isActive
 }
 
 // beforeStart precedes the controller's first process.

@@ -118,11 +118,7 @@ func (r *run) jumpOrConverge() {
 	now, nextTimer := r.Now(), s.world.NextTimer()
 	horizonEnd := r.tracker.Deadline(now)
 	usual := min(r.tracker.Jump(now, nextTimer), s.horizon)
-	jump := usual
-	if !r.replicas.AwaitsElection() {
-		longestWait := time.Duration(r.request.LongestWaitMs) * time.Millisecond
-		jump = max(jump, r.tracker.LongJump(now, r.activity.Last, longestWait))
-	}
+	jump := r.lengthened(usual)
 	waits := []time.Time{horizonEnd, r.faults.earliestConvergence(), r.steps.WaitsUntil()}
 	if s.world.Virtual() {
 		waits = append(waits, r.activity.Retries.Deadline())
@@ -152,6 +148,30 @@ func (r *run) jumpOrConverge() {
 	r.advance(r.leadership.PrepareJump(jump, nextTimer))
 	r.stage.Jumped(now, r.Now().Sub(now)-usual)
 }
+
+// lengthened applies the shortcut of RunRequest.longest_wait_ms to a jump. A controller that polls may be
+// counting, so it gets a long jump only in a run that the client repeats if it finds any difference.
+func (r *run) lengthened(jump time.Duration) time.Duration {
+	waits := r.request.LongestWaitMs
+	if len(waits) == 0 || r.replicas.AwaitsElection() {
+		return jump
+	}
+	longestWait := time.Duration(waits[min(int(r.state.StepsDone), len(waits)-1)]) * time.Millisecond
+	long := r.tracker.LongJump(r.Now(), longestWait)
+	if long <= jump || r.tracker.IsSilent(r.activity.Last, longestWait) {
+		return max(jump, long)
+	}
+	if !r.activity.RepeatsPolls() {
+		return jump
+	}
+	r.pollsWhenIdle = true
+	if r.mayBeCut() {
+		return long
+	}
+	return jump
+}
+
+func (r *run) mayBeCut() bool { return r.request.MayBeCut && r.faults.isOver() }
 
 // advance lets at most d pass.
 func (r *run) advance(d time.Duration) {
@@ -205,6 +225,9 @@ func (r *run) converge() {
 
 func (r *run) reportConverged(now time.Time) {
 	r.flush()
+	for len(r.longestWaitMs) <= int(r.state.StepsDone) {
+		r.longestWaitMs = append(r.longestWaitMs, (r.tracker.LongestWait() + time.Second).Milliseconds())
+	}
 	point := &protocol.Converged{
 		Snapshot: r.name, // that of the last change; a newer one would give restarts an extra horizon
 		Step:     r.state.StepsDone,
@@ -231,7 +254,7 @@ func (r *run) continueWorkload() {
 		r.stop(ending(protocol.Ended_FINISHED))
 		return
 	}
-	if r.request.MayBeCut && !hasBegunOutage && r.faults.isOver() {
+	if !hasBegunOutage && r.mayBeCut() {
 		r.stop(ending(protocol.Ended_CUT))
 		return
 	}

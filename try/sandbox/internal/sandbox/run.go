@@ -61,6 +61,10 @@ type run struct {
 	views        []*protocol.ClusterView
 	achievements *invariant.Achievements
 
+	// See Ended.
+	longestWaitMs []int64
+	pollsWhenIdle bool
+
 	// See Observations.
 	unreachable        []string
 	applicationRefused bool
@@ -235,7 +239,7 @@ func (r *run) connectActors(objects journal.Objects, staleVersion int64) {
 	r.stubs = s.stubs.NewRun(stubs.RunConfig{
 		State:        r.state,
 		Epoch:        s.snapshots.Start,
-		MaySkipDumps: q.LongestWaitMs != 0,
+		MaySkipDumps: len(q.LongestWaitMs) > 0,
 		Journal:      r.journal,
 		Record:       r.Record,
 		Exclude:      r.watchdog.exclude,
@@ -356,8 +360,11 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		FaultObstacle: r.faults.obstacle(),
 		Restarts:      r.replicas.Restarts(),
 		WasPreempted:  s.world.WasPreempted,
+		PollsWhenIdle: r.pollsWhenIdle,
 	}
 	switch reason {
+	case protocol.Ended_CUT:
+		ended.Observations.BlockedStep = nil
 	case protocol.Ended_EXITED:
 		ended.Output = first.Output.Summary(outputLines)
 		ended.Detail = s.pods.InitNote()
@@ -378,7 +385,7 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		}.String()
 	}
 	if s.world.Virtual() && !r.stubs.NeedsAllDumps() {
-		ended.LongestWaitMs = (r.tracker.LongestWait() + time.Second).Milliseconds()
+		ended.LongestWaitMs = r.longestWaitMs
 	}
 	ended.Log = r.saveLog()
 	s.out.Send(ended)
