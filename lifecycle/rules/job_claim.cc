@@ -386,4 +386,10 @@ bool OwnedExactly(Family family, const api::ObjectMeta& resource, const api::Job
   return OwnedBy(family, resource.name(), resource.uid(), job);
 }
 
+bool MayBeClaimedJob(Family family, const api::ObjectMeta& resource, absl::string_view recorded_uid,
+                     const api::Job& job) {
+  if (recorded_uid.empty()) return OwnedExactly(family, resource, job);
+  return recorded_uid == job.metadata().uid();
+}
+
 }  // namespace lifecycle::rules

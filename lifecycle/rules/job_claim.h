@@ -91,6 +91,11 @@ std::optional<Mismatch> Match(const MatchInputs& inputs);
 // and UID, and sets controller and blockOwnerDeletion.
 bool OwnedExactly(Family family, const api::ObjectMeta& resource, const api::Job& job);
 
+// Returns true if `job` has the recorded UID or, if none is recorded, if `resource` owns it. A Job
+// that has lost its owner can still start a Pod.
+bool MayBeClaimedJob(Family family, const api::ObjectMeta& resource, absl::string_view recorded_uid,
+                     const api::Job& job);
+
 }  // namespace lifecycle::rules
 
 #endif  // LIFECYCLE_RULES_JOB_CLAIM_H_

@@ -1,6 +1,5 @@
 #include "lifecycle/schema/continuity.h"
 
-#include <string>
 #include <utility>
 
 #include "base/status_macros.h"
@@ -19,11 +18,9 @@ namespace {
 
 using StoredJob = api::Stored<api::Job>;
 
-// Returns true if this resource owns `job` and it has the recorded UID, if any.
 bool MayBelongToClaim(const ClaimWork& work, const api::Job& job) {
-  const std::string& recorded = work.claim().job_uid();
-  return (recorded.empty() || recorded == job.metadata().uid()) &&
-         rules::OwnedExactly(rules::Family::kSchema, work.metadata(), job);
+  return rules::MayBeClaimedJob(rules::Family::kSchema, work.metadata(), work.claim().job_uid(),
+                                job);
 }
 
 // Only a Job that matches the claim's envelope gets a TTL. Otherwise the webhook would refuse the

@@ -27,7 +27,9 @@ using StoredJob = api::Stored<api::Job>;
 
 constexpr char kWhy[] = "the schema is being deleted";
 
+// An Apply's Job without its owner counts as missing, and the proof then waits for the executor.
 bool BelongsToClaim(const ClaimWork& work, const api::Job& job) {
+  if (!work.operation().mutating && job.metadata().uid() == work.claim().job_uid()) return true;
   const std::string& recorded = work.claim().job_uid();
   return (recorded.empty() || job.metadata().uid() == recorded) &&
          rules::OwnedExactly(rules::Family::kSchema, work.metadata(), job);

@@ -72,11 +72,9 @@ absl::StatusOr<bool> PodsMayStillRead(Pass& pass) {
   });
 }
 
-// Returns true if this resource owns `job` and it has the recorded UID, if any.
 bool MayBeRetiredJob(const Pass& pass, const api::Job& job) {
   const std::string recorded = OpenRetirement(pass).job().uid();
-  return (recorded.empty() || recorded == job.metadata().uid()) &&
-         rules::OwnedExactly(rules::Family::kSchema, pass.metadata(), job);
+  return rules::MayBeClaimedJob(rules::Family::kSchema, pass.metadata(), recorded, job);
 }
 
 // find-the-retired-reading, retired-reading-found
@@ -224,8 +222,8 @@ PassResult EndReadingBeforeRotation(Pass& pass) {
   ClaimWork work(pass);
   ASSIGN_OR_RETURN(std::optional<StoredJob> job, ReadJob(pass, work.claim().job_name()));
   const std::string& recorded = work.claim().job_uid();
-  const bool own = job && (recorded.empty() || recorded == (*job)->metadata().uid()) &&
-                   rules::OwnedExactly(rules::Family::kSchema, pass.metadata(), **job);
+  const bool own =
+      job && rules::MayBeClaimedJob(rules::Family::kSchema, pass.metadata(), recorded, **job);
   bool over = true;
   if (own) {
     ASSIGN_OR_RETURN(over,

@@ -254,6 +254,7 @@ TEST(RotationTest, AForeignJobUnderTheNameIsNotWaitedForAndNotTouched) {
   ASSERT_TRUE(RunToRecordedPlan(fixture));
   const std::string name = fixture.status().active_operation().job_name();
   fixture.env.Edit<api::Job>(kNamespace, name, [](api::Job& job) {
+    job.mutable_metadata()->set_uid("uid-foreign");
     job.mutable_metadata()->mutable_owner_references(0)->set_uid("uid-other");
   });
   Upgrade(fixture);

@@ -357,7 +357,11 @@ void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findin
 
 bool MayStillRead(const CheckContext& context, const std::string& job_name,
                   const std::string& job_uid) {
-  const api::Job* job = OwnJob(context, job_name, job_uid);
+  // Only without a recorded UID does the owner identify the Job.
+  const api::Job* job =
+      job_uid.empty() ? OwnJob(context, job_name, job_uid)
+                      : context.world.Get<api::Job>(context.trace.resource.namespace_, job_name);
+  if (job != nullptr && !job_uid.empty() && job->metadata().uid() != job_uid) job = nullptr;
   if (job != nullptr && MayStart(*job)) return true;
   const auto pods = PodsOf(context.world, job == nullptr ? job_uid : job->metadata().uid());
   return std::any_of(pods.begin(), pods.end(), [&](const api::Pod* pod) {

@@ -1123,8 +1123,8 @@ constexpr Named kRotationRules[] = {
      .definition = "While the Job of a reading from before a rotation has not stopped, hold its "
                    "realm and poll every five seconds.",
      .notes = "Its Pod could otherwise read while another claimant writes. The controller waits "
-              "for any Job that the schema owns and the record may refer to, even a mismatched "
-              "one, and for the Pods of a deleted Job."},
+              "for any Job that the record may refer to, even a mismatched or disowned one, and "
+              "for the Pods of a deleted Job."},
     {.name = "clean-up-the-retired-reading",
      .migration = false,
      .part_of = "finish-the-retired-job",
