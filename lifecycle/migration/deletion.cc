@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
@@ -105,6 +106,10 @@ PassResult EndClaim(Pass& pass) {
 PassResult FinishDeletion(Pass& pass) {
   pass.client().Journal("delete-before-working");
   pass.client().Journal("delete-a-migration");
+  // A deletion can take long, and a backup made meanwhile needs the copy (rewrite-the-copy).
+  if (pass.status().has_unresolved_run()) {
+    if (dispatch::StepResult ended = ReconcileCopy(pass)) return *std::move(ended);
+  }
   if (pass.has_claim()) return EndClaim(pass);
   if (!pass.HasFinalizer()) return PassResult::Done();
   if (const auto held = HeldUnresolvedRun(pass)) {

@@ -954,7 +954,7 @@ constexpr Named kUnresolvedRules[] = {
      .schema = false,
      .part_of = "hold-copy-and-record-together",
      .definition = "If the copy of an unresolved run is missing, different or unreadable, rewrite "
-                   "it from status."},
+                   "it from status, even during a deletion."},
     {.name = "finish-removing-the-copy",
      .schema = false,
      .part_of = "hold-copy-and-record-together",
