@@ -29,10 +29,11 @@ constexpr char kWhy[] = "the schema is being deleted";
 
 // An Apply's Job without its owner counts as missing, and the proof then waits for the executor.
 bool BelongsToClaim(const ClaimWork& work, const api::Job& job) {
-  if (!work.operation().mutating && job.metadata().uid() == work.claim().job_uid()) return true;
-  const std::string& recorded = work.claim().job_uid();
-  return (recorded.empty() || job.metadata().uid() == recorded) &&
-         rules::OwnedExactly(rules::Family::kSchema, work.metadata(), job);
+  constexpr rules::Family kFamily = rules::Family::kSchema;
+  const bool counts_as_missing =
+      work.operation().mutating && !rules::OwnedExactly(kFamily, work.metadata(), job);
+  return !counts_as_missing &&
+         rules::MayBeClaimedJob(kFamily, work.metadata(), work.claim().job_uid(), job);
 }
 
 // Records an unknown outcome for an Apply whose Job is missing, once the realm is acquired.
