@@ -201,7 +201,7 @@ std::string TextOf(const Course& course, const Common& common, bool job_may_run)
   if (course.waits) parts.push_back(common.until.empty() ? "waits" : "waits for " + common.until);
   parts.push_back(absl::StrCat(
       common.first_write && common.in_first_pass ? "first " : "", course.actions.back().phrase,
-      awaits_job ? " once the Job has finished or is gone" : "",
+      awaits_job ? " once the Job and its Pod have ended" : "",
       common.after_user.empty() ? "" : " after a user's \"" + common.after_user + "\""));
   return absl::StrCat(
       Listed(std::move(parts), course.waits || common.in_first_pass ? "and" : "and later"),

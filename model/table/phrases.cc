@@ -371,7 +371,7 @@ absl::string_view PhraseOf(Hazard hazard) {
     case Hazard::kProjectionRewritten:
       return "rewrites a projection";
     case Hazard::kBothOrNeither:
-      return "keeps both claim and outcome, or neither";
+      return "keeps both the Apply's claim and its outcome, or neither";
     case Hazard::kClaimDuringRetirement:
       return "claims before this record is cleared";
     case Hazard::kSecondRotation:
@@ -424,7 +424,7 @@ absl::string_view PhraseOf(Disturbance disturbance) {
     case Disturbance::kEditedSpec:
       return "an edited lock timeout";
     case Disturbance::kNewTemplate:
-      return "a new Job template";
+      return "one new Job template";
     case Disturbance::kNewBinding:
       return "an upgrade";
     case Disturbance::kNone:

@@ -98,12 +98,12 @@ std::string ConditionsText(const std::vector<RowSpec>& rows) {
       covered.push_back(absl::StrCat(absl::StrJoin(phrases, ", "), " (", row.id, ")"));
   }
   return absl::StrCat(
-      "The table describes the first Apply of one resource under one manager. Before the stop, "
-      "other stops and single failed writes are possible, and users may approve. Some rows also "
+      "The table describes the first Apply of one resource under one manager. Before the write, "
+      "stops and single failed writes are possible, and users may approve. Some rows also "
       "cover, up to the restart: ",
       absl::StrJoin(covered, "; "),
-      ". Nothing else fails, changes or is late, and nothing fails after the write (second column) "
-      "or the restart (third). \"Never\" also holds under any later fault.");
+      ". Nothing else fails, changes or is late, and no request fails from the write on. "
+      "\"Never\" also holds under any fault after the stop, except a restore from a backup.");
 }
 
 // Returns the first of `rows` that matches a write which opens `window`, or null.
