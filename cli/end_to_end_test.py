@@ -55,6 +55,10 @@ class GateTest(EndToEndTestCase):
         self.assert_as_in_readme("gate schema-always --exchange mark,create --html report.html", 1)
         self.assert_as_in_readme("replay schedules/latest/1.schedule", 1)
 
+    def test_the_first_hole_kills_a_migration_halfway(self):
+        self.assertRegex(self.stopgap(f"replay {TREE}/docs/gate/killed-migration.schedule", 0),
+                         r"(?s)half done.*removes its finalizer.*collect garbage, stop.*admitted")
+
     def test_the_lifecycle_passes_in_shards(self):
         for shard in (1, 2):
             self.stopgap(f"gate schema-always migration-always --exhaustive --shard {shard}/2 "
