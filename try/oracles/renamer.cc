@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 
 namespace try_ {
 namespace {
@@ -119,6 +120,11 @@ Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of,
     if (facts.address().empty()) continue;
     renames_.emplace_back(facts.address(),
                           absl::StrCat("<address of ", TitleOf(subjects_.at(facts.uid())), ">"));
+  }
+  // As a map's key, a name or an address has its dots escaped. See Escape in internal/facts.
+  for (const auto& [name, symbol] : Renames(renames_)) {
+    if (absl::StrContains(name, '.'))
+      renames_.emplace_back(absl::StrReplaceAll(name, {{".", "\\."}}), symbol);
   }
 }
 

@@ -80,6 +80,17 @@ TEST_F(SnapshotStoreTest, ATimestampIsNoSecretValue) {
             std::set<std::string>{"1700000000"});
 }
 
+TEST_F(SnapshotStoreTest, AnAddressStandsForItsPodAlsoAsAKey) {
+  const auto put = [&](const std::string& pod, const std::string& key) {
+    return Put({absl::StrCat(R"({"kind":"Pod","metadata":{"name":"a"},"status":{"podIP":"10.0.0.)",
+                             pod, R"("}})"),
+                Task(absl::StrCat(R"("status":{"10\\.0\\.0\\.)", key, R"(":"leader"})"))});
+  };
+  SnapshotStore snapshots(directory_);
+  EXPECT_EQ(DescribeAll(snapshots, put("1", "1"), put("2", "2")), std::vector<std::string>());
+  EXPECT_FALSE(DescribeAll(snapshots, put("1", "1"), put("2", "1")).empty());
+}
+
 TEST_F(SnapshotStoreTest, ShowsALongValueWhereItDiffers) {
   SnapshotStore snapshots(directory_);
   const auto describe = [&](const std::string& a, const std::string& b) {
