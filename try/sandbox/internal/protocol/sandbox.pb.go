@@ -932,7 +932,7 @@ func (*Response_Recorded) isResponse_Response() {}
 
 // Starts the control plane and creates the initial objects. Must be the first request. A later one
 // reuses the control plane, and has the same results as in a new sandbox. If it differs from the
-// last one only in the campaign's name and steps, the files of the other settings are not read again.
+// last one only in the campaign's name and steps, the installation is kept.
 type OpenRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One workload. Its controller is started here only if the initial objects need its webhooks.
