@@ -3,7 +3,7 @@
 
 Builds the gate or a test with the edits of each entry of mutants.toml, and runs the entry's
 scenarios or tests. A mutant is caught if all its listed properties are violated or a test fails.
-A time-out is no catch. The tree is not changed, and must not be during a run.
+A time-out is no catch. The tree is not changed. During a run, do not edit it or use Bazel in it.
 
 Exit codes: 0 all caught; 1 a mutant was missed; 2 an entry does not apply or build.
 """
@@ -159,10 +159,11 @@ def try_all(entries, scratch):
     log("building the tree without a mutant, which takes minutes the first time")
     tests = sorted({test for entry in entries for test in entry.get("tests", [])})
     try:
-        builder = mutant_build.builder_of(ROOT, [GATE, *tests], scratch)
         # A test that already fails would count every one of its mutants as caught.
         if tests:
             mutant_build.bazel(ROOT, "test", *tests)
+        # This must come last: each command leaves only its own sources in Bazel's execution root.
+        builder = mutant_build.builder_of(ROOT, [GATE, *tests], scratch)
     except mutant_build.BuildError as error:
         sys.stderr.write(str(error))
         log("the tree does not build or pass its tests even without a mutant")
