@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -73,7 +74,12 @@ func (e *Errors) Responded(request string, code int, body []byte) {
 // Logged records one line of the controller's output, and reports whether it is an error other
 // than a conflict.
 func (e *Errors) Logged(line string) bool {
-	line = colour.ReplaceAllString(line, "")
+	if strings.Contains(line, "\x1b") {
+		line = colour.ReplaceAllString(line, "")
+	}
+	if !mayBeAlarming(line) {
+		return false
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch {

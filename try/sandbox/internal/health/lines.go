@@ -2,6 +2,7 @@ package health
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -28,6 +29,16 @@ var (
 	failedWatchMessage = regexp.MustCompile(`if kind is a CRD, it should be installed`) // of controller-runtime
 	rbacMessage        = regexp.MustCompile(`cannot \w+ resource`)
 )
+
+// alarmingParts holds, in lower case, a part of each text that panicLine, errorLevel or failedWatchMessage
+// matches. Only klog's prefix has none.
+var alarmingParts = []string{"err", "panic", "exception", "fail: ", "severe", "critical", `"level":50`, "is a crd"}
+
+// mayBeAlarming spares most lines the regular expressions.
+func mayBeAlarming(line string) bool {
+	lower := strings.ToLower(line)
+	return strings.HasPrefix(line, "E") || slices.ContainsFunc(alarmingParts, func(part string) bool { return strings.Contains(lower, part) })
+}
 
 // isError reports whether the first log level in a line is an error. Later ones are in the message.
 func isError(line string) bool {

@@ -26,6 +26,8 @@ type World struct {
 	// WasPreempted reports whether a thread of this run was stopped in a computation, at an arbitrary
 	// point. HasSpun reports whether one was stopped in a spin, which only costs real time.
 	WasPreempted, HasSpun bool
+	// StubTurns counts the turns of all programs but the Controllers, as Process.Turns does.
+	StubTurns int
 
 	isolated  bool
 	processes []*Process
@@ -341,6 +343,9 @@ func (w *World) turn(p *Process) {
 	}
 	if s.hasRun || !w.Virtual() {
 		p.Turns++
+		if p.Role != Controller {
+			w.StubTurns++
+		}
 		w.collect(p)
 	}
 }

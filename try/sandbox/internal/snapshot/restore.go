@@ -40,7 +40,7 @@ func (w *Store) install(saved *protocol.Snapshot, write func(storage.Contents, i
 	w.objects = objects
 	w.hidden = hidden
 	w.hiddenID = saved.Hidden
-	w.encoded = nil
+	w.encoded, w.sorted = nil, nil
 	w.version, w.revision = saved.Version, int64(saved.Version)
 	return nil
 }

@@ -38,6 +38,8 @@ type Store struct {
 	version  uint64          // the revision at which objects last changed
 	encoded  []byte          // objects in the form of a Snapshot; nil if they have changed
 	saved    map[string]bool // files known to exist
+
+	sorted []*unstructured.Unstructured // objects in key order; nil if they have changed
 }
 
 // Object is the value of one storage key. It does not change.
@@ -75,7 +77,8 @@ func (w *Store) Hide(selects func(*unstructured.Unstructured) bool) error {
 	defer w.mu.Unlock()
 	for key, o := range w.objects {
 		if selects(o.Parsed) {
-			w.hidden[key], w.hiddenID, w.encoded = o, "", nil
+			w.hidden[key], w.hiddenID = o, ""
+			w.encoded, w.sorted = nil, nil
 			delete(w.objects, key)
 		}
 	}
@@ -120,7 +123,7 @@ func (w *Store) Refresh() (changed []*Object, err error) {
 // update records a key's new entry, which is nil after a deletion.
 func (w *Store) update(key string, entry *mvccpb.KeyValue) error {
 	delete(w.objects, key)
-	w.encoded = nil
+	w.encoded, w.sorted = nil, nil
 	if w.hidden[key] != nil {
 		delete(w.hidden, key)
 		w.hiddenID = ""
@@ -173,7 +176,10 @@ func (w *Store) Version() uint64 {
 func (w *Store) Objects() []*unstructured.Unstructured {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.objects.sorted()
+	if w.sorted == nil {
+		w.sorted = w.objects.sorted()
+	}
+	return slices.Clone(w.sorted)
 }
 
 // Hidden is like Objects for the hidden objects.

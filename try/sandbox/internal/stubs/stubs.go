@@ -63,6 +63,8 @@ type Stubs struct {
 	// As of the last save or Load.
 	dump  string // the digest of the dependency's dump
 	files files
+	// lockstep.World.StubTurns when the files were last known to be those.
+	filesTurns int
 
 	run *Run // nil between runs
 }
@@ -74,7 +76,7 @@ func Open(campaign *protocol.Campaign, c Config) (*Stubs, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating the stubs' directories: %w", err)
 	}
-	s := &Stubs{shell: c.Shell, store: c.Store, directories: directories, execCommand: campaign.GetExecStub()}
+	s := &Stubs{shell: c.Shell, store: c.Store, directories: directories, execCommand: campaign.GetExecStub(), filesTurns: unknownTurns}
 	s.dependency = &dependency{
 		server:         s.newServer("dependency", dependencyKind, campaign.GetDependency()),
 		store:          c.Store,
@@ -122,11 +124,11 @@ func (s *Stubs) Save(state *protocol.Snapshot) (err error) {
 
 // saveFiles is Save for a dependency whose last dump is still valid.
 func (s *Stubs) saveFiles(state *protocol.Snapshot) error {
-	found, err := s.directories.read()
+	found, err := s.currentFiles()
 	if err != nil {
 		return protocol.InputErrorf("cannot save the files in $%s: %v", directoryVariable, err)
 	}
-	s.files = found
+	s.files, s.filesTurns = found, s.shell.World.StubTurns
 	if len(found) == 0 && s.app == nil {
 		state.External, state.StubFiles = s.dump, ""
 		return nil
@@ -165,7 +167,7 @@ func (s *Stubs) Load(state *protocol.Snapshot) error {
 	if err != nil {
 		return fmt.Errorf("reading the stubs' saved files: %w", err)
 	}
-	s.dump, s.files = saved.Dump, nil
+	s.dump, s.files, s.filesTurns = saved.Dump, nil, unknownTurns
 	if err := s.directories.write(saved.Files); err != nil {
 		return fmt.Errorf("restoring the stubs' files: %w", err)
 	}
@@ -203,8 +205,20 @@ func (s *Stubs) savedIn(state *protocol.Snapshot) (saved savedState, err error) 
 
 // haveFilesChanged reports whether the files may differ from the saved ones.
 func (s *Stubs) haveFilesChanged() bool {
-	found, err := s.directories.read()
-	return err != nil || !found.equal(s.files)
+	found, err := s.currentFiles()
+	if err != nil || !found.equal(s.files) {
+		return true
+	}
+	s.filesTurns = s.shell.World.StubTurns
+	return false
+}
+
+// currentFiles reads the files, unless no stub can have written them since the last time.
+func (s *Stubs) currentFiles() (files, error) {
+	if world := s.shell.World; world.Virtual() && world.StubTurns == s.filesTurns {
+		return s.files, nil
+	}
+	return s.directories.read()
 }
 
 // UpdateRoutes leads the addresses of the current Services and Pods to the application stub, if any.
