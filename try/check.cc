@@ -28,6 +28,11 @@ reports::Result ShowReference(Search& search, const Environment& environment,
   std::string text;
   for (const std::string& condition : search.health().conditions)
     absl::StrAppend(&text, "condition: ", condition, "\n");
+  const protocol::Observations& observed = search.attempt()->observations;
+  for (const std::string& image : observed.real_images())
+    absl::StrAppend(&text, "image: ", image, " runs\n");
+  for (const std::string& image : observed.simulated_images())
+    absl::StrAppend(&text, "image: ", image, " is simulated\n");
   for (const Problem& problem : search.health().problems)
     absl::StrAppend(&text, "problem: ", problem.text, "\n");
   reports::Result result;

@@ -131,7 +131,7 @@ bool CanAsk() { return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1; 
 // Returns the value of Attempt::stub for a run that does not show success.
 std::string MissingStubOf(const RunRecord& run, const Snapshot& end) {
   if (run.observations.application_refused())
-    return "`app-stub`, because the controller calls a Pod or a Service";
+    return "`images` or `app-stub`, because the controller calls a Pod or a Service";
   if (absl::c_any_of(run.writes, [](const WriteRecord& write) { return write.verb() == "exec"; }))
     return "`exec-stub`, because the controller runs commands in Pods";
   const auto has_run_to_its_end = [](const auto& entry) {

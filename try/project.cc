@@ -37,8 +37,9 @@ absl::StatusOr<config::File> BackupExample(bool with_bug) {
 
 absl::StatusOr<config::File> LoadFile(const TryOptions& options) {
   std::string name = options.config;
-  if (options.example.starts_with("ptah")) {
-    ASSIGN_OR_RETURN(const std::string directory, base::Component("ptah"));
+  const std::string family = options.example.substr(0, options.example.find('-'));
+  if (family == "ptah" || family == "redis") {
+    ASSIGN_OR_RETURN(const std::string directory, base::Component(family));
     name = absl::StrCat(directory, "/", options.example, ".yaml");
   } else if (!options.example.empty()) {
     return BackupExample(options.example != "fixed");
@@ -82,6 +83,13 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
   if (!project.bundle_.note.empty()) base::Warn(project.bundle_.note);
   project.file_ = std::move(file);
   return project;
+}
+
+void Project::PinImages(const std::vector<protocol::FetchedImage>& images) {
+  for (config::Workload& workload : workloads_) {
+    for (int at = 0; at < workload.campaign.images_size(); ++at)
+      workload.campaign.mutable_images(at)->set_digest(images.at(at).digest());
+  }
 }
 
 std::vector<reports::RuleUse> Project::UnusedRules(

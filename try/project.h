@@ -12,6 +12,7 @@
 #include "try/config/bundle.h"
 #include "try/config/workloads.h"
 #include "try/options.h"
+#include "try/sandbox/sandbox.pb.h"
 
 namespace try_ {
 
@@ -29,6 +30,9 @@ class Project {
   const config::File& file() const { return file_; }
   const config::Bundle& bundle() const { return bundle_; }
   const std::vector<config::Workload>& workloads() const { return workloads_; }
+
+  // Sets the digests of each workload's `images`, which are in the same order.
+  void PinImages(const std::vector<protocol::FetchedImage>& images);
 
   // Returns the rules that are not in `results`, if these come from a complete test.
   std::vector<reports::RuleUse> UnusedRules(const std::vector<reports::Result>& results) const;

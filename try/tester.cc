@@ -19,6 +19,7 @@
 #include "reports/render/timeline.h"
 #include "reports/result.h"
 #include "try/config/campaign.h"
+#include "try/images.h"
 #include "try/results/evidence.h"
 #include "try/results/result.h"
 #include "try/results/shard.h"
@@ -139,6 +140,10 @@ absl::Status Tester::Prepare(config::File file) {
   if (options_.sample && *options_.sample < project_.workloads().size())
     return base::UsageError("--sample: expected at least one run for each workload");
   ASSIGN_OR_RETURN(pool_, PoolOptionsFor(options_, project_));
+  ASSIGN_OR_RETURN(const std::vector<protocol::FetchedImage> images,
+                   FetchImages(project_.file(), pool_.sandbox.at(0), scratch_.name()));
+  project_.PinImages(images);
+  pool_.open.mutable_images()->Assign(images.begin(), images.end());
   spares_.directory = shared_.name();
   pool_.spares = &spares_;
   return absl::OkStatus();

@@ -17,8 +17,10 @@
 #include <csignal>
 #include <cstring>
 #include <deque>
+#include <filesystem>
 #include <functional>
 #include <iostream>
+#include <map>
 
 #include "base/status_macros.h"
 #include "try/clock/filter.h"
@@ -62,30 +64,94 @@ absl::StatusOr<pid_t> ForkTraced(long options, const std::function<absl::Status(
   return child;
 }
 
+// Gives the first process of a container its /proc. As root, it could otherwise write the host's
+// kernel settings there, because those check the user instead of a capability.
+absl::Status MountProcOfContainer() {
+  constexpr int kFlags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
+  if (mount("proc", "/proc", "proc", kFlags, nullptr) != 0)
+    return SystemError("cannot mount the container's /proc");
+  for (const char* path : {"/proc/sys", "/proc/sysrq-trigger", "/proc/irq", "/proc/bus", "/proc/fs",
+                           "/proc/acpi", "/proc/scsi"}) {
+    if (access(path, F_OK) != 0) continue;
+    if (mount(path, path, nullptr, MS_BIND, nullptr) != 0 ||
+        mount(nullptr, path, nullptr, MS_BIND | MS_REMOUNT | MS_RDONLY | kFlags, nullptr) != 0)
+      return SystemError(std::string("cannot protect ") + path);
+  }
+  std::error_code has_none;
+  for (const auto& cover : std::filesystem::directory_iterator("/dev/.proc", has_none)) {
+    const std::filesystem::path path = "/proc" / cover.path().filename();
+    if (mount(cover.path().c_str(), path.c_str(), nullptr, MS_BIND, nullptr) != 0)
+      return SystemError("cannot cover " + path.string());
+  }
+  return absl::OkStatus();
+}
+
 // `files` and `text` are as in Request::Type::kStart.
-absl::Status Execute(const std::vector<int>& files, std::string& text) {
+absl::Status Execute(const Request& request, const std::vector<int>& files, std::string& text) {
   for (int i = 0; i <= STDERR_FILENO; ++i) dup2(files[i], i);
   for (size_t i = STDERR_FILENO + 1; i < files.size(); ++i) {
     if (setns(files[i], 0) != 0) return SystemError("setns");
   }
+  if (request.placement == Request::Placement::kNewContainer)
+    RETURN_IF_ERROR(MountProcOfContainer());
   std::vector<char*> words;
   for (size_t at = text.find('\0') + 1; at < text.size(); at = text.find('\0', at) + 1)
     words.push_back(&text[at]);
+  const std::string directory = words.at(0);
+  if (!directory.empty() && chdir(directory.c_str()) != 0) return SystemError(directory);
+  words.erase(words.begin());
   const int count = std::stoi(text);
   words.insert(words.begin() + count, nullptr);
   words.push_back(nullptr);
   setsid();
   for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
   personality(ADDR_NO_RANDOMIZE);  // Addresses decide the order of some hash tables.
-  RETURN_IF_ERROR(InstallFilter());
+  const bool is_container = request.placement != Request::Placement::kHost;
+  RETURN_IF_ERROR(InstallFilter(is_container));
   prctl(PR_SET_TSC, PR_TSC_SIGSEGV);  // See EmulateInstruction.
-  execve(words[0], words.data(), words.data() + count + 1);
+  environ = words.data() + count + 1;
+  if (is_container) {
+    execvp(words[0], words.data());
+  } else {
+    execv(words[0], words.data());
+  }
   return SystemError(words[0]);
+}
+
+// Calls `fork` so that the child is in the PID namespace that the request asks for. The tracer is
+// then the parent of each process that joins a container, and reaps it. Any other parent would be
+// stopped meanwhile, and keep the container's first process from ending.
+absl::StatusOr<pid_t> ForkPlaced(const Request& request, const std::deque<Scheduler>& programs,
+                                 const std::function<absl::StatusOr<pid_t>()>& fork) {
+  if (request.placement == Request::Placement::kHost) return fork();
+  const auto enter_namespace_of = [](pid_t process) {
+    const int name_space = open(ProcPath(process, "ns/pid").c_str(), O_RDONLY | O_CLOEXEC);
+    const bool has_entered = setns(name_space, CLONE_NEWPID) == 0;
+    close(name_space);
+    return has_entered;
+  };
+  const bool is_placed = request.placement == Request::Placement::kNewContainer
+                             ? unshare(CLONE_NEWPID) == 0
+                             : enter_namespace_of(programs.at(request.container).first());
+  if (!is_placed) return SystemError("cannot enter a PID namespace");
+  const absl::StatusOr<pid_t> child = fork();
+  if (!enter_namespace_of(getpid())) return SystemError("cannot leave a PID namespace");
+  return child;
+}
+
+Scheduler::Start StartOf(const Request& request, pid_t process) {
+  Scheduler::Start start = {.process = process,
+                            .entropy = request.value,
+                            .order = request.order,
+                            .is_init = request.placement == Request::Placement::kNewContainer};
+  if (request.placement != Request::Placement::kHost)
+    start.identity.emplace(Identity::Account{.user = request.user, .group = request.group});
+  return start;
 }
 
 // Returns false at the end of the input.
 bool Receive(Request& request, std::vector<int>& files, std::string& text) {
-  alignas(cmsghdr) char control[CMSG_SPACE(5 * sizeof(int))];
+  alignas(cmsghdr) char control[CMSG_SPACE(6 * sizeof(int))];
   iovec part = {&request, sizeof request};
   msghdr message = {};
   message.msg_iov = &part;
@@ -145,12 +211,13 @@ Nanos ReadMonotonic() {
 
 }  // namespace
 
-absl::Status Serve(int segment, uint64_t order) {
+absl::Status Serve(int segment) {
   ASSIGN_OR_RETURN(Page* const page, Attach(segment));
   RETURN_IF_ERROR(MountProc());
   ASSIGN_OR_RETURN(const VdsoPatch patch, VdsoPatch::Prepare(segment));
   SourcePorts ports(IsIsolated());
   std::deque<Scheduler> programs;
+  std::map<int32_t, int32_t> containers;  // By the programs that have joined them.
   for (Request request;;) {
     std::vector<int> files;
     std::string text;
@@ -159,11 +226,14 @@ absl::Status Serve(int segment, uint64_t order) {
       return absl::OkStatus();
     }
     if (request.type == Request::Type::kStart) {
-      ASSIGN_OR_RETURN(const pid_t process,
-                       ForkTraced(Scheduler::kOptions, [&] { return Execute(files, text); }));
+      const auto fork = [&] {
+        return ForkTraced(Scheduler::kOptions, [&] { return Execute(request, files, text); });
+      };
+      ASSIGN_OR_RETURN(const pid_t process, ForkPlaced(request, programs, fork));
       for (const int file : files) close(file);
-      programs.emplace_back(*page, patch, ports, process,
-                            Scheduler::Seeds{.entropy = request.value, .order = order});
+      programs.emplace_back(*page, patch, ports, StartOf(request, process));
+      if (request.placement == Request::Placement::kJoinedContainer)
+        containers[request.program] = request.container;
     }
     Scheduler& program = programs.at(request.program);
     Response response;
@@ -171,8 +241,11 @@ absl::Status Serve(int segment, uint64_t order) {
     if (request.type == Request::Type::kHasInput) response.has_input = program.HasInput();
     if (request.type == Request::Type::kSignal) program.Signal(request.value);
     if (request.type == Request::Type::kKill) program.Kill();
+    if (response.has_run && containers.contains(request.program))
+      programs.at(containers[request.program]).NoticeSignals();
     response.next_timer = program.NextTimer();
     response.exit_code = program.exit_code();
+    response.has_processes = program.has_processes();
     send(STDIN_FILENO, &response, sizeof response, MSG_NOSIGNAL);
   }
 }

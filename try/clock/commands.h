@@ -4,14 +4,12 @@
 #ifndef TRY_CLOCK_COMMANDS_H_
 #define TRY_CLOCK_COMMANDS_H_
 
-#include <cstdint>
-
 #include "absl/status/status.h"
 
 namespace try_::clock {
 
 // Serves requests until standard input is closed.
-absl::Status Serve(int segment, uint64_t order);
+absl::Status Serve(int segment);
 
 // Runs the null-terminated `command`, and exits with its code. Returns only on error.
 // Where seccomp permits a listener, the UUIDs that it draws are Page::Uuid.

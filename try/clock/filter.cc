@@ -21,6 +21,8 @@ using Program = std::vector<sock_filter>;
 constexpr sock_filter kAllow = BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW);
 constexpr sock_filter kTrace = BPF_STMT(BPF_RET, SECCOMP_RET_TRACE);
 constexpr sock_filter kDeny = BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | ENOSYS);
+constexpr sock_filter kForbid = BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | EPERM);
+constexpr sock_filter kSucceed = BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | 0);
 
 sock_filter Load(uint32_t offset) { return BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset); }
 sock_filter LoadArgument(int index) { return Load(offsetof(seccomp_data, args) + 8 * index); }
@@ -32,7 +34,7 @@ sock_filter SkipUnless(uint32_t value, uint8_t count) {
 }
 
 // The first rule for a call applies.
-Program BuildFilter() {
+Program BuildFilter(bool is_container) {
   Program program = {Load(offsetof(seccomp_data, nr))};
   const auto add = [&](int number, const Program& rule) {
     program.push_back(SkipUnless(number, rule.size()));
@@ -48,6 +50,15 @@ Program BuildFilter() {
            kReadingCalls, kSignalledCalls, kLockingCalls, kEmulatedCalls, kTimerCalls,
            kSignallingCalls, kObservedCalls}) {
     for (const int number : calls) add(number, {kTrace});
+  }
+  if (is_container) {
+    for (const int number : kIdentityCalls) add(number, {kTrace});
+    for (const int number : kOwnershipCalls) add(number, {kSucceed});
+    // These reach the host's control groups and keys. Container runtimes forbid them too.
+    for (const int number :
+         {SYS_mount, SYS_umount2, SYS_fsopen, SYS_fsmount, SYS_fspick, SYS_open_tree,
+          SYS_move_mount, SYS_keyctl, SYS_add_key, SYS_request_key})
+      add(number, {kForbid});
   }
   // These would wait in real time. Programs fall back on epoll, futex and setitimer.
   constexpr int kFutexWaitv = 449;
@@ -70,8 +81,8 @@ int Install(Program program, int flags) {
 
 }  // namespace
 
-absl::Status InstallFilter() {
-  if (Install(BuildFilter(), 0) == 0) return absl::OkStatus();
+absl::Status InstallFilter(bool is_container) {
+  if (Install(BuildFilter(is_container), 0) == 0) return absl::OkStatus();
   return absl::PermissionDeniedError(std::string("seccomp is denied: ") + std::strerror(errno));
 }
 

@@ -10,9 +10,9 @@
 
 namespace try_::clock {
 
-// Applies the filter to this process, which must be traced, and to its future descendants.
-// Errors: PermissionDenied if the kernel refuses it.
-absl::Status InstallFilter();
+// Applies the filter to this process, which must be traced, and to its future descendants. That of
+// a container also has the calls of identity.h. Errors: PermissionDenied if the kernel refuses it.
+absl::Status InstallFilter(bool is_container);
 
 // Makes this process and its future descendants wait in each getrandom call for `size` bytes.
 // Returns the descriptor of seccomp_unotify(2) that receives those calls, or -1 if that is denied.

@@ -4,10 +4,9 @@
 //
 // PAGE is the System V shared memory id of a Page, which the client creates.
 //
-//   clock serve PAGE ORDER
-//     Serves the requests of protocol.h on standard input, a Unix stream socket. ORDER seeds the
-//     order of threads; 0 is first in, first out. At the end of the input it exits, which kills
-//     all programs.
+//   clock serve PAGE
+//     Serves the requests of protocol.h on standard input, a Unix stream socket. At the end of the
+//     input it exits, which kills all programs.
 //   clock run-wall PAGE COMMAND...
 //     Runs COMMAND untraced, with only its wall clock virtual, and exits as it does.
 //   clock check
@@ -28,11 +27,9 @@ absl::Status Dispatch([[maybe_unused]] int count, [[maybe_unused]] char** argume
 #ifdef __x86_64__
   const std::string_view name = count > 1 ? arguments[1] : "";
   if (name == "check") return Check();
-  if (name == "serve" && count == 4)
-    return Serve(std::atoi(arguments[2]), std::strtoull(arguments[3], nullptr, 10));
+  if (name == "serve" && count == 3) return Serve(std::atoi(arguments[2]));
   if (name == "run-wall" && count > 3) return RunWall(std::atoi(arguments[2]), arguments + 3);
-  return absl::InvalidArgumentError(
-      "usage: clock serve PAGE ORDER | run-wall PAGE COMMAND... | check");
+  return absl::InvalidArgumentError("usage: clock serve PAGE | run-wall PAGE COMMAND... | check");
 #else
   return absl::UnimplementedError("the virtual clock supports only x86-64");
 #endif

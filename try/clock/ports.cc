@@ -15,12 +15,12 @@ void SourcePorts::Assign(int socket) {
   socklen_t size = sizeof address;
   if (getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0) return;
   const bool is_internet = address.sin6_family == AF_INET || address.sin6_family == AF_INET6;
-  if (!is_internet || address.sin6_port != 0 || next_ == kEnd) return;
-  // The previous run may have left the port in TIME_WAIT.
+  if (!is_internet || address.sin6_port != 0 || !is_private_) return;
+  // The previous run may have left the port in TIME_WAIT. Later, this run may still be using it.
   const int on = 1;
-  setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  while (next_ < kEnd) {
-    address.sin6_port = htons(next_++);
+  if (attempts_ < kCount) setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  for (int left = kCount; left > 0; --left) {
+    address.sin6_port = htons(kFirst + attempts_++ % kCount);
     const bool is_bound = bind(socket, reinterpret_cast<sockaddr*>(&address), size) == 0;
     if (is_bound || errno != EADDRINUSE) return;
   }

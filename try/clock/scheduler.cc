@@ -66,6 +66,8 @@ uint64_t SignalsOf(pid_t id, const char* field) {
   return ProcField(id, "status", field, 16).value_or(0);
 }
 
+bool IsCaught(pid_t id, int signal) { return (SignalsOf(id, "SigCgt:") >> (signal - 1) & 1) != 0; }
+
 bool IsFutexWait(Tracee& call) {
   const int command = call.argument(1) & FUTEX_CMD_MASK;
   return call.call() == SYS_futex && (command == FUTEX_WAIT || command == FUTEX_WAIT_BITSET);
@@ -90,19 +92,20 @@ bool IsDying(pid_t id) {
 
 }  // namespace
 
-Scheduler::Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, pid_t first,
-                     Seeds seeds)
+Scheduler::Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, const Start& start)
     : page_(page),
       patch_(patch),
       ports_(ports),
-      first_(first),
-      entropy_(seeds.entropy),
+      first_(start.process),
+      is_init_(start.is_init),
+      entropy_(start.entropy),
       timers_(page) {
-  if (seeds.order != 0) order_.emplace(seeds.order ^ seeds.entropy);
+  if (start.order != 0) order_.emplace(start.order ^ start.entropy);
   struct sigaction action = {};
   action.sa_handler = [](int) {};  // Without SA_RESTART, so that it interrupts waitpid.
   sigaction(SIGALRM, &action, nullptr);
-  Add(first, first);
+  Add(first_, first_);
+  processes_[first_].identity = start.identity;
 }
 
 void Scheduler::Add(pid_t id, pid_t process) {
@@ -184,6 +187,13 @@ void Scheduler::Signal(int signal) {
   may_have_signals_ = true;
 }
 
+void Scheduler::NoticeSignals() {
+  may_have_signals_ = true;
+  for (Thread& thread : threads_) {  // SIGKILL needs no turn.
+    if (thread.id != 0 && IsDying(thread.id)) EndProcess(thread.process, NextEvent(thread.process));
+  }
+}
+
 void Scheduler::Kill() {
   for (const auto& [id, process] : processes_) kill(id, SIGKILL);
   while (!processes_.empty()) {
@@ -225,11 +235,11 @@ void Scheduler::Run(Thread& thread) {
       Spawn(thread, event);
       if (thread.state == State::kVfork) return;
     } else if (signal != SIGSEGV || !EmulateInstruction(Tracee(thread.id), page_)) {
+      if (KillsInit(thread, signal)) return EndProcess(first_, NextEvent(first_));
       deliver = signal;
       ++slices_;  // The handler may end a spin.
       thread.is_known_to_block = false;
-      if (thread.deadline && (SignalsOf(thread.id, "SigCgt:") >> (signal - 1) & 1) != 0)
-        thread.deadline.reset();
+      if (thread.deadline && IsCaught(thread.id, signal)) thread.deadline.reset();
     }
   }
 }
@@ -317,6 +327,7 @@ bool Scheduler::Enter(Thread& thread) {
   if (!result) result = timers_.Emulate(call);
   if (!result) result = EmulateFutex(thread);
   Process& process = processes_[thread.process];
+  if (!result && process.identity) result = process.identity->Emulate(call);
   if (!result && IsMonitorSleep(thread)) {
     result = 0;
     process.monitor_code = call.registers().rip;
@@ -442,13 +453,22 @@ void Scheduler::Observe(Thread& thread) {
     setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     if (number == SYS_connect) ports_.Assign(socket);
   } else if (std::ranges::count(kSignallingCalls, number) > 0) {
-    may_have_signals_ = true;
     ptrace(PTRACE_SYSCALL, thread.id, nullptr, nullptr);
     AwaitStop(thread.id);
-    for (Thread& other : threads_) {  // SIGKILL needs no turn.
-      if (other.id != 0 && IsDying(other.id)) EndProcess(other.process, NextEvent(other.process));
-    }
+    NoticeSignals();
   }
+}
+
+// The kernel lets no signal from within a PID namespace end its first process if that is traced, so
+// an instruction that faults would be retried for ever. Kills the process instead.
+bool Scheduler::KillsInit(const Thread& thread, int signal) {
+  const bool is_fault =
+      signal == SIGSEGV || signal == SIGBUS || signal == SIGILL || signal == SIGFPE;
+  if (!is_init_ || thread.process != first_ || !is_fault || IsCaught(thread.id, signal))
+    return false;
+  fatal_signal_ = signal;
+  kill(first_, SIGKILL);
+  return true;
 }
 
 void Scheduler::Spawn(Thread& thread, int event) {
@@ -457,7 +477,10 @@ void Scheduler::Spawn(Thread& thread, int event) {
   NextEvent(child);
   const bool is_thread = syscall(SYS_tgkill, thread.process, child, 0) == 0;
   Add(child, is_thread ? thread.process : child);
-  if (!is_thread) processes_[child].reads_signals = processes_[thread.process].reads_signals;
+  if (!is_thread) {
+    processes_[child].reads_signals = processes_[thread.process].reads_signals;
+    processes_[child].identity = processes_[thread.process].identity;
+  }
   if (event != PTRACE_EVENT_VFORK) return;
   thread.state = State::kVfork;
   thread.child = child;
@@ -471,10 +494,11 @@ void Scheduler::Exec(Thread& thread) {
     if (other.state == State::kVfork && other.child == id) other.state = State::kRunnable;
   }
   thread = {.id = id, .process = id, .stack_base = Tracee(id).registers().rsp};
-  processes_[id] = {.handle = processes_[id].handle};
+  Process& process = processes_[id];
+  process = {.handle = process.handle, .identity = process.identity};
   SeedAuxiliaryVector(Tracee(id), entropy_);
-  const absl::Status status =
-      patch_.Apply(id, {.clocks = kAllClocks, .reading_cost = kReadingCost});
+  absl::Status status = patch_.Apply(id, {.clocks = kAllClocks, .reading_cost = kReadingCost});
+  if (status.ok() && process.identity) status = process.identity->Assume(id, patch_);
   if (status.ok()) return;
   // A process that silently ran in real time would appear to have no timers.
   std::ofstream(ProcPath(id, "fd/2"), std::ios::app) << "clock: " << status.message() << "\n";
@@ -508,7 +532,12 @@ void Scheduler::EndProcess(pid_t process, int status) {
   processes_.erase(process);
   timers_.Forget(process);
   may_have_signals_ = true;
-  if (process == first_) exit_code_ = ExitCodeOf(status);
+  if (process != first_) return;
+  exit_code_ = ExitCodeOf(fatal_signal_.value_or(status));
+  while (is_init_ && !processes_.empty()) {  // The kernel has killed the others.
+    const pid_t other = processes_.begin()->first;
+    EndProcess(other, NextEvent(other));
+  }
 }
 
 }  // namespace try_::clock

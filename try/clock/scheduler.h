@@ -17,6 +17,7 @@
 #include <optional>
 
 #include "try/clock/emulation.h"
+#include "try/clock/identity.h"
 #include "try/clock/ports.h"
 #include "try/clock/protocol.h"
 #include "try/clock/timers.h"
@@ -41,14 +42,17 @@ class Scheduler {
                                    PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC |
                                    PTRACE_O_TRACESECCOMP | PTRACE_O_TRACESYSGOOD;
 
-  struct Seeds {
+  struct Start {
+    // In a ptrace stop, seized with kOptions. It will install the filter and execute the program.
+    pid_t process;
     uint64_t entropy;
     uint64_t order;  // 0 runs threads first in, first out, and never switches before they block.
+    bool is_init;    // Whether it is the first process of a PID namespace.
+    std::optional<Identity> identity = {};  // Only in a container.
   };
 
-  // `first` is a process in a ptrace stop, seized with kOptions, that will install the filter and
-  // execute the program. `page`, `patch` and `ports` must outlive the scheduler.
-  Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, pid_t first, Seeds seeds);
+  // `page`, `patch` and `ports` must outlive the scheduler.
+  Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, const Start& start);
 
   // Runs threads until all are blocked, and sets the flags of `response`.
   void Turn(Response& response);
@@ -59,10 +63,15 @@ class Scheduler {
   // Sends a signal to the first process, which handles it in the next turn.
   void Signal(int signal);
 
+  // Looks for the signals that any process may have sent, also one of another program.
+  void NoticeSignals();
+
   // Kills all processes and waits for them.
   void Kill();
 
   Nanos NextTimer() const;
+  pid_t first() const { return first_; }
+  bool has_processes() const { return !processes_.empty(); }
   int exit_code() const { return exit_code_; }
 
  private:
@@ -73,6 +82,7 @@ class Scheduler {
     // Of a Go program: the address of its monitor's sleep, and the sleeps to skip before it rests.
     std::optional<uint64_t> monitor_code = {};
     int monitor_rounds = 0;
+    std::optional<Identity> identity = {};
   };
 
   enum class State {
@@ -131,6 +141,7 @@ class Scheduler {
   bool IsWaitOfGoRuntime(Thread& thread) const;
   std::optional<int64_t> EmulateFutex(Thread& thread);
   void Observe(Thread& thread);
+  bool KillsInit(const Thread& thread, int signal);
   void Spawn(Thread& thread, int event);
   void Exec(Thread& thread);
   void EndThread(Thread& thread);
@@ -140,12 +151,14 @@ class Scheduler {
   const VdsoPatch& patch_;
   SourcePorts& ports_;
   const pid_t first_;
+  const bool is_init_;
   Random entropy_;
   std::optional<Random> order_;
   Timers timers_;
   std::map<pid_t, Process> processes_;
   Threads threads_;  // A thread moves to the end when it blocks or wakes.
   int exit_code_ = -1;
+  std::optional<int> fatal_signal_;  // See KillsInit.
   bool may_have_signals_ = false;
   uint64_t slices_ = 0;  // Counts the calls of Run, and the signals.
   bool is_reproducible_ = true;

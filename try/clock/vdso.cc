@@ -15,7 +15,7 @@
 #include "base/status_macros.h"
 
 extern "C" const char patch_begin[], patch_gettimeofday[], patch_time[], patch_attach[],
-    patch_settings[], patch_end[];
+    patch_call[], patch_settings[], patch_end[];
 
 // Position-independent code that is only ever copied. The numbers are SYS_clock_gettime (228)
 // and SYS_shmat (30). The data at the end is a `Settings`.
@@ -83,6 +83,7 @@ patch_attach:
   xor %esi, %esi
   xor %edx, %edx
   mov $30, %eax
+patch_call:
   syscall
   int3
 patch_settings:
@@ -150,6 +151,22 @@ absl::Status WriteCode(pid_t process, uint64_t address, const void* data, size_t
   return written ? absl::OkStatus() : absl::PermissionDeniedError("cannot write to the vDSO");
 }
 
+// Runs a process with the registers of `caller` up to the patch's trap, and returns those that it
+// has there, unless it ends.
+std::optional<user_regs_struct> RunToTrap(const Tracee& caller) {
+  const pid_t process = caller.id();
+  caller.StoreRegisters();
+  // A signal that is pending from before exec has to wait for the program.
+  uint64_t mask = 0;
+  const uint64_t all_but_trap = ~(uint64_t{1} << (SIGTRAP - 1));
+  ptrace(PTRACE_GETSIGMASK, process, sizeof mask, &mask);
+  ptrace(PTRACE_SETSIGMASK, process, sizeof mask, &all_but_trap);
+  ptrace(PTRACE_CONT, process, nullptr, nullptr);
+  if (!AwaitStop(process)) return std::nullopt;
+  ptrace(PTRACE_SETSIGMASK, process, sizeof mask, &mask);
+  return Tracee(process).registers();
+}
+
 }  // namespace
 
 absl::StatusOr<VdsoPatch> VdsoPatch::Prepare(int segment) {
@@ -193,27 +210,29 @@ absl::Status VdsoPatch::Apply(pid_t process, Scope scope) const {
   RETURN_IF_ERROR(WriteCode(process, vdso, image_.data(), image_.size()));
   attaching.registers().rip = vdso + code_offset_ + (patch_attach - patch_begin);
   attaching.registers().rbx = segment_;
-  attaching.StoreRegisters();
-  // A signal that is pending from before exec has to wait for the program.
-  uint64_t mask = 0;
-  const uint64_t all_but_trap = ~(uint64_t{1} << (SIGTRAP - 1));
-  ptrace(PTRACE_GETSIGMASK, process, sizeof mask, &mask);
-  ptrace(PTRACE_SETSIGMASK, process, sizeof mask, &all_but_trap);
-  ptrace(PTRACE_CONT, process, nullptr, nullptr);
-  const bool has_stopped = AwaitStop(process);
-  ptrace(PTRACE_SETSIGMASK, process, sizeof mask, &mask);
-  const user_regs_struct after = Tracee(process).registers();
-  if (!has_stopped || static_cast<int64_t>(after.rax) < 0) {
+  const std::optional<user_regs_struct> after = RunToTrap(attaching);
+  if (!after || static_cast<int64_t>(after->rax) < 0) {
     return absl::PermissionDeniedError("cannot attach shared memory");
   }
   entry.registers().rax = 0;  // The result of exec.
   entry.StoreRegisters();
-  const Settings settings = {.page = after.rax,
+  const Settings settings = {.page = after->rax,
                              .reading_cost = scope.reading_cost,
                              .virtual_clocks = scope.clocks,
                              .wall_clocks = kWallClocks};
   // The settings directly follow the instruction that trapped.
-  return WriteCode(process, after.rip, &settings, sizeof settings);
+  return WriteCode(process, after->rip, &settings, sizeof settings);
+}
+
+int64_t VdsoPatch::Call(pid_t process, int number, std::array<uint64_t, 3> arguments) const {
+  const Tracee entry(process);
+  Tracee caller = entry;
+  caller.registers().rip = FindVdso(process).begin + code_offset_ + (patch_call - patch_begin);
+  caller.registers().rax = number;
+  for (size_t i = 0; i < arguments.size(); ++i) caller.argument(i) = arguments[i];
+  const std::optional<user_regs_struct> after = RunToTrap(caller);
+  entry.StoreRegisters();
+  return after ? static_cast<int64_t>(after->rax) : -ESRCH;
 }
 
 }  // namespace try_::clock

@@ -9,6 +9,7 @@
 #ifndef TRY_CLOCK_VDSO_H_
 #define TRY_CLOCK_VDSO_H_
 
+#include <array>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -31,6 +32,10 @@ class VdsoPatch {
   // Errors: FailedPrecondition for a 32-bit program; PermissionDenied if the patch cannot be
   // written or the Page cannot be attached.
   absl::Status Apply(pid_t process, Scope scope) const;
+
+  // Makes a process that Apply has just left stopped execute a system call that the filter allows.
+  // Returns its result or -errno.
+  int64_t Call(pid_t process, int number, std::array<uint64_t, 3> arguments) const;
 
  private:
   int segment_ = -1;

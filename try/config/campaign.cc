@@ -36,6 +36,8 @@ std::string LabelOf(const Step& step) {
       return "advance " + step.advance();
     case Step::kExpect:
       return "expect " + step.expect();
+    case Step::kRun:
+      return "run a client";
     case Step::ACTION_NOT_SET:
       break;
   }

@@ -204,6 +204,14 @@ struct Writer {
 
   Yaml Write(const Message& message, const Field& field) {
     const auto& access = *message.GetReflection();
+    if (const Field* key = MappingKeyOf(field)) {
+      Yaml mapping = Yaml::object();
+      for (int at = 0; at < access.FieldSize(message, &field); ++at) {
+        const Message& item = access.GetRepeatedMessage(message, &field, at);
+        mapping[item.GetReflection()->GetString(item, key)] = Write(item);
+      }
+      return mapping;
+    }
     if (field.is_repeated()) {
       Yaml list = Yaml::array();
       for (int at = 0; at < access.FieldSize(message, &field); ++at) {

@@ -208,7 +208,11 @@ absl::StatusOr<std::vector<Generated>> GenerateSteps(const File& file, const std
     if (name.empty()) name = one.find_field(*sample);
     if (name.empty()) continue;
     const SampleField field(*sample, name);
-    const std::vector<Yaml> values = one.values(field.value());
+    // An image that the sample leaves to the operator must still be one that runs.
+    const bool is_default_image =
+        one.values == VersionValues && field.value().is_null() && !workload.images().empty();
+    const std::vector<Yaml> values =
+        one.values(is_default_image ? Yaml(workload.images(0).name()) : field.value());
     if (!field.IsSettable())
       return file.Error(KeyPath(path, shape),
                         absl::StrCat(source, " cannot have the field ", name));

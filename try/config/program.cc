@@ -70,7 +70,7 @@ using GoBuilds = std::multimap<std::string, std::string>;
 using Variables = std::map<std::string, std::string>;
 
 // The last stage of a Dockerfile.
-struct Image {
+struct BuiltImage {
   std::string dockerfile, working_dir = "/";
   Words entrypoint = {}, arguments = {};
   std::vector<Copy> copies = {};  // In the Dockerfile's order.
@@ -80,7 +80,7 @@ struct Image {
 };
 
 // Returns the path in the repository from which `path` of the image was last copied, or "".
-std::string SourceOf(const Image& image, const std::string& path) {
+std::string SourceOf(const BuiltImage& image, const std::string& path) {
   const std::string absolute = Cleaned(Path(image.working_dir) / path) + "/";
   std::string found;
   for (const auto& [source, target] : image.copies) {
@@ -92,14 +92,14 @@ std::string SourceOf(const Image& image, const std::string& path) {
 }
 
 // Returns whether the instructions so far have created a directory at a clean, absolute path.
-bool HasDirectory(const Image& image, const std::string& path) {
+bool HasDirectory(const BuiltImage& image, const std::string& path) {
   const auto is_inside = [&](const Copy& copy) { return copy.target.starts_with(path + "/"); };
   return (image.working_dir + "/").starts_with(path + "/") ||
          absl::c_any_of(image.copies, is_inside) || IsDirectory(SourceOf(image, path));
 }
 
 // Returns the builds in a text. A path that `image` lacks is taken to be one of the repository.
-GoBuilds GoBuildsIn(const std::string& text, const Image& image) {
+GoBuilds GoBuildsIn(const std::string& text, const BuiltImage& image) {
   GoBuilds builds;
   for (const std::string& line : LinesOf(text)) {
     const Words words = WordsOf(line);
@@ -130,7 +130,7 @@ std::string Expanded(std::string text, const Variables& variables) {
 }
 
 // `stages` has the working directories of earlier stages, which usually hold the repository.
-void AddCopies(Words words, const std::set<std::string>& stages, Image& image) {
+void AddCopies(Words words, const std::set<std::string>& stages, BuiltImage& image) {
   const bool is_from_stage =
       absl::c_any_of(words, [](const std::string& word) { return word.starts_with("--from"); });
   std::erase_if(words, [](const std::string& word) { return word.starts_with("--"); });
@@ -179,8 +179,8 @@ void AddVariables(const Words& words, Variables& variables) {
   }
 }
 
-Image ImageOf(const std::string& dockerfile, const std::string& text) {
-  Image image = {dockerfile};
+BuiltImage ImageOf(const std::string& dockerfile, const std::string& text) {
+  BuiltImage image = {dockerfile};
   std::set<std::string> stages;
   Variables known;  // Of ARG and ENV.
   GoBuilds builds;
@@ -209,7 +209,7 @@ Image ImageOf(const std::string& dockerfile, const std::string& text) {
 }
 
 // Returns the words that start a container, except for the container's own `args`.
-Words StartOf(const Image& image, const Yaml& container) {
+Words StartOf(const BuiltImage& image, const Yaml& container) {
   Words words = TextsAt(container, {"command"});
   if (!words.empty()) return words;
   // Up to a "--", it is an init process such as tini, and the sandbox reaps orphans itself.
@@ -236,7 +236,7 @@ struct ImageCandidate {
   friend auto operator<=>(const ImageCandidate&, const ImageCandidate&) = default;
 };
 
-Image FindImage(const Repository& files, const Yaml& container, Words& doubts) {
+BuiltImage FindImage(const Repository& files, const Yaml& container, Words& doubts) {
   const std::string name = ProgramName(TextsAt(container, {"command"}));
   std::set<ImageCandidate> candidates;
   for (const auto& [path, text] : files) {
@@ -282,7 +282,7 @@ PackageCandidate::Evidence EvidenceOfDirectory(const std::string& directory,
 }
 
 // Returns the directory of the main package, or "".
-std::string FindGoPackage(const Repository& files, const Image& image, const std::string& name,
+std::string FindGoPackage(const Repository& files, const BuiltImage& image, const std::string& name,
                           Words& doubts) {
   using enum PackageCandidate::Evidence;
   std::set<PackageCandidate> candidates;
@@ -315,7 +315,7 @@ std::string FindGoPackage(const Repository& files, const Image& image, const std
 
 Program FindProgram(const Repository& files, const Yaml& container) {
   Program program;
-  Image image = FindImage(files, container, program.doubts);
+  BuiltImage image = FindImage(files, container, program.doubts);
   Words command = StartOf(image, container);
   // Without an entry point, the first argument is the program.
   const Words arguments = TextsAt(container, {"args"});

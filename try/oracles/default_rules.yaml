@@ -3,6 +3,9 @@
 # docs/internals/try-oracles.md defines the checks and the values of `when`.
 rules:
   # Other runs without this fault.
+  - match: {check: [verify], when: [never-repaired]}
+    action: warn
+    reason: The other actor's write has this result even in a converged cluster.
   - match: {check: [state, progress, invariant], when: [never-repaired]}
     action: ignore
     reason: The controller does not promise to repair this child.
@@ -12,6 +15,22 @@ rules:
   - match: {check: [order, late], when: [varies]}
     action: ignore
     reason: It depends on the order of events or on a random choice.
+  # Who leads may differ. A spec or a Secret must not, even if each failover changes it.
+  - match: {check: [field, order, copy], when: [failover], field: [metadata.labels, metadata.annotations, spec.selector]}
+    action: note
+    reason: &roles Labels, annotations and endpoints that a healthy failover also changes are not compared.
+  - match: {check: [field, order, copy], when: [failover], object: [Endpoints, EndpointSlice]}
+    action: note
+    reason: *roles
+  - match: {check: [field, order, copy], when: [failover], field: [status]}
+    action: warn
+    reason: &failover A failover that passes `verify` and leaves the cluster ready changes it too.
+  - match: {check: [field, order, copy], when: [failover], object: [ConfigMap, Lease]}
+    action: warn
+    reason: *failover
+  - match: {check: [missing, extra], when: [failover]}
+    action: warn
+    reason: A failover replaces a member with one of another name.
   # A race must not change which objects exist, or repeat a Job.
   - match: {check: [field, omitted, keeps-changing, stops-changing], when: [varies]}
     action: warn
@@ -20,9 +39,22 @@ rules:
   # Faults that can take Pods down by themselves.
   - match:
       check: [outage, disruption-budget]
-      fault: [{kind: [deleted-child, undone-write]}]
+      fault: [{kind: [deleted-child, undone-write, killed-container, deleted-pod]}]
     action: ignore
-    reason: The other actor's write may be the cause.
+    reason: The fault may be the cause.
+  - match: {check: [deleted, kept], object: [Pod], fault: [{kind: [killed-container, deleted-pod]}]}
+    action: ignore
+    reason: The fault, or the controller's response to it, replaces Pods.
+  - match:
+      check: [field]
+      object: [Pod]
+      field: &restarts ["status.*ontainerStatuses[*].restartCount", "status.*ontainerStatuses[*].lastState"]
+      fault: [{kind: [killed-container, deleted-pod]}]
+    action: ignore
+    reason: The fault has restarted a container, or replaced one that had restarted.
+  - match: {check: [field], object: [Pod], field: *restarts}
+    action: warn
+    reason: A container may exit while it waits for another.
 
   # Unfinished work, which a controller may redo.
   - match:

@@ -11,10 +11,11 @@ namespace try_ {
 
 const char* NameOf(Qualifier qualifier) {
   static constexpr const char* kNames[] = {
-      "varies",    "longer-run",      "skipped-steps",  "upgraded",  "never-repaired", "unfinished",
-      "duplicate", "established",     "early-deletion", "no-claims", "resurrected",    "exchanged",
-      "timestamp", "false-condition", "command",        "revision",  "cumulative",     "reordered"};
-  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kReordered) + 1);
+      "varies",      "longer-run", "skipped-steps", "upgraded",        "never-repaired",
+      "unfinished",  "duplicate",  "established",   "early-deletion",  "no-claims",
+      "resurrected", "exchanged",  "timestamp",     "false-condition", "command",
+      "revision",    "cumulative", "reordered",     "failover"};
+  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kFailover) + 1);
   return kNames[static_cast<size_t>(qualifier)];
 }
 
@@ -27,6 +28,7 @@ const char* NameOf(OracleKind oracle) {
 
 const Check& CheckOf(Difference::Kind kind) {
   static constexpr Check kChecks[] = {
+      {"verify", OracleKind::kInvariant, "fails `verify`$detail"},
       {"invariant", OracleKind::kInvariant, "violates the invariant $field$detail"},
       {"repeated", OracleKind::kEffects, "was run more than once$counts"},
       {"deleted", OracleKind::kEffects, "is deleted needlessly$counts"},

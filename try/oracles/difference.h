@@ -41,6 +41,7 @@ enum class Qualifier : uint8_t {
   kRevision,
   kCumulative,
   kReordered,
+  kFailover,
 };
 
 // A group of checks. kHealth examines the reference run itself.
@@ -55,6 +56,7 @@ struct Difference {
   // The check that has found it, the most serious first. docs/internals/try-oracles.md defines
   // them.
   enum class Kind : uint8_t {
+    kVerify,
     kInvariant,
     kRepeated,
     kDeleted,

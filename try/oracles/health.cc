@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
@@ -34,6 +35,15 @@ Health HealthOf(const RunRecord& run) {
   Append(readiness.unready, health.problems);
   Append(UnmetExpectations(observed.views()), health.problems);
   if (const std::optional<Problem> step = BlockedStepIn(observed)) health.problems.push_back(*step);
+  const auto fails = [](const auto& point) { return !point.verify_failure().empty(); };
+  if (const auto point = absl::c_find_if(run.converged, fails); point != run.converged.end()) {
+    health.problems.push_back(
+        {.kind = Problem::Kind::kUnmet,
+         .text = absl::StrCat("`verify` fails ",
+                              point->step() == 0 ? "before the first step"
+                                                 : absl::StrCat("after step ", point->step()),
+                              ": ", point->verify_failure())});
+  }
   return health;
 }
 
@@ -70,7 +80,8 @@ std::string UnreachableText(const Health& health) {
   return absl::StrCat(
       "the controller could not reach ", absl::StrJoin(all.begin(), all.begin() + listed, ", "),
       listed == all.size() ? "" : absl::StrCat(" and ", all.size() - listed, " more"),
-      "; the sandbox has no outside network, and only `app-stub` serves Pods and Services");
+      "; the sandbox has no outside network, and only `images` or `app-stub` serve Pods and "
+      "Services");
 }
 
 std::string WithCauseOrRemedy(const Problem& problem, const Health& health) {

@@ -29,6 +29,20 @@ bool HasInterference(const History& history) {
   return HasFault(history, {Fault::Kind::kDeletedChild, Fault::Kind::kUndoneWrite});
 }
 
+bool StopsPod(const History& history) {
+  return absl::c_any_of(history,
+                        [](const Segment& one) { return HitsPod(one.request.fault.kind); });
+}
+
+// Returns whether an object is missing or extra, and no other of its kind makes up for that.
+bool ChangesCount(const Difference& one, const Stage& expected, const Stage& stage) {
+  const auto count_in = [&](const Stage& part) {
+    return absl::c_count_if(part.state->objects,
+                            [&](const auto& entry) { return entry.first.kind == one.object.kind; });
+  };
+  return (one.kind == kMissing || one.kind == kExtra) && count_in(expected) != count_in(stage);
+}
+
 // The next three functions return whether Kubernetes derives the object or field of `effect` from
 // that of `cause`.
 
@@ -56,7 +70,8 @@ bool PodsOrStatusFollow(const Difference& effect, const Difference& cause) {
 // Returns whether `effect` is merely a consequence of `cause`.
 bool Follows(const Difference& effect, const Difference& cause) {
   if (cause.step > effect.step) return false;
-  if (cause.kind == kInvariant || effect.kind == kInvariant) return false;
+  if (OracleOf(cause) == OracleKind::kInvariant || OracleOf(effect) == OracleKind::kInvariant)
+    return false;
   if (OracleOf(cause) == OracleKind::kAvailability) return false;
   if (IsOneOf(effect.object.kind, {"Endpoints", "EndpointSlice"})) return EndpointsFollow(cause);
   if (effect.object.kind == "PersistentVolume") return VolumeFollows(effect, cause);
@@ -232,7 +247,8 @@ Differences Oracle::Compare(const Stage& expected, const Stage& stage, const His
   if (stage.converged != nullptr) all = CompareStates(*expected.state, *stage.state);
   if (HasInterference(history)) return all;
   Append(CompareEffects(expected, stage, trace, history[0].request.old_version), all);
-  if (stage.converged != nullptr) Append(CompareTiming(expected, stage, rules_, snapshots_), all);
+  if (stage.converged != nullptr && !StopsPod(history))
+    Append(CompareTiming(expected, stage, rules_, snapshots_), all);
   return all;
 }
 
@@ -256,12 +272,14 @@ void Oracle::Qualify(const Permitted& permitted, const Stage& stage, const Histo
     for (size_t i = 0; outcome && i < differences.size(); ++i) {
       Difference& one = differences[i];
       if (anchor && Agree(one, stage, reference, *anchor)) continue;
+      if (permitted.when == Qualifier::kFailover && ChangesCount(one, reference, stage)) continue;
       const Difference* same = FindAlike(outcome->differences, one);
       // A field with three values in runs without faults can take others too.
       if (same != nullptr && !same->expected.empty())
         values[i].insert({one.expected, same->expected});
-      const bool is_free =
-          permitted.when == Qualifier::kVaries && values[i].size() >= 3 && !one.found.empty();
+      const bool is_sample =
+          permitted.when == Qualifier::kVaries || permitted.when == Qualifier::kFailover;
+      const bool is_free = is_sample && values[i].size() >= 3 && !one.found.empty();
       const bool lacks_it = same == nullptr && !IsSilentOn(*outcome, one, stage);
       if (is_free || lacks_it) one.when.insert(permitted.when);
     }
@@ -354,6 +372,8 @@ Differences Oracle::CompareWithOtherRuns(const Stage& stage, const History& hist
   };
   if (is_open(Severity::kWarning)) qualify(alternatives_.SkippedSteps(trace, stage.last));
   if (is_open(Severity::kWarning)) qualify(alternatives_.Upgrades(history));
+  if (is_open(Severity::kWarning))
+    qualify(alternatives_.Failovers(failovers_, stage.last, reference_));
   if (is_open(Severity::kError)) qualify(alternatives_.LongerRun(history, stage.last, reference_));
   if (is_open(Severity::kError)) qualify(alternatives_.Orders(reference_));
   if (stage.converged == nullptr) return differences;
@@ -457,7 +477,7 @@ Verdict Oracle::Check(const History& history, const InjectedFaults& faults) {
 // distinct states. Later ones are merged, or the search would never end.
 void Oracle::HashState(const History& history, const Snapshot& state, base::Hasher& hasher) const {
   constexpr size_t kDistinctRuns = 3;
-  if (history.size() <= kDistinctRuns) {
+  if (history.size() <= kDistinctRuns || state.has_hidden_state) {
     hasher.Hash({state.key.hi, state.key.lo});
     return;
   }

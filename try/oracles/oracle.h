@@ -39,6 +39,10 @@ class Oracle {
   // For the inputs of its experiments, which depend on the mask that the constructor learns.
   Bookkeeping& bookkeeping() { return bookkeeping_; }
 
+  // Sets the runs that stop a Pod in a converged cluster. They show which differences follow from
+  // another member's taking the lead.
+  void set_failovers(std::vector<RunRequest> runs) { failovers_ = std::move(runs); }
+
   // `faults` are those of `history`. May execute other runs.
   Verdict Check(const History& history, const InjectedFaults& faults);
 
@@ -82,6 +86,7 @@ class Oracle {
   Alternatives alternatives_;
   Bookkeeping bookkeeping_;
   Tracer tracer_;
+  std::vector<RunRequest> failovers_;
   Trace usual_;  // Of the reference run.
   std::map<Subject, int64_t> repeated_;
   std::set<std::string> notes_;

@@ -33,6 +33,11 @@ int64_t EndOfStepMs(const RunRecord& run, int64_t step) {
   return run.ms;
 }
 
+bool IsAsHealthy(const RunRecord& run, const RunRecord& reference) {
+  return HealthOf(run).problems.size() <= HealthOf(reference).problems.size() &&
+         (SuccessOf(run).IsProven() || !SuccessOf(reference).IsProven());
+}
+
 }  // namespace
 
 bool CutAfter(int64_t step, History& history) {
@@ -126,14 +131,26 @@ Permitted Alternatives::Orders(const RunRecord& reference) {
         {.snapshot = start_, .fault = {.kind = Fault::Kind::kRace, .order = order}, .seed = order});
     runner_.Prefetch(requests.back(), 0);
   }
-  const auto is_as_healthy = [&](const RunRecord& run) {
-    return HealthOf(run).problems.size() <= HealthOf(reference).problems.size() &&
-           (SuccessOf(run).IsProven() || !SuccessOf(reference).IsProven());
-  };
   Permitted permitted = {Qualifier::kVaries};
   for (const RunRequest& request : requests) {
     History run;
-    if (Extend(request, run) && is_as_healthy(*run[0].record)) permitted.histories.push_back(run);
+    if (Extend(request, run) && IsAsHealthy(*run[0].record, reference))
+      permitted.histories.push_back(run);
+  }
+  return permitted;
+}
+
+Permitted Alternatives::Failovers(const std::vector<RunRequest>& requests, int64_t step,
+                                  const RunRecord& reference) {
+  const auto is_in_time = [&](const RunRequest& one) { return one.fault.write.step <= step; };
+  for (const RunRequest& request : requests) {
+    if (is_in_time(request)) runner_.Prefetch(request, 0);
+  }
+  Permitted permitted = {Qualifier::kFailover};
+  for (const RunRequest& request : requests) {
+    History run;
+    if (is_in_time(request) && Extend(request, run) && IsAsHealthy(*run[0].record, reference))
+      permitted.histories.push_back(run);
   }
   return permitted;
 }

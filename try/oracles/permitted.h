@@ -52,6 +52,11 @@ class Alternatives {
   // The runs with other orders and entropy that are as healthy as `reference`.
   Permitted Orders(const RunRecord& reference);
 
+  // Those of `requests` that stop a Pod up to `step`, and after which the cluster is as healthy as
+  // in `reference`. That includes `verify`.
+  Permitted Failovers(const std::vector<RunRequest>& requests, int64_t step,
+                      const RunRecord& reference);
+
   // Appends a whole run to `history`, and returns whether it converges.
   bool Extend(RunRequest request, History& history);
 

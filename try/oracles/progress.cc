@@ -129,8 +129,15 @@ Differences CheckRuns(const History& history, const RunRecord& reference,
       AddViolations(write, snapshots, differences);
       CheckNotDeposed(write, snapshots, differences);
     }
-    for (size_t i = 0; i < segment.converged; ++i)
-      AddViolations(segment.record->converged[i], snapshots, differences);
+    for (size_t i = 0; i < segment.converged; ++i) {
+      const protocol::Converged& point = segment.record->converged[i];
+      AddViolations(point, snapshots, differences);
+      if (point.verify_failure().empty()) continue;
+      differences.push_back({.kind = kVerify,
+                             .object = {Subject::Type::kCluster},
+                             .found = point.verify_failure(),
+                             .step = point.step()});
+    }
   }
   return differences;
 }

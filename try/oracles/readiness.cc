@@ -101,6 +101,9 @@ std::optional<std::string> ObstacleText(const ObjectView& object, const ClusterV
   if (obstacle.kind() == protocol::Obstacle::POD_NOT_STARTED) return "cannot start" + detail;
   if (obstacle.kind() == protocol::Obstacle::POD_FAILED)
     return absl::StrCat("exited with code ", obstacle.exit_code(), detail);
+  if (obstacle.kind() == protocol::Obstacle::CONTAINER_KEEPS_FAILING)
+    return "keeps failing" + detail;
+  if (obstacle.kind() == protocol::Obstacle::PROBE_FAILS) return "is not ready" + detail;
   return std::nullopt;
 }
 
@@ -137,6 +140,7 @@ Problem TerminatingProblem(const ObjectView& object) {
 
 bool CannotStart(const ObjectView& object, const ClusterView& view) {
   if (object.obstacle().kind() == protocol::Obstacle::POD_NOT_STARTED) return true;
+  if (object.obstacle().kind() == protocol::Obstacle::CONTAINER_KEEPS_FAILING) return true;
   const auto is_its_pod = [&](const ObjectView& other) { return Owns(object, other); };
   return object.obstacle().kind() == protocol::Obstacle::POD_NOT_CREATED &&
          absl::c_none_of(view.objects(), is_its_pod);
@@ -175,7 +179,8 @@ void AddStuckPods(const ClusterViews& views, Problems& problems) {
     problems.push_back(UnreadyProblem(
         *chain.back(),
         absl::StrCat(ViewName(*object), of_owner, " ", ObstacleText(*object, *view).value())));
-    problems.back().lacks_input = true;
+    problems.back().lacks_input =
+        object->obstacle().kind() != protocol::Obstacle::CONTAINER_KEEPS_FAILING;
   }
 }
 

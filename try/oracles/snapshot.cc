@@ -61,8 +61,10 @@ std::map<std::string, std::string> DigestsIn(const protocol::Snapshot& stored) {
   return {stored.objects().begin(), stored.objects().end()};
 }
 
-engine::Key128 KeyOfContent(const Snapshot& snapshot, const protocol::Snapshot& stored) {
+engine::Key128 KeyOfContent(const Snapshot& snapshot, const protocol::Snapshot& stored,
+                            const std::string& id) {
   base::Hasher hasher;
+  if (snapshot.has_hidden_state) hasher.Text(id);
   for (const auto& [subject, object] : snapshot.objects)
     hasher.Text(TitleOf(subject)).Hash(object->hash);
   Texts events(stored.cluster_faults().begin(), stored.cluster_faults().end());
@@ -211,7 +213,8 @@ Snapshot SnapshotStore::Load(const std::string& id) {
   for (const protocol::ExecRecord& exec : stored.execs())
     snapshot.commands.emplace_back(*commands_.insert(CommandOf(exec, renamer)).first);
   snapshot.steps_done = stored.steps_done();
-  snapshot.key = KeyOfContent(snapshot, stored);
+  snapshot.has_hidden_state = stored.has_origin();
+  snapshot.key = KeyOfContent(snapshot, stored, id);
   return snapshot;
 }
 

@@ -43,6 +43,8 @@ struct Snapshot {
   std::vector<std::reference_wrapper<const Subject>> commands;  // With the calls, in order.
   int64_t steps_done = 0;                                       // Workload steps already applied.
   std::vector<uint64_t> versions;  // The objects' resourceVersions. Not part of `key`.
+  // Whether it includes running programs or volumes. No other snapshot then has its key.
+  bool has_hidden_state = false;
 
   // These return null if there is no such object.
   const Object* Find(const Subject& subject) const;

@@ -33,6 +33,10 @@ constexpr FaultDefinition kDefinitions[] = {
     {Kind::kStepDuringDelay, protocol::Fault::STEP_DURING_DELAY, "step-during-delay",
      "workload step during a delay", "workload steps during a delay",
      "the user applies $steps while watch events for $kind are delayed"},
+    {Kind::kKilledContainer, protocol::Fault::KILLED_CONTAINER, "killed-container",
+     "killed container", "killed containers", "a container of Pod $pod is killed after $write"},
+    {Kind::kDeletedPod, protocol::Fault::DELETED_POD, "deleted-pod", "deleted Pod", "deleted Pods",
+     "another actor deletes Pod $pod after $write"},
     {Kind::kDowntime, protocol::Fault::DOWNTIME, "downtime", "delayed restart", "delayed restarts",
      "the cluster proceeds while the controller is down for $duration"},
     {Kind::kRace, protocol::Fault::RACE, "race", "race", "races",
@@ -74,11 +78,19 @@ std::string Ordinal(uint32_t number) {
   return absl::StrCat(number, kSuffixes[regular ? 0 : number % 10]);
 }
 
+std::string LabelOf(const PodTarget& pod) {
+  if (pod.index == 0) return pod.pattern;
+  return absl::StrCat(pod.pattern, " (the ", Ordinal(pod.index + 1), ")");
+}
+
 std::string ActionOf(const WriteTarget& write) {
-  if (write.by == protocol::WriteRecord::EXTERNAL) return "a change to external state";
+  if (write.verb == "run") return "run a client";
+  if (write.verb == "change") return "a change to external state";
   const std::string object = absl::StrCat(write.kind, " ", write.name_space,
                                           write.name_space.empty() ? "" : "/", write.name);
   if (write.verb == "exec") return absl::StrCat("run a command in ", object);
+  if (write.verb == "send") return absl::StrCat("send ", write.subresource, " to ", object);
+  if (write.verb == "kill") return absl::StrCat("kill a container of ", object);
   if (write.group == "application")
     return absl::StrCat(write.verb, " ", object, " ", write.subresource);
   return absl::StrCat(write.verb, " ", object,
@@ -91,6 +103,7 @@ std::string Expanded(absl::string_view text, const Fault& fault) {
   return absl::StrReplaceAll(
       text, {{"$steps", fault.step_labels},
              {"$kind", kind},
+             {"$pod", LabelOf(fault.pod)},
              {"$point", fault.write.step == 0 ? "the first convergence"
                                               : absl::StrCat("step ", fault.write.step)},
              {"$state", kind.empty() ? "state" : kind + " objects"},
@@ -112,6 +125,9 @@ std::string LabelOf(const WriteTarget& write) {
   const std::string label = LabelWithoutWriter(write);
   if (write.by == protocol::WriteRecord::CLUSTER) return "the cluster: " + label;
   if (write.by == protocol::WriteRecord::USER) return "the user: " + label;
+  if (write.by == protocol::WriteRecord::EXTERNAL && write.group != "application" &&
+      write.verb != "change")
+    return "a Pod: " + label;
   return label;
 }
 
@@ -129,6 +145,8 @@ bool AppliesSteps(Kind kind) {
          kind == Kind::kStepDuringRetry || kind == Kind::kStepDuringDelay;
 }
 
+bool HitsPod(Kind kind) { return kind == Kind::kKilledContainer || kind == Kind::kDeletedPod; }
+
 std::string TargetKindOf(const Fault& fault) {
   return fault.target.substr(fault.target.find('/') + 1);
 }
@@ -136,6 +154,8 @@ std::string TargetKindOf(const Fault& fault) {
 Clause ClauseOf(const Fault& fault) {
   std::string text = DefinitionOf(fault.kind).description;
   if (fault.refuses_streaming) text += " (on a cluster without streaming lists)";
+  if (HitsPod(fault.kind) && fault.write.verb.empty())
+    absl::StrReplaceAll({{"$write", "$point"}}, &text);
   const std::vector<std::string> parts = absl::StrSplit(text, "$write");
   const std::string before = Expanded(parts[0], fault);
   const bool names_write = parts.size() > 1;
@@ -169,6 +189,8 @@ protocol::Fault ToProto(const Fault& fault) {
   }
   if (AppliesSteps(fault.kind)) message.set_steps(fault.steps);
   message.set_group_kind(fault.target);
+  message.set_pod(fault.pod.pattern);
+  message.set_pod_index(fault.pod.index);
   message.set_snapshot(fault.snapshot);
   message.set_code(static_cast<int32_t>(fault.code));
   if (fault.kind == Kind::kRejectedWrite) message.set_max_rejections(fault.rejections);

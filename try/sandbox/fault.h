@@ -26,6 +26,13 @@ struct WriteTarget {
   friend auto operator<=>(const WriteTarget&, const WriteTarget&) = default;
 };
 
+// Identifies a running Pod, even if its name is generated.
+struct PodTarget {
+  std::string pattern = {};  // NAMESPACE/NAME, with "*" for the generated parts.
+  uint32_t index = 0;        // Among those that match, in the order of their names.
+  friend auto operator<=>(const PodTarget&, const PodTarget&) = default;
+};
+
 // A fault and its parameters. A crash has no kind of its own: the sandbox takes a snapshot after
 // every write, so a crash is simulated by a kNone run that starts from that snapshot.
 struct Fault {
@@ -54,6 +61,8 @@ struct Fault {
     kStepAfterWrite,
     kStepDuringRetry,
     kStepDuringDelay,
+    kKilledContainer,
+    kDeletedPod,
   };
   Kind kind = Kind::kNone;
   WriteTarget write = {};        // For kStaleState, the first write that the stale state lacks.
@@ -70,6 +79,7 @@ struct Fault {
   // retry.DefaultRetry. A controller that reports each error in a status that it watches would
   // retry for as long as the rejections last.
   uint32_t rejections = 10;
+  PodTarget pod = {};  // If the kind HitsPod.
   friend auto operator<=>(const Fault&, const Fault&) = default;
 };
 
@@ -90,6 +100,10 @@ const FaultDefinition& DefinitionOf(Fault::Kind kind);
 
 // Returns whether faults of this kind apply workload steps without waiting for the controller.
 bool AppliesSteps(Fault::Kind kind);
+
+// Returns whether faults of this kind stop a Pod's container. If their `write` has only a step,
+// they do so when that step would have converged.
+bool HitsPod(Fault::Kind kind);
 
 // The description of a fault. Those that differ only in `detail` can share a line of a report.
 struct Clause {

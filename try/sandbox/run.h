@@ -61,6 +61,7 @@ struct RunRecord {
   std::vector<int64_t> longest_wait_ms = {};  // See protocol::Ended.
   bool fault_fired = false;                   // Whether the requested fault was injected.
   std::string fault_obstacle = {};            // See protocol::Ended.
+  int64_t horizon_ms = 0;                     // See protocol::Ended.
   uint32_t restarts = 0;                      // Exits after which the controller restarted.
 
   std::string snapshot = {};             // ID of the last snapshot.

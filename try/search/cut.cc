@@ -39,6 +39,8 @@ bool EndsAtConvergence(Fault::Kind kind) {
     case kStepAfterWrite:
     case kStepDuringRetry:
     case kStepDuringDelay:
+    case kKilledContainer:
+    case kDeletedPod:
       return false;
   }
   STOPGAP_UNREACHABLE("a fault has an unknown kind");

@@ -60,6 +60,7 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
   const auto is_one_of = [&](std::initializer_list<Difference::Kind> kinds) {
     return absl::c_linear_search(kinds, one.kind);
   };
+  if (one.kind == kVerify) return Harm::kFailedVerification;
   if (is_one_of({kInvariant, kRepeated, kDeleted, kReplaced, kOutage, kDisruptionBudget}))
     return Harm::kIrreversible;
   if (is_one_of(

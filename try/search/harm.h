@@ -14,10 +14,11 @@ namespace try_ {
 
 // The gravest first.
 enum class Harm : uint8_t {
-  kIrreversible,    // Lost data, a repeated effect or a violated invariant.
-  kUnmetCondition,  // In a condition that states success, or that an unmet `expect` names.
-  kUnmetEvidence,   // In anything else that an unmet `expect` names.
-  kStuck,           // The controller or a deletion does not proceed.
+  kFailedVerification,  // The application's data is damaged, as a client has seen.
+  kIrreversible,        // Lost data, a repeated effect or a violated invariant.
+  kUnmetCondition,      // In a condition that states success, or that an unmet `expect` names.
+  kUnmetEvidence,       // In anything else that an unmet `expect` names.
+  kStuck,               // The controller or a deletion does not proceed.
   kExternalState,
   kOwnStatus,  // In the status of a custom resource.
   kOther,

@@ -31,8 +31,7 @@ void SetWrite(const WriteTarget& write, InjectedFault& fault) {
   fault.point = InjectedFault::Point::kWrite;
   fault.by = write.by;
   fault.verb = write.verb;
-  if (write.by != WriteRecord::EXTERNAL)
-    fault.object = ObjectNamed(write.kind, write.name_space, write.name);
+  if (!write.kind.empty()) fault.object = ObjectNamed(write.kind, write.name_space, write.name);
   fault.subresource = write.subresource;
   fault.step = write.by == WriteRecord::USER ? write.step + 1 : write.step;
   fault.occurrence = write.occurrence;

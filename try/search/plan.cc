@@ -41,9 +41,14 @@ std::vector<PlannedRun> Plan::After(const History& history) {
   std::vector<PlannedRun> runs;
   const bool is_restart_after_one_crash = history.size() == 2 && history[0].crashed &&
                                           history[1].request.fault.kind == Fault::Kind::kNone;
+  // No two histories reach one state of a running program, so the search would never end.
+  const bool has_programs =
+      planner_.options().has_images || absl::c_any_of(history, [&](const Segment& one) {
+        return snapshots_.Get(one.request.snapshot).has_hidden_state;
+      });
   if (history.back().record->end == RunRecord::End::kTerminated) {
     Continue(history, runs);  // A crash may lead to the same state, but need not be selected.
-  } else if (planner_.options().thorough) {
+  } else if (planner_.options().thorough && !has_programs) {
     AddCrashes(history, runs);
   } else if (is_restart_after_one_crash) {
     AddSecondCrashes(history, runs);

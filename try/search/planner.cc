@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "try/oracles/permitted.h"
 #include "try/search/targets.h"
@@ -20,6 +21,7 @@ constexpr size_t kTerminationsMax = 2;
 constexpr size_t kStaleSamplesAtEnd = 10;
 constexpr size_t kStaleSamplesEarlier = 3;
 
+constexpr std::array kPodFaults = {Fault::Kind::kKilledContainer, Fault::Kind::kDeletedPod};
 constexpr uint32_t kThoroughOrders = 32;
 constexpr uint32_t kWatchDelaySeconds = 5;
 constexpr uint32_t kDowntimeSeconds = 60;  // Longer than a Pod's default grace period.
@@ -167,7 +169,13 @@ std::string Planner::WhyUnplanned(Fault::Kind kind, const RunRecord& reference) 
                  kLostLease, kStepDuringDelay},
       kind);
   if (needs_all_writes && IsFocused(reference)) return "excluded by `focus`";
+  const bool has_only_clients =
+      !options_.workload.empty() && options_.client_steps.size() == options_.workload.size();
+  if (AppliesSteps(kind) && has_only_clients) return "each step runs a client";
   switch (kind) {
+    case kKilledContainer:
+    case kDeletedPod:
+      return "no long-running Pod has a container from `images`";
     case kNone:
     case kLostResponse:
     case kLostRequest:
@@ -182,7 +190,7 @@ std::string Planner::WhyUnplanned(Fault::Kind kind, const RunRecord& reference) 
     case kStepAfterWrite:
     case kStepDuringRetry:
       return options_.workload.empty() ? "the workload has no steps"
-                                       : "the controller writes only after the last step";
+                                       : "no write precedes a step that can be early";
     case kStepDuringDelay:
       return options_.workload.empty() ? "the workload has no steps"
                                        : "no watched object changes before the last step";
@@ -224,6 +232,7 @@ std::vector<RunRequest> Planner::RunsAfter(const History& history,
     AddFailedReads(reference, faults);
     if (!IsFocused(reference)) AddWatchFaults(reference, faults);
     AddConcurrencyFaults(reference, faults);
+    AddPodFaults(reference, faults);
     AddSteps({.kind = Fault::Kind::kEarlyStep}, 0, faults);
   } else {
     AddRestartFaults(history, faults);
@@ -356,6 +365,9 @@ std::vector<std::string> Planner::Omissions(const RunRecord& reference) const {
     omissions.push_back(absl::StrCat("shutdown at more than ", kTerminationsMax, " writes"));
   if (Selects(Fault::Kind::kRejectedWrite) && changes > 0)
     omissions.emplace_back("rejected-write with each status code at each write");
+  const bool stops_pods = absl::c_any_of(kPodFaults, [&](auto kind) { return Selects(kind); });
+  if (stops_pods && !Failovers(reference).empty())
+    omissions.emplace_back("killed-container, deleted-pod for each Pod at each write");
   return omissions;
 }
 
@@ -437,6 +449,59 @@ void Planner::AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault
   if (leaves_work_to_cluster) faults.push_back({.kind = Fault::Kind::kBusyCluster});
 }
 
+// `running` is as protocol::Converged::running_pods.
+std::vector<PodTarget> Planner::PodsAmong(const PodNames& running) const {
+  std::vector<PodTarget> pods;
+  std::map<std::string, uint32_t> counts;
+  for (const std::string& pod : running) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(pod, '/');
+    const Subject subject = snapshots_.SubjectOf("Pod", parts.first, parts.second);
+    const std::string pattern = absl::StrCat(subject.name_space, "/", subject.name);
+    pods.push_back({pattern, counts[pattern]++});
+  }
+  return pods;
+}
+
+std::vector<RunRequest> Planner::Failovers(const RunRecord& reference) const {
+  std::set<RunRequest> runs;
+  for (const protocol::Converged& point : reference.converged) {
+    snapshots_.Get(point.snapshot());  // Records the generated names.
+    for (const PodTarget& pod : PodsAmong(point.running_pods())) {
+      for (const Fault::Kind kind : kPodFaults) {
+        const Fault fault = {.kind = kind, .write = {.step = point.step()}, .pod = pod};
+        runs.insert({.snapshot = options_.start, .fault = fault});
+      }
+    }
+  }
+  return {runs.begin(), runs.end()};
+}
+
+// Stops each Pod at each convergence point. At the first write of each verb and kind in a step, the
+// Pods take turns.
+void Planner::AddPodFaults(const RunRecord& reference, std::vector<Fault>& faults) const {
+  if (!options_.has_images) return;
+  for (const RunRequest& run : Failovers(reference)) faults.push_back(run.fault);
+  const std::vector<WriteTarget> targets = TargetsOf(reference, snapshots_);
+  std::set<std::string> seen;
+  std::set<Fault> found;
+  size_t turn = 0;
+  for (const size_t i : TargetsIn(reference)) {
+    const WriteRecord& write = reference.writes[i];
+    if (write.by() != WriteRecord::CONTROLLER || write.running_pods().empty()) continue;
+    const bool is_first_of_kind =
+        seen.insert(absl::StrCat(write.step(), " ", write.verb(), " ", KindOf(write))).second;
+    if (!is_first_of_kind && !options_.thorough) continue;
+    for (size_t k = 0; k < kPodFaults.size(); ++k) {
+      std::vector<PodTarget> pods = PodsAmong(write.running_pods());
+      if (!options_.thorough) pods = {pods[(turn + k) % pods.size()]};
+      for (const PodTarget& pod : pods)
+        found.insert({.kind = kPodFaults[k], .write = targets[i], .pod = pod});
+    }
+    ++turn;
+  }
+  faults.insert(faults.end(), found.begin(), found.end());
+}
+
 void Planner::AddRestartFaults(const History& history, std::vector<Fault>& faults) const {
   const Segment& last = history.back();
   const bool converged = EndsConverged(last);
@@ -467,7 +532,7 @@ void Planner::AddRestartFaults(const History& history, std::vector<Fault>& fault
   if (!converged) return;
   if (!IsFocused(*last.record)) AddStaleStates(last, faults);
   if (last.converged == 1 || options_.thorough) AddFailedReads(*last.record, faults);
-  if (!options_.thorough) return;
+  if (!options_.thorough || options_.has_images) return;
   for (const uint32_t hours : {1u, 24u * 7}) {
     faults.push_back({.kind = Fault::Kind::kDowntime, .seconds = hours * 3600});
   }
@@ -508,6 +573,8 @@ void Planner::AddStaleStates(const Segment& past, std::vector<Fault>& faults) co
 // Adds `fault` for the workload steps that start at index `first`, if enough of them remain.
 void Planner::AddSteps(Fault fault, size_t first, std::vector<Fault>& faults) const {
   if (first + fault.steps > options_.workload.size()) return;
+  const auto client = options_.client_steps.lower_bound(first);
+  if (client != options_.client_steps.end() && *client < first + fault.steps) return;
   fault.step_labels = DescribeSteps(options_.workload, first, fault.steps);
   faults.push_back(std::move(fault));
 }

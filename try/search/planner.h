@@ -28,6 +28,9 @@ struct PlannerOptions {
   bool can_run_twice = true;  // A second process can have its own ports.
   bool upgrade = false;       // An old version of the controller is available.
   bool cuts_runs = false;     // See cut.h.
+  // Containers really run. No two histories then reach one state, and long jumps are expensive.
+  bool has_images = false;
+  std::set<size_t> client_steps = {};  // The indexes of the steps that cannot be early.
 };
 
 // A run, and the history that it continues.
@@ -54,6 +57,9 @@ class Planner {
   // are no targets: "shutdown at more than 2 writes".
   std::vector<std::string> Omissions(const RunRecord& reference) const;
 
+  // Returns the runs that stop a Pod of `reference` in a converged cluster, whatever is selected.
+  std::vector<RunRequest> Failovers(const RunRecord& reference) const;
+
   const PlannerOptions& options() const { return options_; }
 
  private:
@@ -68,6 +74,9 @@ class Planner {
   const Object* ChildWrittenBy(const RunRecord& reference, size_t index) const;
   void AddWatchFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
+  void AddPodFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
+  using PodNames = google::protobuf::RepeatedPtrField<std::string>;
+  std::vector<PodTarget> PodsAmong(const PodNames& running) const;
   void AddRestartFaults(const History& history, std::vector<Fault>& faults) const;
   void AddStaleStates(const Segment& past, std::vector<Fault>& faults) const;
   void AddSteps(Fault fault, size_t first, std::vector<Fault>& faults) const;

@@ -230,6 +230,15 @@ void AddLinks(const Difference& one, const WriteRecord& faulted, SnapshotStore& 
 Roots RootsOf(const History& history, const Differences& differences, const History& reference,
               SnapshotStore& snapshots) {
   if (differences.empty()) return {};
+  const auto is_failed_verification = [](const Difference& one) {
+    return one.kind == kVerify && one.severity == Severity::kError;
+  };
+  // All kinds of damage fail the same command, so only the faults tell their causes apart.
+  if (absl::c_any_of(differences, is_failed_verification)) {
+    return {{.subject = {Subject::Type::kCluster},
+             .check = kVerify,
+             .value = DefinitionOf(history.back().request.fault.kind).key}};
+  }
   const int64_t step = differences[0].step;
   const Course failing = CourseOf(history, step, snapshots);
   const Course usual = CourseOf(reference, step, snapshots);

@@ -76,6 +76,8 @@ schedule::Run ScheduledStartOf(const RunRequest& request, SnapshotStore& snapsho
     for (uint32_t step = 1; step <= fault.steps; ++step) saved.add_steps(before + step);
   }
   saved.set_group_kind(fault.target);
+  saved.set_pod(fault.pod.pattern);
+  saved.set_pod_index(fault.pod.index);
   saved.set_code(fault.code);
   saved.set_seconds(fault.seconds);
   saved.set_order(fault.order);
@@ -130,7 +132,8 @@ Fault FaultOf(const schedule::Run& run, const std::vector<std::string>& workload
                  .seconds = saved.seconds(),
                  .order = saved.order(),
                  .refuses_streaming = saved.refuses_streaming(),
-                 .at_convergence = saved.at_convergence()};
+                 .at_convergence = saved.at_convergence(),
+                 .pod = {saved.pod(), saved.pod_index()}};
   if (AppliesSteps(fault.kind)) {
     fault.steps = static_cast<uint32_t>(saved.steps_size());
     fault.step_labels = DescribeSteps(workload, saved.steps(0) - 1, fault.steps);

@@ -309,6 +309,7 @@ absl::Status Search::Begin() {
                                   .faults = {DefinitionOf(Fault::Kind::kDelayedWatch).key,
                                              DefinitionOf(Fault::Kind::kDisconnectedWatch).key}});
   oracle_->bookkeeping().set_lagging_runs(lags.RunsAfter({}, *reference));
+  oracle_->set_failovers(lags.Failovers(*reference));
   oracle_->bookkeeping().set_targets(TargetsOfController(*reference, snapshots_));
   if (has_cluster_faults) {
     const RunRecord* baseline = pool_.Run(without_faults);
@@ -334,9 +335,12 @@ PlannerOptions Search::PlannerOptionsOf() const {
                          .busy = absl::c_linear_search(campaign().cluster_fault(), kBusy),
                          .can_run_twice = opened_.isolated(),
                          .upgrade = campaign().has_upgrade_from(),
-                         .cuts_runs = !campaign().thorough() && !campaign().whole_runs()};
-  for (const config::Step& step : config::ChangesOf(campaign()))
+                         .has_images = !campaign().images().empty()};
+  plan.cuts_runs = !campaign().thorough() && !campaign().whole_runs() && !plan.has_images;
+  for (const config::Step& step : config::ChangesOf(campaign())) {
+    if (step.has_run()) plan.client_steps.insert(plan.workload.size());
     plan.workload.push_back(config::LabelOf(step));
+  }
   return plan;
 }
 
@@ -394,6 +398,21 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   }
   if (const auto omissions = planner.Omissions(*reference_); !omissions.empty())
     unplanned_.push_back(absl::StrJoin(omissions, "; ") + ": only with --thorough");
+  if (reference_->horizon_ms > 0) {
+    unplanned_.push_back(absl::StrCat("timers beyond ", Approximately(reference_->horizon_ms),
+                                      " in a cluster that looks finished: only with --horizon"));
+  }
+  if (planner.options().has_images && planner.options().thorough)
+    unplanned_.emplace_back("more than two crashes, and long downtime: not with `images`");
+  const bool has_running_stub = absl::c_any_of(reference_->writes, [&](const WriteRecord& write) {
+    return write.changed() && snapshots_.Get(write.snapshot()).has_hidden_state;
+  });
+  if (!planner.options().has_images && planner.options().thorough && has_running_stub)
+    unplanned_.emplace_back("more than two crashes: not while `pod-stub` runs");
+  if (!reference_->observations.real_images().empty() && !campaign().has_verify())
+    unplanned_.emplace_back("a check of the application's data: `verify` is not set");
+  for (const std::string& image : reference_->observations.unused_images())
+    unplanned_.push_back(absl::StrCat("the image ", image, ": no container names it"));
   if (old_version_ == nullptr) unplanned_.emplace_back("upgrade: `upgrade-from` is not set");
 }
 
@@ -542,7 +561,7 @@ void Search::Explore() {
       })) {
     incomplete_.push_back(
         "the time budget ran out; raise --time-budget, or use --sample or --shard");
-  } else if (opened_.virtual_clock()) {
+  } else if (opened_.virtual_clock() && campaign().images().empty()) {
     LookBeyondHorizon();
   }
   // The oracles execute runs too, and one that is missing may have excused a difference.

@@ -13,7 +13,6 @@ namespace {
 
 bool MatchesTarget(const WriteTarget& target, const WriteRecord& write) {
   if (!write.changed() || write.by() != target.by || write.step() != target.step) return false;
-  if (write.by() == WriteRecord::EXTERNAL) return true;
   return write.verb() == target.verb && write.group() == target.group &&
          write.kind() == target.kind && write.subresource() == target.subresource &&
          fnmatch(target.name_space.c_str(), write.namespace_().c_str(), 0) == 0 &&
@@ -75,8 +74,7 @@ const std::string& StateBefore(const Segment& segment, size_t index) {
 }
 
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots) {
-  if (write.by() == WriteRecord::EXTERNAL)
-    return {.by = write.by(), .verb = write.verb(), .step = write.step()};
+  if (write.kind().empty()) return {.by = write.by(), .verb = write.verb(), .step = write.step()};
   const Subject object = snapshots.SubjectOf(write);
   return {.by = write.by(),
           .verb = write.verb(),

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
+#include "try/oracles/text.h"
 #include "try/search/targets.h"
 
 namespace try_ {
@@ -20,10 +21,14 @@ using engine::TimelineStep;
 
 constexpr size_t kOutputLinesMax = 8;
 
+// A command to a Pod is the controller's too, although no fault can hit it.
+bool IsControllers(const WriteRecord& write) {
+  return write.by() == WriteRecord::CONTROLLER || write.verb() == "send";
+}
+
 const char* WhoOf(const WriteRecord& write) {
+  if (IsControllers(write)) return "controller";
   switch (write.by()) {
-    case WriteRecord::CONTROLLER:
-      return "controller";
     case WriteRecord::USER:
       return "person";
     case WriteRecord::CLUSTER:
@@ -56,7 +61,7 @@ std::string SummaryOfWrites(absl::Span<const WriteTarget> writes) {
   std::vector<std::string> listed;
   for (const WriteTarget& write : writes) {
     const bool is_notable =
-        write.by == WriteRecord::USER || write.verb == "create" || write.verb == "delete";
+        write.by == WriteRecord::USER || IsOneOf(write.verb, {"create", "delete", "kill"});
     if (is_notable && write.subresource.empty() && listed.size() < kListedMax)
       listed.push_back(LabelWithoutWriter(write));
   }
@@ -155,7 +160,7 @@ void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
       run.AddConvergence(record.converged[points]);
     if (at == segment.writes || record.writes[at].periodic()) continue;
     const WriteRecord& write = record.writes[at];
-    if (write.by() == WriteRecord::CONTROLLER) {
+    if (IsControllers(write)) {
       run.AddOwnWrite(write, targets[at]);
     } else {
       run.AddOtherWrite(write, targets[at]);

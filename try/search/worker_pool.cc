@@ -65,6 +65,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.longest_wait_ms.assign(ended.longest_wait_ms().begin(), ended.longest_wait_ms().end());
   record.fault_fired = ended.fault_fired();
   record.fault_obstacle = ended.fault_obstacle();
+  record.horizon_ms = ended.horizon_ms();
   record.restarts = ended.restarts();
 }
 

@@ -15,13 +15,16 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"syscall"
 
 	"github.com/go-logr/logr"
+	"google.golang.org/protobuf/encoding/protojson"
 	"k8s.io/klog/v2"
 
+	"stopgap.dev/sandbox/internal/image"
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/sandbox"
@@ -31,7 +34,11 @@ func main() {
 	dir := flag.String("directory", "", "directory that all sandboxes share, preferably on tmpfs")
 	verbose := flag.Bool("verbose", false, "write the client libraries' log to standard error")
 	forward := flag.Bool("forward", false, "only relay connections from the host to a paused sandbox")
+	source := flag.String("image", "", "only fetch this image, a config.Image in JSON")
 	flag.Parse()
+	if *source != "" {
+		os.Exit(fetchImage(*source))
+	}
 	if *dir == "" || flag.NArg() > 0 {
 		fmt.Fprintln(os.Stderr, "usage: sandbox --directory DIR")
 		os.Exit(2)
@@ -61,4 +68,26 @@ func main() {
 		out.Fail(err)
 		os.Exit(1)
 	}
+}
+
+// fetchImage writes a FetchedImage or a Failure, and returns the exit code.
+func fetchImage(text string) int {
+	out := protocol.NewWriter(os.Stdout)
+	source := &protocol.Image{}
+	if err := protojson.Unmarshal([]byte(text), source); err != nil {
+		out.Fail(err)
+		return 2
+	}
+	dir, err := os.UserCacheDir()
+	if err != nil && source.GetDirectory() == "" {
+		out.Fail(fmt.Errorf("there is no directory for the cache of images: %w", err))
+		return 1
+	}
+	fetched, err := image.Cache{Dir: filepath.Join(dir, "stopgap", "images"), Progress: os.Stderr}.Fetch(source)
+	if err != nil {
+		out.Fail(err)
+		return 1
+	}
+	out.Send(fetched)
+	return 0
 }

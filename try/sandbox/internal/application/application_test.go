@@ -37,7 +37,7 @@ func shop(t *testing.T) table {
 		o.SetNamespace("shop")
 		objects = append(objects, o)
 	}
-	return newTable(objects, []uint16{5432})
+	return newTable(objects, backends{stubPorts: []uint16{5432}})
 }
 
 func TestNamesResolveAsInACluster(t *testing.T) {

@@ -12,18 +12,29 @@ import (
 
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/lockstep"
+	"stopgap.dev/sandbox/internal/podnet"
 )
 
-const nameserver = "127.0.0.53"
+// localNameserver is in each of the controller's namespaces.
+var localNameserver = netip.MustParseAddrPort("127.0.0.53:53")
 
-// The name and the address of the Service default/kubernetes.
+// The name of the Service default/kubernetes.
 const apiName = "kubernetes.default.svc." + domain
 
-var apiAddress = netip.MustParseAddrPort("10.96.0.1:443")
+// ResolvConf returns the /etc/resolv.conf of the controller in a namespace.
+func ResolvConf(namespace string) string { return resolvConf(localNameserver, namespace) }
 
-// ResolvConf returns the /etc/resolv.conf of a Pod in a namespace. It asks for TCP, because responses are never truncated.
-func ResolvConf(namespace string) string {
-	return fmt.Sprintf("nameserver %s\nsearch %s.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5 use-vc\n", nameserver, namespace)
+// PodResolvConf returns that of a container.
+func PodResolvConf(namespace string) string { return resolvConf(podnet.DNS, namespace) }
+
+// resolvConf asks for TCP, because responses are never truncated.
+func resolvConf(server netip.AddrPort, namespace string) string {
+	return fmt.Sprintf("nameserver %s\nsearch %s.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5 use-vc\n", server.Addr(), namespace)
+}
+
+// isNode reports whether a query in this namespace comes from a container.
+func (r *Router) isNode(network *isolate.Network) bool {
+	return r.node != nil && network == r.node.Network
 }
 
 // respond returns the response to a DNS query, or nothing if it is malformed. It forwards no query.
@@ -55,7 +66,7 @@ func (r *Router) respond(network *isolate.Network, query []byte) []byte {
 			add(dnsmessage.TypePTR, &dnsmessage.PTRResource{PTR: pointer})
 		}
 	}
-	if wanted.Type == dnsmessage.TypeA {
+	if wanted.Type == dnsmessage.TypeA && !r.isNode(network) {
 		r.resolved[name] = r.resolved[name] || len(m.Answers) > 0
 	}
 	response, _ := m.Pack()
@@ -66,21 +77,23 @@ func (r *Router) respond(network *isolate.Network, query []byte) []byte {
 // listen at that port of all addresses afterwards.
 func (r *Router) resolve(network *isolate.Network, name string) []netip.Addr {
 	switch {
+	case r.isNode(network) && name == apiName:
+		return []netip.Addr{podnet.API.Addr()}
+	case r.isNode(network):
 	case slices.Contains(r.Hostnames, strings.TrimSuffix(name, ".")):
 		return []netip.Addr{lockstep.Loopback(0).Addr()}
 	case name == apiName:
 		r.world.Go(nil, func() {
-			if l, err := r.world.Listen(network, apiAddress, r.API); err == nil {
+			if l, err := r.world.Listen(network, podnet.API, r.API); err == nil {
 				r.api[network] = l
 			}
 		})
-		return []netip.Addr{apiAddress.Addr()}
+		return []netip.Addr{podnet.API.Addr()}
 	}
 	return r.table.names[name]
 }
 
-func (r *Router) serveDNS(network *isolate.Network) error {
-	address := netip.MustParseAddrPort(nameserver + ":53")
+func (r *Router) serveDNS(network *isolate.Network, address netip.AddrPort) error {
 	if _, err := r.world.ListenUDP(network, address, func(query []byte) []byte { return r.respond(network, query) }); err != nil {
 		return err
 	}

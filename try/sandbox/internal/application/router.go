@@ -1,6 +1,7 @@
 package application
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -10,16 +11,16 @@ import (
 
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/lockstep"
+	"stopgap.dev/sandbox/internal/podnet"
 )
-
-// Addresses contains the addresses of all Services and Pods.
-var Addresses = netip.MustParsePrefix("10.0.0.0/8")
 
 // Router accepts connections at the addresses that have a route.
 type Router struct {
 	Handler   Handler              // is needed only if there are ports
 	API       func(*lockstep.Conn) // serves the Service default/kubernetes
 	Hostnames []string             // resolve to loopback
+	// Own is the Pod of the controller's first replica, which is not among the objects. It may be nil.
+	Own *unstructured.Unstructured
 
 	world    *lockstep.World
 	api      map[*isolate.Network]*lockstep.Listener
@@ -32,6 +33,10 @@ type Router struct {
 	ports     []uint16
 	table     table
 	listeners map[listenerKey]*lockstep.Listener
+
+	node     *podnet.Node // nil until AddNode
+	forwards map[netip.AddrPort]*lockstep.Listener
+	turn     int // selects the next endpoint of a Service
 }
 
 type listenerKey struct {
@@ -42,7 +47,10 @@ type listenerKey struct {
 
 // NewRouter returns a router without networks.
 func NewRouter(world *lockstep.World) *Router {
-	return &Router{world: world, api: map[*isolate.Network]*lockstep.Listener{}, isHTTP: map[uint16]bool{}, resolved: map[string]bool{}, listeners: map[listenerKey]*lockstep.Listener{}}
+	return &Router{
+		world: world, api: map[*isolate.Network]*lockstep.Listener{}, isHTTP: map[uint16]bool{}, resolved: map[string]bool{},
+		listeners: map[listenerKey]*lockstep.Listener{}, forwards: map[netip.AddrPort]*lockstep.Listener{},
+	}
 }
 
 // AddNetwork serves DNS and the routes in a network namespace. The stub must be in that of this
@@ -52,12 +60,12 @@ func (r *Router) AddNetwork(network *isolate.Network) error {
 		if socket, err := watchRefusals(); err == nil { // only messages depend on it
 			r.watchers = append(r.watchers, socket)
 		}
-		return isolate.AddLocalRoute(Addresses)
+		return isolate.AddLocalRoute(podnet.Addresses)
 	})
 	if err != nil {
 		return err
 	}
-	if err := r.serveDNS(network); err != nil {
+	if err := r.serveDNS(network, localNameserver); err != nil {
 		return err
 	}
 	r.networks = append(r.networks, network)
@@ -74,20 +82,27 @@ func (r *Router) Reset() {
 	clear(r.resolved)
 	r.refused()
 	r.Update(nil, nil)
+	r.turn = 0
+	if r.node != nil {
+		r.node.Reset()
+	}
 }
 
 // Update makes the names and routes those of objects, for a stub that listens at ports. Unchanged
 // objects must keep their addresses. It closes the connections of a route that is gone, and fails if
 // another process occupies the port of a new one.
 func (r *Router) Update(objects []*unstructured.Unstructured, ports []uint16) error {
-	relevant := slices.DeleteFunc(objects, func(o *unstructured.Unstructured) bool { return !isCore(o, "Pod") && !isCore(o, "Service") })
+	relevant := slices.DeleteFunc(objects, func(o *unstructured.Unstructured) bool {
+		isRouted := isCore(o, "Pod") || isCore(o, "Service") || isCore(o, "Endpoints") && r.node != nil
+		return !isRouted
+	})
 	if slices.Equal(relevant, r.objects) && slices.Equal(ports, r.ports) {
 		return nil
 	}
 	r.objects = relevant
 	r.ports = ports
-	r.table = newTable(relevant, ports)
-	return r.listen()
+	r.table = newTable(relevant, backends{stubPorts: ports, node: r.node, own: r.Own})
+	return errors.Join(r.listen(), r.Forward())
 }
 
 // listen makes the listeners match the table.

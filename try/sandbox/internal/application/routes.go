@@ -1,5 +1,6 @@
 // Package application leads the names and addresses of Services and Pods to a stub that listens on
-// 127.0.0.1. It stands in for a cluster's DNS server, kube-proxy and Pod network.
+// 127.0.0.1, to the Pods of podnet, or to the controller. It stands in for a cluster's DNS server and
+// kube-proxy.
 //
 // See: https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
 package application
@@ -15,6 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"stopgap.dev/sandbox/internal/podnet"
 )
 
 const domain = "cluster.local."
@@ -37,27 +40,44 @@ type route struct {
 // table is the cluster's network at one moment.
 type table struct {
 	routes   map[netip.AddrPort]route
+	forwards map[netip.AddrPort]forward
+	owners   map[netip.Addr]Target
 	names    map[string][]netip.Addr // by fully qualified name
 	pointers map[netip.Addr]string   // the reverse
 }
 
+// backends are the programs that serve Pods.
+type backends struct {
+	stubPorts []uint16
+	node      *podnet.Node               // may be nil
+	own       *unstructured.Unstructured // as Router.Own
+}
+
+func (b backends) isOwn(pod *corev1.Pod) bool { return b.own != nil && pod.UID == b.own.GetUID() }
+
+// isStubbed reports whether the application stub stands for a Pod.
+func (b backends) isStubbed(pod *corev1.Pod) bool {
+	return !b.isOwn(pod) && !b.node.HasPod(addressOf(pod.Status.PodIP))
+}
+
 // newTable returns the network of objects. Only the stub's ports get routes.
-func newTable(objects []*unstructured.Unstructured, ports []uint16) table {
-	t := table{routes: map[netip.AddrPort]route{}, names: map[string][]netip.Addr{}, pointers: map[netip.Addr]string{}}
+func newTable(objects []*unstructured.Unstructured, b backends) table {
+	t := table{
+		routes: map[netip.AddrPort]route{}, forwards: map[netip.AddrPort]forward{}, owners: map[netip.Addr]Target{},
+		names: map[string][]netip.Addr{}, pointers: map[netip.Addr]string{},
+	}
+	if b.own != nil && len(objects) > 0 {
+		objects = append(slices.Clip(objects), b.own)
+	}
 	pods := slices.DeleteFunc(allOf[corev1.Pod](objects, "Pod"), func(pod *corev1.Pod) bool {
-		return pod.Status.Phase != corev1.PodRunning || !addressOf(pod.Status.PodIP).IsValid()
+		hasEnded := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+		return hasEnded || !addressOf(pod.Status.PodIP).IsValid()
 	})
 	for _, pod := range pods {
-		address := addressOf(pod.Status.PodIP)
-		t.pointers[address] = pod.Name + "." + pod.Namespace + ".pod." + domain
-		t.addName(t.pointers[address], address)
-		t.addName(dashed(address)+"."+pod.Namespace+".pod."+domain, address)
-		for _, port := range ports {
-			t.routes[netip.AddrPortFrom(address, port)] = route{Target{"Pod", pod.Namespace, pod.Name, pod.UID}, port}
-		}
+		t.addPod(pod, b)
 	}
 	for _, service := range allOf[corev1.Service](objects, "Service") {
-		t.addService(service, endpointsOf(service, pods), ports)
+		t.addService(service, slices.Concat(endpointsOf(service, pods), listedFor(service, pods, objects)), b)
 	}
 	return t
 }
@@ -66,7 +86,21 @@ func (t table) addName(name string, address netip.Addr) {
 	t.names[name] = append(t.names[name], address)
 }
 
-func (t table) addService(service *corev1.Service, endpoints []*corev1.Pod, ports []uint16) {
+func (t table) addPod(pod *corev1.Pod, b backends) {
+	address := addressOf(pod.Status.PodIP)
+	t.owners[address] = Target{"Pod", pod.Namespace, pod.Name, pod.UID}
+	t.pointers[address] = pod.Name + "." + pod.Namespace + ".pod." + domain
+	t.addName(t.pointers[address], address)
+	t.addName(dashed(address)+"."+pod.Namespace+".pod."+domain, address)
+	if !b.isStubbed(pod) {
+		return
+	}
+	for _, port := range b.stubPorts {
+		t.routes[netip.AddrPortFrom(address, port)] = route{t.owners[address], port}
+	}
+}
+
+func (t table) addService(service *corev1.Service, endpoints []*corev1.Pod, b backends) {
 	name := service.Name + "." + service.Namespace + ".svc." + domain
 	address := addressOf(service.Spec.ClusterIP)
 	for _, pod := range endpoints {
@@ -74,6 +108,9 @@ func (t table) addService(service *corev1.Service, endpoints []*corev1.Pod, port
 		t.addName(dashed(ip)+"."+name, ip)
 		if pod.Spec.Subdomain == service.Name && pod.Spec.Hostname != "" {
 			t.addName(pod.Spec.Hostname+"."+name, ip)
+			if !b.isStubbed(pod) { // the members of a cluster check each other's names
+				t.pointers[ip] = pod.Spec.Hostname + "." + name
+			}
 		}
 		if service.Spec.ClusterIP == corev1.ClusterIPNone {
 			t.addName(name, ip)
@@ -84,14 +121,29 @@ func (t table) addService(service *corev1.Service, endpoints []*corev1.Pod, port
 	}
 	t.addName(name, address)
 	t.pointers[address] = name
+	t.owners[address] = Target{"Service", service.Namespace, service.Name, service.UID}
 	if len(endpoints) == 0 && len(service.Spec.Selector) > 0 {
 		return
 	}
+	programs := slices.DeleteFunc(slices.Clone(endpoints), b.isStubbed)
 	for _, port := range service.Spec.Ports {
-		if to := targetPort(port, endpoints); port.Protocol == corev1.ProtocolTCP && slices.Contains(ports, to) {
-			t.routes[netip.AddrPortFrom(address, uint16(port.Port))] = route{Target{"Service", service.Namespace, service.Name, service.UID}, to}
+		at := netip.AddrPortFrom(address, uint16(port.Port))
+		switch to := targetPort(port, endpoints); {
+		case port.Protocol != corev1.ProtocolTCP:
+		case len(programs) > 0:
+			t.forwards[at] = forwardTo(programs, port, b)
+		case slices.Contains(b.stubPorts, to) && !b.node.HasServed(address):
+			t.routes[at] = route{t.owners[address], to}
 		}
 	}
+}
+
+func forwardTo(pods []*corev1.Pod, port corev1.ServicePort, b backends) forward {
+	all := forward{isOwn: b.isOwn(pods[0])}
+	for _, pod := range pods {
+		all.endpoints = append(all.endpoints, netip.AddrPortFrom(addressOf(pod.Status.PodIP), targetPort(port, []*corev1.Pod{pod})))
+	}
+	return all
 }
 
 // endpointsOf returns the running Pods that receive a Service's traffic.
@@ -107,6 +159,22 @@ func endpointsOf(service *corev1.Service, pods []*corev1.Pod) (found []*corev1.P
 		}
 	}
 	return found
+}
+
+// listedFor returns the Pods that the Endpoints of a Service without a selector name, as Patroni writes them.
+func listedFor(service *corev1.Service, pods []*corev1.Pod, objects []*unstructured.Unstructured) []*corev1.Pod {
+	if len(service.Spec.Selector) > 0 {
+		return nil
+	}
+	isListed := map[string]bool{}
+	for _, endpoints := range allOf[corev1.Endpoints](objects, "Endpoints") {
+		for _, subset := range endpoints.Subsets {
+			for _, address := range subset.Addresses {
+				isListed[address.IP] = isListed[address.IP] || endpoints.Namespace == service.Namespace && endpoints.Name == service.Name
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(pods), func(pod *corev1.Pod) bool { return !isListed[pod.Status.PodIP] })
 }
 
 // targetPort returns 0 for a name that no Pod defines.
@@ -139,9 +207,9 @@ func isCore(o *unstructured.Unstructured, kind string) bool {
 	return o.GetKind() == kind && o.GetAPIVersion() == "v1"
 }
 
-// addressOf returns an invalid address unless text is in Addresses.
+// addressOf returns an invalid address unless text is in podnet.Addresses.
 func addressOf(text string) netip.Addr {
-	if address, err := netip.ParseAddr(text); err == nil && Addresses.Contains(address) {
+	if address, err := netip.ParseAddr(text); err == nil && podnet.Addresses.Contains(address) {
 		return address
 	}
 	return netip.Addr{}

@@ -13,13 +13,15 @@ import (
 	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/podnet"
 )
 
-// refusals selects the packets with which the kernel refuses a connection to Addresses: a reset with
+// refusals selects the packets with which the kernel refuses a connection to the cluster: a reset with
 // the sequence number 0. See RFC 9293, section 3.10.7.1.
 var refusals = []bpf.Instruction{
 	bpf.LoadAbsolute{Off: 12, Size: 1},
-	bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(Addresses.Addr().As4()[0]), SkipFalse: 5},
+	bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(podnet.Addresses.Addr().As4()[0]), SkipFalse: 5},
 	bpf.LoadAbsolute{Off: ipv4.HeaderLen + 13, Size: 1},
 	bpf.JumpIf{Cond: bpf.JumpBitsSet, Val: 4, SkipFalse: 3},
 	bpf.LoadAbsolute{Off: ipv4.HeaderLen + 4, Size: 4},
@@ -31,16 +33,11 @@ var refusals = []bpf.Instruction{
 // watchRefusals returns a socket that receives the refusals in the calling thread's network namespace.
 // It keeps the first hundreds. It needs CAP_NET_RAW.
 func watchRefusals() (int, error) {
-	instructions, _ := bpf.Assemble(refusals)
-	var filter []unix.SockFilter
-	for _, i := range instructions {
-		filter = append(filter, unix.SockFilter{Code: i.Op, Jt: i.Jt, Jf: i.Jf, K: i.K})
-	}
 	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, unix.IPPROTO_TCP)
 	if err != nil {
 		return 0, err
 	}
-	return socket, unix.SetsockoptSockFprog(socket, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]})
+	return socket, podnet.AttachFilter(socket, refusals)
 }
 
 // refused returns the addresses that have refused a connection since the last call.
@@ -68,7 +65,8 @@ func (r *Router) Unreachable(objects []*unstructured.Unstructured) (all []string
 			all = append(all, strings.TrimSuffix(name, "."))
 		}
 	}
-	refused := r.refused()
+	// A real container refuses connections while it starts.
+	refused := slices.DeleteFunc(r.refused(), func(address netip.AddrPort) bool { return r.node.HasServed(address.Addr()) })
 	if len(refused) == 0 {
 		objects = nil
 	}

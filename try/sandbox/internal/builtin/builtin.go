@@ -1,10 +1,9 @@
 // Package builtin lets the built-in controllers act on the API server. The package controllers decides
-// their next action; this one performs it, runs the Pod stub, injects the cluster faults, and notices
+// their next action; this one performs it, starts the Pods' programs, injects the cluster faults, and notices
 // when an action keeps failing.
 package builtin
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -18,20 +17,18 @@ import (
 	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/snapshot"
-	"stopgap.dev/sandbox/internal/stubs"
 	"stopgap.dev/sandbox/internal/webhooks"
 )
 
 // retriesMax is how often an action that fails is repeated in one run.
 const retriesMax = 3
 
-// Store holds the cluster's objects and the Pods' logs; see snapshot.Store.
+// Store holds the cluster's objects; see snapshot.Store.
 type Store interface {
 	Refresh() ([]*snapshot.Object, error)
 	Version() uint64
 	Objects() []*unstructured.Unstructured
 	Hidden() []*unstructured.Unstructured
-	SaveBlob([]byte) (digest string, err error)
 }
 
 // Kinds resolves the served kinds; see apiserver.Kinds.
@@ -46,10 +43,18 @@ type Config struct {
 	Store   Store
 	Kinds   Kinds
 	// Send makes a request as an administrator.
-	Send func(method, uri, contentType string, body []byte) (code int, response []byte, err error)
+	Send    func(method, uri, contentType string, body []byte) (code int, response []byte, err error)
+	Kubelet Kubelet
+}
 
-	PodStub string // the command; without one, Pods succeed
-	RunPod  func(command string, pod *unstructured.Unstructured) (stubs.PodResult, error)
+// Kubelet runs the Pods' programs; see kubelet.Kubelet.
+type Kubelet interface {
+	controllers.Programs
+	Version() uint64
+	Sync()
+	Start(pod *unstructured.Unstructured, address string) error
+	// RunStub runs a command in place of a Pod to its end, and returns its log.
+	RunStub(command string, pod *unstructured.Unstructured, address string) (log []byte, err error)
 }
 
 // Cluster holds the built-in controllers of a sandbox. It is not safe for concurrent use.
@@ -57,16 +62,12 @@ type Cluster struct {
 	config   Config
 	failures map[string]int // by action
 	faults   faults
-
-	// The results of the Pod stub in the current action.
-	logs       map[string]string // by the Pod's UID
-	podFailure error
 }
 
 // New returns built-in controllers without cluster faults.
 func New(config Config) *Cluster {
 	c := &Cluster{config: config, failures: map[string]int{}}
-	c.config.Options.PodEnd = c.endPod
+	c.config.Options.Programs = config.Kubelet
 	c.config.Options.Hidden = config.Store.Hidden
 	return c
 }
@@ -74,36 +75,12 @@ func New(config Config) *Cluster {
 // EnableFaults applies the values of cluster-fault to all later actions.
 func (c *Cluster) EnableFaults(names []string) { c.faults.enabled = names }
 
-// endPod implements controllers.Options.PodEnd.
-func (c *Cluster) endPod(pod *unstructured.Unstructured) (log string, exitCode int, message string) {
-	if c.config.PodStub == "" {
-		return "", 0, ""
-	}
-	result, err := c.config.RunPod(c.config.PodStub, pod)
-	if err != nil {
-		c.podFailure = err
-	}
-	if result.HasStarted {
-		c.logs[string(pod.GetUID())] = result.Log
-	}
-	return result.Log, result.ExitCode, result.Message
-}
-
-// next returns the next action, or nil, and adds any new Pod logs to state.
-func (c *Cluster) next(state *protocol.Snapshot, podPeriod time.Duration) (*controllers.Act, error) {
-	c.logs, c.podFailure = map[string]string{}, nil
+// optionsFor returns the options for one action.
+func (c *Cluster) optionsFor(state *protocol.Snapshot, podPeriod time.Duration) controllers.Options {
 	options := c.faults.apply(c.config.Options, state.ClusterFaults)
 	options.Now = c.config.Now()
 	options.PodPeriod = podPeriod
-	act, err := controllers.Next(c.config.Store.Objects(), options)
-	for uid, log := range c.logs {
-		digest, err := c.config.Store.SaveBlob([]byte(log))
-		if err != nil {
-			return nil, fmt.Errorf("saving a Pod's log: %w", err)
-		}
-		state.Logs[uid] = digest
-	}
-	return act, cmp.Or(err, c.podFailure)
+	return options
 }
 
 func (c *Cluster) perform(act *controllers.Act) (code int, response []byte, err error) {
@@ -147,8 +124,8 @@ func (c *Cluster) refresh() error {
 	return nil
 }
 
-// Converge performs actions outside a run, until none is left or one must wait for the controller. It
-// adds the Pods' logs to state. prepare precedes each action. Pods take no time.
+// Converge performs actions outside a run, until none is left or one must wait for the controller.
+// prepare precedes each action. Pods take no time, and their programs do not start.
 func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error {
 	if err := c.refresh(); err != nil {
 		return err
@@ -157,7 +134,7 @@ func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error
 		if err := prepare(); err != nil {
 			return err
 		}
-		act, err := c.next(state, 0)
+		act, err := controllers.Next(c.config.Store.Objects(), c.optionsFor(state, 0))
 		if err != nil || act == nil {
 			return err
 		}
@@ -178,38 +155,49 @@ func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error
 	}
 }
 
-// Control performs a ControlRequest, and returns the logs of the Pods that ended, by UID. Its Pod stub
-// replaces that of the Config. Pods take no time.
+// Control performs a ControlRequest, and returns the logs of the Pods that ended, by UID. Pods take no time.
 func (c *Cluster) Control(q *protocol.ControlRequest_Cluster) (logs map[string][]byte, err error) {
 	options := c.config.Options
 	if options.Disabled, err = controllers.SelectOthers(q.Controllers...); err != nil {
 		return nil, protocol.InputErrorf("%v", err)
 	}
 	options.PodsKeepRunning = q.PodStub == ""
-	c.config.PodStub = q.PodStub
-	c.logs = map[string]string{}
-	for {
-		hasActed, err := c.actExceptOn(q.Frozen, options)
-		if err != nil {
-			return nil, err
-		}
-		if !hasActed {
-			break
-		}
+	if q.PodStub != "" {
+		options.Programs, options.StartsPrograms = stubForJobs{c.config.Kubelet}, true
 	}
 	logs = map[string][]byte{}
-	for uid, log := range c.logs {
-		logs[uid] = []byte(log)
+	for {
+		act, err := c.nextExceptOn(q.Frozen, options)
+		if err != nil || act == nil {
+			return logs, err
+		}
+		if act.Verb == controllers.RunVerb {
+			pod, address := act.Pod()
+			if logs[string(pod.GetUID())], err = c.config.Kubelet.RunStub(q.PodStub, pod, address); err != nil {
+				return nil, err
+			}
+		} else if code, _, err := c.perform(act); err != nil || code >= http.StatusBadRequest {
+			return logs, err
+		}
 	}
-	return logs, nil
 }
 
-// actExceptOn performs one action for which the objects with the frozen UIDs are hidden. It reports
-// whether there was one that the server has accepted.
-func (c *Cluster) actExceptOn(frozen []string, options controllers.Options) (bool, error) {
-	if err := c.refresh(); err != nil {
-		return false, err
+// stubForJobs gives a stub to each Pod that runs to completion.
+type stubForJobs struct{ controllers.Programs }
+
+func (stubForJobs) RuntimeOf(pod *unstructured.Unstructured) controllers.Runtime {
+	if controllers.RunsForever(pod) {
+		return controllers.Simulated
 	}
+	return controllers.Stub
+}
+
+// nextExceptOn returns the next action for which the objects with the frozen UIDs are hidden, or nil.
+func (c *Cluster) nextExceptOn(frozen []string, options controllers.Options) (*controllers.Act, error) {
+	if err := c.refresh(); err != nil {
+		return nil, err
+	}
+	c.config.Kubelet.Sync()
 	var visible []*unstructured.Unstructured
 	hidden := c.config.Store.Hidden()
 	for _, o := range c.config.Store.Objects() {
@@ -221,10 +209,5 @@ func (c *Cluster) actExceptOn(frozen []string, options controllers.Options) (boo
 	}
 	options.Now = c.config.Now()
 	options.Hidden = func() []*unstructured.Unstructured { return hidden }
-	act, err := controllers.Next(visible, options)
-	if err := cmp.Or(err, c.podFailure); err != nil || act == nil {
-		return false, err
-	}
-	code, _, err := c.perform(act)
-	return code < http.StatusBadRequest, err
+	return controllers.Next(visible, options)
 }

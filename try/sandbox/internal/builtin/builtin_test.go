@@ -7,12 +7,13 @@ import (
 	"testing"
 	"time"
 
+	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"stopgap.dev/sandbox/internal/controllers"
 	"stopgap.dev/sandbox/internal/fake"
 	"stopgap.dev/sandbox/internal/protocol"
-	"stopgap.dev/sandbox/internal/stubs"
 )
 
 // fixture has a server that performs only deletions, and responds to all else with a fixed status. It
@@ -27,11 +28,35 @@ type fixture struct {
 	requests []string
 	events   []string
 	blocked  *protocol.BlockedWrite
+	kubelet  fakeKubelet
+}
+
+// fakeKubelet has programs that end as soon as they start.
+type fakeKubelet struct {
+	Kubelet
+	runtime controllers.Runtime
+	onStart func()
+	report  *controllers.Report
+	starts  uint64
+}
+
+func (k *fakeKubelet) RuntimeOf(*unstructured.Unstructured) controllers.Runtime { return k.runtime }
+func (k *fakeKubelet) Report(types.UID) *controllers.Report                     { return k.report }
+func (k *fakeKubelet) Version() uint64                                          { return k.starts }
+func (k *fakeKubelet) Sync()                                                    {}
+
+func (k *fakeKubelet) Start(*unstructured.Unstructured, string) error {
+	k.starts++
+	k.report = &controllers.Report{Phase: core.PodSucceeded, HasStopped: true}
+	k.onStart()
+	return nil
 }
 
 func (f *fixture) IsWatched(groupKind string) bool { return groupKind == "batch/Job" }
 func (f *fixture) FailedReads() int                { return 0 }
 func (f *fixture) RecordChange()                   { f.events = append(f.events, "record external") }
+
+func (f *fixture) BeforeProgram() {}
 
 func (f *fixture) Observe() bool {
 	f.events = append(f.events, "observe external")
@@ -56,10 +81,7 @@ func newFixture(t *testing.T, controller string, objects ...*unstructured.Unstru
 	delete(disabled, "") // the cluster faults
 	cluster := New(Config{
 		Options: controllers.Options{Disabled: disabled}, Now: f.clock.Now, Store: f.store, Kinds: fake.Kinds{}, Send: f.send,
-		RunPod: func(command string, _ *unstructured.Unstructured) (stubs.PodResult, error) {
-			f.events = append(f.events, command)
-			return stubs.PodResult{HasStarted: true, Log: "done"}, nil
-		},
+		Kubelet: &f.kubelet,
 	})
 	f.Run = cluster.NewRun(RunConfig{
 		State: &f.state, Session: f, External: f,
@@ -168,18 +190,18 @@ func TestAClusterFaultHitsOneObjectAndIsSaved(t *testing.T) {
 	}
 }
 
-func TestThePodStubRunsOncePerActionAndItsEffectsBelongToThatWrite(t *testing.T) {
+func TestThePodStubStartsOnceAndItsEffectsBelongToTheNextWrite(t *testing.T) {
 	f := newFixture(t, "kubelet", fake.Object(`{kind: Node, metadata: {name: node}, status: {conditions: [{type: Ready}]}}`), fake.Object(`{kind: Pod,
 		metadata: {name: p, namespace: shop, uid: pod}, spec: {nodeName: node, restartPolicy: Never, containers: [{name: c}]},
 		status: {phase: Running}}`))
-	f.cluster.config.PodStub = "the stub"
+	f.kubelet = fakeKubelet{runtime: controllers.Stub, onStart: func() { f.events = append(f.events, "the stub") }}
 	f.IsPending()
 	f.Step()
 	if want := []string{"record external", "the stub", "observe external", "patch Pod"}; !slices.Equal(f.events, want) {
 		t.Error(f.events, f.requests)
 	}
-	if log, _ := f.store.Blob(f.state.Logs["pod"]); string(log) != "done" || !f.blocked.GetIsDiscarded() {
-		t.Errorf("%q, %v", log, f.blocked)
+	if !f.blocked.GetIsDiscarded() {
+		t.Error(f.blocked)
 	}
 }
 

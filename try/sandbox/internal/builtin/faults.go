@@ -20,7 +20,6 @@ type faults struct {
 // apply returns the options for one action. They enable the faults that are not yet injected.
 func (f *faults) apply(options controllers.Options, injected []string) controllers.Options {
 	f.injecting = ""
-	endPod := options.PodEnd
 	for _, name := range f.enabled {
 		if slices.Contains(injected, name) {
 			continue
@@ -28,12 +27,7 @@ func (f *faults) apply(options controllers.Options, injected []string) controlle
 		hits := func(*unstructured.Unstructured) bool { return f.choose(name) }
 		switch name {
 		case "pod-fails":
-			options.PodEnd = func(pod *unstructured.Unstructured) (log string, exitCode int, message string) {
-				if hits(pod) {
-					return "", 1, ""
-				}
-				return endPod(pod)
-			}
+			options.PodFails = func(pod *unstructured.Unstructured) bool { return !controllers.RunsForever(pod) && hits(pod) }
 		case "pod-evicted":
 			options.PodEvicted = hits
 		case "job-lost":

@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"time"
@@ -26,11 +27,12 @@ type Session interface {
 type External interface {
 	RecordChange()
 	Observe() bool
+	BeforeProgram()
 }
 
 // RunConfig connects the built-in controllers to a run.
 type RunConfig struct {
-	State    *protocol.Snapshot // receives the Pods' logs and the injected faults
+	State    *protocol.Snapshot // receives the injected faults
 	Session  Session
 	External External
 	// PodPeriod is as in controllers.Options.
@@ -50,6 +52,8 @@ type Run struct {
 
 	isBlocked bool // the next action keeps failing, and nothing has changed since
 	outlook   outlook
+	// hasStartedPod is set from the start of a Pod's programs to the next write, which gets their effects.
+	hasStartedPod bool
 }
 
 // outlook is the result of IsPending. It holds for one version of the objects, until the deadline.
@@ -57,6 +61,7 @@ type outlook struct {
 	isPending bool
 	awaitsPod bool
 	version   uint64    // 0 if it must be computed again
+	reports   uint64    // the Kubelet's version
 	deadline  time.Time // the next timer, or zero
 }
 
@@ -92,25 +97,28 @@ func (r *Run) check(err error) bool {
 	return err == nil
 }
 
-// IsPending reports whether the built-in controllers have work now. It runs no stubs.
+// IsPending reports whether the built-in controllers have work now. It starts no program.
 func (r *Run) IsPending() bool {
 	c := r.cluster
-	version, now := c.config.Store.Version(), c.config.Now()
-	if r.outlook.hasExpired(now) {
+	version, reports := c.config.Store.Version(), c.config.Kubelet.Version()
+	if r.outlook.hasExpired(c.config.Now()) || r.outlook.reports != reports {
 		r.Unblock() // the action that has become due precedes the failing one
 	} else if r.outlook.version == version {
 		return r.outlook.isPending
 	}
-	r.outlook = outlook{version: version}
-	options := c.faults.apply(c.config.Options, r.config.State.ClusterFaults)
-	options.Now = now
-	options.PodEnd = nil
-	options.PodPeriod = r.config.PodPeriod
+	r.outlook = outlook{version: version, reports: reports}
+	options := r.options()
 	options.OnDeadline = r.outlook.addDeadline
 	options.OnPodWait = func() { r.outlook.awaitsPod = true }
 	act, err := controllers.Next(c.config.Store.Objects(), options)
 	r.outlook.isPending = r.check(err) && act != nil
 	return r.outlook.isPending
+}
+
+func (r *Run) options() controllers.Options {
+	options := r.cluster.optionsFor(r.config.State, r.config.PodPeriod)
+	options.StartsPrograms = true
+	return options
 }
 
 // AwaitsPod reports whether a Pod is starting or terminating. It may miss that while IsPending holds.
@@ -195,6 +203,10 @@ func (r *Run) step() *controllers.Act {
 		return nil
 	}
 	c := r.cluster
+	if act.Verb == controllers.RunVerb {
+		r.startPod(act)
+		return cmp.Or(r.step(), act)
+	}
 	failedReads := r.config.Session.FailedReads()
 	code, response, err := c.perform(act)
 	if !r.check(err) {
@@ -211,7 +223,8 @@ func (r *Run) step() *controllers.Act {
 	if webhooks.IsUnavailable(code, response) {
 		return nil // retried at the next idle point
 	}
-	if hasRunStub := len(c.logs) > 0; hasRunStub {
+	if r.hasStartedPod {
+		r.hasStartedPod = false
 		r.config.External.Observe()
 	}
 	r.config.Record(w)
@@ -226,8 +239,19 @@ func (r *Run) step() *controllers.Act {
 	return act
 }
 
-// next returns the action to attempt, or nil. It may run the Pod stub.
+func (r *Run) startPod(act *controllers.Act) {
+	r.config.External.RecordChange() // separates the controller's effects from a Pod's
+	if !r.config.IsOver() {
+		r.config.External.BeforeProgram()
+		r.hasStartedPod = r.check(r.cluster.config.Kubelet.Start(act.Pod()))
+	}
+}
+
+// next returns the action to attempt, or nil.
 func (r *Run) next() *controllers.Act {
+	if !r.config.IsOver() {
+		r.cluster.config.Kubelet.Sync()
+	}
 	if r.config.IsOver() {
 		return nil
 	}
@@ -239,10 +263,7 @@ func (r *Run) next() *controllers.Act {
 	if !isPending {
 		return nil
 	}
-	if r.cluster.config.PodStub != "" {
-		r.config.External.RecordChange() // separates the controller's effects from a Pod's
-	}
-	act, err := r.cluster.next(r.config.State, r.config.PodPeriod)
+	act, err := controllers.Next(r.cluster.config.Store.Objects(), r.options())
 	if !r.check(err) {
 		return nil
 	}

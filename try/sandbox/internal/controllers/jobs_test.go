@@ -20,28 +20,23 @@ spec: {%s, template: {spec: {restartPolicy: %s, containers: [{name: main, image:
 func TestAJobEndsAsItsPodsDo(t *testing.T) {
 	for _, test := range []struct {
 		name, spec, policy string
-		codes              []int // exit codes of the first runs; later runs succeed
+		failures           int // of the first runs; later runs succeed
 		status             string
 		pods               int
 	}{
-		{"once", "completions: 1, parallelism: 1", "Never", nil, "{succeeded: 1, active: 0, conditions: [{type: SuccessCriteriaMet}, {type: Complete, reason: CompletionsReached}]}", 1},
-		{"five times, two at once", "completions: 5, parallelism: 2", "Never", nil, "{succeeded: 5, conditions: [{}, {type: Complete}]}", 5},
-		{"until one of three succeeds", "parallelism: 3", "Never", nil, "{succeeded: 3, conditions: [{}, {type: Complete}]}", 3},
-		{"at the second try", "backoffLimit: 1", "Never", []int{1}, "{succeeded: 1, failed: 1, conditions: [{}, {type: Complete}]}", 2},
-		{"never", "backoffLimit: 1", "Never", []int{1, 2, 3}, "{succeeded: 0, failed: 2, conditions: [{type: FailureTarget}, {type: Failed, reason: BackoffLimitExceeded}]}", 2},
-		{"at the second try of its Pod", "backoffLimit: 3", "OnFailure", []int{1}, "{succeeded: 1, failed: 0, conditions: [{}, {type: Complete}]}", 1},
-		{"never, with its Pod deleted", "backoffLimit: 2", "OnFailure", []int{1, 1, 1}, "{failed: 1, conditions: [{}, {type: Failed, reason: BackoffLimitExceeded}]}", 0},
-		{"suspended", "suspend: true", "Never", nil, "{succeeded: 0, startTime: null, conditions: [{type: Suspended, status: 'True'}]}", 0},
-		{"by index", "completions: 4, parallelism: 2, completionMode: Indexed", "Never", []int{1}, "{succeeded: 4, failed: 1, completedIndexes: 0-3, conditions: [{}, {type: Complete}]}", 5},
+		{"once", "completions: 1, parallelism: 1", "Never", 0, "{succeeded: 1, active: 0, conditions: [{type: SuccessCriteriaMet}, {type: Complete, reason: CompletionsReached}]}", 1},
+		{"five times, two at once", "completions: 5, parallelism: 2", "Never", 0, "{succeeded: 5, conditions: [{}, {type: Complete}]}", 5},
+		{"until one of three succeeds", "parallelism: 3", "Never", 0, "{succeeded: 3, conditions: [{}, {type: Complete}]}", 3},
+		{"at the second try", "backoffLimit: 1", "Never", 1, "{succeeded: 1, failed: 1, conditions: [{}, {type: Complete}]}", 2},
+		{"never", "backoffLimit: 1", "Never", 3, "{succeeded: 0, failed: 2, conditions: [{type: FailureTarget}, {type: Failed, reason: BackoffLimitExceeded}]}", 2},
+		{"at the second try of its Pod", "backoffLimit: 3", "OnFailure", 1, "{succeeded: 1, failed: 0, conditions: [{}, {type: Complete}]}", 1},
+		{"never, with its Pod deleted", "backoffLimit: 2", "OnFailure", 3, "{failed: 1, conditions: [{}, {type: Failed, reason: BackoffLimitExceeded}]}", 0},
+		{"suspended", "suspend: true", "Never", 0, "{succeeded: 0, startTime: null, conditions: [{type: Suspended, status: 'True'}]}", 0},
+		{"by index", "completions: 4, parallelism: 2, completionMode: Indexed", "Never", 1, "{succeeded: 4, failed: 1, completedIndexes: 0-3, conditions: [{}, {type: Complete}]}", 5},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			s, runs := newStore(t, jobWith(test.spec, test.policy)), 0
-			s.options.PodEnd = func(*unstructured.Unstructured) (string, int, string) {
-				if runs++; runs <= len(test.codes) {
-					return "", test.codes[runs-1], "no"
-				}
-				return "", 0, ""
-			}
+			s := newStore(t, jobWith(test.spec, test.policy))
+			s.failFirst(test.failures)
 			s.settle()
 			s.expect("Job/", "status: "+test.status)
 			if pods := s.keys("Pod/"); len(pods) != test.pods {

@@ -26,7 +26,7 @@ import (
 // preconditions. After a conflict, call Next again with the current objects.
 type Act struct {
 	Actor       string // for reports: "kubelet", "garbage collector"
-	Verb        string // create, update, patch or delete
+	Verb        string // create, update, patch, delete or RunVerb
 	Resource    schema.GroupVersionResource
 	Kind        string
 	Namespace   string // empty for cluster-scoped objects
@@ -89,11 +89,12 @@ type Options struct {
 	// that every kind is served and namespaced.
 	Kinds map[schema.GroupKind]Kind
 
-	// PodEnd returns the result of a Pod with restartPolicy Never or OnFailure. It is called once
-	// per container run, and the caller must store the log. If nil, Pods succeed without output.
-	PodEnd func(pod *unstructured.Unstructured) (log string, exitCode int, message string)
+	// Programs, if not nil, knows the Pods whose containers are not simulated. They start only if
+	// StartsPrograms is set.
+	Programs       Programs
+	StartsPrograms bool
 
-	// PodsKeepRunning prevents running Pods from ending, unless they are deleted.
+	// PodsKeepRunning prevents simulated Pods from ending, unless they are deleted.
 	PodsKeepRunning bool
 
 	// PodFails selects Pods that exit with code 1 or, with restartPolicy Always, crash repeatedly.

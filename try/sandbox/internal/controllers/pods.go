@@ -3,7 +3,8 @@ package controllers
 import (
 	"fmt"
 	"hash/fnv"
-	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 // maxRetries bounds retries after a failure. With real exponential backoff, later attempts would be
@@ -22,6 +23,9 @@ func runsForever(pod *object) bool {
 	return policy == "" || policy == "Always"
 }
 
+// RunsForever is runsForever for a stored Pod.
+func RunsForever(pod *unstructured.Unstructured) bool { return runsForever(newObject(pod)) }
+
 // evictPod evicts a ready, long-running Pod that Options.PodEvicted selects.
 func evictPod(w *state) *Act {
 	if w.options.PodEvicted == nil {
@@ -36,25 +40,28 @@ func evictPod(w *state) *Act {
 }
 
 // runPod acts as the kubelet: it starts Pods, reports their termination and removes deleted ones.
-func runPod(w *state) *Act {
-	for _, pod := range w.kinds[podKind] {
-		var act *Act
-		switch {
-		case pod.deleting:
-			act = stopPod(w, pod)
-		case ended(pod) || text(pod.spec, "nodeName") == "":
-		case phase(pod) != "Running":
-			if missingInput(w, pod) == "" && hasStarted(w, pod) {
-				act = w.patchStatus(pod, startedStatus(w, pod))
-			}
-		case !runsForever(pod):
-			act = endPod(w, pod)
-		case ready(pod) != shouldBeReady(w, pod), isTrue(pod, "ContainersReady") != containersAreReady(w, pod):
-			act = w.patchStatus(pod, startedStatus(w, pod))
+func runPod(w *state, pod *object) *Act {
+	if report := w.reportOf(pod); report != nil {
+		return reportPrograms(w, pod, report)
+	}
+	switch {
+	case pod.deleting:
+		return stopPod(w, pod)
+	case ended(pod) || text(pod.spec, "nodeName") == "":
+	case phase(pod) != "Running":
+		if missingInput(w, pod) != "" || !hasStarted(w, pod) {
+			return nil
 		}
-		if act != nil {
-			return act
+		if w.runtimeOf(pod) == Images {
+			return startPrograms(w, pod)
 		}
+		return w.patchStatus(pod, startedStatus(w, pod))
+	case w.runtimeOf(pod) != Simulated:
+		return startPrograms(w, pod)
+	case !runsForever(pod):
+		return endPod(w, pod)
+	case ready(pod) != shouldBeReady(w, pod), isTrue(pod, "ContainersReady") != containersAreReady(w, pod):
+		return w.patchStatus(pod, startedStatus(w, pod))
 	}
 	return nil
 }
@@ -67,52 +74,40 @@ func stopPod(w *state, pod *object) *Act {
 		return nil
 	}
 	if len(pod.finalizers()) > 0 && phase(pod) == "Running" {
-		return w.patchStatus(pod, endedStatus(w, pod, 143, "")) // SIGTERM
+		return w.patchStatus(pod, endedStatus(w, pod, 143)) // SIGTERM
 	}
 	return w.remove(pod, fields{"gracePeriodSeconds": 0})
 }
 
-// endPod reports a Pod's termination. With restartPolicy OnFailure, failed containers restart.
+// endPod reports the termination of a simulated Pod.
 func endPod(w *state, pod *object) *Act {
-	restarts := number(0, firstStatus(pod), "restartCount")
-	if restarts >= maxRetries || w.options.PodsKeepRunning {
+	switch {
+	case number(0, firstStatus(pod), "restartCount") >= maxRetries || w.options.PodsKeepRunning:
 		return nil
+	case fails(w, pod):
+		return failPod(w, pod)
 	}
-	log, code, message := "", 0, ""
-	if w.options.PodEnd != nil {
-		log, code, message = w.options.PodEnd(pod.stored)
+	return w.patchStatus(pod, endedStatus(w, pod, 0))
+}
+
+// failPod lets a running Pod exit with 1. With restartPolicy OnFailure, its containers restart.
+func failPod(w *state, pod *object) *Act {
+	if text(pod.spec, "restartPolicy") == "Never" {
+		return w.patchStatus(pod, endedStatus(w, pod, 1))
 	}
-	if fails(w, pod) {
-		code = max(code, 1)
-	}
-	if code != 0 && message == "" {
-		message = fallback(pod, log)
-	}
-	if code == 0 || text(pod.spec, "restartPolicy") == "Never" {
-		return w.patchStatus(pod, endedStatus(w, pod, code, message))
-	}
-	return w.patchStatus(pod, restartedStatus(w, pod, code, message, restarts+1))
+	return w.patchStatus(pod, restartedStatus(w, pod, number(0, firstStatus(pod), "restartCount")+1))
 }
 
 func fails(w *state, pod *object) bool {
 	return w.options.PodFails != nil && w.options.PodFails(pod.stored)
 }
 
-// fallback returns the log tail for FallbackToLogsOnError: at most 80 lines and 2048 bytes.
-func fallback(pod *object, log string) string {
-	containers := list(pod.spec, "containers")
-	if len(containers) == 0 || text(containers[0], "terminationMessagePolicy") != "FallbackToLogsOnError" {
-		return ""
-	}
-	lines := strings.SplitAfter(log, "\n")
-	log = strings.Join(lines[max(0, len(lines)-80):], "")
-	return log[max(0, len(log)-2048):]
-}
+// address returns a simulated Pod's IP address, derived from its name.
+func address(pod *object) string { return addressFrom(pod.namespace + "/" + pod.name) }
 
-// address returns a Pod's IP address, derived from its name.
-func address(pod *object) string {
+func addressFrom(seed string) string {
 	sum := fnv.New32a()
-	fmt.Fprint(sum, pod.namespace, "/", pod.name)
+	fmt.Fprint(sum, seed)
 	n := sum.Sum32()
 	return fmt.Sprintf("10.%d.%d.%d", 128+n>>16&127, n>>8&255, n&255)
 }

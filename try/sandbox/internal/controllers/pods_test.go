@@ -2,6 +2,7 @@ package controllers
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,22 +21,38 @@ func imageIs(image string) func(*unstructured.Unstructured) bool {
 	}
 }
 
-func TestAPodEndsAsItsPolicyAndCommandSay(t *testing.T) {
+// failFirst makes so many runs of Pods fail. Each restart is another run.
+func (s *store) failFirst(failures int) {
+	var runs []string
+	s.options.PodFails = func(stored *unstructured.Unstructured) bool {
+		pod := newObject(stored)
+		if phase(pod) != "Running" {
+			return false
+		}
+		run := fmt.Sprint(pod.uid, " ", number(0, firstStatus(pod), "restartCount"))
+		if !slices.Contains(runs, run) {
+			runs = append(runs, run)
+		}
+		return slices.Index(runs, run) < failures
+	}
+}
+
+func TestAPodEndsAsItsPolicySays(t *testing.T) {
 	for _, test := range []struct {
 		name, spec string
-		code       int
+		failures   int
 		status     string
 	}{
-		{"runs on", "restartPolicy: Always", 1, "{phase: Running, containerStatuses: [{ready: true, state: {running: {}}}]}"},
-		{"succeeds", "restartPolicy: Never", 0, "{phase: Succeeded, containerStatuses: [{ready: false, state: {terminated: {exitCode: 0, reason: Completed, message: said}}}]}"},
-		{"fails", "restartPolicy: Never", 3, "{phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 3, reason: Error, message: said}}}]}"},
-		{"tries again and again", "restartPolicy: OnFailure", 3, "{phase: Running, containerStatuses: [{restartCount: 12, state: {waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {exitCode: 3}}}]}"},
+		{"runs on", "restartPolicy: Always", 0, "{phase: Running, containerStatuses: [{ready: true, state: {running: {}}}]}"},
+		{"succeeds", "restartPolicy: Never", 0, "{phase: Succeeded, containerStatuses: [{ready: false, state: {terminated: {exitCode: 0, reason: Completed}}}]}"},
+		{"fails", "restartPolicy: Never", 1, "{phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 1, reason: Error}}}]}"},
+		{"tries again and again", "restartPolicy: OnFailure", 99, "{phase: Running, containerStatuses: [{restartCount: 12, state: {waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {exitCode: 1}}}]}"},
 		{"has init containers", "restartPolicy: Always, initContainers: [{name: before, image: b}, {name: sidecar, image: b, restartPolicy: Always}]", 0,
 			"{phase: Running, initContainerStatuses: [{name: before, state: {terminated: {exitCode: 0}}}, {name: sidecar, state: {running: {}}}]}"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newStore(t, podWith(test.spec))
-			s.options.PodEnd = func(*unstructured.Unstructured) (string, int, string) { return "a\nb\n", test.code, "said" }
+			s.failFirst(test.failures)
 			s.settle()
 			s.expect("Pod/", "status: "+test.status)
 		})

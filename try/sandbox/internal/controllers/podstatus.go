@@ -15,23 +15,27 @@ func startedStatus(w *state, pod *object) fields {
 	var last fields
 	if !well {
 		state = fields{"waiting": fields{"reason": "CrashLoopBackOff", "message": "back-off restarting failed container"}}
-		last, restarts = fields{"terminated": terminated(w, pod, 1, "")}, 1
+		last, restarts = fields{"terminated": terminated(w, pod, 1)}, 1
 	}
-	status := fields{
-		"phase": "Running", "observedGeneration": pod.generation(), "hostIP": nodeAddress, "hostIPs": []any{fields{"ip": nodeAddress}},
-		"podIP": address(pod), "podIPs": []any{fields{"ip": address(pod)}}, "startTime": w.now(),
+	status := merged(placement(w, pod, address(pod)), fields{
+		"phase":                 "Running",
 		"containerStatuses":     containers(pod, "containers", state, last, isReady, restarts),
 		"initContainerStatuses": initContainers(w, pod, false),
-	}
+	})
 	conditions := list(pod.status, "conditions")
 	for _, done := range []string{"PodReadyToStartContainers", "Initialized", "PodScheduled"} {
 		conditions = w.conditions(conditions, done, "True", "", "")
 	}
 	status["conditions"] = readiness(w, conditions, isReady, admitted(pod))
-	if begun := text(pod.status, "startTime"); begun != "" {
-		status["startTime"] = begun
-	}
 	return status
+}
+
+// placement returns the part of the status that says where and since when a Pod runs.
+func placement(w *state, pod *object, address string) fields {
+	return fields{
+		"observedGeneration": pod.generation(), "hostIP": nodeAddress, "hostIPs": []any{fields{"ip": nodeAddress}},
+		"podIP": address, "podIPs": []any{fields{"ip": address}}, "startTime": cmp.Or(text(pod.status, "startTime"), w.now()),
+	}
 }
 
 // readiness sets a Pod's ContainersReady and Ready conditions.
@@ -58,9 +62,10 @@ func admitted(pod *object) bool {
 	return true
 }
 
-// containersAreReady reports whether the containers of a Pod that has started are ready now.
+// containersAreReady reports whether the containers of a Pod that has started are ready now. For one
+// that runs for ever, a stub decides that once it has started.
 func containersAreReady(w *state, pod *object) bool {
-	return !runsForever(pod) || (!fails(w, pod) && passesProbes(w, pod))
+	return !runsForever(pod) || (w.runtimeOf(pod) == Simulated && !fails(w, pod) && passesProbes(w, pod))
 }
 
 func shouldBeReady(w *state, pod *object) bool { return containersAreReady(w, pod) && admitted(pod) }
@@ -69,29 +74,38 @@ func shouldBeReady(w *state, pod *object) bool { return containersAreReady(w, po
 func runningSince(pod *object) string { return text(firstStatus(pod), "state", "running", "startedAt") }
 
 // endedStatus returns the status of a Pod whose containers have terminated and will not restart.
-func endedStatus(w *state, pod *object, code int, message string) fields {
-	phase, reason := "Succeeded", "PodCompleted"
+func endedStatus(w *state, pod *object, code int) fields {
+	phase := "Succeeded"
 	if code != 0 {
-		phase, reason = "Failed", "PodFailed"
+		phase = "Failed"
 	}
-	conditions := list(pod.status, "conditions")
+	restarts := number(0, firstStatus(pod), "restartCount")
+	return fields{
+		"phase": phase, "conditions": endedConditions(w, list(pod.status, "conditions"), code == 0),
+		"initContainerStatuses": initContainers(w, pod, true),
+		"containerStatuses":     containers(pod, "containers", fields{"terminated": terminated(w, pod, code)}, nil, false, restarts),
+	}
+}
+
+func endedConditions(w *state, conditions []any, hasSucceeded bool) []any {
+	reason := "PodFailed"
+	if hasSucceeded {
+		reason = "PodCompleted"
+	}
 	for _, condition := range []string{"Ready", "ContainersReady"} {
 		conditions = w.conditions(conditions, condition, "False", reason, "")
 	}
-	return fields{
-		"phase": phase, "conditions": conditions, "initContainerStatuses": initContainers(w, pod, true),
-		"containerStatuses": containers(pod, "containers", fields{"terminated": terminated(w, pod, code, message)}, nil, false, number(0, firstStatus(pod), "restartCount")),
-	}
+	return conditions
 }
 
 // restartedStatus returns the status of a Pod whose containers failed and were restarted, or are in
 // backoff after too many failures.
-func restartedStatus(w *state, pod *object, code int, message string, restarts int) fields {
+func restartedStatus(w *state, pod *object, restarts int) fields {
 	state := fields{"running": fields{"startedAt": w.now()}}
 	if restarts >= maxRetries {
 		state = fields{"waiting": fields{"reason": "CrashLoopBackOff", "message": "back-off restarting failed container"}}
 	}
-	last := fields{"terminated": terminated(w, pod, code, message)}
+	last := fields{"terminated": terminated(w, pod, 1)}
 	well := restarts < maxRetries
 	return fields{
 		"containerStatuses": containers(pod, "containers", state, last, well, restarts),
@@ -99,13 +113,13 @@ func restartedStatus(w *state, pod *object, code int, message string, restarts i
 	}
 }
 
-func terminated(w *state, pod *object, code int, message string) fields {
+func terminated(w *state, pod *object, code int) fields {
 	reason := "Completed"
 	if code != 0 {
 		reason = "Error"
 	}
 	started := cmp.Or(runningSince(pod), w.now())
-	return fields{"exitCode": code, "reason": reason, "message": message, "startedAt": started, "finishedAt": w.now()}
+	return fields{"exitCode": code, "reason": reason, "startedAt": started, "finishedAt": w.now()}
 }
 
 func firstStatus(pod *object) any {
@@ -150,7 +164,7 @@ func initContainers(w *state, pod *object, over bool) []any {
 		if text(container, "restartPolicy") == "Always" && !over {
 			state = fields{"running": fields{"startedAt": started}}
 		} else if part(state, "terminated") == nil {
-			state = fields{"terminated": with(terminated(w, pod, 0, ""), "startedAt", started)}
+			state = fields{"terminated": with(terminated(w, pod, 0), "startedAt", started)}
 		}
 		result = append(result, containerStatus(pod, container, state, nil, true, 0))
 	}

@@ -79,7 +79,7 @@ var rules = []struct {
 	{volumeProtector, forEach(volumeKind, unprotectVolume)},
 	{volumeBinder, forEach(volumeKind, releaseVolume)},
 	{scheduler, schedulePod},
-	{kubelet, runPod},
+	{kubelet, forEach(podKind, runPod)},
 	{loadBalancer, balanceLoad},
 	{sliceController, sliceEndpoints},
 	{endpointsController, listEndpoints},

@@ -189,11 +189,9 @@ func (s *store) settle() {
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		if s.options.PodEnd == nil {
-			shuffle.Shuffle(len(objects), func(i, j int) { objects[i], objects[j] = objects[j], objects[i] })
-			if again, _ := Next(objects, s.options); !reflect.DeepEqual(act, again) {
-				s.t.Fatalf("in another order:\n%v\n%v", act, again)
-			}
+		shuffle.Shuffle(len(objects), func(i, j int) { objects[i], objects[j] = objects[j], objects[i] })
+		if again, _ := Next(objects, s.options); !reflect.DeepEqual(act, again) {
+			s.t.Fatalf("in another order:\n%v\n%v", act, again)
 		}
 		if act == nil {
 			return

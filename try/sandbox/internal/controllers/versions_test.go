@@ -3,8 +3,6 @@ package controllers
 import (
 	"fmt"
 	"testing"
-
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 func TestAJobEndsOnOlderVersions(t *testing.T) {
@@ -20,14 +18,9 @@ func TestAJobEndsOnOlderVersions(t *testing.T) {
 			{"backoffLimit: 2", "OnFailure", 9, "{active: 0, conditions: [{type: FailureTarget}, {type: Failed}]}"},
 		} {
 			t.Run(fmt.Sprint(minor, " ", test.spec), func(t *testing.T) {
-				s, runs := newStore(t, jobWith(test.spec, test.policy)), 0
+				s := newStore(t, jobWith(test.spec, test.policy))
 				s.options.Minor = minor
-				s.options.PodEnd = func(*unstructured.Unstructured) (string, int, string) {
-					if runs++; runs <= test.failures {
-						return "", 1, ""
-					}
-					return "", 0, ""
-				}
+				s.failFirst(test.failures)
 				s.settle()
 				s.expect("Job/", "status: "+test.status)
 			})

@@ -144,8 +144,10 @@ func (t *Tracker) LastChange(now time.Time) (last time.Time) {
 
 // Deadline returns the time at which the system converges unless something relevant changes. It
 // adds 1% to the horizon, so that a timer of exactly that length fires and its work gets done.
-func (t *Tracker) Deadline(now time.Time) time.Time {
-	return later(t.relevant, t.LastChange(now)).Add(t.horizon + t.horizon/100)
+func (t *Tracker) Deadline(now time.Time) time.Time { return t.deadlineFor(t.horizon, now) }
+
+func (t *Tracker) deadlineFor(horizon time.Duration, now time.Time) time.Time {
+	return later(t.relevant, t.LastChange(now)).Add(horizon + horizon/100)
 }
 
 // MayBeProgressing reports whether a counter was accepted as periodic but could still reach a limit.

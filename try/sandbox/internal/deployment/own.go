@@ -65,6 +65,22 @@ func (p *Pods) Adopt(objects []*unstructured.Unstructured) (own []*unstructured.
 	return own
 }
 
+// Owns reports whether a Pod belongs to one of the created Deployments, and Adopt has yet to hide it.
+func (p *Pods) Owns(pod *unstructured.Unstructured, objects func() []*unstructured.Unstructured) bool {
+	return slices.ContainsFunc(p.containers, func(c *container) bool {
+		d := c.deployment
+		return d != nil && d.uid != "" && d.pods == nil && slices.Contains(withDependents(objects(), d.uid), pod)
+	})
+}
+
+// First returns the Pod of the first process's first replica, or nil.
+func (p *Pods) First() *unstructured.Unstructured {
+	if d := p.containers[0].deployment; d != nil && len(d.pods) > 0 {
+		return d.pods[0]
+	}
+	return nil
+}
+
 // Names returns the name of the first process's Pod for each replica. That process must have a Deployment.
 func (p *Pods) Names() (names []string) {
 	for replica := range replicasMax {

@@ -2,10 +2,12 @@ package isolate
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
 	"runtime"
+	"sync"
 
 	"golang.org/x/sys/unix"
 )
@@ -14,29 +16,70 @@ import (
 // A nil *Network is the namespace of this process.
 type Network struct {
 	Namespaces [2]*os.File // network and UTS, for setns(2)
-	thread     chan func()
 }
 
-// NewNetwork creates a namespace that lasts until this process exits. It needs CAP_SYS_ADMIN.
-func NewNetwork() (*Network, error) {
-	n := &Network{thread: make(chan func())}
-	go func() {
-		runtime.LockOSThread() // never unlocked: no other goroutine may run in this namespace
-		for f := range n.thread {
-			f()
+// threadNamespaces opens those of the calling thread.
+func threadNamespaces() (n *Network, err error) {
+	n = &Network{}
+	for i, kind := range []string{"net", "uts"} {
+		if n.Namespaces[i], err = os.Open("/proc/thread-self/ns/" + kind); err != nil {
+			return nil, err
+		}
+	}
+	return n, nil
+}
+
+// ownNamespaces must first be called on a thread that has not left them.
+var ownNamespaces = sync.OnceValues(threadNamespaces)
+
+func (n *Network) enter() error {
+	return errors.Join(unix.Setns(int(n.Namespaces[0].Fd()), 0), unix.Setns(int(n.Namespaces[1].Fd()), 0))
+}
+
+// visiting calls f, which may move the calling thread into other namespaces, and then moves it back.
+func visiting(f func() error) error {
+	own, err := ownNamespaces()
+	if err != nil {
+		return err
+	}
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	defer func() {
+		if err := own.enter(); err != nil {
+			panic(fmt.Errorf("a thread cannot return to its namespaces: %w", err))
 		}
 	}()
-	return n, n.Do(func() (err error) {
+	return f()
+}
+
+// NewNetwork creates a namespace that lasts until Close. It needs CAP_SYS_ADMIN.
+func NewNetwork() (n *Network, err error) {
+	err = visiting(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET | unix.CLONE_NEWUTS); err != nil {
 			return err
 		}
-		for i, kind := range []string{"net", "uts"} {
-			if n.Namespaces[i], err = os.Open("/proc/thread-self/ns/" + kind); err != nil {
-				return err
-			}
+		if n, err = threadNamespaces(); err != nil {
+			return err
 		}
 		return setUpLoopback()
 	})
+	return n, err
+}
+
+// Close lets the namespace end with its last process and socket.
+func (n *Network) Close() {
+	for _, namespace := range n.Namespaces {
+		namespace.Close()
+	}
+}
+
+// Open returns a new file for the network namespace.
+func (n *Network) Open() (namespace *os.File, err error) {
+	err = n.Do(func() error {
+		namespace, err = os.Open("/proc/thread-self/ns/net")
+		return err
+	})
+	return namespace, err
 }
 
 // Hostname returns the host name of the programs in the namespace, or "" if it is unknown.
@@ -58,9 +101,12 @@ func (n *Network) Do(f func() error) error {
 	if n == nil {
 		return f()
 	}
-	done := make(chan error)
-	n.thread <- func() { done <- f() }
-	return <-done
+	return visiting(func() error {
+		if err := n.enter(); err != nil {
+			return fmt.Errorf("entering a network namespace: %w", err)
+		}
+		return f()
+	})
 }
 
 // AddLocalRoute makes all addresses of an IPv4 prefix local to the calling thread's network

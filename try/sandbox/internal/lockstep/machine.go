@@ -32,10 +32,15 @@ type machine interface {
 // These have the layouts of try/clock/protocol.h.
 type (
 	requestType int32
+	placement   int32
 	request     struct {
 		kind        requestType
 		program     int32
 		value, size uint64
+		order       uint64
+		placement   placement
+		container   int32
+		user, group uint32
 	}
 	status struct {
 		nextTimer    time.Duration // a monotonic time
@@ -44,6 +49,8 @@ type (
 		hasInput     bool
 		wasPreempted bool
 		hasSpun      bool
+		hasProcesses bool
+		_            [7]byte
 	}
 )
 
@@ -55,6 +62,12 @@ const (
 	killRequest
 )
 
+const (
+	onHost placement = iota
+	inNewContainer
+	inJoinedContainer
+)
+
 // tracer is a running `clock serve`.
 type tracer struct {
 	command *exec.Cmd
@@ -64,14 +77,14 @@ type tracer struct {
 }
 
 // startTracer gives the programs their own PID namespace if isolated, so that their IDs repeat.
-func startTracer(c Clock, order uint64, isolated bool) (*tracer, error) {
+func startTracer(c Clock, isolated bool) (*tracer, error) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("creating the tracer's socket: %w", err)
 	}
 	theirs := os.NewFile(uintptr(ends[1]), "tracer")
 	defer theirs.Close()
-	t := &tracer{command: exec.Command(c.program, "serve", strconv.Itoa(c.segment), fmt.Sprint(order)), socket: ends[0]}
+	t := &tracer{command: exec.Command(c.program, "serve", strconv.Itoa(c.segment)), socket: ends[0]}
 	t.command.Stdin = theirs
 	t.command.Stderr = &t.log
 	t.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -95,11 +108,21 @@ func (t *tracer) start(p *Process, files []*os.File) error {
 			descriptors = append(descriptors, int(namespace.Fd()))
 		}
 	}
-	words := slices.Concat([]string{strconv.Itoa(len(p.Command))}, p.Command, p.environment())
-	text := strings.Join(words, "\x00") + "\x00"
 	p.id = t.count
 	t.count++
-	q := request{kind: startRequest, program: p.id, value: p.Seed, size: uint64(len(text))}
+	q := request{kind: startRequest, program: p.id, value: p.Seed, order: p.world.orderSeed}
+	directory := ""
+	if c := p.Container; c != nil {
+		descriptors = append(descriptors, int(c.Mounts.Fd()))
+		directory = c.Directory
+		q.placement, q.user, q.group = inNewContainer, c.User, c.Group
+		if c.First != nil {
+			q.placement, q.container = inJoinedContainer, c.First.id
+		}
+	}
+	words := slices.Concat([]string{strconv.Itoa(len(p.Command)), directory}, p.Command, p.environment())
+	text := strings.Join(words, "\x00") + "\x00"
+	q.size = uint64(len(text))
 	_, err := t.exchange(q, unix.UnixRights(descriptors...), text)
 	return err
 }

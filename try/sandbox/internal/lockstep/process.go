@@ -25,15 +25,29 @@ const (
 	Controller Role = iota
 	// Server lasts for a run, like a database. Its timers fire on the way to those of others.
 	Server
-	// Command runs to completion, like a stub for a Pod.
+	// Command runs to completion, like a stub for exec.
 	Command
+	// Pod is a container or its stub. It is like a Server whose timers are at most podLateness late.
+	Pod
 )
+
+// Container confines a program to a mount namespace, and to a PID and a user namespace of its own. It needs
+// the virtual clock. See try/clock/identity.h.
+type Container struct {
+	Mounts      *os.File // the namespace
+	Directory   string   // the working directory
+	User, Group uint32
+	// First, if not nil, is the running process whose PID namespace the program joins.
+	First *Process
+}
 
 // Program describes a process to start, with its descendants.
 type Program struct {
 	Role        Role
 	Command     []string
-	Environment []string         // NAME=VALUE, added to that of this process
+	Environment []string         // NAME=VALUE; outside a container, added to that of this process
+	Container   *Container       // nil for a program of the host
+	Account     string           // a Pod's user in the API; empty for an administrator
 	Network     *isolate.Network // nil for that of this process
 	Seed        uint64           // of its random numbers
 	Stdin       []byte
@@ -42,7 +56,11 @@ type Program struct {
 }
 
 func (p *Program) environment() []string {
-	all := (&exec.Cmd{Env: append(os.Environ(), p.Environment...)}).Environ() // the last value of a name
+	inherited := os.Environ()
+	if p.Container != nil {
+		inherited = []string{}
+	}
+	all := (&exec.Cmd{Env: append(inherited, p.Environment...)}).Environ() // the last value of a name
 	return slices.Sorted(slices.Values(all))
 }
 
@@ -70,13 +88,21 @@ type pipe struct {
 const pipeBytes = 1 << 20
 
 // Start creates a process, which first runs in the next Step. Errors: those of
-// process.FindExecutable, and a failure of the tracer.
+// process.FindExecutable, and a failure of the tracer. In a container, a program that cannot be executed
+// prints why, and exits with 126.
 func (w *World) Start(program Program) (*Process, error) {
-	path, err := process.FindExecutable(program.Command[0])
-	if err != nil {
-		return nil, err
+	if program.Container == nil {
+		path, err := process.FindExecutable(program.Command[0])
+		if err != nil {
+			return nil, err
+		}
+		program.Command = append([]string{path}, program.Command[1:]...)
+	} else if first := program.Container.First; first != nil && first.Exited() {
+		return nil, errors.New("the container has exited")
 	}
-	program.Command = append([]string{path}, program.Command[1:]...)
+	if program.Role == Pod {
+		w.podStarted = w.elapsed()
+	}
 	p := &Process{Program: program, world: w, status: status{nextTimer: Never, exitCode: -1}, mayRun: true}
 	files, err := p.openFiles()
 	for _, f := range files {
@@ -129,7 +155,8 @@ func (p *Process) closeOutputs() {
 
 func (p *Process) do(kind requestType, value uint64) status {
 	w := p.world
-	if w.Err() != nil || !slices.Contains(w.processes, p) {
+	isPossible := w.Err() == nil || w.Err() == ErrHalted && kind == killRequest
+	if !isPossible || !slices.Contains(w.processes, p) {
 		return status{}
 	}
 	s, err := w.machine.do(kind, p, value)
@@ -148,9 +175,15 @@ func (p *Process) ExitCode() int { return int(p.status.exitCode) }
 // Exited reports whether the first process has exited.
 func (p *Process) Exited() bool { return p.ExitCode() >= 0 }
 
+// HasProcesses reports whether any of its processes exists. It needs the virtual clock.
+func (p *Process) HasProcesses() bool { return p.status.hasProcesses }
+
 // Terminate sends SIGTERM to the first process.
-func (p *Process) Terminate() {
-	p.do(signalRequest, uint64(syscall.SIGTERM))
+func (p *Process) Terminate() { p.Signal(syscall.SIGTERM) }
+
+// Signal sends a signal to the first process.
+func (p *Process) Signal(signal syscall.Signal) {
+	p.do(signalRequest, uint64(signal))
 	p.mayRun = true
 }
 

@@ -61,14 +61,18 @@ func (w *World) listen(l *Listener, kind int) (_ *Listener, err error) {
 
 // Close closes the port and its connections.
 func (l *Listener) Close() {
-	w := l.world
-	unix.Close(l.fd)
-	w.listeners = slices.DeleteFunc(w.listeners, func(other *Listener) bool { return other == l })
-	for _, c := range slices.Clone(w.conns) {
+	l.StopAccepting()
+	for _, c := range slices.Clone(l.world.conns) {
 		if c.Listener == l {
 			c.Close()
 		}
 	}
+}
+
+// StopAccepting closes only the port.
+func (l *Listener) StopAccepting() {
+	unix.Close(l.fd)
+	l.world.listeners = slices.DeleteFunc(l.world.listeners, func(other *Listener) bool { return other == l })
 }
 
 func newSocket(network *isolate.Network, kind int) (fd int, err error) {
@@ -118,12 +122,21 @@ type Conn struct {
 
 // Dial connects to a program's port. If from is valid, it is the source address.
 func (w *World) Dial(network *isolate.Network, from netip.Addr, to netip.AddrPort) (*Conn, error) {
+	return w.DialFrom(network, netip.AddrPortFrom(from, 0), to)
+}
+
+// DialFrom is like Dial, and also chooses the source port unless that is 0. The error wraps EADDRINUSE if
+// the port is not free.
+func (w *World) DialFrom(network *isolate.Network, from, to netip.AddrPort) (*Conn, error) {
 	fd, err := newSocket(network, unix.SOCK_STREAM)
 	if err != nil {
 		return nil, err
 	}
 	if from.IsValid() {
-		unix.Bind(fd, sockaddrOf(netip.AddrPortFrom(from, 0)))
+		if err := unix.Bind(fd, sockaddrOf(from)); err == unix.EADDRINUSE {
+			unix.Close(fd)
+			return nil, &net.OpError{Op: "bind", Net: "tcp", Addr: net.TCPAddrFromAddrPort(from), Err: err}
+		}
 	}
 	unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_SNDTIMEO, &unix.Timeval{Sec: 1}) // a full backlog stays full
 	_, err = uninterrupted(func() (int, error) { return 0, unix.Connect(fd, sockaddrOf(to)) })

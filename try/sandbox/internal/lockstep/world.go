@@ -28,6 +28,10 @@ type World struct {
 	WasPreempted, HasSpun bool
 	// StubTurns counts the turns of all programs but the Controllers, as Process.Turns does.
 	StubTurns int
+	// AfterTurn, if not nil, follows each turn in which a program has run. It may only create tasks.
+	AfterTurn func(*Process)
+	// AfterPodTurn, if not nil, receives the real time at which each turn of a Pod began.
+	AfterPodTurn func(began time.Time)
 
 	isolated  bool
 	processes []*Process
@@ -35,14 +39,17 @@ type World struct {
 	conns     []*Conn
 	buffer    []byte
 
-	tasks   []*task
-	current *task // nil in the caller of Step
-	order   *rand.Rand
-	waits   int // counts the calls of Wait
-	mark    int // its value at the innermost Await
-	focus   focus
+	tasks     []*task
+	current   *task // nil in the caller of Step
+	order     *rand.Rand
+	orderSeed uint64
+	waits     int // counts the calls of Wait
+	mark      int // its value at the innermost Await
+	focus     focus
 
 	serverInput time.Duration // when a Server last received data
+	podStarted  time.Duration // when the newest Pod was started
+	isWoken     bool          // see Wake
 
 	mu      sync.Mutex // guards writes of machine, and err
 	machine machine
@@ -60,6 +67,9 @@ const (
 
 // ErrAborted is the error of a World after Abort.
 var ErrAborted = errors.New("the real time limit was reached")
+
+// ErrHalted is the error of a World between Halt and Resume.
+var ErrHalted = errors.New("the run was halted")
 
 // Real returns a World in real time. Call Reset before starting programs.
 func Real() *World { return &World{buffer: make([]byte, 256<<10)} }
@@ -106,16 +116,13 @@ func (w *World) Reset(now time.Time, order uint64) (err error) {
 	w.Close()
 	w.focus = everything
 	w.WasPreempted, w.HasSpun = false, false
-	w.serverInput = uptime
-	w.order = nil
-	if order != 0 {
-		w.order = rand.New(rand.NewPCG(order, 0))
-	}
+	w.serverInput, w.podStarted = uptime, uptime
+	w.setOrder(order)
 	var m machine
 	if w.Virtual() {
 		w.page.monotonic.Store(int64(uptime))
 		w.Set(now)
-		if m, err = startTracer(w.Clock, order, w.isolated); err != nil {
+		if m, err = startTracer(w.Clock, w.isolated); err != nil {
 			return fmt.Errorf("starting %s: %w", w.program, err)
 		}
 	} else {
@@ -125,6 +132,45 @@ func (w *World) Reset(now time.Time, order uint64) (err error) {
 	defer w.mu.Unlock()
 	w.machine, w.err = m, nil
 	return nil
+}
+
+func (w *World) setOrder(seed uint64) {
+	w.order, w.orderSeed = nil, seed
+	if seed != 0 {
+		w.order = rand.New(rand.NewPCG(seed, 0))
+	}
+}
+
+// Halt stops all programs and tasks where they are. It may be called in a task, which goes on until it waits.
+func (w *World) Halt() { w.fail(ErrHalted) }
+
+// Resume continues a halted World as after a crash of the controller: it kills the Controllers and Commands,
+// and ends their tasks and connections. order is as in Reset, but older programs keep theirs.
+func (w *World) Resume(order uint64) error {
+	w.mu.Lock()
+	if w.err == ErrHalted {
+		w.err = nil
+	}
+	w.mu.Unlock()
+	w.setOrder(order)
+	hasCrashed := func(p *Process) bool { return p != nil && p.isForeground() }
+	for _, p := range slices.Clone(w.processes) {
+		if hasCrashed(p) {
+			p.Kill()
+		}
+	}
+	for _, t := range slices.Clone(w.tasks) {
+		if hasCrashed(t.owner) {
+			w.remove(t)
+			t.stop()
+		}
+	}
+	for _, c := range slices.Clone(w.conns) {
+		if hasCrashed(c.Owner) {
+			c.Close()
+		}
+	}
+	return w.Err()
 }
 
 // Close kills all programs, and ends all tasks and connections.
@@ -203,6 +249,7 @@ type task struct {
 	ready func() bool // nil while it runs
 	rank  Rank
 	since int
+	until time.Duration // the monotonic time at which WaitFor ends; 0 in any other wait
 }
 
 // errStopped unwinds a task at the end of a run.
@@ -246,12 +293,36 @@ func (w *World) Wait(rank Rank, ready func() bool) {
 	}
 }
 
+// WaitFor suspends the calling task until ready holds, or for at most limit, which may be Never. It reports
+// whether ready holds. Advance stops for the limit.
+func (w *World) WaitFor(limit time.Duration, ready func() bool) bool {
+	if limit == Never {
+		w.Wait(Immediate, ready)
+		return true
+	}
+	t, until := w.current, w.elapsed()+limit
+	if t == nil {
+		panic("lockstep: WaitFor outside a task")
+	}
+	t.until = until
+	w.Wait(Immediate, func() bool { return ready() || w.elapsed() >= until })
+	t.until = 0
+	return ready()
+}
+
+// Wake makes the current Advance return, because a task has left work for its caller.
+func (w *World) Wake() { w.isWoken = true }
+
+func (w *World) remove(t *task) {
+	w.tasks = slices.DeleteFunc(w.tasks, func(other *task) bool { return other == t })
+}
+
 func (w *World) resume(t *task) {
 	outer := w.current
 	w.current = t
 	t.ready = nil
 	if _, isAlive := t.resume(); !isAlive {
-		w.tasks = slices.DeleteFunc(w.tasks, func(other *task) bool { return other == t })
+		w.remove(t)
 	}
 	w.current = outer
 }
@@ -259,7 +330,7 @@ func (w *World) resume(t *task) {
 // isInFocus reports whether a program and its tasks may run. p is nil for a task of the sandbox.
 func (w *World) isInFocus(p *Process) bool {
 	switch {
-	case p == nil || p.Role == Server:
+	case p == nil || p.Role == Server || p.Role == Pod:
 		return true
 	case p.Role == Command:
 		return w.focus != onlyServers
@@ -328,6 +399,9 @@ func (w *World) settle() {
 func (w *World) isActive(p *Process) bool { return !p.isPaused && w.isInFocus(p) }
 
 func (w *World) turn(p *Process) {
+	if p.Role == Pod && w.AfterPodTurn != nil && w.Virtual() {
+		defer w.AfterPodTurn(time.Now())
+	}
 	s := p.do(turnRequest, 0)
 	if s.hasRun {
 		w.wakeAll()
@@ -347,6 +421,9 @@ func (w *World) turn(p *Process) {
 			w.StubTurns++
 		}
 		w.collect(p)
+		if w.AfterTurn != nil {
+			w.AfterTurn(p)
+		}
 	}
 }
 
@@ -401,6 +478,9 @@ func (w *World) Await(limit time.Duration, done func() bool) bool {
 // Aside calls f while no Controller runs and none of their requests is served.
 func (w *World) Aside(f func()) { w.with(max(w.focus, noControllers), f) }
 
+// SettlePods runs the Pods and the Servers until they are idle. A task may call it.
+func (w *World) SettlePods() { w.with(onlyServers, func() { w.Settle(Always) }) }
+
 // Together undoes Aside during f.
 func (w *World) Together(f func()) { w.with(everything, f) }
 
@@ -417,8 +497,10 @@ func (w *World) NextTimer() time.Duration {
 	if !w.Virtual() {
 		return realTick
 	}
-	return w.nextTimerOf(func(p *Process) bool { return p.Role != Server && w.isActive(p) })
+	return w.nextTimerOf(func(p *Process) bool { return p.isForeground() && w.isActive(p) })
 }
+
+func (p *Process) isForeground() bool { return p.Role == Controller || p.Role == Command }
 
 func (w *World) nextTimerOf(selects func(*Process) bool) time.Duration {
 	next := Never
@@ -433,34 +515,55 @@ func (w *World) nextTimerOf(selects func(*Process) bool) time.Duration {
 	return max(0, next-w.elapsed()) + timerSlack
 }
 
-// Advance lets d pass in an idle system, or less if a Server gives another program work meanwhile.
-// It returns the time that has passed. Timers that are due fire in the next Step.
+// Advance lets d pass in an idle system, or less if a Server or a Pod gives another program work
+// meanwhile, or a task calls Wake. It returns the time that has passed. Timers that are due fire in the next Step.
 func (w *World) Advance(d time.Duration) time.Duration {
 	began := w.elapsed()
 	w.advance(d, func() bool { return false })
 	return w.elapsed() - began
 }
 
-// advance fires the servers' timers late by up to a quarter of the time since their last input. A
-// slow response thus arrives before its client's timeout, and a ticker costs few turns.
+// podLateness bounds the cost of a Pod's tickers, and is well below the timeouts of consensus protocols.
+const podLateness = 100 * time.Millisecond
+
+// nextBackgroundStep returns how far to advance for the Servers, the Pods and the tasks, or Never.
+//
+// The Servers' timers are late by up to a quarter of the time since their last input. A slow response thus
+// arrives before its client's timeout, and a ticker costs few turns. The same goes for the Pods and their
+// last start, but only up to podLateness: longer jumps would cause elections.
+func (w *World) nextBackgroundStep() time.Duration {
+	now := w.elapsed()
+	timerOf := func(role Role) time.Duration { return w.nextTimerOf(func(p *Process) bool { return p.Role == role }) }
+	step := min(
+		max(timerOf(Server), (now-w.serverInput)/4),
+		max(timerOf(Pod), min((now-w.podStarted)/4, podLateness)),
+	)
+	for _, t := range w.tasks {
+		if t.until != 0 && w.isInFocus(t.owner) {
+			step = min(step, max(0, t.until-now))
+		}
+	}
+	return step
+}
+
 func (w *World) advance(d time.Duration, done func() bool) {
 	defer w.wakeAll()
 	if !w.Virtual() {
 		w.poll(d)
 		return
 	}
-	isServer := func(p *Process) bool { return p.Role == Server }
-	hasInput := func(p *Process) bool { return !isServer(p) && w.isActive(p) && p.do(hasInputRequest, 0).hasInput }
+	hasInput := func(p *Process) bool { return p.isForeground() && w.isActive(p) && p.do(hasInputRequest, 0).hasInput }
 	end := w.elapsed() + d
+	w.isWoken = false
 	for w.Err() == nil {
-		step := max(w.nextTimerOf(isServer), (w.elapsed()-w.serverInput)/4)
+		step := w.nextBackgroundStep()
 		if left := end - w.elapsed(); step >= left {
 			w.page.monotonic.Add(int64(max(left, 0)))
 			return
 		}
 		w.page.monotonic.Add(int64(step))
-		w.with(onlyServers, func() { w.Settle(Always) })
-		if done() || slices.ContainsFunc(w.tasks, w.isReady) || slices.ContainsFunc(w.processes, hasInput) {
+		w.SettlePods()
+		if w.isWoken || done() || slices.ContainsFunc(w.tasks, w.isReady) || slices.ContainsFunc(w.processes, hasInput) {
 			return
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"stopgap.dev/sandbox/internal/application"
 	"stopgap.dev/sandbox/internal/isolate"
 	"stopgap.dev/sandbox/internal/lockstep"
+	"stopgap.dev/sandbox/internal/podnet"
 	"stopgap.dev/sandbox/internal/process"
 )
 
@@ -25,6 +26,7 @@ const apiPort = 16443
 type Network struct {
 	Address     netip.AddrPort      // of the API, in both namespaces
 	Router      *application.Router // nil without cluster DNS
+	Node        *podnet.Node        // nil before OpenNode
 	ResolverErr error               // why an isolated sandbox has none
 
 	world    *lockstep.World
@@ -65,6 +67,22 @@ func (n *Network) OpenRouter(resolvConf string) error {
 		return fmt.Errorf("serving the cluster's addresses: %w", err)
 	}
 	return nil
+}
+
+// OpenNode creates the network of the real Pods, unless it exists. It needs a Router.
+func (n *Network) OpenNode() error {
+	if n.Node != nil {
+		return nil
+	}
+	if err := n.openSecond(); err != nil {
+		return err
+	}
+	node, err := podnet.Open(n.world, nil, n.second)
+	if err != nil {
+		return err
+	}
+	n.Node = node
+	return n.Router.AddNode(node)
 }
 
 // Intercept moves the first replica into the second namespace. onBoundary is then called between each
@@ -131,7 +149,7 @@ func (n *Network) ForgetCampaign() error {
 	if n.Router == nil {
 		return nil
 	}
-	n.Router.Handler, n.Router.Hostnames = nil, nil
+	n.Router.Handler, n.Router.Hostnames, n.Router.Own = nil, nil, nil
 	for replica := range 2 {
 		if err := n.Of(replica).SetHostname(isolate.Hostname); err != nil {
 			return fmt.Errorf("resetting the host name: %w", err)
@@ -183,12 +201,17 @@ func (n *Network) Unreachable(objects []*unstructured.Unstructured) (all []strin
 	return n.Router.Unreachable(objects)
 }
 
-// Reset removes the relays and routes of a run.
-func (n *Network) Reset() {
+// CloseRelays undoes Connect.
+func (n *Network) CloseRelays() {
 	for _, listener := range n.relays {
 		listener.Close()
 	}
 	n.relays = nil
+}
+
+// Reset removes the relays and routes of a run.
+func (n *Network) Reset() {
+	n.CloseRelays()
 	if n.Router != nil {
 		n.Router.Reset()
 	}

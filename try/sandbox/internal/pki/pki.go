@@ -70,12 +70,15 @@ func Open(dir string) (*Authority, error) {
 	return Derive(string(secret))
 }
 
-// Certify returns a PEM server certificate and key for loopback and for one or more DNS names.
+// apiAddress is the cluster IP of the Service default/kubernetes.
+var apiAddress = net.IPv4(10, 96, 0, 1)
+
+// Certify returns a PEM server certificate and key for loopback, apiAddress and one or more DNS names.
 func (a *Authority) Certify(names ...string) (certificate, key []byte, err error) {
 	return a.issue(&x509.Certificate{
 		Subject:  pkix.Name{CommonName: names[0]},
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		DNSNames: append(slices.Clone(names), "localhost"), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
+		DNSNames: append(slices.Clone(names), "localhost"), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback, apiAddress},
 	})
 }
 

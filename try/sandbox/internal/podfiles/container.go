@@ -1,6 +1,7 @@
 package podfiles
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"maps"
@@ -15,10 +16,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// Container is a container of the controller's Pod, for which a local process runs.
+// Container is a container of a Pod. Prepare and Update are for the controller's own.
 type Container struct {
 	Pod       core.PodTemplateSpec // with its name, namespace and UID
 	Spec      core.Container
+	Address   string            // the Pod's; empty for loopback
 	Overrides map[string]string // variables that replace those of Spec
 	// Certificate holds the files of each mounted Secret that is missing or empty, or whose tls.crt
 	// is empty or one of Shipped. In a cluster, cert-manager or Helm would provide them.
@@ -33,11 +35,11 @@ var reserved = regexp.MustCompile(`^(PATH|HOME|TMPDIR|KUBECONFIG|KUBERNETES_SERV
 // command followed by the args) and variables. Their references to variables are expanded, and paths
 // in volumes lead to root. It fails if a variable has no source or a file cannot be written.
 func (c *Container) Prepare(objects []*unstructured.Unstructured, root string) (arguments []string, variables map[string]string, err error) {
-	if variables, err = c.variables(c.sources(objects)); err != nil {
+	if variables, err = c.hostVariables(c.sources(objects)); err != nil {
 		return nil, nil, err
 	}
 	for _, word := range slices.Concat(c.Spec.Command, c.Spec.Args) {
-		arguments = append(arguments, c.relocate(expand(word, variables), root))
+		arguments = append(arguments, c.relocate(Expand(word, variables), root))
 	}
 	for name, value := range variables {
 		if _, isOverridden := c.Overrides[name]; !isOverridden {
@@ -158,6 +160,22 @@ func (c *Container) certificates(s sources) (secrets sources) {
 	return secrets
 }
 
+// Variables returns the container's variables, and HOSTNAME. It fails if one has no source.
+func (c *Container) Variables(objects []*unstructured.Unstructured) (map[string]string, error) {
+	return c.variables(c.sources(objects))
+}
+
+// hostVariables returns those for a program that runs outside the image.
+func (c *Container) hostVariables(s sources) (map[string]string, error) {
+	variables, err := c.variables(s)
+	if err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(variables, func(name, _ string) bool { return reserved.MatchString(name) })
+	maps.Copy(variables, c.Overrides)
+	return variables, nil
+}
+
 func (c *Container) variables(s sources) (map[string]string, error) {
 	variables := map[string]string{}
 	if c.Pod.Name != "" {
@@ -182,7 +200,7 @@ func (c *Container) variables(s sources) (map[string]string, error) {
 		var err error
 		switch from := v.ValueFrom; {
 		case from == nil:
-			variables[v.Name] = expand(v.Value, variables)
+			variables[v.Name] = Expand(v.Value, variables)
 		case from.FieldRef != nil:
 			variables[v.Name] = c.field(from.FieldRef.FieldPath)
 		case from.ResourceFieldRef != nil:
@@ -196,8 +214,6 @@ func (c *Container) variables(s sources) (map[string]string, error) {
 			return nil, err
 		}
 	}
-	maps.DeleteFunc(variables, func(name, _ string) bool { return reserved.MatchString(name) })
-	maps.Copy(variables, c.Overrides)
 	return variables, nil
 }
 
@@ -212,13 +228,24 @@ func (s sources) addKey(variable, kind, name, key string, optional *bool, variab
 
 // field implements the downward API. As in a cluster, a missing label or annotation is empty.
 func (c *Container) field(path string) string {
-	path, key, _ := strings.Cut(strings.TrimSuffix(path, "']"), "['")
+	path, key, hasKey := strings.Cut(strings.TrimSuffix(path, "']"), "['")
+	entries := func(all map[string]string) string {
+		if hasKey {
+			return all[key]
+		}
+		var lines []string
+		for _, name := range slices.Sorted(maps.Keys(all)) {
+			lines = append(lines, fmt.Sprintf("%s=%q", name, all[name]))
+		}
+		return strings.Join(lines, "\n")
+	}
 	const loopback = "127.0.0.1"
+	address := cmp.Or(c.Address, loopback)
 	return map[string]string{
 		"metadata.name": c.Pod.Name, "metadata.namespace": c.Pod.Namespace, "metadata.uid": string(c.Pod.UID),
-		"metadata.labels": c.Pod.Labels[key], "metadata.annotations": c.Pod.Annotations[key],
-		"spec.serviceAccountName": c.Pod.Spec.ServiceAccountName, "spec.nodeName": "node",
-		"status.podIP": loopback, "status.podIPs": loopback, "status.hostIP": loopback, "status.hostIPs": loopback,
+		"metadata.labels": entries(c.Pod.Labels), "metadata.annotations": entries(c.Pod.Annotations),
+		"spec.serviceAccountName": c.Pod.Spec.ServiceAccountName, "spec.nodeName": cmp.Or(c.Pod.Spec.NodeName, "node"),
+		"status.podIP": address, "status.podIPs": address, "status.hostIP": loopback, "status.hostIPs": loopback,
 	}[path]
 }
 

@@ -1,11 +1,12 @@
-// Package podfiles gives a Pod's stub the variables and files that a kubelet would give its first
-// container. It supports literal values, ConfigMaps and Secrets, and omits other or missing sources.
-// Container does the same for the controller's own processes.
+// Package podfiles resolves the variables and files that a kubelet gives a container: a real one, a Pod's
+// stub, or a process of the controller.
 package podfiles
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -26,23 +27,20 @@ var (
 // sources are the objects of the Pod's namespace.
 type sources []*unstructured.Unstructured
 
-// Write creates the shell script envFile, which exports the variables, and the mounted files under
-// the directory root. It fails if a file cannot be written.
-func Write(stored *unstructured.Unstructured, objects []*unstructured.Unstructured, envFile, root string) error {
-	var pod core.Pod
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(stored.Object, &pod); err != nil {
-		return err
-	}
-	s := sources(slices.DeleteFunc(slices.Clone(objects), func(o *unstructured.Unstructured) bool { return o.GetNamespace() != pod.Namespace }))
-	container, script := pod.Spec.Containers[0], ""
-	for name, value := range s.environment(container) {
+// WriteForStub creates the shell script envFile, which exports the variables, and the mounted files under
+// the directory root. It fails if a variable has no source or a file cannot be written.
+func (c *Container) WriteForStub(objects []*unstructured.Unstructured, envFile, root string) error {
+	s := c.sources(objects)
+	variables, err := c.hostVariables(s)
+	script := ""
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		if shellName.MatchString(name) {
-			script += fmt.Sprintf("export %s='%s'\n", name, strings.ReplaceAll(value, "'", `'\''`))
+			script += fmt.Sprintf("export %s='%s'\n", name, strings.ReplaceAll(variables[name], "'", `'\''`))
 		}
 	}
-	err := errors.Join(os.WriteFile(envFile, []byte(script), 0o600), os.Mkdir(root, 0o700))
-	for _, mount := range container.VolumeMounts {
-		err = errors.Join(err, writeMount(mount, s.files(pod.Spec.Volumes, mount.Name), root))
+	err = errors.Join(err, os.WriteFile(envFile, []byte(script), 0o600), os.Mkdir(root, 0o700))
+	for _, mount := range c.Spec.VolumeMounts {
+		err = errors.Join(err, writeMount(mount, s.files(c.Pod.Spec.Volumes, mount.Name), root))
 	}
 	return err
 }
@@ -86,22 +84,8 @@ func (s sources) data(kind, name string, items ...core.KeyToPath) map[string]str
 	return selected
 }
 
-func (s sources) environment(container core.Container) map[string]string {
-	variables := map[string]string{}
-	for _, v := range container.Env {
-		if v.ValueFrom == nil {
-			variables[v.Name] = expand(v.Value, variables)
-		} else if ref := v.ValueFrom.SecretKeyRef; ref != nil {
-			maps.Copy(variables, s.data("Secret", ref.Name, core.KeyToPath{Key: ref.Key, Path: v.Name}))
-		} else if ref := v.ValueFrom.ConfigMapKeyRef; ref != nil {
-			maps.Copy(variables, s.data("ConfigMap", ref.Name, core.KeyToPath{Key: ref.Key, Path: v.Name}))
-		}
-	}
-	return variables
-}
-
-// expand replaces $$ by $, and $(NAME) by the value of an earlier variable.
-func expand(text string, variables map[string]string) string {
+// Expand replaces $$ by $, and $(NAME) by the value of an earlier variable.
+func Expand(text string, variables map[string]string) string {
 	return reference.ReplaceAllStringFunc(text, func(match string) string {
 		if match == "$$" {
 			return "$"
@@ -116,21 +100,98 @@ func expand(text string, variables map[string]string) string {
 func (s sources) files(volumes []core.Volume, name string) map[string]string {
 	files := map[string]string{}
 	for _, v := range volumes {
-		switch {
-		case v.Name != name:
-		case v.ConfigMap != nil:
-			return s.data("ConfigMap", v.ConfigMap.Name, v.ConfigMap.Items...)
-		case v.Secret != nil:
-			return s.data("Secret", v.Secret.SecretName, v.Secret.Items...)
-		case v.Projected != nil:
-			for _, p := range v.Projected.Sources {
-				if p.ConfigMap != nil {
-					maps.Copy(files, s.data("ConfigMap", p.ConfigMap.Name, p.ConfigMap.Items...))
-				} else if p.Secret != nil {
-					maps.Copy(files, s.data("Secret", p.Secret.Name, p.Secret.Items...))
-				}
-			}
+		if v.Name != name {
+			continue
+		}
+		projections, _ := projectionsOf(v)
+		for _, p := range projections {
+			data, _ := s.projected(p)
+			maps.Copy(files, data)
 		}
 	}
 	return files
+}
+
+// projectionsOf expresses a volume as a projected one, and returns its default mode, which may be nil. It
+// returns no projection for a volume that holds no objects.
+func projectionsOf(v core.Volume) (all []core.VolumeProjection, mode *int32) {
+	switch {
+	case v.ConfigMap != nil:
+		source := &core.ConfigMapProjection{LocalObjectReference: v.ConfigMap.LocalObjectReference, Items: v.ConfigMap.Items}
+		return []core.VolumeProjection{{ConfigMap: source}}, v.ConfigMap.DefaultMode
+	case v.Secret != nil:
+		source := &core.SecretProjection{LocalObjectReference: core.LocalObjectReference{Name: v.Secret.SecretName}, Items: v.Secret.Items}
+		return []core.VolumeProjection{{Secret: source}}, v.Secret.DefaultMode
+	case v.DownwardAPI != nil:
+		return []core.VolumeProjection{{DownwardAPI: &core.DownwardAPIProjection{Items: v.DownwardAPI.Items}}}, v.DownwardAPI.DefaultMode
+	case v.Projected != nil:
+		return v.Projected.Sources, v.Projected.DefaultMode
+	}
+	return nil, nil
+}
+
+// projected returns the entries of a projection of a ConfigMap or Secret, and its items.
+func (s sources) projected(p core.VolumeProjection) (map[string]string, []core.KeyToPath) {
+	switch {
+	case p.ConfigMap != nil:
+		return s.data("ConfigMap", p.ConfigMap.Name, p.ConfigMap.Items...), p.ConfigMap.Items
+	case p.Secret != nil:
+		return s.data("Secret", p.Secret.Name, p.Secret.Items...), p.Secret.Items
+	}
+	return nil, nil
+}
+
+// File is an entry of a volume.
+type File struct {
+	Data string
+	Mode fs.FileMode
+}
+
+// Volume returns the files of a volume by their relative path, and whether it is of a kind that holds
+// objects. Each projected service account token is the given one.
+func (c *Container) Volume(v core.Volume, objects []*unstructured.Unstructured, token string) (files map[string]File, isProjected bool) {
+	projections, defaultMode := projectionsOf(v)
+	if len(projections) == 0 {
+		return nil, false
+	}
+	files = map[string]File{}
+	add := func(path, data string, mode *int32) {
+		if filepath.IsLocal(path) {
+			files[path] = File{data, fs.FileMode(*cmp.Or(mode, defaultMode, new(core.ProjectedVolumeSourceDefaultMode))) & fs.ModePerm}
+		}
+	}
+	s := c.sources(objects)
+	for _, p := range projections {
+		data, items := s.projected(p)
+		for path, text := range data {
+			add(path, text, nil)
+		}
+		for _, item := range items {
+			if text, found := data[item.Path]; found {
+				add(item.Path, text, item.Mode)
+			}
+		}
+		if p.ServiceAccountToken != nil {
+			add(p.ServiceAccountToken.Path, token, nil)
+		}
+		if p.DownwardAPI != nil {
+			for _, item := range p.DownwardAPI.Items {
+				add(item.Path, c.downwardFile(item), item.Mode)
+			}
+		}
+	}
+	return files, true
+}
+
+func (c *Container) downwardFile(item core.DownwardAPIVolumeFile) string {
+	if item.FieldRef != nil {
+		return c.field(item.FieldRef.FieldPath)
+	}
+	values := map[string]string{}
+	for _, spec := range slices.Concat(c.Pod.Spec.InitContainers, c.Pod.Spec.Containers) {
+		if item.ResourceFieldRef != nil && spec.Name == item.ResourceFieldRef.ContainerName {
+			(&Container{Spec: spec}).addResource(item.Path, item.ResourceFieldRef, values)
+		}
+	}
+	return values[item.Path]
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/yaml"
 )
 
@@ -15,7 +16,7 @@ const manifests = `
     - env:
       - {name: A, valueFrom: {secretKeyRef: {name: s, key: k}}}
       - {name: B, value: "'$(A) $$(A) $(C)"}
-      - {name: C, valueFrom: {configMapKeyRef: {name: c, key: missing}}}
+      - {name: C, valueFrom: {configMapKeyRef: {name: c, key: missing, optional: true}}}
       volumeMounts: [{name: p, mountPath: /../p}, {name: c, mountPath: /file, subPath: k}]
     volumes:
     - {name: c, configMap: {name: c}}
@@ -35,7 +36,12 @@ func TestAStubGetsVariablesAndMountedFiles(t *testing.T) {
 		objects = append(objects, &unstructured.Unstructured{Object: o})
 	}
 	t.Chdir(t.TempDir())
-	if err := Write(objects[0], objects, "env", "root"); err != nil {
+	var c Container
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(objects[0].Object, &c.Pod); err != nil {
+		t.Fatal(err)
+	}
+	c.Spec = c.Pod.Spec.Containers[0]
+	if err := c.WriteForStub(objects, "env", "root"); err != nil {
 		t.Fatal(err)
 	}
 	got, _ := exec.Command("sh", "-c", `. ./env; echo "$B ${C-unset}"; cd root; cat p/k p/d/b file`).CombinedOutput()

@@ -249,6 +249,8 @@ type Campaign struct {
 	// rule is a bug.
 	Rules []*Rule `protobuf:"bytes,34,rep,name=rules" json:"rules,omitempty"`
 	// The virtual time without a change after which the cluster has converged.
+	//
+	// With `images`, a cluster that looks finished converges sooner, unless you set this key.
 	Horizon *string `protobuf:"bytes,40,opt,name=horizon,def=15m" json:"horizon,omitempty"`
 	// The day on which the virtual clock starts, at 13:01:05 UTC. Certificates among the inputs must
 	// be valid then.
@@ -270,8 +272,19 @@ type Campaign struct {
 	ServiceAccount *string `protobuf:"bytes,51,opt,name=service_account,json=serviceAccount" json:"service_account,omitempty"`
 	// Built-in controllers to turn off, such as `job`.
 	DisableController []string `protobuf:"bytes,52,rep,name=disable_controller,json=disableController" json:"disable_controller,omitempty"`
-	// A shell command that runs in place of a Pod's containers. It reads the Pod as JSON, and its
-	// output and exit code become the Pod's.
+	// The images whose containers really run, by their name in a Pod, such as
+	// `{valkey/valkey: {pull: 'valkey/valkey:9'}}`.
+	//
+	// A name also stands for the other tags of its repository, unless they have their own entry.
+	Images []*Image `protobuf:"bytes,66,rep,name=images" json:"images,omitempty"`
+	// A client that checks the application's data at every convergence point. It must exit with 0.
+	//
+	// Otherwise its last line of output is the title of the finding.
+	Verify *Client `protobuf:"bytes,67,opt,name=verify" json:"verify,omitempty"`
+	// A shell command that runs in place of the containers of each Pod that has none from `images`.
+	//
+	// It reads the Pod as JSON, and its output and exit code become the Pod's. A Pod that always
+	// restarts goes on running after the exit code 0.
 	PodStub *string `protobuf:"bytes,60,opt,name=pod_stub,json=podStub" json:"pod_stub,omitempty"`
 	// A shell command that runs in place of a command executed in a Pod.
 	ExecStub *string `protobuf:"bytes,61,opt,name=exec_stub,json=execStub" json:"exec_stub,omitempty"`
@@ -580,6 +593,20 @@ func (x *Campaign) GetServiceAccount() string {
 func (x *Campaign) GetDisableController() []string {
 	if x != nil {
 		return x.DisableController
+	}
+	return nil
+}
+
+func (x *Campaign) GetImages() []*Image {
+	if x != nil {
+		return x.Images
+	}
+	return nil
+}
+
+func (x *Campaign) GetVerify() *Client {
+	if x != nil {
+		return x.Verify
 	}
 	return nil
 }
@@ -979,6 +1006,209 @@ func (*Install_Helm) isInstall_Source() {}
 
 func (*Install_Manifests) isInstall_Source() {}
 
+// An image whose containers run beside the controller.
+type Image struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// An image's name is a repository, with or without a tag.
+	Name *string `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
+	// Types that are valid to be assigned to Source:
+	//
+	//	*Image_Pull
+	//	*Image_Layout
+	//	*Image_Archive
+	//	*Image_Directory
+	Source isImage_Source `protobuf_oneof:"source"`
+	// Replaces the image's entry point. A directory has none.
+	Entrypoint []string `protobuf:"bytes,6,rep,name=entrypoint" json:"entrypoint,omitempty"`
+	// The digest to pull. For another source, a warning follows if it differs. Schedules record it.
+	Digest        *string `protobuf:"bytes,7,opt,name=digest" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Image) Reset() {
+	*x = Image{}
+	mi := &file_try_config_campaign_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Image) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Image) ProtoMessage() {}
+
+func (x *Image) ProtoReflect() protoreflect.Message {
+	mi := &file_try_config_campaign_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Image.ProtoReflect.Descriptor instead.
+func (*Image) Descriptor() ([]byte, []int) {
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Image) GetName() string {
+	if x != nil && x.Name != nil {
+		return *x.Name
+	}
+	return ""
+}
+
+func (x *Image) GetSource() isImage_Source {
+	if x != nil {
+		return x.Source
+	}
+	return nil
+}
+
+func (x *Image) GetPull() string {
+	if x != nil {
+		if x, ok := x.Source.(*Image_Pull); ok {
+			return x.Pull
+		}
+	}
+	return ""
+}
+
+func (x *Image) GetLayout() string {
+	if x != nil {
+		if x, ok := x.Source.(*Image_Layout); ok {
+			return x.Layout
+		}
+	}
+	return ""
+}
+
+func (x *Image) GetArchive() string {
+	if x != nil {
+		if x, ok := x.Source.(*Image_Archive); ok {
+			return x.Archive
+		}
+	}
+	return ""
+}
+
+func (x *Image) GetDirectory() string {
+	if x != nil {
+		if x, ok := x.Source.(*Image_Directory); ok {
+			return x.Directory
+		}
+	}
+	return ""
+}
+
+func (x *Image) GetEntrypoint() []string {
+	if x != nil {
+		return x.Entrypoint
+	}
+	return nil
+}
+
+func (x *Image) GetDigest() string {
+	if x != nil && x.Digest != nil {
+		return *x.Digest
+	}
+	return ""
+}
+
+type isImage_Source interface {
+	isImage_Source()
+}
+
+type Image_Pull struct {
+	// A reference to pull, with the credentials of Docker or Podman.
+	Pull string `protobuf:"bytes,2,opt,name=pull,oneof"`
+}
+
+type Image_Layout struct {
+	// An OCI image layout, as from `skopeo copy`.
+	Layout string `protobuf:"bytes,3,opt,name=layout,oneof"`
+}
+
+type Image_Archive struct {
+	// An archive of `docker save` or `podman save`.
+	Archive string `protobuf:"bytes,4,opt,name=archive,oneof"`
+}
+
+type Image_Directory struct {
+	// A directory that is the image's root.
+	Directory string `protobuf:"bytes,5,opt,name=directory,oneof"`
+}
+
+func (*Image_Pull) isImage_Source() {}
+
+func (*Image_Layout) isImage_Source() {}
+
+func (*Image_Archive) isImage_Source() {}
+
+func (*Image_Directory) isImage_Source() {}
+
+// A program that uses the application, and reaches Services and Pods by their names.
+//
+// All clients of a history share the directory `$CLIENT_DIR`.
+type Client struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A command for `sh -c`, which may take five minutes of virtual time.
+	Command *string `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"`
+	// The name of one of `images` in which it runs. By default, it runs on this machine.
+	Image         *string `protobuf:"bytes,2,opt,name=image" json:"image,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Client) Reset() {
+	*x = Client{}
+	mi := &file_try_config_campaign_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Client) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Client) ProtoMessage() {}
+
+func (x *Client) ProtoReflect() protoreflect.Message {
+	mi := &file_try_config_campaign_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Client.ProtoReflect.Descriptor instead.
+func (*Client) Descriptor() ([]byte, []int) {
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Client) GetCommand() string {
+	if x != nil && x.Command != nil {
+		return *x.Command
+	}
+	return ""
+}
+
+func (x *Client) GetImage() string {
+	if x != nil && x.Image != nil {
+		return *x.Image
+	}
+	return ""
+}
+
 // One step of a workload.
 type Step struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -989,6 +1219,7 @@ type Step struct {
 	//	*Step_Delete
 	//	*Step_Advance
 	//	*Step_Expect
+	//	*Step_Run
 	Action        isStep_Action `protobuf_oneof:"action"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -996,7 +1227,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_try_config_campaign_proto_msgTypes[6]
+	mi := &file_try_config_campaign_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1239,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[6]
+	mi := &file_try_config_campaign_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1252,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{6}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Step) GetAction() isStep_Action {
@@ -1076,6 +1307,15 @@ func (x *Step) GetExpect() string {
 	return ""
 }
 
+func (x *Step) GetRun() *Client {
+	if x != nil {
+		if x, ok := x.Action.(*Step_Run); ok {
+			return x.Run
+		}
+	}
+	return nil
+}
+
 type isStep_Action interface {
 	isStep_Action()
 }
@@ -1108,6 +1348,11 @@ type Step_Expect struct {
 	Expect string `protobuf:"bytes,5,opt,name=expect,oneof"`
 }
 
+type Step_Run struct {
+	// A client to run, for example to write data. It must exit with 0. No fault makes it run early.
+	Run *Client `protobuf:"bytes,6,opt,name=run,oneof"`
+}
+
 func (*Step_Apply) isStep_Action() {}
 
 func (*Step_Patch) isStep_Action() {}
@@ -1117,6 +1362,8 @@ func (*Step_Delete) isStep_Action() {}
 func (*Step_Advance) isStep_Action() {}
 
 func (*Step_Expect) isStep_Action() {}
+
+func (*Step_Run) isStep_Action() {}
 
 // A change to one object.
 type Patch struct {
@@ -1134,7 +1381,7 @@ type Patch struct {
 
 func (x *Patch) Reset() {
 	*x = Patch{}
-	mi := &file_try_config_campaign_proto_msgTypes[7]
+	mi := &file_try_config_campaign_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1146,7 +1393,7 @@ func (x *Patch) String() string {
 func (*Patch) ProtoMessage() {}
 
 func (x *Patch) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[7]
+	mi := &file_try_config_campaign_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1159,7 +1406,7 @@ func (x *Patch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Patch.ProtoReflect.Descriptor instead.
 func (*Patch) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{7}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Patch) GetObject() string {
@@ -1227,7 +1474,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_try_config_campaign_proto_msgTypes[8]
+	mi := &file_try_config_campaign_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1486,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[8]
+	mi := &file_try_config_campaign_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1499,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{8}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Rule) GetMatch() *Match {
@@ -1304,7 +1551,7 @@ type Match struct {
 
 func (x *Match) Reset() {
 	*x = Match{}
-	mi := &file_try_config_campaign_proto_msgTypes[9]
+	mi := &file_try_config_campaign_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1316,7 +1563,7 @@ func (x *Match) String() string {
 func (*Match) ProtoMessage() {}
 
 func (x *Match) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[9]
+	mi := &file_try_config_campaign_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1329,7 +1576,7 @@ func (x *Match) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Match.ProtoReflect.Descriptor instead.
 func (*Match) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{9}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Match) GetCheck() []string {
@@ -1396,7 +1643,7 @@ type FaultMatch struct {
 	// For a crash or an upgrade that follows no write: before the first one, or at convergence.
 	At *string `protobuf:"bytes,2,opt,name=at" json:"at,omitempty"`
 	// The verb of the fault's write. Those in capitals are calls, and `change` is one of the external
-	// state.
+	// state. `send` is a command to a Pod, and counts as external.
 	//
 	// For a crash, a shutdown or an upgrade, that is the last write that no built-in controller made.
 	Verb *string `protobuf:"bytes,3,opt,name=verb" json:"verb,omitempty"`
@@ -1426,7 +1673,7 @@ type FaultMatch struct {
 
 func (x *FaultMatch) Reset() {
 	*x = FaultMatch{}
-	mi := &file_try_config_campaign_proto_msgTypes[10]
+	mi := &file_try_config_campaign_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1685,7 @@ func (x *FaultMatch) String() string {
 func (*FaultMatch) ProtoMessage() {}
 
 func (x *FaultMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_try_config_campaign_proto_msgTypes[10]
+	mi := &file_try_config_campaign_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1698,7 @@ func (x *FaultMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaultMatch.ProtoReflect.Descriptor instead.
 func (*FaultMatch) Descriptor() ([]byte, []int) {
-	return file_try_config_campaign_proto_rawDescGZIP(), []int{10}
+	return file_try_config_campaign_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FaultMatch) GetKind() []string {
@@ -1568,7 +1815,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\xc5\x13\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\xc5\x14\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1594,11 +1841,11 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x00R\bthorough\x12%\n" +
 	"\n" +
 	"whole_runs\x18G \x01(\bB\x06\x82\xb5\x18\x02\n" +
-	"\x00R\twholeRuns\x12\xe5\x02\n" +
-	"\x06faults\x18\x19 \x03(\tB\xcc\x02\x82\xb5\x18\xc7\x02\n" +
+	"\x00R\twholeRuns\x12\x84\x03\n" +
+	"\x06faults\x18\x19 \x03(\tB\xeb\x02\x82\xb5\x18\xe6\x02\n" +
 	"\bKIND,...R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
 	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +
-	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x10step-after-writeR\x11step-during-retryR\x11step-during-delayR\x0esecond-processR\fbusy-clusterR\x06faults\x12-\n" +
+	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x10step-after-writeR\x11step-during-retryR\x11step-during-delayR\x0esecond-processR\x10killed-containerR\vdeleted-podR\fbusy-clusterR\x06faults\x12-\n" +
 	"\x04seed\x18\x1b \x01(\r:\x011B\x16\x82\xb5\x18\x12\n" +
 	"\x01NZ\x010b\n" +
 	"1000000000R\x04seed\x12\x1f\n" +
@@ -1625,7 +1872,9 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x03env\x182 \x03(\tBB\x82\xb5\x18>\n" +
 	"\fNAME[=VALUE]B\x06^[^=-]J&^(KUBECONFIG(=|$)|KUBERNETES_SERVICE_)R\x03env\x12C\n" +
 	"\x0fservice_account\x183 \x01(\tB\x1a\x82\xb5\x18\x16B\x14^(none|[^/]+/[^/]+)$R\x0eserviceAccount\x12-\n" +
-	"\x12disable_controller\x184 \x03(\tR\x11disableController\x12\x19\n" +
+	"\x12disable_controller\x184 \x03(\tR\x11disableController\x122\n" +
+	"\x06images\x18B \x03(\v2\x12.try_.config.ImageB\x06\x82\xb5\x18\x02\x10\x01R\x06images\x12+\n" +
+	"\x06verify\x18C \x01(\v2\x13.try_.config.ClientR\x06verify\x12\x19\n" +
 	"\bpod_stub\x18< \x01(\tR\apodStub\x12\x1b\n" +
 	"\texec_stub\x18= \x01(\tR\bexecStub\x12\x19\n" +
 	"\bapp_stub\x18> \x01(\tR\aappStub\x12\x1e\n" +
@@ -1659,13 +1908,28 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x06values\x18\x05 \x03(\tB\x06\x82\xb5\x18\x02(\x01R\x06values\x12\x10\n" +
 	"\x03set\x18\x06 \x03(\tR\x03set\x12\x12\n" +
 	"\x04skip\x18\a \x03(\tR\x04skipB\b\n" +
-	"\x06source\"\xdb\x01\n" +
+	"\x06source\"\xa7\x02\n" +
+	"\x05Image\x12;\n" +
+	"\x04name\x18\x01 \x01(\tB'\x82\xb5\x18# \x01B\x1f^[A-Za-z0-9][A-Za-z0-9._:/@-]*$R\x04name\x12\x14\n" +
+	"\x04pull\x18\x02 \x01(\tH\x00R\x04pull\x12 \n" +
+	"\x06layout\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02(\x01H\x00R\x06layout\x12\"\n" +
+	"\aarchive\x18\x04 \x01(\tB\x06\x82\xb5\x18\x02(\x01H\x00R\aarchive\x12&\n" +
+	"\tdirectory\x18\x05 \x01(\tB\x06\x82\xb5\x18\x02(\x01H\x00R\tdirectory\x12\x1e\n" +
+	"\n" +
+	"entrypoint\x18\x06 \x03(\tR\n" +
+	"entrypoint\x123\n" +
+	"\x06digest\x18\a \x01(\tB\x1b\x82\xb5\x18\x17B\x15^sha256:[0-9a-f]{64}$R\x06digestB\b\n" +
+	"\x06source\"@\n" +
+	"\x06Client\x12 \n" +
+	"\acommand\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\acommand\x12\x14\n" +
+	"\x05image\x18\x02 \x01(\tR\x05image\"\x84\x02\n" +
 	"\x04Step\x12\x1e\n" +
 	"\x05apply\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02(\x01H\x00R\x05apply\x12*\n" +
 	"\x05patch\x18\x02 \x01(\v2\x12.try_.config.PatchH\x00R\x05patch\x126\n" +
 	"\x06delete\x18\x03 \x01(\tB\x1c\x82\xb5\x18\x18B\x16^[^/]+/[^/]+(/[^/]+)?$H\x00R\x06delete\x12+\n" +
 	"\aadvance\x18\x04 \x01(\tB\x0f\x82\xb5\x18\vZ\x021sb\x058784hH\x00R\aadvance\x12\x18\n" +
-	"\x06expect\x18\x05 \x01(\tH\x00R\x06expectB\b\n" +
+	"\x06expect\x18\x05 \x01(\tH\x00R\x06expect\x12'\n" +
+	"\x03run\x18\x06 \x01(\v2\x13.try_.config.ClientH\x00R\x03runB\b\n" +
 	"\x06action\"\x87\x01\n" +
 	"\x05Patch\x126\n" +
 	"\x06object\x18\x01 \x01(\tB\x1e\x82\xb5\x18\x1a\x18\x01B\x16^[^/]+/[^/]+(/[^/]+)?$R\x06object\x12\x1e\n" +
@@ -1675,29 +1939,29 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x128\n" +
 	"\x06action\x18\x02 \x01(\tB \x82\xb5\x18\x1c\x18\x01R\x06ignoreR\x04noteR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xa5\x06\n" +
-	"\x05Match\x12\xd3\x02\n" +
-	"\x05check\x18\x01 \x03(\tB\xbc\x02\x82\xb5\x18\xb7\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xb7\x06\n" +
+	"\x05Match\x12\xdb\x02\n" +
+	"\x05check\x18\x01 \x03(\tB\xc4\x02\x82\xb5\x18\xbf\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
 	"leaderlessR\bprogressR\n" +
-	"crash-loopR\bhot-loopR\x0eno-convergenceR\ablockedR\adeposedR\brejectedR\x04lateR\x0ekeeps-changingR\x0estops-changingR\tinvariantR\aunreadyR\x05errorR\x05check\x12)\n" +
+	"crash-loopR\bhot-loopR\x0eno-convergenceR\ablockedR\adeposedR\brejectedR\x04lateR\x0ekeeps-changingR\x0estops-changingR\tinvariantR\x06verifyR\aunreadyR\x05errorR\x05check\x12)\n" +
 	"\x06object\x18\x02 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12'\n" +
 	"\x05owner\x18\x03 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x05owner\x12 \n" +
 	"\x05field\x18\x04 \x03(\tB\n" +
 	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
 	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
-	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xf4\x01\n" +
-	"\x04when\x18\a \x03(\tB\xdf\x01\x82\xb5\x18\xda\x01R\x06variesR\n" +
+	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xfe\x01\n" +
+	"\x04when\x18\a \x03(\tB\xe9\x01\x82\xb5\x18\xe4\x01R\x06variesR\n" +
 	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
 	"unfinishedR\tduplicateR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\brevisionR\n" +
-	"cumulativeR\treorderedR\x04when\x12\x14\n" +
-	"\x05state\x18\b \x03(\tR\x05state\"\xab\x06\n" +
+	"cumulativeR\treorderedR\bfailoverR\x04when\x12\x14\n" +
+	"\x05state\x18\b \x03(\tR\x05state\"\xd5\x06\n" +
 	"\n" +
-	"FaultMatch\x12\xe2\x02\n" +
-	"\x04kind\x18\x01 \x03(\tB\xcd\x02\x82\xb5\x18\xc8\x02\x18\x01R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
+	"FaultMatch\x12\x81\x03\n" +
+	"\x04kind\x18\x01 \x03(\tB\xec\x02\x82\xb5\x18\xe7\x02\x18\x01R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
 	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +
-	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x10step-after-writeR\x11step-during-retryR\x11step-during-delayR\x0esecond-processR\fbusy-clusterR\aupgradeR\x04kind\x12!\n" +
-	"\x02at\x18\x02 \x01(\tB\x11\x82\xb5\x18\rR\x05startR\x04idleR\x02at\x12f\n" +
-	"\x04verb\x18\x03 \x01(\tBR\x82\xb5\x18NR\x06createR\x06updateR\x05patchR\x05applyR\x06deleteR\x04execR\x06changeR\x04POSTR\x03PUTR\x05PATCHR\x06DELETER\x04verb\x120\n" +
+	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x10step-after-writeR\x11step-during-retryR\x11step-during-delayR\x0esecond-processR\x10killed-containerR\vdeleted-podR\fbusy-clusterR\aupgradeR\x04kind\x12!\n" +
+	"\x02at\x18\x02 \x01(\tB\x11\x82\xb5\x18\rR\x05startR\x04idleR\x02at\x12q\n" +
+	"\x04verb\x18\x03 \x01(\tB]\x82\xb5\x18YR\x06createR\x06updateR\x05patchR\x05applyR\x06deleteR\x04execR\x06changeR\x04sendR\x03runR\x04POSTR\x03PUTR\x05PATCHR\x06DELETER\x04verb\x120\n" +
 	"\x02by\x18\x04 \x01(\tB \x82\xb5\x18\x1cR\n" +
 	"controllerR\x04userR\bexternalR\x02by\x12)\n" +
 	"\x06object\x18\x05 \x01(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12 \n" +
@@ -1725,7 +1989,7 @@ func file_try_config_campaign_proto_rawDescGZIP() []byte {
 	return file_try_config_campaign_proto_rawDescData
 }
 
-var file_try_config_campaign_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_try_config_campaign_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_try_config_campaign_proto_goTypes = []any{
 	(*Setting)(nil),                   // 0: try_.config.Setting
 	(*Campaign)(nil),                  // 1: try_.config.Campaign
@@ -1733,32 +1997,37 @@ var file_try_config_campaign_proto_goTypes = []any{
 	(*Arguments)(nil),                 // 3: try_.config.Arguments
 	(*Paths)(nil),                     // 4: try_.config.Paths
 	(*Install)(nil),                   // 5: try_.config.Install
-	(*Step)(nil),                      // 6: try_.config.Step
-	(*Patch)(nil),                     // 7: try_.config.Patch
-	(*Rule)(nil),                      // 8: try_.config.Rule
-	(*Match)(nil),                     // 9: try_.config.Match
-	(*FaultMatch)(nil),                // 10: try_.config.FaultMatch
-	(*descriptorpb.FieldOptions)(nil), // 11: google.protobuf.FieldOptions
+	(*Image)(nil),                     // 6: try_.config.Image
+	(*Client)(nil),                    // 7: try_.config.Client
+	(*Step)(nil),                      // 8: try_.config.Step
+	(*Patch)(nil),                     // 9: try_.config.Patch
+	(*Rule)(nil),                      // 10: try_.config.Rule
+	(*Match)(nil),                     // 11: try_.config.Match
+	(*FaultMatch)(nil),                // 12: try_.config.FaultMatch
+	(*descriptorpb.FieldOptions)(nil), // 13: google.protobuf.FieldOptions
 }
 var file_try_config_campaign_proto_depIdxs = []int32{
 	2,  // 0: try_.config.Campaign.processes:type_name -> try_.config.Process
 	5,  // 1: try_.config.Campaign.install:type_name -> try_.config.Install
 	1,  // 2: try_.config.Campaign.workloads:type_name -> try_.config.Campaign
-	6,  // 3: try_.config.Campaign.steps:type_name -> try_.config.Step
-	8,  // 4: try_.config.Campaign.rules:type_name -> try_.config.Rule
-	3,  // 5: try_.config.Process.args:type_name -> try_.config.Arguments
-	4,  // 6: try_.config.Install.manifests:type_name -> try_.config.Paths
-	7,  // 7: try_.config.Step.patch:type_name -> try_.config.Patch
-	9,  // 8: try_.config.Rule.match:type_name -> try_.config.Match
-	10, // 9: try_.config.Match.fault:type_name -> try_.config.FaultMatch
-	10, // 10: try_.config.FaultMatch.then:type_name -> try_.config.FaultMatch
-	11, // 11: try_.config.setting:extendee -> google.protobuf.FieldOptions
-	0,  // 12: try_.config.setting:type_name -> try_.config.Setting
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	12, // [12:13] is the sub-list for extension type_name
-	11, // [11:12] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	8,  // 3: try_.config.Campaign.steps:type_name -> try_.config.Step
+	10, // 4: try_.config.Campaign.rules:type_name -> try_.config.Rule
+	6,  // 5: try_.config.Campaign.images:type_name -> try_.config.Image
+	7,  // 6: try_.config.Campaign.verify:type_name -> try_.config.Client
+	3,  // 7: try_.config.Process.args:type_name -> try_.config.Arguments
+	4,  // 8: try_.config.Install.manifests:type_name -> try_.config.Paths
+	9,  // 9: try_.config.Step.patch:type_name -> try_.config.Patch
+	7,  // 10: try_.config.Step.run:type_name -> try_.config.Client
+	11, // 11: try_.config.Rule.match:type_name -> try_.config.Match
+	12, // 12: try_.config.Match.fault:type_name -> try_.config.FaultMatch
+	12, // 13: try_.config.FaultMatch.then:type_name -> try_.config.FaultMatch
+	13, // 14: try_.config.setting:extendee -> google.protobuf.FieldOptions
+	0,  // 15: try_.config.setting:type_name -> try_.config.Setting
+	16, // [16:16] is the sub-list for method output_type
+	16, // [16:16] is the sub-list for method input_type
+	15, // [15:16] is the sub-list for extension type_name
+	14, // [14:15] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_try_config_campaign_proto_init() }
@@ -1772,13 +2041,20 @@ func file_try_config_campaign_proto_init() {
 		(*Install_Manifests)(nil),
 	}
 	file_try_config_campaign_proto_msgTypes[6].OneofWrappers = []any{
+		(*Image_Pull)(nil),
+		(*Image_Layout)(nil),
+		(*Image_Archive)(nil),
+		(*Image_Directory)(nil),
+	}
+	file_try_config_campaign_proto_msgTypes[8].OneofWrappers = []any{
 		(*Step_Apply)(nil),
 		(*Step_Patch)(nil),
 		(*Step_Delete)(nil),
 		(*Step_Advance)(nil),
 		(*Step_Expect)(nil),
+		(*Step_Run)(nil),
 	}
-	file_try_config_campaign_proto_msgTypes[7].OneofWrappers = []any{
+	file_try_config_campaign_proto_msgTypes[9].OneofWrappers = []any{
 		(*Patch_Merge)(nil),
 		(*Patch_File)(nil),
 	}
@@ -1788,7 +2064,7 @@ func file_try_config_campaign_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_config_campaign_proto_rawDesc), len(file_try_config_campaign_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 1,
 			NumServices:   0,
 		},

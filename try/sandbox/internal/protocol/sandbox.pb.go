@@ -99,6 +99,12 @@ const (
 	// As DELAYED_WATCH. The steps follow when the controller first waits for held events in step
 	// `write.step`.
 	Fault_STEP_DURING_DELAY Fault_Kind = 24
+	// The next two hit `pod` just after `write`. If that has no verb, they do so when the system
+	// would otherwise have converged after `write.step` steps.
+	// Send SIGKILL to the first of its containers that runs from an image.
+	Fault_KILLED_CONTAINER Fault_Kind = 25
+	// Delete it, with its grace period.
+	Fault_DELETED_POD Fault_Kind = 26
 )
 
 // Enum value maps for Fault_Kind.
@@ -129,6 +135,8 @@ var (
 		22: "STEP_AFTER_WRITE",
 		23: "STEP_DURING_RETRY",
 		24: "STEP_DURING_DELAY",
+		25: "KILLED_CONTAINER",
+		26: "DELETED_POD",
 	}
 	Fault_Kind_value = map[string]int32{
 		"NONE":               0,
@@ -156,6 +164,8 @@ var (
 		"STEP_AFTER_WRITE":   22,
 		"STEP_DURING_RETRY":  23,
 		"STEP_DURING_DELAY":  24,
+		"KILLED_CONTAINER":   25,
+		"DELETED_POD":        26,
 	}
 )
 
@@ -183,7 +193,7 @@ func (x Fault_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fault_Kind.Descriptor instead.
 func (Fault_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{9, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11, 0}
 }
 
 type WriteRecord_Writer int32
@@ -192,7 +202,7 @@ const (
 	WriteRecord_CONTROLLER WriteRecord_Writer = 0 // The controller under test.
 	WriteRecord_CLUSTER    WriteRecord_Writer = 1 // A built-in controller.
 	WriteRecord_USER       WriteRecord_Writer = 2 // A workload step.
-	WriteRecord_EXTERNAL   WriteRecord_Writer = 3 // The external state changed, or a stub wrote an object.
+	WriteRecord_EXTERNAL   WriteRecord_Writer = 3 // The external state changed, or a stub or a Pod wrote an object.
 )
 
 // Enum value maps for WriteRecord_Writer.
@@ -235,16 +245,18 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14, 0}
 }
 
 type Obstacle_Kind int32
 
 const (
-	Obstacle_UNSPECIFIED     Obstacle_Kind = 0
-	Obstacle_POD_NOT_CREATED Obstacle_Kind = 1 // The object is a workload, such as a Job.
-	Obstacle_POD_NOT_STARTED Obstacle_Kind = 2
-	Obstacle_POD_FAILED      Obstacle_Kind = 3
+	Obstacle_UNSPECIFIED             Obstacle_Kind = 0
+	Obstacle_POD_NOT_CREATED         Obstacle_Kind = 1 // The object is a workload, such as a Job.
+	Obstacle_POD_NOT_STARTED         Obstacle_Kind = 2
+	Obstacle_POD_FAILED              Obstacle_Kind = 3
+	Obstacle_CONTAINER_KEEPS_FAILING Obstacle_Kind = 4 // One from an image. The message has the end of its log.
+	Obstacle_PROBE_FAILS             Obstacle_Kind = 5
 )
 
 // Enum value maps for Obstacle_Kind.
@@ -254,12 +266,16 @@ var (
 		1: "POD_NOT_CREATED",
 		2: "POD_NOT_STARTED",
 		3: "POD_FAILED",
+		4: "CONTAINER_KEEPS_FAILING",
+		5: "PROBE_FAILS",
 	}
 	Obstacle_Kind_value = map[string]int32{
-		"UNSPECIFIED":     0,
-		"POD_NOT_CREATED": 1,
-		"POD_NOT_STARTED": 2,
-		"POD_FAILED":      3,
+		"UNSPECIFIED":             0,
+		"POD_NOT_CREATED":         1,
+		"POD_NOT_STARTED":         2,
+		"POD_FAILED":              3,
+		"CONTAINER_KEEPS_FAILING": 4,
+		"PROBE_FAILS":             5,
 	}
 )
 
@@ -287,7 +303,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -340,7 +356,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27, 0}
 }
 
 type Streak_End int32
@@ -389,7 +405,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type Ended_Reason int32
@@ -447,7 +463,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
 }
 
 type Failure_Source int32
@@ -502,7 +518,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
 }
 
 type Facts_Field_Type int32
@@ -551,7 +567,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0, 0}
 }
 
 type Request struct {
@@ -749,6 +765,8 @@ type Response struct {
 	//	*Response_Controlled
 	//	*Response_Paused
 	//	*Response_Recorded
+	//	*Response_Heartbeat
+	//	*Response_Image
 	Response      isResponse_Response `protobuf_oneof:"response"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -872,6 +890,24 @@ func (x *Response) GetRecorded() *Recorded {
 	return nil
 }
 
+func (x *Response) GetHeartbeat() *Heartbeat {
+	if x != nil {
+		if x, ok := x.Response.(*Response_Heartbeat); ok {
+			return x.Heartbeat
+		}
+	}
+	return nil
+}
+
+func (x *Response) GetImage() *FetchedImage {
+	if x != nil {
+		if x, ok := x.Response.(*Response_Image); ok {
+			return x.Image
+		}
+	}
+	return nil
+}
+
 type isResponse_Response interface {
 	isResponse_Response()
 }
@@ -912,6 +948,14 @@ type Response_Recorded struct {
 	Recorded *Recorded `protobuf:"bytes,121,opt,name=recorded,proto3,oneof"`
 }
 
+type Response_Heartbeat struct {
+	Heartbeat *Heartbeat `protobuf:"bytes,8,opt,name=heartbeat,proto3,oneof"`
+}
+
+type Response_Image struct {
+	Image *FetchedImage `protobuf:"bytes,9,opt,name=image,proto3,oneof"`
+}
+
 func (*Response_Opened) isResponse_Response() {}
 
 func (*Response_Write) isResponse_Response() {}
@@ -929,6 +973,158 @@ func (*Response_Controlled) isResponse_Response() {}
 func (*Response_Paused) isResponse_Response() {}
 
 func (*Response_Recorded) isResponse_Response() {}
+
+func (*Response_Heartbeat) isResponse_Response() {}
+
+func (*Response_Image) isResponse_Response() {}
+
+// Tells the client during a long run that the sandbox is alive.
+type Heartbeat struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Heartbeat) Reset() {
+	*x = Heartbeat{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Heartbeat) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Heartbeat) ProtoMessage() {}
+
+func (x *Heartbeat) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
+func (*Heartbeat) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{3}
+}
+
+// An image that is ready to run. `sandbox --image JSON` takes a config.Image, and responds with
+// this or with `failed`. It needs the host's network.
+type FetchedImage struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`     // As in config.Image.
+	Digest string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"` // Of the manifest, or of a directory's content.
+	Root   string                 `protobuf:"bytes,3,opt,name=root,proto3" json:"root,omitempty"`     // The absolute path of its files.
+	// The rest is from the image's configuration.
+	Entrypoint       []string `protobuf:"bytes,4,rep,name=entrypoint,proto3" json:"entrypoint,omitempty"`
+	Arguments        []string `protobuf:"bytes,5,rep,name=arguments,proto3" json:"arguments,omitempty"`
+	Environment      []string `protobuf:"bytes,6,rep,name=environment,proto3" json:"environment,omitempty"` // NAME=VALUE.
+	User             string   `protobuf:"bytes,7,opt,name=user,proto3" json:"user,omitempty"`               // USER[:GROUP], each a name or a number.
+	WorkingDirectory string   `protobuf:"bytes,8,opt,name=working_directory,json=workingDirectory,proto3" json:"working_directory,omitempty"`
+	StopSignal       string   `protobuf:"bytes,9,opt,name=stop_signal,json=stopSignal,proto3" json:"stop_signal,omitempty"` // A name such as SIGINT, or a number.
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *FetchedImage) Reset() {
+	*x = FetchedImage{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FetchedImage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FetchedImage) ProtoMessage() {}
+
+func (x *FetchedImage) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FetchedImage.ProtoReflect.Descriptor instead.
+func (*FetchedImage) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *FetchedImage) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *FetchedImage) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *FetchedImage) GetRoot() string {
+	if x != nil {
+		return x.Root
+	}
+	return ""
+}
+
+func (x *FetchedImage) GetEntrypoint() []string {
+	if x != nil {
+		return x.Entrypoint
+	}
+	return nil
+}
+
+func (x *FetchedImage) GetArguments() []string {
+	if x != nil {
+		return x.Arguments
+	}
+	return nil
+}
+
+func (x *FetchedImage) GetEnvironment() []string {
+	if x != nil {
+		return x.Environment
+	}
+	return nil
+}
+
+func (x *FetchedImage) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *FetchedImage) GetWorkingDirectory() string {
+	if x != nil {
+		return x.WorkingDirectory
+	}
+	return ""
+}
+
+func (x *FetchedImage) GetStopSignal() string {
+	if x != nil {
+		return x.StopSignal
+	}
+	return ""
+}
 
 // Starts the control plane and creates the initial objects. Must be the first request. A later one
 // reuses the control plane, and has the same results as in a new sandbox. If it differs from the
@@ -950,14 +1146,15 @@ type OpenRequest struct {
 	// that of `sandbox --directory`.
 	Directory string `protobuf:"bytes,8,opt,name=directory,proto3" json:"directory,omitempty"`
 	// Relative paths start here. The default is the sandbox's current directory.
-	WorkingDirectory string `protobuf:"bytes,9,opt,name=working_directory,json=workingDirectory,proto3" json:"working_directory,omitempty"`
+	WorkingDirectory string          `protobuf:"bytes,9,opt,name=working_directory,json=workingDirectory,proto3" json:"working_directory,omitempty"`
+	Images           []*FetchedImage `protobuf:"bytes,10,rep,name=images,proto3" json:"images,omitempty"` // One for each of `campaign.images`.
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *OpenRequest) Reset() {
 	*x = OpenRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[3]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -969,7 +1166,7 @@ func (x *OpenRequest) String() string {
 func (*OpenRequest) ProtoMessage() {}
 
 func (x *OpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[3]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -982,7 +1179,7 @@ func (x *OpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRequest.ProtoReflect.Descriptor instead.
 func (*OpenRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{3}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OpenRequest) GetCampaign() *Campaign {
@@ -1048,6 +1245,13 @@ func (x *OpenRequest) GetWorkingDirectory() string {
 	return ""
 }
 
+func (x *OpenRequest) GetImages() []*FetchedImage {
+	if x != nil {
+		return x.Images
+	}
+	return nil
+}
+
 // Restores a snapshot, starts the controller, and applies each remaining workload step once the
 // system has converged. A controller that exits is restarted with a kubelet's back-off.
 type RunRequest struct {
@@ -1063,6 +1267,7 @@ type RunRequest struct {
 	// By the number of workload steps that are applied; the last one also serves for more. If there
 	// is any, the run takes two shortcuts. Jumps grow quickly if the controller is silent once
 	// nothing relevant has changed for this long, and the dependency is dumped only if it has run.
+	// With images, it sets Ended.horizon_ms instead of the first shortcut.
 	LongestWaitMs []int64 `protobuf:"varint,7,rep,packed,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
 	// As PauseRequest.address. If set, a client on the host takes the place of the workload, from the
 	// first convergence point on. The run ends only if the controller fails.
@@ -1078,7 +1283,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1295,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[4]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1308,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{4}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RunRequest) GetSnapshot() string {
@@ -1192,7 +1397,7 @@ type Recorded struct {
 
 func (x *Recorded) Reset() {
 	*x = Recorded{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1204,7 +1409,7 @@ func (x *Recorded) String() string {
 func (*Recorded) ProtoMessage() {}
 
 func (x *Recorded) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[5]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1217,7 +1422,7 @@ func (x *Recorded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recorded.ProtoReflect.Descriptor instead.
 func (*Recorded) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{5}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Recorded) GetChange() isRecorded_Change {
@@ -1287,7 +1492,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1299,7 +1504,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[6]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1312,7 +1517,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{6}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PauseRequest) GetSnapshot() string {
@@ -1339,7 +1544,7 @@ type Paused struct {
 
 func (x *Paused) Reset() {
 	*x = Paused{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1556,7 @@ func (x *Paused) String() string {
 func (*Paused) ProtoMessage() {}
 
 func (x *Paused) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[7]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1569,7 @@ func (x *Paused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Paused.ProtoReflect.Descriptor instead.
 func (*Paused) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{7}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Paused) GetAddress() string {
@@ -1399,7 +1604,7 @@ type WriteTarget struct {
 
 func (x *WriteTarget) Reset() {
 	*x = WriteTarget{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1411,7 +1616,7 @@ func (x *WriteTarget) String() string {
 func (*WriteTarget) ProtoMessage() {}
 
 func (x *WriteTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[8]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1424,7 +1629,7 @@ func (x *WriteTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteTarget.ProtoReflect.Descriptor instead.
 func (*WriteTarget) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{8}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WriteTarget) GetVerb() string {
@@ -1501,14 +1706,16 @@ type Fault struct {
 	SkippedVersions uint32 `protobuf:"varint,10,opt,name=skipped_versions,json=skippedVersions,proto3" json:"skipped_versions,omitempty"`
 	SkippedSeconds  uint32 `protobuf:"varint,12,opt,name=skipped_seconds,json=skippedSeconds,proto3" json:"skipped_seconds,omitempty"`
 	// Postpones DELETED_CHILD or UNDONE_WRITE until the system would otherwise have converged.
-	AtConvergence bool `protobuf:"varint,11,opt,name=at_convergence,json=atConvergence,proto3" json:"at_convergence,omitempty"`
+	AtConvergence bool   `protobuf:"varint,11,opt,name=at_convergence,json=atConvergence,proto3" json:"at_convergence,omitempty"`
+	Pod           string `protobuf:"bytes,13,opt,name=pod,proto3" json:"pod,omitempty"`                            // NAMESPACE/NAME, in which "*" matches any text.
+	PodIndex      uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1520,7 +1727,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[9]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1533,7 +1740,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{9}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Fault) GetKind() Fault_Kind {
@@ -1620,6 +1827,20 @@ func (x *Fault) GetAtConvergence() bool {
 	return false
 }
 
+func (x *Fault) GetPod() string {
+	if x != nil {
+		return x.Pod
+	}
+	return ""
+}
+
+func (x *Fault) GetPodIndex() uint32 {
+	if x != nil {
+		return x.PodIndex
+	}
+	return 0
+}
+
 type Opened struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Snapshot       string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`  // The state before the controller first runs.
@@ -1635,7 +1856,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1868,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[10]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1881,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{10}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -1724,7 +1945,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1736,7 +1957,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[11]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1749,7 +1970,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -1776,12 +1997,15 @@ func (x *SkippedInput) GetUnusable() bool {
 // One attempted write, and the snapshot taken after it. Renewals of a leader election lock are
 // stored in later snapshots but not reported. A mutating HTTP call to Campaign.app_stub has the
 // group "application", its method as the verb, and a pattern of its path as the subresource.
+// The first command of its kind that the controller sends to a container in a step is an EXTERNAL
+// write with that group, the verb "send", and the command's first words as the subresource.
+// Step.run is the user's write with the verb "run" and the kind "Client".
 type WriteRecord struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Number       uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // Counts the controller's writes from 1; 0 for other writers.
 	By           WriteRecord_Writer     `protobuf:"varint,2,opt,name=by,proto3,enum=try_.protocol.WriteRecord_Writer" json:"by,omitempty"`
 	Actor        string                 `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"` // The name of the built-in controller, if any.
-	Verb         string                 `protobuf:"bytes,4,opt,name=verb,proto3" json:"verb,omitempty"`   // create, update, patch, apply, delete, exec or change.
+	Verb         string                 `protobuf:"bytes,4,opt,name=verb,proto3" json:"verb,omitempty"`   // create, update, patch, apply, delete, exec, send, run, kill or change.
 	Group        string                 `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
 	Kind         string                 `protobuf:"bytes,6,opt,name=kind,proto3" json:"kind,omitempty"`
 	Namespace    string                 `protobuf:"bytes,7,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -1812,14 +2036,15 @@ type WriteRecord struct {
 	// The groups in which it leaves one ready Pod fewer, as they are after it. Empty for the user's
 	// writes, for injected ones, and for the replacement of Pods that a workload's spec declares.
 	Disrupted     []*PodGroup `protobuf:"bytes,60,rep,name=disrupted,proto3" json:"disrupted,omitempty"`
-	AwaitsPod     bool        `protobuf:"varint,61,opt,name=awaits_pod,json=awaitsPod,proto3" json:"awaits_pod,omitempty"` // Whether a Pod is in its start-up or termination period.
+	AwaitsPod     bool        `protobuf:"varint,61,opt,name=awaits_pod,json=awaitsPod,proto3" json:"awaits_pod,omitempty"`      // Whether a Pod is in its start-up or termination period.
+	RunningPods   []string    `protobuf:"bytes,62,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"` // As in Converged.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1831,7 +2056,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1844,7 +2069,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -2043,6 +2268,13 @@ func (x *WriteRecord) GetAwaitsPod() bool {
 	return false
 }
 
+func (x *WriteRecord) GetRunningPods() []string {
+	if x != nil {
+		return x.RunningPods
+	}
+	return nil
+}
+
 // Long-running Pods that stand in for each other: those that a PodDisruptionBudget selects, those
 // of a workload, or those of another owner whose first containers have one name. Without an owner,
 // their names must also be alike.
@@ -2061,7 +2293,7 @@ type PodGroup struct {
 
 func (x *PodGroup) Reset() {
 	*x = PodGroup{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2073,7 +2305,7 @@ func (x *PodGroup) String() string {
 func (*PodGroup) ProtoMessage() {}
 
 func (x *PodGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2318,7 @@ func (x *PodGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodGroup.ProtoReflect.Descriptor instead.
 func (*PodGroup) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PodGroup) GetGroupKind() string {
@@ -2150,13 +2382,18 @@ type Converged struct {
 	RenewedLocks []string `protobuf:"bytes,61,rep,name=renewed_locks,json=renewedLocks,proto3" json:"renewed_locks,omitempty"`
 	// Those that no process has written for longer than it takes a candidate to acquire them.
 	AbandonedLocks []string `protobuf:"bytes,62,rep,name=abandoned_locks,json=abandonedLocks,proto3" json:"abandoned_locks,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The Pods that always restart, are not terminating and run a container from an image, as
+	// NAMESPACE/NAME. Sorted.
+	RunningPods []string `protobuf:"bytes,63,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"`
+	// The last line of Campaign.verify's output, or else its exit code. Empty if it has succeeded.
+	VerifyFailure string `protobuf:"bytes,64,opt,name=verify_failure,json=verifyFailure,proto3" json:"verify_failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2168,7 +2405,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2181,7 +2418,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -2268,6 +2505,20 @@ func (x *Converged) GetAbandonedLocks() []string {
 	return nil
 }
 
+func (x *Converged) GetRunningPods() []string {
+	if x != nil {
+		return x.RunningPods
+	}
+	return nil
+}
+
+func (x *Converged) GetVerifyFailure() string {
+	if x != nil {
+		return x.VerifyFailure
+	}
+	return ""
+}
+
 // A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs. An exec has its Pod's
 // name and the path "exec:COMMAND", and a call has the path "call:METHOD PATH". The external state
 // has the group_kind "external".
@@ -2283,7 +2534,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2295,7 +2546,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2308,7 +2559,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -2351,7 +2602,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2363,7 +2614,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2376,7 +2627,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Question) GetViews() []*ClusterView {
@@ -2395,7 +2646,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2407,7 +2658,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2420,7 +2671,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Answer) GetHasWorkLeft() bool {
@@ -2458,13 +2709,18 @@ type Observations struct {
 	AppStubHasNoFiles  bool     `protobuf:"varint,12,opt,name=app_stub_has_no_files,json=appStubHasNoFiles,proto3" json:"app_stub_has_no_files,omitempty"`
 	ApplicationRefused bool     `protobuf:"varint,13,opt,name=application_refused,json=applicationRefused,proto3" json:"application_refused,omitempty"` // Whether a Pod or a Service is among `unreachable`.
 	HotLoop            *HotLoop `protobuf:"bytes,14,opt,name=hot_loop,json=hotLoop,proto3" json:"hot_loop,omitempty"`                                   // Only after a TIMEOUT, if there is one.
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The images that containers have named at any convergence point, sorted: those that `images`
+	// has, and the others.
+	RealImages      []string `protobuf:"bytes,15,rep,name=real_images,json=realImages,proto3" json:"real_images,omitempty"`
+	SimulatedImages []string `protobuf:"bytes,16,rep,name=simulated_images,json=simulatedImages,proto3" json:"simulated_images,omitempty"`
+	UnusedImages    []string `protobuf:"bytes,17,rep,name=unused_images,json=unusedImages,proto3" json:"unused_images,omitempty"` // The names in Campaign.images that nothing has run.
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Observations) Reset() {
 	*x = Observations{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2476,7 +2732,7 @@ func (x *Observations) String() string {
 func (*Observations) ProtoMessage() {}
 
 func (x *Observations) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2489,7 +2745,7 @@ func (x *Observations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observations.ProtoReflect.Descriptor instead.
 func (*Observations) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Observations) GetViews() []*ClusterView {
@@ -2590,6 +2846,27 @@ func (x *Observations) GetHotLoop() *HotLoop {
 	return nil
 }
 
+func (x *Observations) GetRealImages() []string {
+	if x != nil {
+		return x.RealImages
+	}
+	return nil
+}
+
+func (x *Observations) GetSimulatedImages() []string {
+	if x != nil {
+		return x.SimulatedImages
+	}
+	return nil
+}
+
+func (x *Observations) GetUnusedImages() []string {
+	if x != nil {
+		return x.UnusedImages
+	}
+	return nil
+}
+
 // A write that the controller repeats with only short timers in between.
 type HotLoop struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2602,7 +2879,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2891,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2904,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -2668,7 +2945,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2680,7 +2957,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2693,7 +2970,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -2750,7 +3027,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2762,7 +3039,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2775,7 +3052,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -2823,7 +3100,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2835,7 +3112,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2848,7 +3125,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -2963,7 +3240,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2975,7 +3252,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2988,7 +3265,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Condition) GetType() string {
@@ -3038,7 +3315,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3050,7 +3327,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3063,7 +3340,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -3099,7 +3376,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3388,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3401,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -3159,7 +3436,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3171,7 +3448,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3184,7 +3461,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -3215,7 +3492,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3504,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3517,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -3285,7 +3562,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3297,7 +3574,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3310,7 +3587,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -3347,7 +3624,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3636,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3649,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -3421,7 +3698,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3433,7 +3710,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3446,7 +3723,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -3523,7 +3800,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3535,7 +3812,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3548,7 +3825,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -3593,10 +3870,15 @@ type Ended struct {
 	LongestWaitMs []int64 `protobuf:"varint,16,rep,packed,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
 	// Whether the controller went on repeating its polls after RunRequest.longest_wait_ms.
 	PollsWhenIdle bool `protobuf:"varint,21,opt,name=polls_when_idle,json=pollsWhenIdle,proto3" json:"polls_when_idle,omitempty"`
+	// With images, the horizon after which a cluster that looks finished has converged, if that is
+	// shorter than the campaign's. See docs/internals/pods.md.
+	HorizonMs int64 `protobuf:"varint,22,opt,name=horizon_ms,json=horizonMs,proto3" json:"horizon_ms,omitempty"`
 	// Whether real time has decided the course of the run: a thread was stopped in a computation, or
 	// the run has timed out after a spin.
 	WasPreempted bool `protobuf:"varint,17,opt,name=was_preempted,json=wasPreempted,proto3" json:"was_preempted,omitempty"`
 	// The name of a file in logs/ with the output of all the controller's processes, up to 16 MiB.
+	// It includes the lines of the containers from images, each after "[pod/NAME/CONTAINER] ", and
+	// those of the clients, each after "[client] " or "[verify] ".
 	// The file with the suffix .trace has a line "DIGEST NANOSECONDS TEXT" for each of its requests
 	// and watch events, and for each change of the external state. The digest covers the text and all
 	// data, but not the time. A run from the initial snapshot without a fault also has a file with
@@ -3608,7 +3890,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3620,7 +3902,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3633,7 +3915,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -3769,6 +4051,13 @@ func (x *Ended) GetPollsWhenIdle() bool {
 	return false
 }
 
+func (x *Ended) GetHorizonMs() int64 {
+	if x != nil {
+		return x.HorizonMs
+	}
+	return 0
+}
+
 func (x *Ended) GetWasPreempted() bool {
 	if x != nil {
 		return x.WasPreempted
@@ -3795,7 +4084,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3807,7 +4096,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3820,7 +4109,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -3872,7 +4161,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3884,7 +4173,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3897,7 +4186,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -4034,7 +4323,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4046,7 +4335,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4059,7 +4348,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -4133,7 +4422,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4145,7 +4434,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4158,7 +4447,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -4216,7 +4505,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4228,7 +4517,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4241,7 +4530,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -4281,7 +4570,7 @@ type Snapshot struct {
 	Versions      map[string]uint64      `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // etcd key to the object's resourceVersion.
 	Version       uint64                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`                                                                             // The resourceVersion that lists return.
 	Execs         []*ExecRecord          `protobuf:"bytes,4,rep,name=execs,proto3" json:"execs,omitempty"`
-	Logs          map[string]string      `protobuf:"bytes,5,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // Pod UID to the digest of its log.
+	Logs          map[string]string      `protobuf:"bytes,5,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // UID[/CONTAINER] to the digest of a log that has ended.
 	External      string                 `protobuf:"bytes,6,opt,name=external,proto3" json:"external,omitempty"`                                                                   // Digest of the external state; empty if there is none.
 	StepsDone     int32                  `protobuf:"varint,7,opt,name=steps_done,json=stepsDone,proto3" json:"steps_done,omitempty"`                                               // Workload steps already applied.
 	ClusterFaults []string               `protobuf:"bytes,8,rep,name=cluster_faults,json=clusterFaults,proto3" json:"cluster_faults,omitempty"`                                    // Cluster faults already injected.
@@ -4294,14 +4583,16 @@ type Snapshot struct {
 	AdvanceUntilMs int64  `protobuf:"varint,100,opt,name=advance_until_ms,json=advanceUntilMs,proto3" json:"advance_until_ms,omitempty"` // Unix time at which the last Step.advance ends.
 	// Digest of the stubs' files and the dependency's dump, in a form that only the sandbox reads.
 	// `external` is then a JSON view of both. If this is empty, `external` is the dump itself.
-	StubFiles     string `protobuf:"bytes,160,opt,name=stub_files,json=stubFiles,proto3" json:"stub_files,omitempty"`
+	StubFiles string `protobuf:"bytes,160,opt,name=stub_files,json=stubFiles,proto3" json:"stub_files,omitempty"`
+	// Set if the state includes running programs or the Pods' volumes, which cannot be saved.
+	Origin        *Origin `protobuf:"bytes,16,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4313,7 +4604,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4326,7 +4617,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -4427,6 +4718,75 @@ func (x *Snapshot) GetStubFiles() string {
 	return ""
 }
 
+func (x *Snapshot) GetOrigin() *Origin {
+	if x != nil {
+		return x.Origin
+	}
+	return nil
+}
+
+// The run that took a snapshot. To restore it, the sandbox repeats that run up to there, checks
+// that the snapshot is the same, and kills only the controller.
+type Origin struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Request       *RunRequest            `protobuf:"bytes,1,opt,name=request,proto3" json:"request,omitempty"`
+	Number        uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`                           // Counts the run's snapshots, from 1.
+	IsCautious    bool                   `protobuf:"varint,3,opt,name=is_cautious,json=isCautious,proto3" json:"is_cautious,omitempty"` // Whether no jump of the run overruns a lease.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Origin) Reset() {
+	*x = Origin{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Origin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Origin) ProtoMessage() {}
+
+func (x *Origin) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Origin.ProtoReflect.Descriptor instead.
+func (*Origin) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *Origin) GetRequest() *RunRequest {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *Origin) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Origin) GetIsCautious() bool {
+	if x != nil {
+		return x.IsCautious
+	}
+	return false
+}
+
 // A command that the controller executed in a Pod, or a mutating call to Campaign.app_stub.
 type ExecRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4440,7 +4800,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4452,7 +4812,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4465,7 +4825,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -4527,7 +4887,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4539,7 +4899,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4552,7 +4912,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -4658,7 +5018,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4670,7 +5030,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4683,7 +5043,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -4712,7 +5072,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4724,7 +5084,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4737,7 +5097,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -4772,7 +5132,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4784,7 +5144,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4797,7 +5157,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -4834,7 +5194,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\tinterrupt\x18\x03 \x01(\v2\x1f.try_.protocol.InterruptRequestH\x00R\tinterrupt\x12/\n" +
 	"\x06answer\x18\x04 \x01(\v2\x15.try_.protocol.AnswerH\x00R\x06answerB\t\n" +
 	"\arequest\"\x12\n" +
-	"\x10InterruptRequest\"\xf2\x03\n" +
+	"\x10InterruptRequest\"\xe1\x04\n" +
 	"\bResponse\x12/\n" +
 	"\x06opened\x18\x01 \x01(\v2\x15.try_.protocol.OpenedH\x00R\x06opened\x122\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteRecordH\x00R\x05write\x128\n" +
@@ -4846,9 +5206,25 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"controlled\x18\x8c\x01 \x01(\v2\x19.try_.protocol.ControlledH\x00R\n" +
 	"controlled\x12/\n" +
 	"\x06paused\x18x \x01(\v2\x15.try_.protocol.PausedH\x00R\x06paused\x125\n" +
-	"\brecorded\x18y \x01(\v2\x17.try_.protocol.RecordedH\x00R\brecordedB\n" +
+	"\brecorded\x18y \x01(\v2\x17.try_.protocol.RecordedH\x00R\brecorded\x128\n" +
+	"\theartbeat\x18\b \x01(\v2\x18.try_.protocol.HeartbeatH\x00R\theartbeat\x123\n" +
+	"\x05image\x18\t \x01(\v2\x1b.try_.protocol.FetchedImageH\x00R\x05imageB\n" +
 	"\n" +
-	"\bresponse\"\xb1\x03\n" +
+	"\bresponse\"\v\n" +
+	"\tHeartbeat\"\x90\x02\n" +
+	"\fFetchedImage\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x12\n" +
+	"\x04root\x18\x03 \x01(\tR\x04root\x12\x1e\n" +
+	"\n" +
+	"entrypoint\x18\x04 \x03(\tR\n" +
+	"entrypoint\x12\x1c\n" +
+	"\targuments\x18\x05 \x03(\tR\targuments\x12 \n" +
+	"\venvironment\x18\x06 \x03(\tR\venvironment\x12\x12\n" +
+	"\x04user\x18\a \x01(\tR\x04user\x12+\n" +
+	"\x11working_directory\x18\b \x01(\tR\x10workingDirectory\x12\x1f\n" +
+	"\vstop_signal\x18\t \x01(\tR\n" +
+	"stopSignal\"\xe6\x03\n" +
 	"\vOpenRequest\x121\n" +
 	"\bcampaign\x18\x01 \x01(\v2\x15.try_.config.CampaignR\bcampaign\x12\x16\n" +
 	"\x06bundle\x18\x02 \x03(\tR\x06bundle\x12!\n" +
@@ -4858,7 +5234,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05clock\x18\x06 \x01(\tR\x05clock\x12,\n" +
 	"\x12allow_host_network\x18\a \x01(\bR\x10allowHostNetwork\x12\x1c\n" +
 	"\tdirectory\x18\b \x01(\tR\tdirectory\x12+\n" +
-	"\x11working_directory\x18\t \x01(\tR\x10workingDirectory\x1a>\n" +
+	"\x11working_directory\x18\t \x01(\tR\x10workingDirectory\x123\n" +
+	"\x06images\x18\n" +
+	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa8\x03\n" +
@@ -4905,7 +5283,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04step\x18\a \x01(\x05R\x04step\x12\x1e\n" +
 	"\n" +
 	"occurrence\x18\b \x01(\rR\n" +
-	"occurrence\"\xf0\x06\n" +
+	"occurrence\"\xc6\a\n" +
 	"\x05Fault\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.try_.protocol.Fault.KindR\x04kind\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x1d\n" +
@@ -4920,7 +5298,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10skipped_versions\x18\n" +
 	" \x01(\rR\x0fskippedVersions\x12'\n" +
 	"\x0fskipped_seconds\x18\f \x01(\rR\x0eskippedSeconds\x12%\n" +
-	"\x0eat_convergence\x18\v \x01(\bR\ratConvergence\"\xce\x03\n" +
+	"\x0eat_convergence\x18\v \x01(\bR\ratConvergence\x12\x10\n" +
+	"\x03pod\x18\r \x01(\tR\x03pod\x12\x1b\n" +
+	"\tpod_index\x18\x0e \x01(\rR\bpodIndex\"\xf5\x03\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x11\n" +
 	"\rLOST_RESPONSE\x10\x01\x12\x10\n" +
@@ -4949,7 +5329,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"LOST_LEASE\x10\x15\x12\x14\n" +
 	"\x10STEP_AFTER_WRITE\x10\x16\x12\x15\n" +
 	"\x11STEP_DURING_RETRY\x10\x17\x12\x15\n" +
-	"\x11STEP_DURING_DELAY\x10\x18\"\xf7\x01\n" +
+	"\x11STEP_DURING_DELAY\x10\x18\x12\x14\n" +
+	"\x10KILLED_CONTAINER\x10\x19\x12\x0f\n" +
+	"\vDELETED_POD\x10\x1a\"\xf7\x01\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -4961,7 +5343,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bunusable\x18d \x01(\bR\bunusable\"\x8e\a\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\"\xb1\a\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -4995,7 +5377,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\vconditional\x18\x18 \x01(\bR\vconditional\x125\n" +
 	"\tdisrupted\x18< \x03(\v2\x17.try_.protocol.PodGroupR\tdisrupted\x12\x1d\n" +
 	"\n" +
-	"awaits_pod\x18= \x01(\bR\tawaitsPod\"=\n" +
+	"awaits_pod\x18= \x01(\bR\tawaitsPod\x12!\n" +
+	"\frunning_pods\x18> \x03(\tR\vrunningPods\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
@@ -5009,7 +5392,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1c\n" +
 	"\tcontainer\x18\x04 \x01(\tR\tcontainer\x12\x14\n" +
 	"\x05ready\x18\x05 \x01(\rR\x05ready\x12\x1a\n" +
-	"\brequired\x18\x06 \x01(\rR\brequired\"\xbf\x03\n" +
+	"\brequired\x18\x06 \x01(\rR\brequired\"\x89\x04\n" +
 	"\tConverged\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
@@ -5025,7 +5408,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"pod_groups\x18< \x03(\v2\x17.try_.protocol.PodGroupR\tpodGroups\x12#\n" +
 	"\rrenewed_locks\x18= \x03(\tR\frenewedLocks\x12'\n" +
-	"\x0fabandoned_locks\x18> \x03(\tR\x0eabandonedLocks\"w\n" +
+	"\x0fabandoned_locks\x18> \x03(\tR\x0eabandonedLocks\x12!\n" +
+	"\frunning_pods\x18? \x03(\tR\vrunningPods\x12%\n" +
+	"\x0everify_failure\x18@ \x01(\tR\rverifyFailure\"w\n" +
 	"\x0ePeriodicChange\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
@@ -5035,7 +5420,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\x91\x06\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\x82\a\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
 	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
@@ -5052,7 +5437,11 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\vunreachable\x18\v \x03(\tR\vunreachable\x120\n" +
 	"\x15app_stub_has_no_files\x18\f \x01(\bR\x11appStubHasNoFiles\x12/\n" +
 	"\x13application_refused\x18\r \x01(\bR\x12applicationRefused\x121\n" +
-	"\bhot_loop\x18\x0e \x01(\v2\x16.try_.protocol.HotLoopR\ahotLoop\"g\n" +
+	"\bhot_loop\x18\x0e \x01(\v2\x16.try_.protocol.HotLoopR\ahotLoop\x12\x1f\n" +
+	"\vreal_images\x18\x0f \x03(\tR\n" +
+	"realImages\x12)\n" +
+	"\x10simulated_images\x18\x10 \x03(\tR\x0fsimulatedImages\x12#\n" +
+	"\runused_images\x18\x11 \x03(\tR\funusedImages\"g\n" +
 	"\aHotLoop\x120\n" +
 	"\x05write\x18\x01 \x01(\v2\x1a.try_.protocol.WriteRecordR\x05write\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
@@ -5098,17 +5487,19 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12/\n" +
-	"\x13observed_generation\x18\x05 \x01(\x03R\x12observedGeneration\"\xc6\x01\n" +
+	"\x13observed_generation\x18\x05 \x01(\x03R\x12observedGeneration\"\xf4\x01\n" +
 	"\bObstacle\x120\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1c.try_.protocol.Obstacle.KindR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1b\n" +
-	"\texit_code\x18\x03 \x01(\x05R\bexitCode\"Q\n" +
+	"\texit_code\x18\x03 \x01(\x05R\bexitCode\"\x7f\n" +
 	"\x04Kind\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fPOD_NOT_CREATED\x10\x01\x12\x13\n" +
 	"\x0fPOD_NOT_STARTED\x10\x02\x12\x0e\n" +
 	"\n" +
-	"POD_FAILED\x10\x03\"\xae\x01\n" +
+	"POD_FAILED\x10\x03\x12\x1b\n" +
+	"\x17CONTAINER_KEEPS_FAILING\x10\x04\x12\x0f\n" +
+	"\vPROBE_FAILS\x10\x05\"\xae\x01\n" +
 	"\tErrorLine\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x14\n" +
 	"\x05cause\x18\x02 \x01(\tR\x05cause\x124\n" +
@@ -5154,7 +5545,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\x95\x06\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\xb4\x06\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -5176,7 +5567,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bnotified\x18\x0e \x03(\tR\bnotified\x12#\n" +
 	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
 	"\x0flongest_wait_ms\x18\x10 \x03(\x03R\rlongestWaitMs\x12&\n" +
-	"\x0fpolls_when_idle\x18\x15 \x01(\bR\rpollsWhenIdle\x12#\n" +
+	"\x0fpolls_when_idle\x18\x15 \x01(\bR\rpollsWhenIdle\x12\x1d\n" +
+	"\n" +
+	"horizon_ms\x18\x16 \x01(\x03R\thorizonMs\x12#\n" +
 	"\rwas_preempted\x18\x11 \x01(\bR\fwasPreempted\x12\x10\n" +
 	"\x03log\x18x \x01(\tR\x03log\"Y\n" +
 	"\x06Reason\x12\x0f\n" +
@@ -5244,7 +5637,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"CONTROLLER\x10\x02\x12\f\n" +
 	"\bINTERNAL\x10\x03\x12\b\n" +
-	"\x04USED\x10\x04\"\xd9\x05\n" +
+	"\x04USED\x10\x04\"\x88\x06\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.try_.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.try_.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -5262,7 +5655,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rrequests_done\x18\v \x01(\x05R\frequestsDone\x12(\n" +
 	"\x10advance_until_ms\x18d \x01(\x03R\x0eadvanceUntilMs\x12\x1e\n" +
 	"\n" +
-	"stub_files\x18\xa0\x01 \x01(\tR\tstubFiles\x1a:\n" +
+	"stub_files\x18\xa0\x01 \x01(\tR\tstubFiles\x12-\n" +
+	"\x06origin\x18\x10 \x01(\v2\x15.try_.protocol.OriginR\x06origin\x1a:\n" +
 	"\fObjectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -5271,7 +5665,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a7\n" +
 	"\tLogsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"p\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"v\n" +
+	"\x06Origin\x123\n" +
+	"\arequest\x18\x01 \x01(\v2\x19.try_.protocol.RunRequestR\arequest\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\rR\x06number\x12\x1f\n" +
+	"\vis_cautious\x18\x03 \x01(\bR\n" +
+	"isCautious\"p\n" +
 	"\n" +
 	"ExecRecord\x12\x10\n" +
 	"\x03pod\x18\x01 \x01(\tR\x03pod\x12\x18\n" +
@@ -5320,7 +5719,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -5333,132 +5732,140 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Request)(nil),                // 8: try_.protocol.Request
 	(*InterruptRequest)(nil),       // 9: try_.protocol.InterruptRequest
 	(*Response)(nil),               // 10: try_.protocol.Response
-	(*OpenRequest)(nil),            // 11: try_.protocol.OpenRequest
-	(*RunRequest)(nil),             // 12: try_.protocol.RunRequest
-	(*Recorded)(nil),               // 13: try_.protocol.Recorded
-	(*PauseRequest)(nil),           // 14: try_.protocol.PauseRequest
-	(*Paused)(nil),                 // 15: try_.protocol.Paused
-	(*WriteTarget)(nil),            // 16: try_.protocol.WriteTarget
-	(*Fault)(nil),                  // 17: try_.protocol.Fault
-	(*Opened)(nil),                 // 18: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 19: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 20: try_.protocol.WriteRecord
-	(*PodGroup)(nil),               // 21: try_.protocol.PodGroup
-	(*Converged)(nil),              // 22: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 23: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 24: try_.protocol.Question
-	(*Answer)(nil),                 // 25: try_.protocol.Answer
-	(*Observations)(nil),           // 26: try_.protocol.Observations
-	(*HotLoop)(nil),                // 27: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 28: try_.protocol.ClusterView
-	(*MetExpectation)(nil),         // 29: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 30: try_.protocol.ObjectView
-	(*Condition)(nil),              // 31: try_.protocol.Condition
-	(*Obstacle)(nil),               // 32: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 33: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 34: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 35: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 36: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 37: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 38: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 39: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 40: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 41: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 42: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 43: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 44: try_.protocol.Controlled
-	(*Failure)(nil),                // 45: try_.protocol.Failure
-	(*Snapshot)(nil),               // 46: try_.protocol.Snapshot
-	(*ExecRecord)(nil),             // 47: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 48: try_.protocol.Facts
-	nil,                            // 49: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 50: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 51: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 52: try_.protocol.ControlRequest.Cluster
-	nil,                            // 53: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 54: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 55: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 56: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 57: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 58: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 59: try_.config.Campaign
-	(*Step)(nil),                   // 60: try_.config.Step
+	(*Heartbeat)(nil),              // 11: try_.protocol.Heartbeat
+	(*FetchedImage)(nil),           // 12: try_.protocol.FetchedImage
+	(*OpenRequest)(nil),            // 13: try_.protocol.OpenRequest
+	(*RunRequest)(nil),             // 14: try_.protocol.RunRequest
+	(*Recorded)(nil),               // 15: try_.protocol.Recorded
+	(*PauseRequest)(nil),           // 16: try_.protocol.PauseRequest
+	(*Paused)(nil),                 // 17: try_.protocol.Paused
+	(*WriteTarget)(nil),            // 18: try_.protocol.WriteTarget
+	(*Fault)(nil),                  // 19: try_.protocol.Fault
+	(*Opened)(nil),                 // 20: try_.protocol.Opened
+	(*SkippedInput)(nil),           // 21: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 22: try_.protocol.WriteRecord
+	(*PodGroup)(nil),               // 23: try_.protocol.PodGroup
+	(*Converged)(nil),              // 24: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 25: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 26: try_.protocol.Question
+	(*Answer)(nil),                 // 27: try_.protocol.Answer
+	(*Observations)(nil),           // 28: try_.protocol.Observations
+	(*HotLoop)(nil),                // 29: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 30: try_.protocol.ClusterView
+	(*MetExpectation)(nil),         // 31: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 32: try_.protocol.ObjectView
+	(*Condition)(nil),              // 33: try_.protocol.Condition
+	(*Obstacle)(nil),               // 34: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 35: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 36: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 37: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 38: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 39: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 40: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 41: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 42: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 43: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 44: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 45: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 46: try_.protocol.Controlled
+	(*Failure)(nil),                // 47: try_.protocol.Failure
+	(*Snapshot)(nil),               // 48: try_.protocol.Snapshot
+	(*Origin)(nil),                 // 49: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 50: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 51: try_.protocol.Facts
+	nil,                            // 52: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 53: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 54: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 55: try_.protocol.ControlRequest.Cluster
+	nil,                            // 56: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 57: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 58: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 59: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 60: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 61: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 62: try_.config.Campaign
+	(*Step)(nil),                   // 63: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
-	11, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
-	12, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	42, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
-	14, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
+	13, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
+	14, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
+	44, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	16, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	25, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
-	18, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	20, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	22, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	24, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	40, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	45, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	44, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
-	15, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
-	13, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
-	59, // 15: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	49, // 16: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
-	50, // 17: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
-	17, // 18: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	60, // 19: try_.protocol.Recorded.step:type_name -> try_.config.Step
-	0,  // 20: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
-	16, // 21: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
-	19, // 22: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	1,  // 23: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	41, // 24: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	21, // 25: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
-	41, // 26: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	23, // 27: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	21, // 28: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	28, // 29: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	28, // 30: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	34, // 31: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	33, // 32: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	36, // 33: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	37, // 34: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	38, // 35: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	38, // 36: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	39, // 37: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	27, // 38: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	20, // 39: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	30, // 40: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	41, // 41: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	38, // 42: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	29, // 43: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	31, // 44: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	32, // 45: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 46: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 47: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	33, // 48: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	35, // 49: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 50: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	35, // 51: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 52: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	26, // 53: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	51, // 54: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	43, // 55: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	43, // 56: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	52, // 57: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	43, // 58: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	43, // 59: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	53, // 60: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	54, // 61: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 62: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	55, // 63: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	56, // 64: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	47, // 65: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	57, // 66: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	58, // 67: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 68: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	69, // [69:69] is the sub-list for method output_type
-	69, // [69:69] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	27, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	20, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	22, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	24, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	26, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	42, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	47, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	46, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	17, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
+	15, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
+	11, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
+	12, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
+	62, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	52, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	12, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
+	53, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	19, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
+	63, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	0,  // 23: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
+	18, // 24: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
+	21, // 25: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	1,  // 26: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	43, // 27: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	23, // 28: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	43, // 29: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	25, // 30: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	23, // 31: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	30, // 32: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	30, // 33: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	36, // 34: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	35, // 35: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	38, // 36: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	39, // 37: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	40, // 38: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	40, // 39: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	41, // 40: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	29, // 41: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	22, // 42: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	32, // 43: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	43, // 44: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	40, // 45: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	31, // 46: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	33, // 47: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	34, // 48: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 49: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 50: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	35, // 51: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	37, // 52: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 53: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	37, // 54: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 55: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	28, // 56: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	54, // 57: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	45, // 58: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	45, // 59: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	55, // 60: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	45, // 61: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	45, // 62: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	56, // 63: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	57, // 64: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 65: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	58, // 66: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	59, // 67: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	50, // 68: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	60, // 69: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	49, // 70: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	14, // 71: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	61, // 72: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 73: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	74, // [74:74] is the sub-list for method output_type
+	74, // [74:74] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -5485,12 +5892,14 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Response_Controlled)(nil),
 		(*Response_Paused)(nil),
 		(*Response_Recorded)(nil),
+		(*Response_Heartbeat)(nil),
+		(*Response_Image)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[5].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[7].OneofWrappers = []any{
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[34].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[36].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -5505,7 +5914,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   51,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -13,8 +13,8 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// callGroup keeps calls apart from writes to the Service or Pod itself.
-const callGroup = "application"
+// CallGroup keeps calls apart from writes to the Service or Pod itself.
+const CallGroup = "application"
 
 var mutatingMethods = []string{http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}
 
@@ -23,7 +23,7 @@ func IsMutating(x *lockstep.Exchange) bool { return slices.Contains(mutatingMeth
 
 // Reading notes a call of the controller to its application that is not mutating.
 func (s *Session) Reading(x *lockstep.Exchange, to application.Target) {
-	s.host.Read(callGroup+"/"+to.Kind, to.Namespace, to.Name+x.URL.Path)
+	s.host.Read(CallGroup+"/"+to.Kind, to.Namespace, to.Name+x.URL.Path)
 	s.Note(x.Method+" "+to.String()+" "+x.URL.RequestURI(), x.Payload)
 }
 
@@ -39,7 +39,7 @@ func (s *Session) Call(x *lockstep.Exchange, to application.Target, forward func
 		}
 	}()
 	record := &protocol.WriteRecord{
-		By: protocol.WriteRecord_CONTROLLER, Verb: x.Method, Group: callGroup, Kind: to.Kind,
+		By: protocol.WriteRecord_CONTROLLER, Verb: x.Method, Group: CallGroup, Kind: to.Kind,
 		Namespace: to.Namespace, Name: to.Name, Subresource: pathPattern(x.URL.Path),
 	}
 	a := &attempt{WriteRecord: record, exchange: x, resource: to.Kind, wouldChange: func() bool { return true }}

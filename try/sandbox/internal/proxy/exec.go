@@ -210,7 +210,7 @@ func (s *Session) log(q *request) *response {
 	if denial := s.authorize(q); denial != nil {
 		return denial
 	}
-	text, found := s.stubs.PodLog(q.info.Namespace, q.info.Name)
+	text, found := s.stubs.PodLog(q.info.Namespace, q.info.Name, q.URL.Query().Get("container"), q.isSet("previous"))
 	if !found {
 		return textResponse(http.StatusNotFound, "pods \""+q.info.Name+"\" not found")
 	}

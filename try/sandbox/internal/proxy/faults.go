@@ -74,7 +74,11 @@ func (s *Session) losesRequest() bool {
 }
 
 func (s *Session) interferes() bool {
-	return s.injects(protocol.Fault_DELETED_CHILD) || s.injects(protocol.Fault_UNDONE_WRITE)
+	switch s.fault.GetKind() {
+	case protocol.Fault_DELETED_CHILD, protocol.Fault_UNDONE_WRITE, protocol.Fault_KILLED_CONTAINER, protocol.Fault_DELETED_POD:
+		return true
+	}
+	return false
 }
 
 // timeout is the API server's error for a write whose outcome is unknown. Closing the connection

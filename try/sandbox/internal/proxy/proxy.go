@@ -56,7 +56,8 @@ func Parse(q *http.Request) (*apirequest.RequestInfo, error) {
 // Serve serves a connection in its task.
 func (p *Proxy) Serve(c *lockstep.Conn) { lockstep.ServeHTTP(c, p.TLS, p.Handle) }
 
-// Handle serves one request; see lockstep.ServeHTTP. Those of stubs have an administrator's permissions.
+// Handle serves one request; see lockstep.ServeHTTP. No fault applies to those of other programs than the
+// controller. They have the permissions of their lockstep.Program.Account.
 func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 	_, token, _ := strings.Cut(x.Header.Get("Authorization"), " ")
 	if p.Token != "" && subtle.ConstantTimeCompare([]byte(token), []byte(p.Token)) != 1 {
@@ -71,7 +72,7 @@ func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 		q.kind = info.APIGroup + "/" + p.Kinds.KindOf(q.resource())
 	}
 	if x.Conn.IsFromStub() {
-		q.user = ""
+		q.user = x.Conn.Owner.Account
 	} else if s := p.Session; s != nil {
 		result := s.serve(q)
 		if result != nil {
@@ -82,7 +83,24 @@ func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 	if info.Verb == "watch" {
 		return p.watch(q, nil)
 	}
-	return p.Upstream.Do(q.upstream())
+	result := p.Upstream.Do(q.upstream())
+	if s := p.Session; s != nil && x.Conn.Owner.Role == lockstep.Pod && q.isWrite() && info.Resource != "events" {
+		s.recordWriteOfPod(q, result)
+	}
+	return result
+}
+
+// recordWriteOfPod makes the write a crash point of the controller.
+func (s *Session) recordWriteOfPod(q *request, result *response) {
+	w := s.newAttempt(q, q.verb(), nil).WriteRecord
+	w.By, w.Code = protocol.WriteRecord_EXTERNAL, int32(result.Code)
+	if q.info.Verb == "create" && w.Name == "" {
+		w.Name, w.GenerateName = upstream.NameIn(q.Payload)
+	}
+	if w.Code >= http.StatusBadRequest {
+		w.Message = apiserver.ErrorMessage(result.Body)
+	}
+	s.host.Record(w)
 }
 
 func (s *Session) serve(q *request) *response {

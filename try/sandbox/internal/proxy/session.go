@@ -39,8 +39,8 @@ type Stubs interface {
 	Exec(pod, container string, command []string, stdin []byte) Result
 	// Called adds a mutating call to the application, whose record has its code, to the state.
 	Called(record *protocol.WriteRecord, uri string)
-	// PodLog returns a Pod's log and whether the Pod exists.
-	PodLog(namespace, name string) ([]byte, bool)
+	// PodLog returns the log of a container, which may be "", and whether the Pod exists.
+	PodLog(namespace, name, container string, isPrevious bool) ([]byte, bool)
 	// BeforeEvent is called before a watch event of a GROUP/KIND is sent or held.
 	BeforeEvent(groupKind string)
 }
@@ -53,7 +53,7 @@ type Effects interface {
 	Terminate()
 	// Touch gives an object a new resourceVersion.
 	Touch(groupKind, namespace, name string)
-	// Interfere deletes the object of the last write, or undoes that write.
+	// Interfere deletes the object of the last write, undoes that write, or stops a Pod.
 	Interfere(*protocol.WriteRecord)
 	// ApplySteps applies the fault's workload steps.
 	ApplySteps()

@@ -20,7 +20,7 @@ func (t *target) matches(w *protocol.WriteRecord) bool {
 		return false
 	}
 	isSameOperation := t.Verb == w.Verb && t.Group == w.Group && t.Kind == w.Kind && t.Subresource == w.Subresource
-	return isSameOperation && matchesPattern(t.Namespace, w.Namespace) && matchesPattern(t.Name, cmp.Or(w.Name, w.GenerateName))
+	return isSameOperation && MatchesPattern(t.Namespace, w.Namespace) && MatchesPattern(t.Name, cmp.Or(w.Name, w.GenerateName))
 }
 
 // isNext reports whether the next matching write that changes the state is the target.
@@ -33,15 +33,15 @@ func (t *target) count() bool {
 	return isTarget
 }
 
-// matchesPattern reports whether text matches a pattern in which "*" stands for any text.
-func matchesPattern(pattern, text string) bool {
+// MatchesPattern reports whether text matches a pattern in which "*" stands for any text.
+func MatchesPattern(pattern, text string) bool {
 	prefix, rest, hasWildcard := strings.Cut(pattern, "*")
 	if !hasWildcard {
 		return pattern == text
 	}
 	text, ok := strings.CutPrefix(text, prefix)
 	for i := 0; ok && i <= len(text); i++ {
-		if matchesPattern(rest, text[i:]) {
+		if MatchesPattern(rest, text[i:]) {
 			return true
 		}
 	}

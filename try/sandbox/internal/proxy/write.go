@@ -80,6 +80,9 @@ func (s *Session) admit(a *attempt) *metav1.Status {
 	if !a.isLock {
 		s.stubs.RecordExternal()
 	}
+	if s.World.Err() != nil { // that snapshot was the goal of a repeated run
+		return timeout()
+	}
 	failure := s.injectBefore(a)
 	if failure != nil {
 		s.writes++

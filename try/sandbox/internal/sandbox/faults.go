@@ -36,6 +36,8 @@ type injector struct {
 	hasBegunSteps bool
 	// foundNoLock is set if a LOST_LEASE fault was due while no process held a lock.
 	foundNoLock bool
+	// hasSoughtPod is set once a fault that hits a Pod has been due.
+	hasSoughtPod bool
 
 	pause        *leadership.Pause // nil unless the fault is PAUSED_LEADER
 	interference *workload.Request // is due at the next convergence point
@@ -68,6 +70,8 @@ func (in *injector) hasFired() bool {
 	switch in.fault.GetKind() {
 	case protocol.Fault_STEP_AFTER_WRITE, protocol.Fault_STEP_DURING_RETRY, protocol.Fault_STEP_DURING_DELAY:
 		return in.run.steps.WasEarly()
+	case protocol.Fault_KILLED_CONTAINER, protocol.Fault_DELETED_POD:
+		return in.fired
 	}
 	return in.fired || in.run.steps.WasEarly() || in.run.session.Fired()
 }
@@ -92,6 +96,8 @@ func (in *injector) obstacle() string {
 		if in.foundNoLock {
 			return "no leader election lock was held at convergence"
 		}
+	case protocol.Fault_KILLED_CONTAINER, protocol.Fault_DELETED_POD:
+		return in.podObstacle()
 	case protocol.Fault_FAILED_READ:
 		if !r.session.HadReadToFail() {
 			return fmt.Sprintf("the controller made no such read of %s", kind)
@@ -237,6 +243,10 @@ func (in *injector) Touch(groupKind, namespace, name string) {
 
 // Interfere implements proxy.Effects.
 func (in *injector) Interfere(w *protocol.WriteRecord) {
+	if in.hitsPod() {
+		in.hitPod()
+		return
+	}
 	r := in.run
 	changes := r.journal.Versions()
 	at := slices.IndexFunc(changes, func(c invariant.Change) bool {
@@ -265,11 +275,11 @@ func (in *injector) sendInterference() bool {
 		return false
 	}
 	in.interference = nil
-	code, _, err := q.Send(r.sandbox.upstream.Admin)
+	code, _, err := q.Send(r.admin)
 	r.disturb()
 	if r.check(err) && code < http.StatusBadRequest {
 		w := q.Record(protocol.WriteRecord_CLUSTER, code)
-		w.Actor = otherActor
+		w.Actor, w.Faulted = otherActor, in.hitsPod()
 		r.Record(w)
 	}
 	return true

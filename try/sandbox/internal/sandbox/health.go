@@ -25,6 +25,7 @@ func (r *run) addView() {
 		Objects:         health.ViewsOf(s.snapshots.Objects(), s.given.Has),
 		BlockedWrite:    r.errors.BlockedWrite(),
 	}
+	r.describePods(view)
 	r.views = append(r.views, view)
 	if r.achievements.IsEmpty() {
 		return
@@ -79,6 +80,7 @@ func (r *run) observations() *protocol.Observations {
 	all := r.errors.Observations()
 	all.Views = r.views
 	all.Unreachable, all.ApplicationRefused = r.unreachable, r.applicationRefused
+	all.RealImages, all.SimulatedImages, all.UnusedImages = r.realImages, r.simulatedImages, r.sandbox.kubelet.UnusedImages()
 	all.AppStubHasNoFiles = r.stubs.AppHasNoFiles()
 	if r.steps.Left() > 0 {
 		all.BlockedStep = &protocol.BlockedStep{Number: r.state.StepsDone + 1, Error: r.steps.Obstacle()}

@@ -119,11 +119,20 @@ func (r *run) jumpOrConverge() {
 	horizonEnd := r.tracker.Deadline(now)
 	usual := min(r.tracker.Jump(now, nextTimer), s.horizon)
 	jump := r.lengthened(usual)
-	waits := []time.Time{horizonEnd, r.faults.earliestConvergence(), r.steps.WaitsUntil()}
-	if s.world.Virtual() {
-		waits = append(waits, r.activity.Retries.Deadline())
-	} else {
+	waits := []time.Time{r.faults.earliestConvergence(), r.steps.WaitsUntil(), s.kubelet.BusyUntil()}
+	shortEnd := r.short.Deadline(r.tracker, now)
+	isEarly := !shortEnd.IsZero()
+	switch {
+	case isEarly:
+		waits = append(waits, shortEnd)
+	case s.world.Virtual():
+		waits = append(waits, horizonEnd, r.activity.Retries.Deadline())
+	default:
+		waits = append(waits, horizonEnd)
 		jump = min(jump, realJump)
+	}
+	if s.hasImages() { // the Pods' timers cost more than the controller's
+		jump = min(jump, max(nextTimer, time.Second))
 	}
 	convergesAt := slices.MaxFunc(waits, time.Time.Compare)
 	if r.faults.isLockOutage() { // the leader must notice it as it would in real time
@@ -134,7 +143,7 @@ func (r *run) jumpOrConverge() {
 		jump = min(jump, takeoverJump)
 		r.tracker.Restart(now)
 	} else if !now.Before(convergesAt) && r.replicas.IsWorking() {
-		r.converge()
+		r.converge(isEarly)
 		return
 	}
 	release, _ := r.session.Deadline()
@@ -153,7 +162,7 @@ func (r *run) jumpOrConverge() {
 // counting, so it gets a long jump only in a run that the client repeats if it finds any difference.
 func (r *run) lengthened(jump time.Duration) time.Duration {
 	waits := r.request.LongestWaitMs
-	if len(waits) == 0 || r.replicas.AwaitsElection() {
+	if len(waits) == 0 || r.replicas.AwaitsElection() || r.sandbox.hasImages() {
 		return jump
 	}
 	longestWait := time.Duration(waits[min(int(r.state.StepsDone), len(waits)-1)]) * time.Millisecond
@@ -195,8 +204,9 @@ func (r *run) beginStage() {
 	r.watchdog.Reset(r.timeout())
 }
 
-// converge reports a convergence point, and then continues the workload or ends the run.
-func (r *run) converge() {
+// converge reports a convergence point, and then continues the workload or ends the run. If isEarly,
+// only the short horizon has passed.
+func (r *run) converge(isEarly bool) {
 	now := r.Now()
 	r.leadership.CheckRenewals()
 	if r.isOver() {
@@ -206,7 +216,7 @@ func (r *run) converge() {
 		r.awaitClient()
 		return
 	}
-	if r.faults.sendInterference() {
+	if r.faults.sendInterference() || r.faults.hitPodAtConvergence() {
 		return
 	}
 	r.addView()
@@ -214,36 +224,57 @@ func (r *run) converge() {
 		r.tracker.Restart(now)
 		return
 	}
+	if isEarly && (!r.sandbox.kubelet.IsSettled() || r.hasWorkLeft()) {
+		r.declineShortHorizon()
+		return
+	}
 	if r.steps.IsOverdue() { // the step has been retried for a horizon since this point was reported
 		r.stop(ending(protocol.Ended_FINISHED))
 		return
 	}
-	r.reportConverged(now)
+	point := &protocol.Converged{}
+	r.describeAvailability(point)                                               // no lock is renewed during the verification
+	if point.VerifyFailure = r.verify(); isEarly && point.VerifyFailure != "" { // the application may yet recover
+		r.declineShortHorizon()
+		return
+	}
+	if r.origin() != nil && !r.isOver() { // the programs have gone on since the last change
+		r.Save()
+	}
+	if r.isOver() {
+		return
+	}
+	r.reportConverged(now, point)
 	r.leadership.Converged()
 	r.continueWorkload()
 }
 
-func (r *run) reportConverged(now time.Time) {
+func (r *run) declineShortHorizon() {
+	r.short.Decline(r.tracker, r.Now())
+	r.views = r.views[:len(r.views)-1]
+}
+
+func (r *run) reportConverged(now time.Time, point *protocol.Converged) {
 	r.flush()
+	longestWait := max(r.tracker.LongestWait()+time.Second, r.short.Period())
+	r.short.Derive(longestWait)
 	for len(r.longestWaitMs) <= int(r.state.StepsDone) {
-		r.longestWaitMs = append(r.longestWaitMs, (r.tracker.LongestWait() + time.Second).Milliseconds())
+		r.longestWaitMs = append(r.longestWaitMs, longestWait.Milliseconds())
 	}
-	point := &protocol.Converged{
-		Snapshot: r.name, // that of the last change; a newer one would give restarts an extra horizon
-		Step:     r.state.StepsDone,
-		Writes:   r.journal.Flushed(),
-		DelayMs:  r.stage.Delay(r.session.LastRelease(), r.tracker.LastChange(now)).Milliseconds(),
-		LogLines: r.log.lines,
-	}
+	point.Snapshot = r.name // usually that of the last change; a newer one gives restarts an extra horizon
+	point.Step = r.state.StepsDone
+	point.Writes = r.journal.Flushed()
+	point.DelayMs = r.stage.Delay(r.session.LastRelease(), r.tracker.LastChange(now)).Milliseconds()
+	point.LogLines = r.log.lines
+	point.RunningPods = r.sandbox.kubelet.RunningPods()
 	if lease, isHeld := r.leadership.LeaseDuration(); isHeld {
 		point.LeaseMs = lease.Milliseconds()
 	}
-	r.describeAvailability(point)
 	r.sandbox.checks.CheckConverged(point, r.expressionState())
 	for _, p := range r.tracker.Periodic(now) {
 		point.Periodic = append(point.Periodic, &protocol.PeriodicChange{GroupKind: p.GroupKind, Namespace: p.Namespace, Name: p.Name, Paths: p.Paths})
 	}
-	r.sandbox.out.Send(point)
+	r.send(point)
 }
 
 // continueWorkload follows a convergence point.

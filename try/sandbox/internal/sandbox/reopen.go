@@ -63,10 +63,14 @@ func (s *sandbox) changeSteps(q *protocol.OpenRequest) bool {
 		return false
 	}
 	// A run may have defined kinds that a step must not rely on.
-	if _, _, err := restore(s, &protocol.RunRequest{Snapshot: s.start}); err != nil || s.kinds.Refresh() != nil {
+	start, err := s.snapshots.Load(s.start)
+	if err != nil {
 		return false
 	}
-	if s.input.ReadSteps(q.Campaign) != nil || webhooks.AppearIn(s.input.Workload) {
+	if _, err := restore(s, start, nil); err != nil || s.kinds.Refresh() != nil {
+		return false
+	}
+	if s.input.ReadSteps(q.Campaign) != nil || webhooks.AppearIn(s.input.Workload) || s.checkClients(q.Campaign) != nil {
 		return false
 	}
 	planner := workload.Planner{Kinds: s.kinds, Namespace: q.Campaign.GetNamespace()}

@@ -29,6 +29,7 @@ import (
 type run struct {
 	sandbox *sandbox
 	request *protocol.RunRequest
+	options runOptions
 	began   time.Time
 
 	// The run is over when ctx is done. Its cause is an ending or a failure.
@@ -38,6 +39,7 @@ type run struct {
 
 	state *protocol.Snapshot // the part of the state that is not in etcd
 	name  string             // ID of the snapshot after the last change
+	saves uint32             // counts the snapshots
 
 	// The parts that act.
 	session  *proxy.Session
@@ -54,6 +56,8 @@ type run struct {
 	tracker    *convergence.Tracker
 	activity   convergence.Activity
 	stage      convergence.Stage
+	short      convergence.ShortHorizon
+	commands   commands
 	log        runLog
 	isHotLoop  bool // that has ended the run, and not the watchdog
 
@@ -66,8 +70,14 @@ type run struct {
 	pollsWhenIdle bool
 
 	// See Observations.
-	unreachable        []string
-	applicationRefused bool
+	unreachable                 []string
+	applicationRefused          bool
+	realImages, simulatedImages []string
+}
+
+type runOptions struct {
+	isCautious bool               // no jump overruns a lease
+	goal       *protocol.Snapshot // nil unless the run repeats another up to there
 }
 
 // ending is the cause of a run that ends without a failure of the sandbox.
@@ -103,7 +113,7 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 	isCautious := q.RecordAt != "" // a client's actions cannot be repeated
 	s.hasServedHost = s.hasServedHost || q.RecordAt != ""
 	for {
-		r, err := begin(s, q, isCautious)
+		r, err := begin(s, q, runOptions{isCautious: isCautious})
 		if err != nil {
 			return err
 		}
@@ -124,31 +134,33 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 	}
 }
 
-// begin restores the snapshot, injects any startup fault, and starts the controller. If isCautious, no
-// jump of the run overruns a lease.
-func begin(s *sandbox, q *protocol.RunRequest, isCautious bool) (*run, error) {
+// begin restores the snapshot, injects any startup fault, and starts the controller.
+func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error) {
 	if err := s.network.Prepare(replicasFor(q.Fault)); err != nil {
 		return nil, err
 	}
-	state, staleVersion, err := restore(s, q)
+	state, staleVersion, err := s.enter(q)
 	if err != nil {
 		s.endWorld()
 		return nil, err
 	}
 	objects := s.snapshots.ByKey()
-	if err := s.beginWorld(state, q.Seed, q.Fault.GetOrder()); err != nil {
-		s.endWorld()
-		return nil, err
-	}
-	skipped := time.Duration(q.Fault.GetSkippedSeconds()) * time.Second
-	s.world.Set(time.UnixMilli(state.TimeMs).Add(skipped)) // the stubs may have taken time to start
+	s.world.Set(s.world.Now().Add(time.Duration(q.Fault.GetSkippedSeconds()) * time.Second))
 	r := &run{
-		sandbox: s, request: q, began: s.world.Now(), state: state, name: q.Snapshot, activity: convergence.NewActivity(),
-		errors: health.NewErrors(), achievements: s.checks.NewAchievements(),
+		sandbox: s, request: q, options: options, began: s.world.Now(), state: state, name: q.Snapshot,
+		activity: convergence.NewActivity(), errors: health.NewErrors(), achievements: s.checks.NewAchievements(),
+		commands: commands{},
+	}
+	if s.hasImages() && s.opened != nil {
+		r.short = convergence.NewShortHorizon(s.horizon, s.opened.Campaign.Horizon != nil)
+		for _, waitMs := range q.LongestWaitMs {
+			r.short.Derive(time.Duration(waitMs) * time.Millisecond)
+		}
 	}
 	r.ctx, r.stop = context.WithCancelCause(context.Background())
 	r.startWatchdog()
-	r.connectReplicas(objects, isCautious)
+	r.attachKubelet()
+	r.connectReplicas(objects, options.isCautious)
 	r.connectActors(objects, staleVersion)
 	s.current, s.proxy.Session = r, r.session
 	r.noteGivenState()
@@ -161,25 +173,48 @@ func begin(s *sandbox, q *protocol.RunRequest, isCautious bool) (*run, error) {
 	return r, nil
 }
 
-// restore ends the current World, and resets the cluster. For a STALE_STATE fault, it puts the older
-// snapshot into the storage's history and returns its resourceVersion.
-func restore(s *sandbox, q *protocol.RunRequest) (state *protocol.Snapshot, staleVersion int64, err error) {
+// enter brings the cluster and the World into the state of the request's snapshot; see restore.
+func (s *sandbox) enter(q *protocol.RunRequest) (state *protocol.Snapshot, staleVersion int64, err error) {
 	if state, err = s.snapshots.Load(q.Snapshot); err != nil {
 		return nil, 0, err
 	}
+	if state.Origin == nil {
+		if staleVersion, err = restore(s, state, q.Fault); err != nil {
+			return nil, 0, err
+		}
+		err = s.beginWorld(state, q.Seed, q.Fault.GetOrder())
+		s.world.Set(time.UnixMilli(state.TimeMs)) // the stubs may have taken time to start
+		return state, staleVersion, err
+	}
+	if err := s.reach(state); err != nil {
+		return nil, 0, err
+	}
+	if q.Fault.GetKind() == protocol.Fault_STALE_STATE { // the storage has the history of the repeated run
+		older, err := s.snapshots.Load(q.Fault.Snapshot)
+		if err != nil {
+			return nil, 0, err
+		}
+		staleVersion = int64(older.Version)
+	}
+	return state, staleVersion, s.resumeWorld(state, q.Seed, q.Fault.GetOrder())
+}
+
+// restore ends the current World, and resets the cluster. For a STALE_STATE fault, it puts the older
+// snapshot into the storage's history and returns its resourceVersion.
+func restore(s *sandbox, state *protocol.Snapshot, fault *protocol.Fault) (staleVersion int64, err error) {
 	s.endWorld()
 	s.world.Set(time.UnixMilli(state.TimeMs))
-	if q.Fault.GetKind() != protocol.Fault_STALE_STATE {
-		return state, 0, s.snapshots.Restore(state)
+	if fault.GetKind() != protocol.Fault_STALE_STATE {
+		return 0, s.snapshots.Restore(state)
 	}
-	older, err := s.snapshots.Load(q.Fault.Snapshot)
+	older, err := s.snapshots.Load(fault.Snapshot)
 	if err != nil {
-		return nil, 0, err
+		return 0, err
 	}
 	if err := s.snapshots.Restore(older); err != nil {
-		return nil, 0, err
+		return 0, err
 	}
-	return state, int64(older.Version), s.snapshots.Advance(state)
+	return int64(older.Version), s.snapshots.Advance(state)
 }
 
 func (r *run) startWatchdog() {
@@ -248,7 +283,7 @@ func (r *run) connectActors(objects journal.Objects, staleVersion int64) {
 	r.faults = &injector{run: r, fault: q.Fault}
 	r.session = s.proxy.NewSession(proxy.Config{
 		Host:         r,
-		Stubs:        r.stubs,
+		Stubs:        containers{r.stubs, r},
 		Effects:      r.faults,
 		Fault:        q.Fault,
 		StaleVersion: staleVersion,
@@ -271,13 +306,22 @@ func (r *run) connectActors(objects journal.Objects, staleVersion int64) {
 		Clock:       s.world,
 		Horizon:     s.horizon,
 		IsReference: r.isReference(),
-		API:         s.upstream.Admin,
+		API:         r.admin,
 		Objects:     s.snapshots.Objects,
 		Expressions: func() invariant.State { return r.expressionState() },
 		Recorder:    r,
+		RunClient:   r.runClient,
 		OnStep:      r.beginStage,
 		Fail:        r.stop,
 	})
+}
+
+// admin makes a request as an administrator, unless the run is over: another may continue from its state.
+func (r *run) admin(method, uri, contentType string, body []byte) (code int, response []byte, err error) {
+	if r.isOver() {
+		return 0, nil, context.Cause(r.ctx)
+	}
+	return r.sandbox.upstream.Admin(method, uri, contentType, body)
 }
 
 // isReference reports whether the run starts at the initial snapshot and has no fault.
@@ -361,6 +405,7 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		Restarts:      r.replicas.Restarts(),
 		WasPreempted:  s.world.WasPreempted,
 		PollsWhenIdle: r.pollsWhenIdle,
+		HorizonMs:     r.short.Length().Milliseconds(),
 	}
 	switch reason {
 	case protocol.Ended_CUT:

@@ -27,6 +27,7 @@ import (
 	"stopgap.dev/sandbox/internal/environment"
 	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/kubelet"
 	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/manifest"
 	"stopgap.dev/sandbox/internal/manual"
@@ -74,9 +75,10 @@ type sandbox struct {
 
 	campaign
 
-	entropy *rand.Rand      // seeds the programs of the current World
-	current *run            // nil between runs
-	manual  *manual.Control // nil before the first ControlRequest
+	entropy  *rand.Rand      // seeds the programs of the current World
+	current  *run            // nil between runs
+	manual   *manual.Control // nil before the first ControlRequest
+	lastBeat time.Time       // the real time of the last Heartbeat
 }
 
 // campaign holds the parts that each OpenRequest replaces; see setUp.
@@ -92,6 +94,7 @@ type campaign struct {
 	webhooks  *webhooks.Services
 	bootstrap *webhooks.Bootstrap
 	stubs     *stubs.Stubs
+	kubelet   *kubelet.Kubelet
 	cluster   *builtin.Cluster
 	initial   *workload.Initial
 	workload  workload.Steps
@@ -169,6 +172,8 @@ func (s *sandbox) checkRequest(q *protocol.Request) error {
 		return nil
 	case open.GetCampaign().GetAppStub() != "":
 		return protocol.InputErrorf("app-stub needs a private network, so it does not work with --allow-host-network; %s", namespacesRemedy)
+	case len(open.GetCampaign().GetImages()) > 0:
+		return protocol.InputErrorf("images need network, mount and user namespaces, which this machine denies; %s", namespacesRemedy)
 	case !open.AllowHostNetwork:
 		return protocol.InputErrorf("cannot isolate the network, so the controller could reach real clusters and services; "+
 			"%s, or pass --allow-host-network", namespacesRemedy)
@@ -280,29 +285,69 @@ func (s *sandbox) routeWebhook(to apiserver.Service) (namespace *isolate.Network
 	return namespace, s.webhooks.TargetPort(s.snapshots.Objects(), to)
 }
 
-// beginWorld starts the stubs and the generated values from state. The random numbers of its programs
-// differ from those of the runs that led there, so a regenerated password does not look retained.
+// beginWorld starts the stubs and the generated values from state.
 func (s *sandbox) beginWorld(state *protocol.Snapshot, seed uint64, order uint32) error {
 	s.upstream.Begin(seed)
-	origin := fmt.Appendln(nil, seed, state.Version, state.TimeMs, state.External, len(state.Execs))
-	s.entropy = rand.New(rand.NewChaCha8(sha256.Sum256(origin)))
-	var orderSeed uint64
-	if order != 0 {
-		orderSeed = seed<<32 | uint64(order)
+	s.seedPrograms(state, seed)
+	if err := s.kubelet.Reset(); err != nil {
+		return err
 	}
-	if err := s.world.Reset(time.UnixMilli(state.TimeMs), orderSeed); err != nil {
+	s.kubelet.Attach(kubelet.Run{Logs: state.Logs, OnLine: func(string) {}, Fail: func(error) {}})
+	if err := s.world.Reset(time.UnixMilli(state.TimeMs), orderSeed(seed, order)); err != nil {
 		return err
 	}
 	return s.stubs.Load(state)
 }
 
-// endWorld kills all programs, including the stubs.
-func (s *sandbox) endWorld() {
+// resumeWorld is beginWorld for a World that is halted in state. Its stubs and Pods go on.
+func (s *sandbox) resumeWorld(state *protocol.Snapshot, seed uint64, order uint32) error {
+	s.upstream.Continue(seed)
+	s.seedPrograms(state, seed)
+	err := s.world.Resume(orderSeed(seed, order))
+	s.upstream.CloseWebhooks()
+	s.network.CloseRelays()
+	if err != nil {
+		return err
+	}
+	if _, err := s.snapshots.Refresh(); err != nil {
+		return err
+	}
+	if s.snapshots.Version() != state.Version {
+		return notRepeated("an object was written after its snapshot")
+	}
+	return nil
+}
+
+// seedPrograms gives new programs other random numbers than those of the runs that led to state, so a
+// regenerated password does not look retained.
+func (s *sandbox) seedPrograms(state *protocol.Snapshot, seed uint64) {
+	origin := fmt.Appendln(nil, seed, state.Version, state.TimeMs, state.External, len(state.Execs))
+	s.entropy = rand.New(rand.NewChaCha8(sha256.Sum256(origin)))
+}
+
+func orderSeed(seed uint64, order uint32) uint64 {
+	if order == 0 {
+		return 0
+	}
+	return seed<<32 | uint64(order)
+}
+
+// detachRun keeps the current run from seeing any more of the World.
+func (s *sandbox) detachRun() {
 	if s.current != nil {
 		s.current.stubs.Detach()
 	}
 	s.current, s.proxy.Session = nil, nil
+	s.world.AfterTurn, s.world.AfterPodTurn = nil, nil
+}
+
+// endWorld kills all programs, including the stubs and the Pods.
+func (s *sandbox) endWorld() {
+	s.detachRun()
 	s.world.Close()
+	if s.kubelet != nil {
+		s.kubelet.Close()
+	}
 	s.upstream.CloseWebhooks()
 	s.network.Reset()
 }

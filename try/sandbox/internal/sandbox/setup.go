@@ -19,6 +19,7 @@ import (
 	"stopgap.dev/sandbox/internal/deployment"
 	"stopgap.dev/sandbox/internal/invariant"
 	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/kubelet"
 	"stopgap.dev/sandbox/internal/manifest"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/rbac"
@@ -145,6 +146,9 @@ func (u *setUp) prepareStubs() error {
 	if err != nil {
 		return err
 	}
+	if err := u.prepareKubelet(); err != nil {
+		return err
+	}
 	s.cluster = builtin.New(builtin.Config{
 		Options: controllers.Options{
 			Kinds:           controllers.KindsOf(s.input.CRDObjects()),
@@ -156,8 +160,7 @@ func (u *setUp) prepareStubs() error {
 		Store:   s.snapshots,
 		Kinds:   s.kinds,
 		Send:    s.upstream.Admin,
-		PodStub: c.GetPodStub(),
-		RunPod:  s.stubs.RunPod,
+		Kubelet: s.kubelet,
 	})
 	var onBoundary func()
 	if c.GetThorough() && c.GetDependency() != "" && c.GetDependencyDump() != "" {
@@ -169,6 +172,38 @@ func (u *setUp) prepareStubs() error {
 	}
 	s.network.Intercept(onBoundary)
 	return nil
+}
+
+// prepareKubelet also creates the Pods' network, if there are images.
+func (u *setUp) prepareKubelet() error {
+	s := u.sandbox
+	config := kubelet.Config{
+		World: s.world, Seed: s.shell().Seed, Store: s.snapshots, Dir: filepath.Join(s.environment.Dir, "kubelet"),
+		Images: u.request.Images, Token: s.environment.Token, Stub: u.campaign.GetPodStub(), HostEnvironment: s.stubs.PodEnvironment(),
+		IsOwn: func(pod *unstructured.Unstructured) bool { return s.pods.Owns(pod, s.snapshots.Objects) },
+	}
+	if len(config.Images) > 0 {
+		if !s.world.Virtual() {
+			return protocol.InputErrorf("images need the virtual clock: %s", cmp.Or(s.clockWarning, "real-time is set"))
+		}
+		if s.network.Router == nil {
+			return protocol.InputErrorf("images need the cluster's DNS, but the resolver's configuration cannot be replaced: %v", s.network.ResolverErr)
+		}
+		if err := s.network.OpenNode(); err != nil {
+			return protocol.InputErrorf("images: %v", err)
+		}
+		config.Node = s.network.Node
+	}
+	s.kubelet = kubelet.New(config)
+	return s.checkClients(u.campaign)
+}
+
+func (s *sandbox) checkClients(campaign *protocol.Campaign) error {
+	err := s.kubelet.CheckClient("verify", campaign.GetVerify())
+	for _, step := range campaign.GetSteps() {
+		err = cmp.Or(err, s.kubelet.CheckClient("run", step.GetRun()))
+	}
+	return err
 }
 
 // startStubs starts the dependency and the application stub outside a run.
@@ -230,7 +265,7 @@ func (u *setUp) applyStage(stage workload.Stage) error {
 	return u.converge()
 }
 
-// converge runs the built-in controllers. The routes let a Pod stub reach the application.
+// converge runs the built-in controllers. The routes let a stub reach the application.
 func (u *setUp) converge() error {
 	return u.sandbox.cluster.Converge(u.state, u.sandbox.stubs.UpdateRoutes)
 }
@@ -247,6 +282,9 @@ func (u *setUp) hideOwnPods() error {
 	}
 	if err := s.network.NameHosts(s.pods.Names()); err != nil {
 		return err
+	}
+	if s.network.Router != nil && s.kubelet.HasPrograms() {
+		s.network.Router.Own = s.pods.First()
 	}
 	return u.converge() // for the Endpoints
 }

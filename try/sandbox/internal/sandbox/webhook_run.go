@@ -24,7 +24,7 @@ func startForWebhooks(s *sandbox, q *protocol.OpenRequest, snapshot string) (web
 		TimeoutMs:   webhookRunTimeout.Milliseconds(),
 		Fault:       &protocol.Fault{Kind: protocol.Fault_BLACKHOLE_WRITES},
 		Seed:        uint64(q.Campaign.GetSeed()),
-	}, false)
+	}, runOptions{})
 	if err != nil {
 		return nil, err
 	}

@@ -58,6 +58,9 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 			r.check(s.pods.UpdateVolumes(len(r.replicas.All()), change.Before, s.snapshots.Objects()))
 		}
 	}
+	if w.By == protocol.WriteRecord_CONTROLLER && !r.journal.IsRenewal() {
+		r.short.Active(r.Now())
+	}
 	return !r.journal.IsRenewal()
 }
 
@@ -76,6 +79,8 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	isRelevant := r.journal.Commit(w, now)
 	if isRelevant {
 		r.stage.Changed()
+		r.short.Changed()
+		r.sandbox.kubelet.Disturb()
 		r.builtIn.Unblock()
 	}
 	if w.Changed || w.By == protocol.WriteRecord_USER {
@@ -91,6 +96,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	w.ClusterPending = r.builtIn.IsPending()
 	w.AwaitsPod = r.builtIn.AwaitsPod()
 	w.Disrupted = r.disruptedBy(w)
+	w.RunningPods = r.sandbox.kubelet.RunningPods()
 	w.LogLines = r.log.lines
 	if checks := r.sandbox.checks; checks.HasWriteChecks() {
 		checks.CheckWrite(w, r.expressionState(r.journal.Versions()...))
@@ -102,7 +108,8 @@ func (r *run) Record(w *protocol.WriteRecord) {
 		return
 	}
 	r.activity.Wrote(now, journal.OperationOf(w), convergence.Outcome{NeedsRetry: needsRetry(w), IsRelevant: isRelevant})
-	if isHotLoop := r.journal.CountOwn(w, r.builtIn.StepWithoutWaiting); isHotLoop {
+	stepCluster := func() bool { return r.builtIn.StepWithoutWaiting() || r.letPodsWork() }
+	if isHotLoop := r.journal.CountOwn(w, stepCluster); isHotLoop {
 		r.isHotLoop = true
 		r.stop(ending(protocol.Ended_TIMEOUT))
 	}
@@ -118,15 +125,23 @@ func needsRetry(w *protocol.WriteRecord) bool {
 // Save takes a snapshot.
 func (r *run) Save() {
 	r.state.Locks = r.journal.LockKeys()
+	r.saves++
+	r.state.Origin = r.origin()
 	if name, err := r.sandbox.saveNow(r.state); r.check(err) {
 		r.name = name
+		r.checkGoal()
 	}
 }
 
 // flush sends the held writes.
 func (r *run) flush() {
+	polls := r.commands.polls(r.tracker.LastChange(r.Now()))
+	clear(r.commands)
 	for _, w := range r.journal.Flush(r.Now()) {
-		r.sandbox.out.Send(w)
+		if w.Verb == sendVerb {
+			w.Periodic = polls[w]
+		}
+		r.send(w)
 	}
 }
 

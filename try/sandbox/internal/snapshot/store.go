@@ -221,6 +221,7 @@ func (w *Store) Save(state *protocol.Snapshot) (id string, err error) {
 	state = &protocol.Snapshot{
 		Execs: state.Execs, Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, RequestsDone: state.RequestsDone, ClusterFaults: state.ClusterFaults,
 		TimeMs: state.TimeMs, Locks: state.Locks, AdvanceUntilMs: state.AdvanceUntilMs, StubFiles: state.StubFiles, Hidden: w.hiddenID, Version: w.version,
+		Origin: state.Origin,
 	}
 	for _, o := range w.hidden {
 		if version := uint64(o.entry.ModRevision); version < storage.FirstInternalRevision {

@@ -1,8 +1,6 @@
 package stubs
 
 import (
-	"fmt"
-
 	"stopgap.dev/sandbox/internal/application"
 	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -12,9 +10,8 @@ import (
 // appStub is the server of app-stub. It implements application.Handler.
 type appStub struct {
 	server
-	stubs  *Stubs
-	router *application.Router
-	ports  []uint16
+	stubs *Stubs
+	ports []uint16
 }
 
 // start starts the stub, and waits until it is idle and listens. Time may pass.
@@ -30,23 +27,12 @@ func (a *appStub) start() error {
 		}
 		a.ports = append(a.ports, address.Port())
 	}
-	return a.updateRoutes()
+	return a.stubs.UpdateRoutes()
 }
 
 func (a *appStub) checkListening() error {
 	if len(a.addresses) == 0 {
 		return protocol.InputErrorf("app-stub listens at no TCP port; it must listen on 127.0.0.1 at the ports of the application's containers")
-	}
-	return nil
-}
-
-func (a *appStub) updateRoutes() error {
-	store := a.stubs.store
-	if _, err := store.Refresh(); err != nil {
-		return fmt.Errorf("reading the Services and Pods: %w", err)
-	}
-	if err := a.router.Update(store.Objects(), a.ports); err != nil {
-		return protocol.InputErrorf("app-stub: %v", err)
 	}
 	return nil
 }

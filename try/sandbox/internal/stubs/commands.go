@@ -3,14 +3,8 @@ package stubs
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"os"
-	"path/filepath"
-
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/lockstep"
-	"stopgap.dev/sandbox/internal/podfiles"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/proxy"
 )
@@ -31,37 +25,5 @@ func (s *Stubs) execute(pod, container string, command []string, stdin []byte) (
 	return proxy.Result{Stdout: stdout, Stderr: stderr.Bytes(), ExitCode: code}, err
 }
 
-// PodResult is the outcome of a Pod's containers.
-type PodResult struct {
-	HasStarted bool // if not, Log says why
-	Log        string
-	ExitCode   int
-	Message    string // the termination message
-}
-
-// RunPod runs a pod-stub command with the Pod as JSON on standard input. The stub's output is the log,
-// its exit code is the Pod's, and it may write a termination message to the file $TERMINATION_LOG.
-// $POD_ENV and $POD_ROOT hold the inputs of the first container; see package podfiles. A Pod whose
-// inputs are missing fails. The error is for a stub that cannot be run to its end.
-func (s *Stubs) RunPod(command string, pod *unstructured.Unstructured) (PodResult, error) {
-	dir := filepath.Join(os.Getenv("HOME"), "pod")
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		return PodResult{Log: err.Error(), ExitCode: 1}, nil
-	}
-	defer os.RemoveAll(dir)
-	env := filepath.Join(dir, "env")
-	root := filepath.Join(dir, "root")
-	termination := filepath.Join(dir, "termination")
-	err := errors.Join(podfiles.Write(pod, s.store.Objects(), env, root), os.WriteFile(termination, nil, 0o600))
-	if err != nil {
-		return PodResult{Log: err.Error(), ExitCode: 1, Message: err.Error()}, nil
-	}
-	text, _ := json.Marshal(pod.Object)
-	environment := append(s.directories.environment(podKind), "TERMINATION_LOG="+termination, "POD_ENV="+env, "POD_ROOT="+root)
-	output, exitCode, err := s.shell.Run(command, lockstep.Program{Environment: environment, Stdin: text})
-	if err != nil {
-		err = protocol.InputErrorf("pod-stub failed: %v", err)
-	}
-	message, _ := os.ReadFile(termination)
-	return PodResult{HasStarted: true, Log: string(output), ExitCode: exitCode, Message: string(message)}, err
-}
+// PodEnvironment returns the variables to add for the Pod stub and the clients.
+func (s *Stubs) PodEnvironment() []string { return s.directories.environment(podKind) }

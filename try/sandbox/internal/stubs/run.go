@@ -44,7 +44,7 @@ type RunConfig struct {
 	Fail    func(error)                 // ends the run
 }
 
-// Run follows the stubs during one run. It implements proxy.Stubs.
+// Run follows the stubs during one run. It implements proxy.Stubs, apart from the Pods' logs.
 type Run struct {
 	stubs   *Stubs
 	config  RunConfig
@@ -87,6 +87,12 @@ func (r *Run) check(err error) bool {
 func (r *Run) Exec(pod, container string, command []string, stdin []byte) proxy.Result {
 	result, err := r.stubs.execute(pod, container, command, stdin)
 	r.check(err)
+	r.Executed(pod, command)
+	return result
+}
+
+// Executed adds a command that has run in the Pod NAMESPACE/NAME to the write in progress.
+func (r *Run) Executed(pod string, command []string) {
 	text := validUTF8(strings.Join(command, " "))
 	r.addExec(&protocol.ExecRecord{Pod: validUTF8(pod), Command: text})
 	namespace, name, _ := strings.Cut(pod, "/")
@@ -96,7 +102,6 @@ func (r *Run) Exec(pod, container string, command []string, stdin []byte) proxy.
 		Value:  text,
 	})
 	r.Observe()
-	return result
 }
 
 // Called implements proxy.Stubs. A rejected call is a change only if it changes the external state.
@@ -121,24 +126,18 @@ func (r *Run) addExec(e *protocol.ExecRecord) {
 	r.config.State.Execs = append(r.config.State.Execs, e)
 }
 
-// PodLog implements proxy.Stubs. A Pod's log is the output of pod-stub.
-func (r *Run) PodLog(namespace, name string) (log []byte, found bool) {
-	for _, o := range r.stubs.store.Objects() {
-		if o.GetKind() != "Pod" || o.GetNamespace() != namespace || o.GetName() != name {
-			continue
-		}
-		if digest := r.config.State.Logs[string(o.GetUID())]; digest != "" {
-			log, _ = r.stubs.store.Blob(digest)
-		}
-		return log, true
-	}
-	return nil, false
-}
-
 // BeforeEvent implements proxy.Stubs. It lets a controller that sees a ready Pod connect to it at once.
 func (r *Run) BeforeEvent(groupKind string) {
 	if groupKind == "/Pod" || groupKind == "/Service" {
 		r.check(r.stubs.UpdateRoutes())
+	}
+}
+
+// BeforeProgram lets a Pod's program reach all Services, even if the run has had no write, and even if the
+// controller has opened its port since the last one.
+func (r *Run) BeforeProgram() {
+	if router := r.stubs.router; router != nil && r.check(r.stubs.UpdateRoutes()) {
+		r.check(router.Forward())
 	}
 }
 
@@ -180,7 +179,7 @@ func (r *Run) Supervise() bool {
 	if hasApp && !r.check(s.app.checkAlive()) {
 		return true
 	}
-	hasChanged := r.hasWrittenObject() || (hasApp && s.haveFilesChanged())
+	hasChanged := r.hasWrittenObject() || ((hasApp || s.hasPodStub) && s.haveFilesChanged())
 	if hasChanged {
 		r.RecordChange()
 	}

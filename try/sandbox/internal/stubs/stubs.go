@@ -1,5 +1,5 @@
 // Package stubs runs the user's programs that stand in for everything outside the API server: the
-// external dependency, the application, Pods and commands in Pods. It saves and restores their state
+// external dependency, the application, and commands in Pods. It saves and restores their state
 // as the external state of a snapshot, and reports its changes during a run.
 //
 // See docs/internals/stubs.md.
@@ -59,6 +59,8 @@ type Stubs struct {
 	dependency  *dependency
 	app         *appStub // nil without app-stub
 	execCommand string
+	hasPodStub  bool
+	router      *application.Router // nil unless any program needs the routes
 
 	// As of the last save or Load.
 	dump  string // the digest of the dependency's dump
@@ -83,8 +85,12 @@ func Open(campaign *protocol.Campaign, c Config) (*Stubs, error) {
 		dumpCommand:    campaign.GetDependencyDump(),
 		restoreCommand: campaign.GetDependencyRestore(),
 	}
+	s.hasPodStub = campaign.GetPodStub() != ""
+	if s.hasPodStub || campaign.GetAppStub() != "" || len(campaign.GetImages()) > 0 {
+		s.router = c.Router
+	}
 	if command := campaign.GetAppStub(); command != "" {
-		s.app = &appStub{server: s.newServer("app-stub", appKind, command), stubs: s, router: c.Router}
+		s.app = &appStub{server: s.newServer("app-stub", appKind, command), stubs: s}
 		c.Router.Handler = s.app
 	}
 	return s, nil
@@ -221,10 +227,19 @@ func (s *Stubs) currentFiles() (files, error) {
 	return s.directories.read()
 }
 
-// UpdateRoutes leads the addresses of the current Services and Pods to the application stub, if any.
+// UpdateRoutes leads the addresses of the current Services and Pods to the programs that serve them.
 func (s *Stubs) UpdateRoutes() error {
-	if s.app == nil {
+	if s.router == nil {
 		return nil
 	}
-	return s.app.updateRoutes()
+	if _, err := s.store.Refresh(); err != nil {
+		return fmt.Errorf("reading the Services and Pods: %w", err)
+	}
+	if s.app == nil {
+		return s.router.Update(s.store.Objects(), nil)
+	}
+	if err := s.router.Update(s.store.Objects(), s.app.ports); err != nil {
+		return protocol.InputErrorf("app-stub: %v", err)
+	}
+	return nil
 }

@@ -176,12 +176,3 @@ func TestOnlyAnAcceptedCallIsAChangeAndNeedsFilesToBeCompared(t *testing.T) {
 		t.Error(f.state.Execs)
 	}
 }
-
-func TestAPodGetsTheLogTheCodeAndTheMessageOfItsStub(t *testing.T) {
-	f := newFixture(t, "")
-	pod := fake.Object("{kind: Pod, metadata: {name: p}, spec: {containers: [{name: c, env: [{name: A, value: b}]}]}}")
-	got, err := f.stubs.RunPod(`. $POD_ENV; echo $A; printf why >$TERMINATION_LOG; exit 2`, pod)
-	if err != nil || got != (PodResult{HasStarted: true, Log: "b\n", ExitCode: 2, Message: "why"}) {
-		t.Errorf("%+v, %v", got, err)
-	}
-}

@@ -88,9 +88,14 @@ func (c *Client) Hook(options *apiserver.Options) {
 
 // Begin starts a run, whose generated values derive from seed. Call it after each restore.
 func (c *Client) Begin(seed uint64) {
+	c.state.reset(c.Server.Storage)
+	c.Continue(seed)
+}
+
+// Continue is like Begin for a run that follows another without a restore. Open watches go on.
+func (c *Client) Continue(seed uint64) {
 	c.seed = seed
 	c.renewed = map[string]bool{}
-	c.state.reset(c.Server.Storage)
 	c.memo.begin()
 }
 

@@ -35,7 +35,8 @@ type Steps []step
 
 type step struct {
 	requests []*Request
-	advance  time.Duration // the time to let pass, if there are no requests
+	advance  time.Duration    // the time to let pass, if there are no requests
+	client   *protocol.Client // the one to run, likewise
 }
 
 // IsDeletion reports whether the step with this number, counting from 1, deletes an object.
@@ -56,7 +57,7 @@ func (p Planner) Plan(workload []manifest.Step) (all Steps, err error) {
 				return nil, protocol.InputErrorf("%s: %v", q.origin, err)
 			}
 		}
-		all = append(all, step{requests: requests, advance: given.Advance})
+		all = append(all, step{requests: requests, advance: given.Advance, client: given.GetRun()})
 	}
 	return all, nil
 }

@@ -44,6 +44,7 @@ type RunConfig struct {
 	Objects     func() []*unstructured.Unstructured
 	Expressions func() invariant.State // returns the values for a step's templates
 	Recorder    Recorder
+	RunClient   func(*protocol.Client) (failure string)
 	OnStep      func()      // follows each completed step
 	Fail        func(error) // ends the run
 }
@@ -53,10 +54,11 @@ type Progress struct {
 	steps  Steps
 	config RunConfig
 
-	due       int    // steps to apply as soon as possible
-	isOverdue bool   // the system has converged before the next step
-	obstacle  string // why the last attempt to apply it failed
-	wasEarly  bool
+	due             int    // steps to apply as soon as possible
+	isOverdue       bool   // the system has converged before the next step
+	obstacle        string // why the last attempt to apply it failed
+	wasEarly        bool
+	hasClientFailed bool // it is not run again
 
 	firstObstacle string
 }
@@ -129,6 +131,9 @@ func (p *Progress) ApplyDue() (hasActed bool) {
 	}
 	state := p.config.State
 	next := p.steps[state.StepsDone]
+	if next.client != nil {
+		return p.runClient(next.client)
+	}
 	requests := next.requests[state.RequestsDone:]
 	p.setObstacle(unfinishedDeletion(p.config.Objects(), requests))
 	if p.obstacle != "" {
@@ -152,6 +157,27 @@ func (p *Progress) ApplyDue() (hasActed bool) {
 		}
 		p.config.Recorder.Record(w)
 	}
+	return true
+}
+
+// runClient waits for a convergence point, because the client's result must not depend on a fault's timing.
+func (p *Progress) runClient(client *protocol.Client) (hasActed bool) {
+	if p.hasClientFailed {
+		return false
+	}
+	if !p.isOverdue {
+		p.setObstacle("a client runs only in a converged cluster")
+		return false
+	}
+	if failure := p.config.RunClient(client); failure != "" {
+		p.hasClientFailed = true
+		p.setObstacle("its client failed: " + failure)
+		return true
+	}
+	w := &protocol.WriteRecord{By: protocol.WriteRecord_USER, Verb: "run", Kind: "Client", Code: http.StatusOK}
+	p.config.Recorder.Observe(w)
+	p.complete()
+	p.config.Recorder.Record(w)
 	return true
 }
 

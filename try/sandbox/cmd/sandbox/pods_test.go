@@ -1,0 +1,318 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/yaml"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// withTools gives a campaign the image "tools", which has a few programs of this machine.
+func withTools(t *testing.T, campaign *protocol.Campaign) *protocol.OpenRequest {
+	t.Helper()
+	root := t.TempDir()
+	programs := strings.Fields("sh bash cat ls sleep id setpriv getent curl hostname chown touch unshare mount /usr/bin/perl")
+	if output, err := exec.Command("../../../../tools/make_image", append([]string{root}, programs...)...).CombinedOutput(); err != nil {
+		t.Fatal(err, string(output))
+	}
+	// These links would leave the host's /proc at /a.
+	if err := errors.Join(os.Mkdir(root+"/a", 0o755), os.Symlink("/a", root+"/a/fs"), os.Symlink("/a/fs", root+"/proc")); err != nil {
+		t.Fatal(err)
+	}
+	// It responds to each line with its host name.
+	const server = `#!/usr/bin/perl
+socket(S, 2, 1, 0); setsockopt(S, 1, 2, 1); bind(S, pack("SnNx8", 2, 7000, 0)); listen(S, 9);
+while (accept(C, S)) { while (<C>) { syswrite(C, "$ENV{HOSTNAME}\n") } close(C) }`
+	for name, text := range map[string]string{"serve": server, "greet": "#!/bin/sh\nread line; echo $line $1 from $HOSTNAME; exit 3"} {
+		if err := os.WriteFile(filepath.Join(root, "usr/bin", name), []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	campaign.Images = []*protocol.Image{{Name: new("tools")}, {Name: new("tools:usr1")}}
+	images := []*protocol.FetchedImage{{Name: "tools", Root: root}, {Name: "tools:usr1", Root: root, StopSignal: "usr1"}}
+	return &protocol.OpenRequest{Campaign: campaign, Images: images}
+}
+
+// shellTools are the functions of a controller that is a script. `ask HOST` sends PING to `serve`.
+const shellTools = `api() {
+	type=json; [[ $* != *PATCH* ]] || type=strategic-merge-patch+json
+	curl -sf -H "Content-Type: application/$type" "${@:2}" 127.0.0.1:16443/api/v1/namespaces/default/$1
+}
+ask() { (exec 4<>/dev/tcp/$1/7000 && echo PING >&4 && head -n 1 <&4) 2>/dev/null || echo "$1 refuses"; }
+`
+
+// post returns a command that creates an object of the core group from YAML.
+func post(resource, object string) string {
+	text, err := yaml.YAMLToJSON([]byte(strings.ReplaceAll(object, "\t", " ")))
+	if err != nil {
+		panic(err)
+	}
+	return fmt.Sprintf("api %s -o /dev/null -d '%s' || echo cannot create; ", resource, strings.ReplaceAll(string(text), "'", `'\''`))
+}
+
+func postPod(name, spec string) string {
+	return post("pods", fmt.Sprintf("{metadata: {name: %s, labels: {app: db}}, spec: {%s}}", name, spec))
+}
+
+// shell returns the fields of a container that runs a script. "$$" keeps "$(" from the kubelet.
+func shell(name, script string) string {
+	return fmt.Sprintf("name: %s, image: 'tools:1', command: [bash, -c, %q]", name, strings.ReplaceAll(script, "$(", "$$("))
+}
+
+// findAddress sets $ip to the address of the Pod db.
+const findAddress = `ip=$(api pods/db | grep -o '"podIP": *"[0-9.]*' | grep -o '[0-9.]*$'); `
+
+const serving = "containers: [{name: main, image: tools, command: [serve], readinessProbe: {tcpSocket: {port: 7000}}}]"
+
+func (c *client) script(t *testing.T, id string, fault *protocol.Fault, text string) *transcript {
+	t.Helper()
+	s := c.run(t, id, fault, "bash", "-c", hello+shellTools+text+"\nsleep infinity")
+	if s.failed != nil {
+		t.Fatal(s.failed.Message)
+	}
+	return s
+}
+
+// podAtEnd returns nil if there is none of that name.
+func (c *client) podAtEnd(t *testing.T, s *transcript, name string) *corev1.Pod {
+	t.Helper()
+	objects, err := c.store(t).ObjectsOf(s.ended.Snapshot)
+	for _, o := range objects {
+		if pod := new(corev1.Pod); o.GetKind() == "Pod" && o.GetName() == name {
+			if err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, pod); err == nil {
+				return pod
+			}
+		}
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return nil
+}
+
+func TestContainersFromImages(t *testing.T) {
+	c := reused(t)
+	c.open(t, withTools(t, &protocol.Campaign{Horizon: new("3m")}))
+	output := func(t *testing.T, text string) []string { return c.script(t, c.start, nil, text).ended.Output }
+
+	t.Run("a container gets its inputs", func(t *testing.T) {
+		const look = `echo $(hostname) $NAME $KEY $(cat /config/key /about/name) $PWD; [ "$(getent hosts p)" != "${IP:?}" ] && echo has an address`
+		got := output(t, post("configmaps", "{metadata: {name: settings}, data: {key: value}}")+postPod("p", `restartPolicy: Never,
+			volumes: [{name: config, configMap: {name: settings}}, {name: about, downwardAPI: {items: [{path: name, fieldRef: {fieldPath: metadata.name}}]}}],
+			containers: [{`+shell("main", look)+`, workingDir: /tmp, volumeMounts: [{name: config, mountPath: /config}, {name: about, mountPath: /about}],
+				env: [{name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}, {name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}},
+					{name: KEY, valueFrom: {configMapKeyRef: {name: settings, key: key}}}]}]`)+"sleep 20; api pods/p/log")
+		expect(t, got, []string{"p p value valuep /tmp", "has an address"})
+	})
+	t.Run("init containers and sidecars start first and a sidecar stops last", func(t *testing.T) {
+		const mount = ", volumeMounts: [{name: work, mountPath: /work}]"
+		s := c.script(t, c.start, nil, postPod("p", `restartPolicy: Never, volumes: [{name: work, emptyDir: {}}],
+			initContainers: [{`+shell("first", "sleep 2; echo first >>/work/order")+mount+`},
+				{`+shell("side", "trap 'cat /work/order; exit' TERM; echo side >>/work/order; sleep infinity & wait")+mount+`, restartPolicy: Always}],
+			containers: [{`+shell("main", "sleep 1; echo main >>/work/order")+mount+`}]`)+"sleep 20; api pods/p/log?container=side")
+		expect(t, s.ended.Output, []string{"first", "side", "main"})
+		if phase := c.podAtEnd(t, s, "p").Status.Phase; phase != corev1.PodSucceeded {
+			t.Error(phase)
+		}
+	})
+	t.Run("an entry point can drop root", func(t *testing.T) {
+		got := output(t, postPod("p", `restartPolicy: Never, containers: [
+			{`+shell("drops", "id -u; chown app /tmp && exec setpriv --reuid=app --regid=app --clear-groups id -un")+`},
+			{`+shell("given", "id -u")+`, securityContext: {runAsUser: 1234}}]`)+"sleep 20; api pods/p/log?container=drops; api pods/p/log?container=given")
+		expect(t, got, []string{"0", "app", "1234"})
+	})
+	t.Run("a container sees nothing of the host", func(t *testing.T) {
+		secret := write(t, "secret", "text")
+		look := `cat ` + secret + ` /proc/1/root` + secret + ` /host/secret 2>/dev/null; touch /left /host/left; echo /proc/[0-9]*;
+			for to in 127.0.0.1/16443 127.0.0.1/16444 192.0.2.1/80; do (: <>/dev/tcp/$to) 2>/dev/null && echo reaches $to; done
+			{ touch /dev/null || [ -w /proc/sys/kernel/core_pattern ] || [ -e /a/sys ] || unshare -m mount -t tmpfs none /tmp; } 2>/dev/null && echo escapes`
+		got := output(t, postPod("p", `restartPolicy: Never, volumes: [{name: host, hostPath: {path: `+filepath.Dir(secret)+`}}],
+			containers: [{`+shell("main", look)+`, volumeMounts: [{name: host, mountPath: /host}]}]`)+"sleep 20; api pods/p/log")
+		expect(t, got, []string{"/proc/1"})
+		if left, _ := filepath.Glob(filepath.Dir(secret) + "/../*/left"); len(left) > 0 { // also in the image
+			t.Error(left)
+		}
+	})
+	t.Run("a Service leads to ready Pods and a claim outlives its Pod", func(t *testing.T) {
+		db := postPod("db-0", `hostname: db-0, subdomain: peers, volumes: [{name: data, persistentVolumeClaim: {claimName: data}}],
+			containers: [{`+shell("main", "echo start >>/data/log; echo start >>/tmp/log; cat /data/log /tmp/log; sleep 20; exec serve")+`,
+				volumeMounts: [{name: data, mountPath: /data}], readinessProbe: {tcpSocket: {port: 7000}, periodSeconds: 1}}]`)
+		got := output(t, post("persistentvolumeclaims", "{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}")+
+			post("services", "{metadata: {name: db}, spec: {selector: {app: db}, ports: [{port: 7000}]}}")+
+			post("services", "{metadata: {name: peers}, spec: {selector: {app: db}, clusterIP: None}}")+
+			db+"sleep 20; ask db; sleep 20; ask db; ask db-0.peers.default.svc; api pods/db-0 -X DELETE -o /dev/null; sleep 40; ask db; "+
+			db+"sleep 20; api pods/db-0/log | wc -l")
+		expect(t, got, []string{"db refuses", "db-0", "db-0", "db refuses", "3"})
+	})
+	t.Run("a failed liveness probe restarts the container", func(t *testing.T) {
+		s := c.script(t, c.start, nil, postPod("p", `terminationGracePeriodSeconds: 1, volumes: [{name: work, emptyDir: {}}],
+			containers: [{`+shell("main", "[ -e /work/ran ] && touch /tmp/alive || echo first; touch /work/ran; exec sleep infinity")+`,
+				volumeMounts: [{name: work, mountPath: /work}], livenessProbe: {exec: {command: [ls, /tmp/alive]}}}]`)+"sleep 60; api pods/p/log?previous=true")
+		expect(t, s.ended.Output, []string{"first"})
+		if status := c.podAtEnd(t, s, "p").Status.ContainerStatuses[0]; status.RestartCount != 1 || !status.Ready {
+			t.Error(status)
+		}
+	})
+	t.Run("a Pod that never restarts fails with its probe", func(t *testing.T) {
+		s := c.script(t, c.start, nil, postPod("p", `restartPolicy: Never, terminationGracePeriodSeconds: 1,
+			containers: [{`+shell("main", "exec sleep infinity")+`, livenessProbe: {tcpSocket: {port: 1}}}]`))
+		if phase := c.podAtEnd(t, s, "p").Status.Phase; phase != corev1.PodFailed {
+			t.Error(phase)
+		}
+	})
+	t.Run("a hook's daemon goes on and the image chooses the stop signal", func(t *testing.T) {
+		s := c.script(t, c.start, nil, postPod("p", `containers: [{name: main, image: "tools:usr1", command: [sh, -c, "trap 'exit 5' USR1; while :; do sleep 1; done"],
+			lifecycle: {postStart: {exec: {command: [sh, -c, "serve &"]}}}, readinessProbe: {tcpSocket: {port: 7000}}}]`)+
+			`sleep 40; api pods/p | grep -o '"ready": *true' | tr -d ' '; api pods/p -o /dev/null -X PATCH -d '{"spec": {"containers": [{"name": "main", "image": "tools:2"}]}}'`)
+		expect(t, s.ended.Output, []string{`"ready":true`})
+		if status := c.podAtEnd(t, s, "p").Status.ContainerStatuses[0]; status.LastTerminationState.Terminated.ExitCode != 5 {
+			t.Error(status)
+		}
+	})
+	t.Run("a Service without a selector follows its Endpoints", func(t *testing.T) {
+		got := output(t, postPod("db", serving)+post("services", "{metadata: {name: leader}, spec: {ports: [{port: 7000}]}}")+"sleep 30; ask leader; "+findAddress+
+			`api endpoints -o /dev/null -d '{"metadata": {"name": "leader"}, "subsets": [{"addresses": [{"ip": "'$ip'"}], "ports": [{"port": 7000}]}]}'; ask leader`)
+		expect(t, got, []string{"leader refuses", "db"})
+	})
+	t.Run("a container that keeps failing is described with its log", func(t *testing.T) {
+		s := c.script(t, c.start, nil, postPod("p", "containers: [{"+shell("main", "echo no disk; exit 7")+"}]")+
+			postPod("q", "containers: [{name: main, image: tools, command: [absent]}]"))
+		report := fmt.Sprint(s.ended.Observations.Views)
+		for _, want := range []string{"main exited with code 7, after this output: no disk", "absent"} {
+			if !strings.Contains(report, want) {
+				t.Errorf("%q is not in %s", want, report)
+			}
+		}
+	})
+	t.Run("a Pod calls the API under its own account", func(t *testing.T) {
+		const call = `cd /var/run/secrets/kubernetes.io/serviceaccount
+			curl -s --cacert ca.crt -H "Authorization: Bearer $(cat token)" https://kubernetes.default.svc/api/v1/namespaces/$(cat namespace)/secrets`
+		got := output(t, post("serviceaccounts", "{metadata: {name: agent}}")+
+			postPod("p", "restartPolicy: Never, serviceAccountName: agent, containers: [{"+shell("main", call)+"}]")+
+			`sleep 20; api pods/p/log | grep -o 'system:serviceaccount:[a-z:]*\|cannot list'`)
+		expect(t, got, []string{"system:serviceaccount:default:agent", "cannot list"})
+	})
+	t.Run("exec runs in the container", func(t *testing.T) {
+		got := output(t, postPod("worker", serving)+"sleep 30; BE_CONTROLLER=command exec "+os.Args[0])
+		const line = `"hello you from worker\n" "" command terminated with exit code 3`
+		expect(t, got, []string{line, line})
+	})
+
+	const toServer = findAddress + "ask $ip; "
+	asksTwice := "api pods/db -o /dev/null || { " + postPod("db", serving) + "}; sleep 30; " + toServer + toServer
+	t.Run("a command is a crash point, at which only the controller dies", func(t *testing.T) {
+		s := c.script(t, c.start, nil, asksTwice)
+		sent := slices.DeleteFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Verb != "send" })
+		if len(sent) != 1 || sent[0].Name != "db" || sent[0].Subresource != "PING" {
+			t.Fatal(sent)
+		}
+		restored := c.script(t, sent[0].Snapshot, nil, toServer)
+		expect(t, restored.ended.Output, []string{"db"})
+		if status := c.podAtEnd(t, restored, "db").Status.ContainerStatuses[0]; status.RestartCount != 0 {
+			t.Error(status)
+		}
+	})
+	t.Run("a run repeats exactly", func(t *testing.T) {
+		once := func() []string {
+			end := c.script(t, c.start, nil, asksTwice).ended
+			trace, _ := os.ReadFile(filepath.Join(c.dir, "logs", end.Log+".trace"))
+			return append(strings.Split(string(trace), "\n"), end.Snapshot)
+		}
+		if first := once(); len(first) < 5 {
+			t.Error(first)
+		} else {
+			expect(t, once(), first)
+		}
+	})
+	t.Run("faults kill a container or delete a Pod", func(t *testing.T) {
+		killed := c.script(t, c.start, parseFault(t, `kind: KILLED_CONTAINER pod: "default/d*" write {}`), asksTwice)
+		status := c.podAtEnd(t, killed, "db").Status.ContainerStatuses[0]
+		if !killed.ended.FaultFired || status.RestartCount != 1 || status.LastTerminationState.Terminated.ExitCode != 137 || !status.Ready {
+			t.Error(status)
+		}
+		deleted := c.script(t, c.start, parseFault(t, `kind: DELETED_POD pod: "default/db" write {}`), asksTwice)
+		if !deleted.ended.FaultFired || c.podAtEnd(t, deleted, "db") != nil {
+			t.Error(deleted.ended)
+		}
+		if absent := c.script(t, c.start, parseFault(t, `kind: DELETED_POD pod: "default/*" pod_index: 1 write {}`), asksTwice); absent.ended.FaultFired {
+			t.Error("a fault without a Pod has fired")
+		}
+	})
+}
+
+func TestASnapshotThatDoesNotRepeatIsAnError(t *testing.T) {
+	c := reused(t)
+	c.open(t, withTools(t, &protocol.Campaign{Horizon: new("1m")}))
+	count := filepath.Join(c.dir, "count")
+	s := c.script(t, c.start, nil, "echo >>"+count+"; "+postPod("db", serving)+`sleep 15
+		api configmaps -o /dev/null -d '{"metadata": {"name": "run-'$(wc -l <`+count+`)'"}}'`)
+	if again := c.run(t, s.converged[0].Snapshot, nil, "true"); again.failed == nil {
+		t.Errorf("it went on: %v", again.ended)
+	}
+}
+
+func TestClientsWriteAndVerifyData(t *testing.T) {
+	c := reused(t)
+	const ask = "bash -c 'exec 4<>/dev/tcp/db/7000; echo >&4; read name <&4; echo $name'"
+	run := func(client *protocol.Client) *protocol.Step {
+		return &protocol.Step{Action: &protocol.Step_Run{Run: client}}
+	}
+	campaign := &protocol.Campaign{
+		Apply: []string{write(t, "db.yaml", "{apiVersion: v1, kind: Pod, metadata: {name: db-0, labels: {app: db}}, spec: {"+serving+"}}\n---\n"+
+			"{apiVersion: v1, kind: Service, metadata: {name: db}, spec: {selector: {app: db}, ports: [{port: 7000}]}}")},
+		Steps: []*protocol.Step{
+			run(&protocol.Client{Command: new(ask + " >>$CLIENT_DIR/seen"), Image: new("tools")}),
+			run(&protocol.Client{Command: new(ask + " >>$CLIENT_DIR/seen")}),
+		},
+		Verify:  &protocol.Client{Command: new(`[ ! -e $CLIENT_DIR/seen ] || { echo ignored; echo saw $(cat $CLIENT_DIR/seen); exit 1; }`)},
+		Horizon: new("1m"),
+	}
+	c.open(t, withTools(t, campaign))
+	var failures []string
+	for _, point := range c.script(t, c.start, nil, "").converged {
+		failures = append(failures, point.VerifyFailure)
+	}
+	expect(t, failures, []string{"", "saw db-0", "saw db-0 db-0"})
+
+	s := &transcript{}
+	campaign.Verify.Image = new("unknown")
+	c.send(t, withTools(t, campaign))
+	c.receive(t, s, "opened")
+	expectInputError(t, s, "is not among `images`")
+}
+
+func TestThePodStubIsAProgram(t *testing.T) {
+	c := reused(t)
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{PodStub: new(`. $POD_ENV; eval "$SCRIPT"`)}})
+	stub := func(name, policy, script string) string {
+		return postPod(name, fmt.Sprintf("restartPolicy: %s, containers: [{name: main, image: any, env: [{name: SCRIPT, value: %q}]}]", policy, script))
+	}
+	const show = `api pods/p | tr -d ' \n' | grep -o '"phase":"[A-Za-z]*\|"ready":[a-z]*' | tr -d '"' | xargs; `
+
+	t.Run("its exit code, log and message are the Pod's", func(t *testing.T) {
+		s := c.script(t, c.start, nil, stub("p", "Never", "echo said; printf why >$TERMINATION_LOG; exit 2")+"sleep 15; api pods/p/log")
+		expect(t, s.ended.Output, []string{"said"})
+		if end := c.podAtEnd(t, s, "p").Status.ContainerStatuses[0].State.Terminated; end.ExitCode != 2 || end.Message != "why" {
+			t.Error(end)
+		}
+	})
+	t.Run("it may run for a while and decide its readiness", func(t *testing.T) {
+		s := c.script(t, c.start, nil, stub("p", "Never", "echo false >$POD_READY; sleep 30; echo true >$POD_READY; sleep 30")+
+			"sleep 20; for i in 1 2 3; do "+show+"sleep 30; done")
+		expect(t, s.ended.Output, []string{"phase:Running ready:false", "phase:Running ready:true", "phase:Succeeded ready:false"})
+	})
+	t.Run("a Pod that always restarts goes on after the exit code 0", func(t *testing.T) {
+		s := c.script(t, c.start, nil, stub("p", "Always", "echo once")+"sleep 60; "+show+"api pods/p/log")
+		expect(t, s.ended.Output, []string{"phase:Running ready:true", "once"})
+	})
+}

@@ -1,0 +1,19 @@
+package podnet
+
+import "testing"
+
+func TestMessagesThatDoTheSameHaveOneLabel(t *testing.T) {
+	for message, want := range map[string]string{
+		"*3\r\n$7\r\nCLUSTER\r\n$4\r\nMEET\r\n$8\r\n10.0.0.1\r\n": "CLUSTER MEET",
+		"*2\r\n$4\r\nAUTH\r\n$8\r\ns3cretPw\r\n":                  "AUTH",
+		"GET /status?t=12 HTTP/1.1\r\nHost: a\r\n":                "GET /status",
+		"ruok\n":                    "ruok",
+		"\x00\x00\x01\x02":          "4 bytes",
+		"\x17\x03\x03\x00\x02ab":    "7 encrypted bytes",
+		"\x16\x03\x01\x00\x05hello": "",
+	} {
+		if got := labelOf([]byte(message), len(message)); got != want {
+			t.Errorf("%q: got %q, want %q", message, got, want)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package sandbox
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// The memory of a running program cannot be saved. A snapshot that has any names its protocol.Origin instead,
+// and is restored by repeating that run. The Pods then go on, as they would after a crash of the controller.
+
+// errReached ends a run that has repeated another up to its goal.
+var errReached = errors.New("the snapshot is reached")
+
+// reach leaves the World halted in the state of a snapshot that has an origin.
+func (s *sandbox) reach(goal *protocol.Snapshot) error {
+	r, err := begin(s, goal.Origin.Request, runOptions{isCautious: goal.Origin.IsCautious, goal: goal})
+	if err != nil {
+		return err
+	}
+	r.loop()
+	cause := context.Cause(r.ctx)
+	if cause == errReached {
+		r.watchdog.Stop()
+		s.detachRun()
+		return nil
+	}
+	r.end()
+	if _, isEnding := cause.(ending); isEnding {
+		return notRepeated(fmt.Sprint("it ended earlier, with ", cause))
+	}
+	return cause
+}
+
+func notRepeated(observed string) error {
+	return &protocol.Failure{
+		Source:  protocol.Failure_SERVER,
+		Message: "restoring the Pods needs an exact repetition of an earlier run, but " + observed,
+	}
+}
+
+// origin returns the value of Snapshot.origin for the run's next snapshot.
+func (r *run) origin() *protocol.Origin {
+	s := r.sandbox
+	isRepeatable := s.world.Virtual() && r.request.RecordAt == ""
+	if !isRepeatable || !s.kubelet.HasHiddenState() {
+		return nil
+	}
+	return &protocol.Origin{Request: r.request, Number: r.saves, IsCautious: r.options.isCautious}
+}
+
+// checkGoal follows each snapshot.
+func (r *run) checkGoal() {
+	goal := r.options.goal
+	if goal == nil || r.saves != goal.Origin.Number {
+		return
+	}
+	reached, err := r.sandbox.snapshots.Load(r.name)
+	if !r.check(err) {
+		return
+	}
+	reached.Hidden = goal.Hidden // the API server's own records have random UIDs
+	if !proto.Equal(reached, goal) {
+		r.stop(notRepeated(fmt.Sprintf("its snapshot %d has other objects, or differs by %d ms", r.saves, reached.TimeMs-goal.TimeMs)))
+		return
+	}
+	r.stop(errReached)
+	r.sandbox.world.Halt()
+}
+
+// send passes a result to the client, which knows those of a repeated run already.
+func (r *run) send(message proto.Message) {
+	if r.options.goal == nil {
+		r.sandbox.out.Send(message)
+	} else {
+		r.sandbox.beat()
+	}
+}
