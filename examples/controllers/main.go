@@ -4,7 +4,7 @@
 //	example-controllers NAME              runs the fixed variant
 //	example-controllers NAME --with-bug   runs the variant with the bug that it is named after
 //
-// All are ordinary controller-runtime reconcilers for the Task resource, with no test hooks.
+// All are ordinary controller-runtime reconcilers with no test hooks, and all but redis manage Tasks.
 // With PRODUCTION=1, they also use leader election and serve webhook.yaml.
 package main
 
@@ -50,7 +50,7 @@ var examples = map[string]example{
 func main() {
 	name, withBug := arguments()
 	ctrl.SetLogger(zap.New())
-	if err := run(ctrl.SetupSignalHandler(), examples[name], withBug); err != nil {
+	if err := run(ctrl.SetupSignalHandler(), name, withBug); err != nil {
 		fmt.Fprintln(os.Stderr, "example-controllers:", err)
 		os.Exit(1)
 	}
@@ -58,18 +58,16 @@ func main() {
 
 func arguments() (name string, withBug bool) {
 	withBug = len(os.Args) == 3 && os.Args[2] == "--with-bug"
-	if len(os.Args) == 2 || withBug {
-		if _, known := examples[os.Args[1]]; known {
-			return os.Args[1], withBug
-		}
+	names := append(slices.Sorted(maps.Keys(examples)), redisName)
+	if (len(os.Args) == 2 || withBug) && slices.Contains(names, os.Args[1]) {
+		return os.Args[1], withBug
 	}
-	names := slices.Sorted(maps.Keys(examples))
 	fmt.Fprintln(os.Stderr, "usage: example-controllers NAME [--with-bug]\nNAME is one of:", strings.Join(names, ", "))
 	os.Exit(2)
 	return
 }
 
-func run(ctx context.Context, chosen example, withBug bool) error {
+func run(ctx context.Context, name string, withBug bool) error {
 	scheme := runtime.NewScheme()
 	if err := clientgoscheme.AddToScheme(scheme); err != nil {
 		return err
@@ -94,15 +92,23 @@ func run(ctx context.Context, chosen example, withBug bool) error {
 	if isProduction {
 		addWebhook(mgr)
 	}
+	if name == redisName {
+		err = addRedis(mgr, withBug)
+	} else {
+		err = addTaskController(mgr, examples[name], withBug)
+	}
+	if err != nil {
+		return err
+	}
+	return mgr.Start(ctx)
+}
+
+func addTaskController(mgr manager.Manager, chosen example, withBug bool) error {
 	// Status updates do not trigger a reconcile.
 	changed := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	controller := ctrl.NewControllerManagedBy(mgr).For(&Task{}, changed)
 	for _, kind := range chosen.owns {
 		controller.Owns(kind)
 	}
-	reconciler := reconcile.AsReconciler(mgr.GetClient(), chosen.new(mgr, withBug))
-	if err := controller.Complete(reconciler); err != nil {
-		return err
-	}
-	return mgr.Start(ctx)
+	return controller.Complete(reconcile.AsReconciler(mgr.GetClient(), chosen.new(mgr, withBug)))
 }
