@@ -6,7 +6,8 @@
 The default command is `./stopgap try --example`. Warm-up campaigns, which may include a build, are
 not measured. With --baseline, that other version runs the same arguments in turns, and the last
 column is the ratio of the medians. Memory is the proportional set size of the process tree, sampled
-twice per second, so shared pages count once.
+twice per second, so shared pages count once. A list of each version's bugs follows, each with its
+first run among those of its workload.
 
 Exit codes: 0 measured; 1 a campaign had no verdict, or the verdicts differed; 2 bad input.
 """
@@ -64,8 +65,19 @@ def children_cpu_seconds():
     return usage.ru_utime + usage.ru_stime
 
 
+def first_runs(result):
+    """Returns a line for each bug. A second fault counts as the run of its first one."""
+    lines = []
+    for bug in result["causes"]:
+        checks = [check for check in result["checks"] if bug["number"] in check["cause"]]
+        first = min(checks, key=lambda check: check["position"])
+        number = first["position"][0] + 1 if first["position"] else 0
+        lines.append(f"  run {number} of {first['group']}: {bug['title']}, when {first['name']}")
+    return lines
+
+
 def measure(command):
-    """Runs one campaign. Returns its verdict, and its figures by label."""
+    """Runs one campaign. Returns its result, and its figures by label."""
     position, before = command.index("try") + 1, children_cpu_seconds()
     with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile("w+") as log:
         path = pathlib.Path(directory, "result.json")
@@ -75,7 +87,7 @@ def measure(command):
             log.seek(0)
             sys.exit(f"{log.read()}benchmark: the campaign has no verdict (exit code {code})")
         result = json.loads(path.read_text("utf-8"))
-    return result["verdict"], {
+    return result, {
         "CPU time (s)": children_cpu_seconds() - before,
         "wall time (s)": seconds,
         "peak memory (MiB)": peak / 1024,
@@ -106,7 +118,9 @@ def main():
         for base in map(statistics.median, others):
             cells += [f"{base:9.1f}", f"{median / base:9.2f}" if base else ""]
         print(f"{label:18}{''.join(cells)}")
-    verdicts = [verdict for one in rounds for verdict, _ in one]
+    for head, (result, _) in zip(("bugs:", "bugs of the baseline:"), rounds[0], strict=False):
+        print(head, *first_runs(result), sep="\n")
+    verdicts = [result["verdict"] for one in rounds for result, _ in one]
     print("verdicts:", ", ".join(verdicts))
     return 0 if len(set(verdicts)) == 1 else 1
 

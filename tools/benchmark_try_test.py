@@ -18,7 +18,10 @@ call = len(os.listdir())
 os.mkdir(str(call))
 code, bugs = sys.argv[6 + call].split(":")
 with open(sys.argv[3], "w") as file:
-    json.dump({"verdict": code, "checks": [], "causes": [{}] * int(bugs)}, file)
+    numbers = list(range(int(bugs)))
+    checks = [{"cause": numbers, "position": [run], "group": "g", "name": "f"} for run in (6, 2)]
+    causes = [{"number": number, "title": "t"} for number in numbers]
+    json.dump({"verdict": code, "checks": checks, "causes": causes}, file)
 sys.exit(int(code))
 """
 
@@ -35,6 +38,7 @@ class BenchmarkTest(unittest.TestCase):
         run = benchmark("1:50", "1:9", "1:1", "1:2")
         self.assertEqual(run.returncode, 0, run.stderr)
         self.assertRegex(run.stdout, r"bugs +2.0 +1.0 +9.0\n")
+        self.assertIn("  run 3 of g: t, when f\n", run.stdout)
 
     def test_reports_the_ratio_to_a_baseline(self):
         run = benchmark("1:1", "1:4", flags=["--repeat=1", "--warmup=0", "--baseline=python3"])
