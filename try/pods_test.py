@@ -1,0 +1,169 @@
+#!/usr/bin/env python3
+"""Checks campaigns with real containers, as docs/try/pods.md describes them.
+
+    pods_test.py STOPGAP CLOCK [--nightly | --pull]
+
+--nightly runs the whole Redis example ten times, and its fixed form with all faults. --pull runs it
+on published images, and needs the network.
+"""
+
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import textwrap
+import time
+import unittest
+
+TREE = pathlib.Path(__file__).resolve().parents[1]
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(TREE / "tools"))
+import cases  # noqa: E402
+import try_setup  # noqa: E402
+
+STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+LOSS = "the cluster fails `verify`: 100 acknowledged keys are lost"
+# No write passes this focus, so only the commands to the Pods are crash points.
+ONLY_COMMANDS = ["--faults=crash", "--focus=false"]
+
+
+def processes_with(word):
+    found = []
+    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+        try:
+            if word.encode() in path.read_bytes():
+                found.append(path)
+        except OSError:  # It has exited.
+            pass
+    return found
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.05)
+
+
+class Fixture(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def stopgap(self, code, *arguments):
+        run = subprocess.run([STOPGAP, *arguments], cwd=self.directory, text=True, check=False,
+                             capture_output=True)
+        self.assertEqual(run.returncode, code, run.stdout + run.stderr)
+        return run.stderr if code == 2 else run.stdout
+
+    def prepare_redis(self):
+        """Writes redis.yaml and redis-fixed.yaml, whose controller is the link `operator`."""
+        (self.directory / "operator").symlink_to(TREE / ".stopgap/example-controllers")
+        subprocess.run([TREE / "examples/redis/prepare", self.directory,
+                        self.directory / "operator"], check=True)
+
+    def edit(self, name, pattern, replacement):
+        file = self.directory / name
+        text, count = re.subn(pattern, replacement, file.read_text())
+        self.assertGreater(count, 0)
+        file.write_text(text)
+
+    def leader(self, *bug, **settings):
+        """Returns the flag for a project of examples/controllers/leader.py."""
+        subprocess.run([TREE / "tools/make_image", self.directory / "image", "sh", "sleep"],
+                       check=True)
+        command = ["/usr/bin/python3", "-S", str(TREE / "examples/controllers/leader.py"), *bug]
+        return try_setup.write_config(self.directory, {
+            "processes": [{"command": command}], "images": {"shell": {"directory": "image"}},
+            "expect": ["objects.exists(o, o.kind == 'Pod' && o.metadata.labels.role == 'leader')"],
+            "faults": ["deleted-pod"], "horizon": "25s"}, settings)
+
+
+class PodsTest(Fixture):
+    def test_the_example_loses_its_keys_and_the_fixed_one_does_not(self):
+        self.prepare_redis()
+        output = self.stopgap(1, "try", "--config=redis.yaml", "--html=report.html", *ONLY_COMMANDS)
+        page = (TREE / "docs/try/pods.md").read_text()
+        for line in re.findall(r"^ +((?:BUG|actual|faults) .*)", page, re.MULTILINE):
+            self.assertIn(line, output)
+        self.assertIn("[pod/cache-v2-1/redis]", (self.directory / "report.html").read_text())
+        schedule = "schedules/latest/1.schedule"
+        self.assertRegex((self.directory / schedule).read_text(), r'digest: "sha256:')
+        self.assertIn("reproduced exactly", self.stopgap(1, "replay", schedule))
+        self.edit(schedule, r' *command: "--with-bug"\n', "")
+        self.stopgap(0, "replay", schedule)
+
+    def test_the_page_quotes_the_example(self):
+        page = (TREE / "docs/try/pods.md").read_text()
+        quoted = textwrap.dedent(re.search(r"^ +steps:\n(.+\n)+", page, re.MULTILINE)[0])
+        self.assertIn(quoted, (TREE / "examples/redis/stopgap.yaml").read_text())
+
+    def test_another_leader_is_no_bug(self):
+        output = self.stopgap(0, "try", self.leader())
+        self.assertIn("that a healthy failover also changes are not compared", output)
+        self.assertIn("a check of the application's data: `verify` is not set", output)
+
+    def test_a_failover_does_not_excuse_its_own_damage(self):
+        self.assertIn("Missing Pod default/db-", self.stopgap(1, "try", self.leader("forgets")))
+        self.assertRegex(self.stopgap(1, "try", self.leader("rotates")),
+                         "Secret default/db data.password is replaced needlessly")
+
+    def test_check_lists_the_images_and_needs_verify_to_pass(self):
+        config = self.leader(verify={"command": "echo empty; false"})
+        output = self.stopgap(3, "check", config)
+        self.assertIn("image: shell runs", output)
+        self.assertIn("image: exporter is simulated", output)
+        self.assertIn("`verify` fails before the first step: empty", output)
+
+    def test_a_missing_image_is_an_input_error(self):
+        config = self.leader(images={"shell": {"archive": "none.tar"}})
+        self.assertRegex(self.stopgap(2, "check", config), r"stopgap.yaml:\d+.*none.tar")
+
+    def test_no_container_survives_sigkill(self):
+        mark = f"{os.getpid()}000"
+        config = self.leader(verify={"image": "shell", "command": f"while :; do :; done # {mark}"})
+        with subprocess.Popen([STOPGAP, "check", config], cwd=self.directory,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+            wait_until(lambda: processes_with(f"# {mark}"))
+            process.send_signal(signal.SIGKILL)
+        wait_until(lambda: not processes_with(f"# {mark}"))
+
+
+class NightlyTest(Fixture):
+    def test_the_whole_example_always_gives_the_same_report(self):
+        self.prepare_redis()
+        outputs = set()
+        for number in range(10):
+            shutil.rmtree(self.directory / "schedules", ignore_errors=True)
+            workers = f"--parallel={1 + number % 3}"  # Three on two cores are also a load.
+            outputs.add(self.stopgap(1, "try", "--config=redis.yaml", workers))
+        self.assertEqual([LOSS in output for output in outputs], [True], outputs)
+
+    def test_the_fixed_example_survives_all_faults(self):
+        self.prepare_redis()
+        self.edit("redis-fixed.yaml", r"faults: .*\n", "")
+        self.stopgap(0, "try", "--config=redis-fixed.yaml")
+
+
+class PullTest(Fixture):
+    def test_published_images(self):
+        self.prepare_redis()
+        for image in ("redis:8", "redis:8-alpine"):
+            with self.subTest(image):
+                self.edit("redis.yaml", r"redis: \{.*\}", f"redis: {{pull: '{image}'}}")
+                self.assertIn(LOSS, self.stopgap(1, "try", "--config=redis.yaml", *ONLY_COMMANDS))
+
+
+def load_tests(loader, *_):
+    selected = {"": PodsTest, "--nightly": NightlyTest, "--pull": PullTest}["".join(sys.argv[1:])]
+    return loader.loadTestsFromTestCase(selected)
+
+
+if __name__ == "__main__":
+    try_setup.prepare(CLOCK, "example-controllers")
+    cases.main()
