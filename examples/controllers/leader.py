@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Keeps two Pods and a password, and labels the older Pod as the leader. It polls every ten seconds.
+"""Keeps two Pods and a password, and labels the older Pod as the leader. It polls every 10 s.
 
 The argument selects a bug that only the loss of a Pod shows:
 

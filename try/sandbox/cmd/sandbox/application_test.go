@@ -69,7 +69,6 @@ func TestApplicationStub(t *testing.T) {
 		Apply:    []string{write(t, "app.yaml", application)},
 		AppStub:  new(appStub()),
 		ExecStub: new(`curl -s -X POST web/by-exec >> $STUB_DIR/seen`),
-		PodStub:  new(`touch $STUB_DIR/ran; sh -c "$CREATE" sh by-pod`),
 	}})
 	script := func(t *testing.T, id string, fault *protocol.Fault, text string) *transcript {
 		const post = `post() { curl -s -o /dev/null -w '%{http_code}\n' -X POST web/$1; }; `
@@ -132,12 +131,11 @@ func TestApplicationStub(t *testing.T) {
 		const seen = `"Service default/web ['by-exec']"`
 		expect(t, []string{external(s)}, []string{`{"app/by-exec":"","exec/seen":[` + seen + "," + seen + "]}"})
 	})
-	t.Run("stubs write objects in their own name", func(t *testing.T) {
-		s := script(t, c.start, nil, `post object; api pods -d '{"metadata":{"name":"once"},"spec":{"restartPolicy":"Never","containers":[{"name":"only","image":"any"}]}}'`)
-		expect(t, writes(s), []string{"POST Service 200", "create Pod 201"})
-		objects := c.load(t, s.ended.Snapshot).Objects
-		if objects["/registry/configmaps/default/by-app"] == "" || objects["/registry/configmaps/default/by-pod"] == "" || external(s) != `{"pod/ran":""}` {
-			t.Errorf("%v, with the state %s", objects, external(s))
+	t.Run("it writes objects in its own name", func(t *testing.T) {
+		s := script(t, c.start, nil, "post object")
+		expect(t, writes(s), []string{"POST Service 200"})
+		if objects := c.load(t, s.ended.Snapshot).Objects; objects["/registry/configmaps/default/by-app"] == "" {
+			t.Error(objects)
 		}
 	})
 	t.Run("its failure is an input error", func(t *testing.T) {

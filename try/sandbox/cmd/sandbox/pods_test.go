@@ -293,7 +293,10 @@ func TestClientsWriteAndVerifyData(t *testing.T) {
 
 func TestThePodStubIsAProgram(t *testing.T) {
 	c := reused(t)
-	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{PodStub: new(`. $POD_ENV; eval "$SCRIPT"`)}})
+	c.open(t, &protocol.OpenRequest{Environment: map[string]string{"CREATE": create}, Campaign: &protocol.Campaign{
+		Apply:   []string{write(t, "web.yaml", "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {ports: [{port: 80, targetPort: 3000}]}}")},
+		PodStub: new(`. $POD_ENV; eval "$SCRIPT"`), AppStub: new(appStub()),
+	}})
 	stub := func(name, policy, script string) string {
 		return postPod(name, fmt.Sprintf("restartPolicy: %s, containers: [{name: main, image: any, env: [{name: SCRIPT, value: %q}]}]", policy, script))
 	}
@@ -304,6 +307,15 @@ func TestThePodStubIsAProgram(t *testing.T) {
 		expect(t, s.ended.Output, []string{"said"})
 		if end := c.podAtEnd(t, s, "p").Status.ContainerStatuses[0].State.Terminated; end.ExitCode != 2 || end.Message != "why" {
 			t.Error(end)
+		}
+	})
+	t.Run("it calls Services and writes objects in its own name", func(t *testing.T) {
+		s := c.script(t, c.start, nil, stub("p", "Never", `curl -s web >$STUB_DIR/seen; sh -c "$CREATE" sh by-pod`))
+		expect(t, writes(s), []string{"create Pod 201"})
+		end := c.load(t, s.ended.Snapshot)
+		external, _ := c.store(t).Blob(end.External)
+		if end.Objects["/registry/configmaps/default/by-pod"] == "" || !strings.Contains(string(external), "Service default/web []") {
+			t.Errorf("%v, with the state %s", end.Objects, external)
 		}
 	})
 	t.Run("it may run for a while and decide its readiness", func(t *testing.T) {

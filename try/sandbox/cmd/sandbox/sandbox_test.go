@@ -216,7 +216,6 @@ func given(t *testing.T) *client {
 			DependencyRestore:  new("cat > " + dependency),
 			Invariant:          []string{"Secrets: object.metadata.name == 'other'", "size(objects) > 0"},
 			ConvergedInvariant: []string{"Configmap: object.metadata.name != 'wanted'"}, // kinds resolve as in kubectl
-			PodStub:            new("echo ran >> " + dependency),
 		}})
 		shared = c
 	}
