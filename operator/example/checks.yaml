@@ -45,6 +45,11 @@ rules:
     action: ignore
     reason: A marked claim without its Job has an unknown outcome.
   - match:
+      check: [repeated]
+      object: [Job *-resolve-*, Job *-verify-*, Job *-observe-*, Job *-plan-*, Job *-history-*]
+    action: ignore
+    reason: Only an Apply changes the database.
+  - match:
       check: [extra]
       object: [Job]
       fault: &ttl-rejected [{kind: [rejected-write], verb: patch, object: Job}]

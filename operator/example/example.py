@@ -87,17 +87,31 @@ def campaign(manager, runner, state):
     }
 
 
+def with_containers(settings, runner, state):
+    """Returns a campaign whose Pods run from an image in directory `state`, and not as a stub."""
+    root = state / "image"
+    if not root.exists() or root.stat().st_mtime < runner.stat().st_mtime:
+        shutil.rmtree(root, ignore_errors=True)
+        subprocess.run([TREE / "tools/make_image", root, runner, "sh", "cp"], check=True)
+    shutil.copytree(HERE / "registry", root / "ptah/registry", dirs_exist_ok=True)
+    copies_itself = ["sh", "-c", "cp /usr/bin/ptah-runner /ptah/runner/run"]
+    return {key: value for key, value in settings.items() if key != "pod-stub"} | {
+        "apply": [*settings["apply"], str(HERE / "containers.yaml")],
+        "images": {"registry.example/runner": {"directory": str(root), "entrypoint": copies_itself},
+                   "registry.example/executor": {"directory": str(root)}},
+        "dependency": settings["dependency"] + " --for-pods",
+        "dependency-dump": f"exec {shlex.quote(str(HERE / 'database'))} dump",
+    }
+
+
 def row_workloads(manager):
     """Returns a workload for each row of the durable-write table."""
-    readings = [f"Job *-{name}-*" for name in ("resolve", "verify", "observe", "plan", "history")]
-    repeats = {"match": {"check": ["repeated"], "object": readings}, "action": "ignore",
-               "reason": "Only an Apply changes the database."}
-    workloads = {name: {"focus": focus, "rules": [repeats]} for name, focus in ROWS.items()}
+    workloads = {name: {"focus": focus} for name, focus in ROWS.items()}
     old = image("executor", "1")
     workloads["retirement"].update({
         "upgrade-from": shlex.join(manager_command(manager, "1")),
         "faults": ["crash"],
-        "rules": [repeats, {
+        "rules": [{
             "match": {"check": ["state", "omitted", "kept", "late"], "state": [
                 f'PtahSchema: object.status.executionBinding.executorImage != "{old}" && '
                 f'objects.exists(o, o.?spec.executorImage.orValue("") == "{old}")']},
@@ -131,10 +145,12 @@ def main():
                                       "manager/ptah-manager-exchanged")
             install(state, runner, *managers)
             central = {"focus": ROWS["mark"] + ROWS["outcome"]}
-            for name, manager, settings in (
-                    ("ptah", managers[0], central), ("ptah-exchanged", managers[1], central),
-                    ("ptah-table", managers[0], {"workloads": row_workloads(managers[0])})):
-                text = yaml.safe_dump(campaign(manager, runner, state) | settings, sort_keys=False)
+            usual, exchanged = (campaign(manager, runner, state) for manager in managers)
+            for name, settings in (
+                    ("ptah", with_containers(usual, runner, state) | central),
+                    ("ptah-exchanged", with_containers(exchanged, runner, state) | central),
+                    ("ptah-table", usual | {"workloads": row_workloads(managers[0])})):
+                text = yaml.safe_dump(settings, sort_keys=False)
                 (state / f"{name}.yaml").write_text(text)
     except subprocess.CalledProcessError:
         print("stopgap: could not set up the example", file=sys.stderr)

@@ -291,6 +291,17 @@ func TestClientsWriteAndVerifyData(t *testing.T) {
 	expectInputError(t, s, "is not among `images`")
 }
 
+func TestAContainerReachesTheDependencyThroughAService(t *testing.T) {
+	c := reused(t)
+	q := withTools(t, &protocol.Campaign{Horizon: new("1m")})
+	q.Campaign.Dependency = new("HOSTNAME=outside exec " + q.Images[0].Root + "/usr/bin/serve")
+	c.open(t, q)
+	s := c.script(t, c.start, nil, post("services", "{metadata: {name: db}, spec: {ports: [{port: 7000}]}}")+
+		postPod("p", "restartPolicy: Never, containers: [{"+shell("main", "exec 4<>/dev/tcp/db/7000; echo >&4; read name <&4; echo $name")+"}]")+
+		"sleep 20; api pods/p/log")
+	expect(t, s.ended.Output, []string{"outside"})
+}
+
 func TestThePodStubIsAProgram(t *testing.T) {
 	c := reused(t)
 	c.open(t, &protocol.OpenRequest{Environment: map[string]string{"CREATE": create}, Campaign: &protocol.Campaign{

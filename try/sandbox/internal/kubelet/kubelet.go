@@ -121,6 +121,9 @@ func (k *Kubelet) makeDirectory(names ...string) (string, error) {
 // HasPrograms reports whether any Pod can have one.
 func (k *Kubelet) HasPrograms() bool { return k.Stub != "" || len(k.Images) > 0 }
 
+// HasPods reports whether any Pod's programs have started, and are not over.
+func (k *Kubelet) HasPods() bool { return len(k.pods) > 0 }
+
 // RuntimeOf implements controllers.Programs.
 func (k *Kubelet) RuntimeOf(stored *unstructured.Unstructured) controllers.Runtime {
 	if !k.HasPrograms() || k.IsOwn(stored) {

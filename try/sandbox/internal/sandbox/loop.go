@@ -131,7 +131,7 @@ func (r *run) jumpOrConverge() {
 		waits = append(waits, horizonEnd)
 		jump = min(jump, realJump)
 	}
-	if s.hasImages() { // the Pods' timers cost more than the controller's
+	if s.hasImages() && s.kubelet.HasPods() { // the Pods' timers cost more than the controller's
 		jump = min(jump, max(nextTimer, time.Second))
 	}
 	convergesAt := slices.MaxFunc(waits, time.Time.Compare)
