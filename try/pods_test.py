@@ -105,13 +105,14 @@ class PodsTest(Fixture):
 
     def test_another_leader_is_no_bug(self):
         output = self.stopgap(0, "try", self.leader())
-        self.assertIn("that a healthy failover also changes are not compared", output)
+        self.assertIn("Roles that have only moved to another Pod", output)
         self.assertIn("a check of the application's data: `verify` is not set", output)
 
     def test_a_failover_does_not_excuse_its_own_damage(self):
         self.assertIn("Missing Pod default/db-", self.stopgap(1, "try", self.leader("forgets")))
         self.assertRegex(self.stopgap(1, "try", self.leader("rotates")),
                          "Secret default/db data.password is replaced needlessly")
+        self.assertIn("metadata.labels.role", self.stopgap(1, "try", self.leader("unlabelled")))
 
     def test_check_lists_the_images_and_needs_verify_to_pass(self):
         config = self.leader(verify={"command": "echo empty; false"})
@@ -119,6 +120,11 @@ class PodsTest(Fixture):
         self.assertIn("image: shell runs", output)
         self.assertIn("image: exporter is simulated", output)
         self.assertIn("`verify` fails before the first step: empty", output)
+
+    def test_a_misspelled_image_is_no_pass(self):
+        config = self.leader(images={"shel": {"directory": "image"}})
+        self.assertIn("no container runs: `images` has shel, and the Pods name exporter, shell",
+                      self.stopgap(3, "check", config))
 
     def test_a_missing_image_is_an_input_error(self):
         config = self.leader(images={"shell": {"archive": "none.tar"}})

@@ -3,8 +3,9 @@
 
 The argument selects a bug that only the loss of a Pod shows:
 
-    forgets    it creates the Pods once, and does not replace one that is deleted
-    rotates    it generates another password whenever it replaces a Pod
+    forgets     it creates the Pods once, and does not replace one that is deleted
+    rotates     it generates another password whenever it replaces a Pod
+    unlabelled  it does not label the replacement of a Pod
 """
 
 import json
@@ -43,9 +44,11 @@ def reconcile():
         call("POST", "secrets", password)
     elif missing and BUG == "rotates":
         call("PATCH", "secrets/db", password)
+    created = [pod["creationTimestamp"] for pod in pods.values()]
     for rank, name in enumerate(sorted(pods, key=lambda name: pods[name]["creationTimestamp"])):
         labels = {"role": "follower" if rank else "leader"}
-        if pods[name].get("labels") != labels:
+        is_replacement = pods[name]["creationTimestamp"] > min(created)
+        if pods[name].get("labels") != labels and not (is_replacement and BUG == "unlabelled"):
             call("PATCH", f"pods/{name}", {"metadata": {"labels": labels}})
 
 

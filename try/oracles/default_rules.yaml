@@ -15,22 +15,6 @@ rules:
   - match: {check: [order, late], when: [varies]}
     action: ignore
     reason: It depends on the order of events or on a random choice.
-  # Who leads may differ. A spec or a Secret must not, even if each failover changes it.
-  - match: {check: [field, order, copy], when: [failover], field: [metadata.labels, metadata.annotations, spec.selector]}
-    action: note
-    reason: &roles Labels, annotations and endpoints that a healthy failover also changes are not compared.
-  - match: {check: [field, order, copy], when: [failover], object: [Endpoints, EndpointSlice]}
-    action: note
-    reason: *roles
-  - match: {check: [field, order, copy], when: [failover], field: [status]}
-    action: warn
-    reason: &failover A failover that passes `verify` and leaves the cluster ready changes it too.
-  - match: {check: [field, order, copy], when: [failover], object: [ConfigMap, Lease]}
-    action: warn
-    reason: *failover
-  - match: {check: [missing, extra], when: [failover]}
-    action: warn
-    reason: A failover replaces a member with one of another name.
   # A race must not change which objects exist, or repeat a Job.
   - match: {check: [field, omitted, keeps-changing, stops-changing], when: [varies]}
     action: warn
@@ -55,6 +39,17 @@ rules:
   - match: {check: [field], object: [Pod], field: *restarts}
     action: warn
     reason: A container may exit while it waits for another.
+
+  # A role may move to another Pod. It must not get lost, even if each failover loses it.
+  - match: {when: [moved]}
+    action: note
+    reason: Roles that have only moved to another Pod, as in a healthy failover, are not compared.
+  - match: {check: [field, order, copy], when: [failover], field: [status, metadata.annotations]}
+    action: warn
+    reason: &failover It also differs after a failover that passes `verify` and leaves all Pods ready.
+  - match: {check: [field], when: [failover], object: [Lease]}
+    action: warn
+    reason: *failover
 
   # Unfinished work, which a controller may redo.
   - match:

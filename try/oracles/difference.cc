@@ -14,8 +14,8 @@ const char* NameOf(Qualifier qualifier) {
       "varies",      "longer-run", "skipped-steps", "upgraded",        "never-repaired",
       "unfinished",  "duplicate",  "established",   "early-deletion",  "no-claims",
       "resurrected", "exchanged",  "timestamp",     "false-condition", "command",
-      "revision",    "cumulative", "reordered",     "failover"};
-  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kFailover) + 1);
+      "revision",    "cumulative", "reordered",     "failover",        "moved"};
+  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kMoved) + 1);
   return kNames[static_cast<size_t>(qualifier)];
 }
 

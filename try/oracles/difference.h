@@ -42,6 +42,7 @@ enum class Qualifier : uint8_t {
   kCumulative,
   kReordered,
   kFailover,
+  kMoved,
 };
 
 // A group of checks. kHealth examines the reference run itself.

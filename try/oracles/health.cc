@@ -35,6 +35,14 @@ Health HealthOf(const RunRecord& run) {
   Append(readiness.unready, health.problems);
   Append(UnmetExpectations(observed.views()), health.problems);
   if (const std::optional<Problem> step = BlockedStepIn(observed)) health.problems.push_back(*step);
+  const bool runs_nothing = observed.real_images().empty() && !observed.simulated_images().empty();
+  if (runs_nothing && !observed.unused_images().empty()) {
+    health.problems.push_back(
+        {.kind = Problem::Kind::kUnmet,
+         .text = absl::StrCat("no container runs: `images` has ",
+                              absl::StrJoin(observed.unused_images(), ", "), ", and the Pods name ",
+                              absl::StrJoin(observed.simulated_images(), ", "))});
+  }
   const auto fails = [](const auto& point) { return !point.verify_failure().empty(); };
   if (const auto point = absl::c_find_if(run.converged, fails); point != run.converged.end()) {
     health.problems.push_back(

@@ -12,6 +12,7 @@
 #include "try/oracles/json.h"
 #include "try/oracles/learn.h"
 #include "try/oracles/progress.h"
+#include "try/oracles/roles.h"
 #include "try/oracles/state.h"
 
 namespace try_ {
@@ -32,15 +33,6 @@ bool HasInterference(const History& history) {
 bool StopsPod(const History& history) {
   return absl::c_any_of(history,
                         [](const Segment& one) { return HitsPod(one.request.fault.kind); });
-}
-
-// Returns whether an object is missing or extra, and no other of its kind makes up for that.
-bool ChangesCount(const Difference& one, const Stage& expected, const Stage& stage) {
-  const auto count_in = [&](const Stage& part) {
-    return absl::c_count_if(part.state->objects,
-                            [&](const auto& entry) { return entry.first.kind == one.object.kind; });
-  };
-  return (one.kind == kMissing || one.kind == kExtra) && count_in(expected) != count_in(stage);
 }
 
 // The next three functions return whether Kubernetes derives the object or field of `effect` from
@@ -272,7 +264,6 @@ void Oracle::Qualify(const Permitted& permitted, const Stage& stage, const Histo
     for (size_t i = 0; outcome && i < differences.size(); ++i) {
       Difference& one = differences[i];
       if (anchor && Agree(one, stage, reference, *anchor)) continue;
-      if (permitted.when == Qualifier::kFailover && ChangesCount(one, reference, stage)) continue;
       const Difference* same = FindAlike(outcome->differences, one);
       // A field with three values in runs without faults can take others too.
       if (same != nullptr && !same->expected.empty())
@@ -374,6 +365,10 @@ Differences Oracle::CompareWithOtherRuns(const Stage& stage, const History& hist
   if (is_open(Severity::kWarning)) qualify(alternatives_.Upgrades(history));
   if (is_open(Severity::kWarning))
     qualify(alternatives_.Failovers(failovers_, stage.last, reference_));
+  for (Difference& one : differences) {
+    if (one.when.contains(Qualifier::kFailover) && HasMoved(one, *expected->state, *stage.state))
+      one.when.insert(Qualifier::kMoved);
+  }
   if (is_open(Severity::kError)) qualify(alternatives_.LongerRun(history, stage.last, reference_));
   if (is_open(Severity::kError)) qualify(alternatives_.Orders(reference_));
   if (stage.converged == nullptr) return differences;

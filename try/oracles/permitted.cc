@@ -38,6 +38,16 @@ bool IsAsHealthy(const RunRecord& run, const RunRecord& reference) {
          (SuccessOf(run).IsProven() || !SuccessOf(reference).IsProven());
 }
 
+// Returns their number at each convergence point.
+std::vector<uint32_t> ReadyPodsIn(const RunRecord& run) {
+  std::vector<uint32_t> counts;
+  for (const protocol::Converged& point : run.converged) {
+    uint32_t& count = counts.emplace_back(0);
+    for (const protocol::PodGroup& group : point.pod_groups()) count += group.ready();
+  }
+  return counts;
+}
+
 }  // namespace
 
 bool CutAfter(int64_t step, History& history) {
@@ -149,7 +159,9 @@ Permitted Alternatives::Failovers(const std::vector<RunRequest>& requests, int64
   Permitted permitted = {Qualifier::kFailover};
   for (const RunRequest& request : requests) {
     History run;
-    if (is_in_time(request) && Extend(request, run) && IsAsHealthy(*run[0].record, reference))
+    if (!is_in_time(request) || !Extend(request, run)) continue;
+    const RunRecord& record = *run[0].record;
+    if (IsAsHealthy(record, reference) && ReadyPodsIn(record) == ReadyPodsIn(reference))
       permitted.histories.push_back(run);
   }
   return permitted;

@@ -53,7 +53,7 @@ class Alternatives {
   Permitted Orders(const RunRecord& reference);
 
   // Those of `requests` that stop a Pod up to `step`, and after which the cluster is as healthy as
-  // in `reference`. That includes `verify`.
+  // in `reference`. That includes `verify` and the number of ready Pods.
   Permitted Failovers(const std::vector<RunRequest>& requests, int64_t step,
                       const RunRecord& reference);
 

@@ -222,6 +222,19 @@ func TestContainersFromImages(t *testing.T) {
 			t.Error(status)
 		}
 	})
+	t.Run("a poll does not hide a command that begins alike", func(t *testing.T) {
+		s := c.script(t, c.start, nil, postPod("db", serving)+"sleep 30; "+findAddress+`exec 4<>/dev/tcp/$ip/7000
+			for call in status status promote; do echo "SELECT $call()" >&4; read <&4; sleep 5; done; while sleep 30; do echo "SELECT status()" >&4; done`)
+		var isPoll []bool
+		for _, w := range s.writes {
+			if w.Verb == "send" {
+				isPoll = append(isPoll, w.Periodic)
+			}
+		}
+		if !slices.Equal(isPoll, []bool{true, false}) {
+			t.Error(isPoll)
+		}
+	})
 	t.Run("a run repeats exactly", func(t *testing.T) {
 		once := func() []string {
 			end := c.script(t, c.start, nil, asksTwice).ended

@@ -80,6 +80,18 @@ func TestPeriodicWritersConverge(t *testing.T) {
 	}
 }
 
+func TestAGenerationIsNoProgress(t *testing.T) {
+	tracker := NewTracker(horizon, start)
+	var last Write
+	for n := range 5 {
+		tracker.Jumped(0)
+		last = tracker.Observe(start.Add(time.Duration(n)*time.Minute), set("status.observedGeneration", n))
+	}
+	if last.Relevant {
+		t.Error("it still restarts the horizon")
+	}
+}
+
 func TestFiniteProgressIsNotPeriodic(t *testing.T) {
 	stamped := func(n int, now time.Time) []Change { return append(counter(n, now), set("status.time", now)...) }
 	for name, write := range map[string]writer{"counter": counter, "replicas": numbered, "stamped": stamped} {

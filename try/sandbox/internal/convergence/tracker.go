@@ -96,7 +96,11 @@ func (t *Tracker) add(now time.Time, c Change) *series {
 	}
 	k := key{Object: c.Object, path: c.field(now)}
 	s := t.seriesOf(k, c)
-	s.add(t.round, now, withoutTimes(c.Value, now), limit)
+	value := withoutTimes(c.Value, now)
+	if strings.HasSuffix(c.Path, ".observedGeneration") { // it only counts changes that have their own series
+		value = ""
+	}
+	s.add(t.round, now, value, limit)
 	if family := t.familyOf(k, s); family != nil && !family.hasStopped(now) {
 		return family
 	}

@@ -161,7 +161,7 @@ func open(source *protocol.Image, scratch string) (v1.Image, error) {
 	case source.GetArchive() != "":
 		image, err := fromArchive(source.GetArchive(), scratch)
 		if err != nil {
-			return nil, fmt.Errorf("reading %s: %w", source.GetArchive(), err)
+			return nil, fmt.Errorf("reading %s as an archive of `docker save`: %w", source.GetArchive(), err)
 		}
 		return image, nil
 	}

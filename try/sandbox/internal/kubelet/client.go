@@ -66,7 +66,7 @@ func (k *Kubelet) RunClient(name string, client *protocol.Client, namespace stri
 	case k.World.Err() != nil:
 		return "", k.World.Err()
 	case !hasExited:
-		return fmt.Sprintf("it did not end within %v", clientLimit), nil
+		return fmt.Sprintf("it did not end within %v of virtual time, after this output: %s", clientLimit, cmp.Or(last[len(last)-1], "(none)")), nil
 	case p.ExitCode() != 0:
 		return cmp.Or(last[len(last)-1], fmt.Sprint("exit code ", p.ExitCode())), nil
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 
 	"golang.org/x/net/bpf"
@@ -18,7 +19,7 @@ import (
 // protocol. Each write to a socket ends with a segment that has the flag PSH. See RFC 9293, section 3.9.1.2.
 
 const (
-	capturedBytes = 256
+	capturedBytes = 1024
 	flagsOffset   = ipv4.HeaderLen + 13
 	pushFlag      = 8
 )
@@ -62,6 +63,9 @@ type Command struct {
 	To netip.Addr
 	// Label is alike for messages that do the same: "CLUSTER MEET", "GET /status", "52 encrypted bytes".
 	Label string
+	// Shape tells apart the texts with one label. It has the words at the start of the message, except those
+	// with a digit. It is empty for an encrypted one.
+	Shape string
 }
 
 // Commands returns those that were sent since the last call, in order.
@@ -72,8 +76,9 @@ func (n *Node) Commands() (all []Command) {
 			from, to := netip.AddrFrom4([4]byte(packet[12:])), netip.AddrFrom4([4]byte(packet[16:]))
 			headers := ipv4.HeaderLen + 4*int(packet[flagsOffset-1]>>4)
 			length := int(binary.BigEndian.Uint16(packet[2:])) - headers
-			if label := labelOf(packet[min(headers, size):size], length); from == h.address && label != "" {
-				all = append(all, Command{To: to, Label: label})
+			start := packet[min(headers, size):size]
+			if label := labelOf(start, length); from == h.address && label != "" {
+				all = append(all, Command{To: to, Label: label, Shape: shapeOf(start)})
 			}
 		}
 	}
@@ -89,6 +94,24 @@ var (
 	framing = regexp.MustCompile(`^\W\d+$`)
 )
 
+// A text may be framed by binary fields, as in the protocols of PostgreSQL and MongoDB.
+var (
+	word       = regexp.MustCompile(`[\w-]{4,}`)
+	identifier = regexp.MustCompile(`\d`)
+)
+
+// shapeOf returns Command.Shape.
+func shapeOf(start []byte) string {
+	if isRecord(start) {
+		return ""
+	}
+	return strings.Join(slices.DeleteFunc(word.FindAllString(string(start), -1), identifier.MatchString), " ")
+}
+
+func isRecord(start []byte) bool {
+	return len(start) > 1 && start[0] >= firstRecordType && start[0] <= applicationData && start[1] == 3
+}
+
 // The content types of TLS records. See RFC 8446, section 5.1.
 const (
 	firstRecordType = 20
@@ -98,25 +121,24 @@ const (
 // labelOf returns Command.Label, given the start of a message and its whole length. It returns "" for a
 // part of a TLS handshake.
 func labelOf(start []byte, length int) string {
-	isRecord := len(start) > 1 && start[0] >= firstRecordType && start[0] <= applicationData && start[1] == 3
 	switch {
-	case length <= 0 || isRecord && start[0] != applicationData:
+	case length <= 0 || isRecord(start) && start[0] != applicationData:
 		return ""
-	case isRecord:
+	case isRecord(start):
 		return fmt.Sprint(length, " encrypted bytes")
 	}
 	if request := httpRequest.FindSubmatch(start); request != nil {
 		return string(request[1]) + " " + facts.Pattern(string(request[2]))
 	}
 	var words []string
-	for _, word := range token.FindAllString(string(start), -1) {
-		if framing.MatchString(word) {
+	for _, one := range token.FindAllString(string(start), -1) {
+		if framing.MatchString(one) {
 			continue
 		}
-		if !keyword.MatchString(word) || len(words) == 2 {
+		if !keyword.MatchString(one) || len(words) == 2 {
 			break
 		}
-		words = append(words, word)
+		words = append(words, one)
 	}
 	if len(words) == 0 {
 		return fmt.Sprint(length, " bytes")

@@ -17,3 +17,13 @@ func TestMessagesThatDoTheSameHaveOneLabel(t *testing.T) {
 		}
 	}
 }
+
+func TestTheShapeHasTheWordsButNoIdentifiers(t *testing.T) {
+	shape := func(message string) string { return shapeOf([]byte(message)) }
+	if shape("SELECT frozen()") == shape("SELECT freeze()") {
+		t.Error("two functions have one shape")
+	}
+	if shape("GET /status HTTP/1.1\r\nRequest: a1b2c3\r\n") != shape("GET /status HTTP/1.1\r\nRequest: 9f8e7d\r\n") {
+		t.Error("an identifier is part of the shape")
+	}
+}

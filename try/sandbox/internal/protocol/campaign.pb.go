@@ -1939,7 +1939,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x128\n" +
 	"\x06action\x18\x02 \x01(\tB \x82\xb5\x18\x1c\x18\x01R\x06ignoreR\x04noteR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xb7\x06\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xbe\x06\n" +
 	"\x05Match\x12\xdb\x02\n" +
 	"\x05check\x18\x01 \x03(\tB\xc4\x02\x82\xb5\x18\xbf\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
 	"leaderlessR\bprogressR\n" +
@@ -1949,11 +1949,11 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x05field\x18\x04 \x03(\tB\n" +
 	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
 	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
-	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xfe\x01\n" +
-	"\x04when\x18\a \x03(\tB\xe9\x01\x82\xb5\x18\xe4\x01R\x06variesR\n" +
+	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\x85\x02\n" +
+	"\x04when\x18\a \x03(\tB\xf0\x01\x82\xb5\x18\xeb\x01R\x06variesR\n" +
 	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
 	"unfinishedR\tduplicateR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\brevisionR\n" +
-	"cumulativeR\treorderedR\bfailoverR\x04when\x12\x14\n" +
+	"cumulativeR\treorderedR\bfailoverR\x05movedR\x04when\x12\x14\n" +
 	"\x05state\x18\b \x03(\tR\x05state\"\xd5\x06\n" +
 	"\n" +
 	"FaultMatch\x12\x81\x03\n" +

@@ -66,8 +66,8 @@ const sendVerb = "send"
 type commands map[commandKey]*commandUse
 
 type commandKey struct {
-	to    application.Target
-	label string
+	to           application.Target
+	label, shape string
 }
 
 type commandUse struct {
@@ -88,7 +88,7 @@ func (r *run) captureCommands(p *lockstep.Process) {
 			continue
 		}
 		r.short.Active(r.Now())
-		key := commandKey{to, command.Label}
+		key := commandKey{to, command.Label, command.Shape}
 		if r.commands[key] == nil {
 			w := &protocol.WriteRecord{
 				By: protocol.WriteRecord_EXTERNAL, Verb: sendVerb, Group: proxy.CallGroup, Kind: to.Kind,
