@@ -773,7 +773,7 @@ class VerifiedInitTest(RealTestCase):
     def test_keeps_the_main_sample_and_names_the_stub_that_it_needs(self):
         self.write_unready_kind("""kubectl create -n default service clusterip web --tcp=80
             curl -s "$(kubectl get -n default service web -o 'jsonpath={.spec.clusterIP}')" """)
-        self.assertIn("# Uncertain: it may need `app-stub`", self.stopgap(3, "init"))
+        self.assertIn("# Uncertain: it may need `images` or `app-stub`", self.stopgap(3, "init"))
         self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["ax"])
 
     def test_passes_over_a_kind_that_has_children_but_stays_unready(self):
