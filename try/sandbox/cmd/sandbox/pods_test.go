@@ -115,11 +115,11 @@ func TestContainersFromImages(t *testing.T) {
 		expect(t, got, []string{"p p value valuep /tmp", "has an address"})
 	})
 	t.Run("init containers and sidecars start first and a sidecar stops last", func(t *testing.T) {
-		const mount = ", volumeMounts: [{name: work, mountPath: /work}]"
-		s := c.script(t, c.start, nil, postPod("p", `restartPolicy: Never, volumes: [{name: work, emptyDir: {}}],
-			initContainers: [{`+shell("first", "sleep 2; echo first >>/work/order")+mount+`},
-				{`+shell("side", "trap 'cat /work/order; exit' TERM; echo side >>/work/order; sleep infinity & wait")+mount+`, restartPolicy: Always}],
-			containers: [{`+shell("main", "sleep 1; echo main >>/work/order")+mount+`}]`)+"sleep 20; api pods/p/log?container=side")
+		const mount = ", volumeMounts: [{name: common, mountPath: /common}]"
+		s := c.script(t, c.start, nil, postPod("p", `restartPolicy: Never, volumes: [{name: common, emptyDir: {}}],
+			initContainers: [{`+shell("first", "sleep 2; echo first >>/common/order")+mount+`},
+				{`+shell("side", "trap 'cat /common/order; exit' TERM; echo side >>/common/order; sleep infinity & wait")+mount+`, restartPolicy: Always}],
+			containers: [{`+shell("main", "sleep 1; echo main >>/common/order")+mount+`}]`)+"sleep 20; api pods/p/log?container=side")
 		expect(t, s.ended.Output, []string{"first", "side", "main"})
 		if phase := c.podAtEnd(t, s, "p").Status.Phase; phase != corev1.PodSucceeded {
 			t.Error(phase)
@@ -155,9 +155,9 @@ func TestContainersFromImages(t *testing.T) {
 		expect(t, got, []string{"db refuses", "db-0", "db-0", "db refuses", "3"})
 	})
 	t.Run("a failed liveness probe restarts the container", func(t *testing.T) {
-		s := c.script(t, c.start, nil, postPod("p", `terminationGracePeriodSeconds: 1, volumes: [{name: work, emptyDir: {}}],
-			containers: [{`+shell("main", "[ -e /work/ran ] && touch /tmp/alive || echo first; touch /work/ran; exec sleep infinity")+`,
-				volumeMounts: [{name: work, mountPath: /work}], livenessProbe: {exec: {command: [ls, /tmp/alive]}}}]`)+"sleep 60; api pods/p/log?previous=true")
+		s := c.script(t, c.start, nil, postPod("p", `terminationGracePeriodSeconds: 1, volumes: [{name: common, emptyDir: {}}],
+			containers: [{`+shell("main", "[ -e /common/ran ] && touch /tmp/alive || echo first; touch /common/ran; exec sleep infinity")+`,
+				volumeMounts: [{name: common, mountPath: /common}], livenessProbe: {exec: {command: [ls, /tmp/alive]}}}]`)+"sleep 60; api pods/p/log?previous=true")
 		expect(t, s.ended.Output, []string{"first"})
 		if status := c.podAtEnd(t, s, "p").Status.ContainerStatuses[0]; status.RestartCount != 1 || !status.Ready {
 			t.Error(status)
