@@ -117,6 +117,9 @@ func build(spec Spec) (*os.File, error) {
 	for _, step := range steps {
 		if err := step(); err != nil {
 			namespace.Close()
+			if errors.Is(err, unix.EOVERFLOW) { // the overlay cannot copy a file with an unmapped ID
+				err = fmt.Errorf("%w; the image's files must belong to your user and your group", err)
+			}
 			return nil, err
 		}
 	}
