@@ -573,7 +573,7 @@ class NightlyTest(ScriptTestCase):
                      "tools/mutation_score.py", "tools/same_bytes", "try/cases/cases_test.py",
                      "tools/job_test.py", "try/project_test.py", "tools/tidy.py",
                      "tools/tidy_test.py", "tools/fresh_debian", "try/versions_test.py",
-                     "try/clients_test.py", "tools/branch_coverage.py"):
+                     "try/clients_test.py", "try/pods_test.py", "tools/branch_coverage.py"):
             self.write(f"a clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
                                           '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)
