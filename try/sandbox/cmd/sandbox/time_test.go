@@ -173,7 +173,13 @@ printf 'DELETE /api/v1/namespaces/default/configmaps/task HTTP/1.0\r\n\r\n' >&3;
 }
 
 func TestJobsUseVirtualTimeAndRecordTheirEffect(t *testing.T) {
-	c := given(t)
+	c, dependency := reused(t), write(t, "dependency", "first")
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
+		Apply:             []string{write(t, "task.yaml", task)},
+		DependencyDump:    new("cat " + dependency),
+		DependencyRestore: new("cat > " + dependency),
+		PodStub:           new("echo ran >> " + dependency),
+	}})
 	s := finished(t, c.run(t, c.start, nil, "timed", "job"))
 	if delay := s.converged[0].DelayMs; delay < 99000 || delay > 105000 {
 		t.Errorf("the Job must expire after 100 s: %v", s.converged[0])
