@@ -3,8 +3,8 @@
 
     pods_test.py STOPGAP CLOCK [--nightly | --pull]
 
---nightly runs the whole Redis example ten times, and its fixed form with all faults. --pull runs it
-on published images, and needs the network.
+--nightly runs the whole Redis example ten times, every second time without root, and its fixed form
+with all faults. --pull runs it on published images, and needs the network.
 """
 
 import os
@@ -29,6 +29,8 @@ STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 LOSS = "the cluster fails `verify`: 100 acknowledged keys are lost"
 # No write passes this focus, so only the commands to the Pods are crash points.
 ONLY_COMMANDS = ["--faults=crash", "--focus=false"]
+IS_ROOT = os.getuid() == 0
+NOBODY = {"user": 65534, "group": 65534, "extra_groups": []} if IS_ROOT else {}
 
 
 def processes_with(word):
@@ -54,18 +56,30 @@ class Fixture(unittest.TestCase):
 
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.program, self.environment = STOPGAP, dict(os.environ)
 
-    def stopgap(self, code, *arguments):
-        run = subprocess.run([STOPGAP, *arguments], cwd=self.directory, text=True, check=False,
-                             capture_output=True)
+    def stopgap(self, code, *arguments, **user):
+        run = subprocess.run([self.program, *arguments], cwd=self.directory, text=True, check=False,
+                             capture_output=True, env=self.environment, **user)
         self.assertEqual(run.returncode, code, run.stdout + run.stderr)
         return run.stderr if code == 2 else run.stdout
 
     def prepare_redis(self):
-        """Writes redis.yaml and redis-fixed.yaml, whose controller is the link `operator`."""
-        (self.directory / "operator").symlink_to(TREE / ".stopgap/example-controllers")
-        subprocess.run([TREE / "examples/redis/prepare", self.directory,
-                        self.directory / "operator"], check=True)
+        """Writes redis.yaml and redis-fixed.yaml, and copies the files that they name."""
+        operator = shutil.copy(TREE / ".stopgap/example-controllers", self.directory / "operator")
+        subprocess.run([TREE / "examples/redis/prepare", self.directory, operator], check=True)
+        shutil.copy(TREE / "examples/redis/cache.yaml", self.directory)
+        self.edit("redis.yaml", re.escape(f"{TREE}/examples/redis/"), "")
+
+    def give_to_nobody(self):
+        """Lets NOBODY run Stopgap in the directory, although the checkout may be closed to it."""
+        self.program = shutil.copy(STOPGAP, self.directory / "stopgap")
+        for name in ("STOPGAP_CLOCK", "STOPGAP_SANDBOX", "STOPGAP_KUBERNETES"):
+            subprocess.run(["cp", "-RL", os.environ[name], self.directory / name], check=True)
+            self.environment[name] = str(self.directory / name)
+        self.environment["HOME"] = str(self.directory)
+        if IS_ROOT:
+            subprocess.run(["chown", "-R", "65534:65534", self.directory], check=True)
 
     def edit(self, name, pattern, replacement):
         file = self.directory / name
@@ -87,7 +101,9 @@ class Fixture(unittest.TestCase):
 class PodsTest(Fixture):
     def test_the_example_loses_its_keys_and_the_fixed_one_does_not(self):
         self.prepare_redis()
-        output = self.stopgap(1, "try", "--config=redis.yaml", "--html=report.html", *ONLY_COMMANDS)
+        self.give_to_nobody()
+        output = self.stopgap(1, "try", "--config=redis.yaml", "--html=report.html", *ONLY_COMMANDS,
+                              **NOBODY)
         page = (TREE / "docs/try/pods.md").read_text()
         for line in re.findall(r"^ +((?:BUG|actual|faults) .*)", page, re.MULTILINE):
             self.assertIn(line, output)
@@ -97,6 +113,14 @@ class PodsTest(Fixture):
         self.assertIn("reproduced exactly", self.stopgap(1, "replay", schedule))
         self.edit(schedule, r' *command: "--with-bug"\n', "")
         self.stopgap(0, "replay", schedule)
+
+    @unittest.skipUnless(IS_ROOT, "needs files of another user")
+    def test_without_root_the_files_of_an_image_must_be_the_users(self):
+        self.prepare_redis()
+        self.give_to_nobody()
+        subprocess.run(["chown", "-R", "0:0", self.directory / "image"], check=True)
+        self.assertIn("the image's files must belong to your user and your group",
+                      self.stopgap(2, "check", "--config=redis.yaml", **NOBODY))
 
     def test_the_page_quotes_the_example(self):
         page = (TREE / "docs/try/pods.md").read_text()
@@ -143,11 +167,13 @@ class PodsTest(Fixture):
 class NightlyTest(Fixture):
     def test_the_whole_example_always_gives_the_same_report(self):
         self.prepare_redis()
+        self.give_to_nobody()
         outputs = set()
         for number in range(10):
             shutil.rmtree(self.directory / "schedules", ignore_errors=True)
             workers = f"--parallel={1 + number % 3}"  # Three on two cores are also a load.
-            outputs.add(self.stopgap(1, "try", "--config=redis.yaml", workers))
+            user = NOBODY if number % 2 else {}
+            outputs.add(self.stopgap(1, "try", "--config=redis.yaml", workers, **user))
         self.assertEqual([LOSS in output for output in outputs], [True], outputs)
 
     def test_the_fixed_example_survives_all_faults(self):
