@@ -273,8 +273,11 @@ void AddRestrictions(const Search& search, reports::Result& result) {
     campaign.set_sampled_runs(search.planned().size());
     campaign.set_planned_runs(search.plan_size());
   }
-  if (const auto& kinds = search.campaign().faults(); !kinds.empty())
-    campaign.add_limits("faults limited to " + absl::StrJoin(kinds, ", "));
+  std::vector<std::string> kinds;  // The file and a flag may name the same one.
+  for (const std::string& kind : search.campaign().faults()) {
+    if (std::find(kinds.begin(), kinds.end(), kind) == kinds.end()) kinds.push_back(kind);
+  }
+  if (!kinds.empty()) campaign.add_limits("faults limited to " + absl::StrJoin(kinds, ", "));
   if (!search.opened().isolated() && WorksAsLeader(search.reference()))
     campaign.add_limits("a paused leader cannot be tested on the host's network");
   if (search.opened().virtual_clock() && !search.nondeterminism().empty()) {
