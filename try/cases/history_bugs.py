@@ -5,7 +5,7 @@ import os
 from common import (
     CLAIM, FIXED, PROCESS_ID, back_up_once, case, decoded, digest, encoded, job_spec, memory,
     owned_by, pod_spec, timestamp, workload_spec)
-from kube import Retry, delete, ensure, get, name_of, patch, set_status
+from kube import Retry, apply, create, delete, ensure, get, name_of, patch, set_status
 
 
 @case()
@@ -163,3 +163,22 @@ def created_once(app):
     if FIXED or not get("ConfigMap", "main"):
         for name in ("main", "admin", "ping", "site"):
             ensure("ConfigMap", name)
+
+
+@case()
+def wrong_manager(app):
+    """Unless FIXED, its recovery creates a ConfigMap that it otherwise applies.
+
+    The content is the same, but a later apply cannot remove a key of the other field manager.
+    """
+    app = get("App", name_of(app))
+    size = app["spec"]["size"]
+    if app.setdefault("status", {}).get("size") == size:
+        return
+    members = {f"member-{i}": "up" for i in range(size)}
+    if not FIXED and get("Secret", "login") and not get("ConfigMap", "members"):
+        create("ConfigMap", "members", data=members)
+    ensure("Secret", "login")
+    apply("ConfigMap", "members", data=members)
+    ensure("ServiceAccount", "db")
+    set_status(app, phase="Ready", size=size)

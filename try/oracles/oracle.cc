@@ -473,7 +473,7 @@ Verdict Oracle::Check(const History& history, const InjectedFaults& faults) {
 void Oracle::HashState(const History& history, const Snapshot& state, base::Hasher& hasher) const {
   constexpr size_t kDistinctRuns = 3;
   if (history.size() <= kDistinctRuns || state.has_hidden_state) {
-    hasher.Hash({state.key.hi, state.key.lo});
+    hasher.Hash({state.key.hi, state.key.lo}).Hash(state.field_owners);
     return;
   }
   for (const auto& [subject, object] : state.objects) {

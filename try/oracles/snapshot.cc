@@ -157,6 +157,7 @@ Object& SnapshotStore::Convert(const StoredObject& stored, const Subject& family
   }
   object.hash = content.Finish();
   object.pod_template = pod_template.Finish();
+  object.field_owners = base::Hasher().Text(facts.field_owners()).Finish();
   return object;
 }
 
@@ -215,6 +216,9 @@ Snapshot SnapshotStore::Load(const std::string& id) {
   snapshot.steps_done = stored.steps_done();
   snapshot.has_hidden_state = stored.has_origin();
   snapshot.key = KeyOfContent(snapshot, stored, id);
+  base::Hasher field_owners;
+  for (const auto& [subject, object] : snapshot.objects) field_owners.Hash(object->field_owners);
+  snapshot.field_owners = field_owners.Finish();
   return snapshot;
 }
 

@@ -32,6 +32,7 @@ struct Object : Content {
   bool is_one_off = false;       // See protocol::Facts.
   base::Hash128 pod_template;    // Including timestamps and random values.
   base::Hash128 hash;            // Of `fields`.
+  base::Hash128 field_owners;    // See protocol::Facts.
 
   // Returns the field's text, or "" if it is not set.
   std::string Text(const std::string& path) const;
@@ -43,6 +44,9 @@ struct Snapshot {
   std::vector<std::reference_wrapper<const Subject>> commands;  // With the calls, in order.
   int64_t steps_done = 0;                                       // Workload steps already applied.
   std::vector<uint64_t> versions;  // The objects' resourceVersions. Not part of `key`.
+  // Hash of the objects' field owners. No oracle compares them, but equal content has an equal
+  // future only if they are equal too.
+  base::Hash128 field_owners;
   // Whether it includes running programs or volumes. No other snapshot then has its key.
   bool has_hidden_state = false;
 

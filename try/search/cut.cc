@@ -72,8 +72,9 @@ bool HasRejoined(const RunRecord& run, const RunRecord& reference, SnapshotStore
   if (run.end != RunRecord::End::kConverged || run.converged.empty()) return false;
   const protocol::Converged& end = run.converged.back();
   return absl::c_any_of(reference.converged, [&](const protocol::Converged& point) {
-    return point.step() == end.step() &&
-           snapshots.KeyOf(point.snapshot()) == snapshots.KeyOf(end.snapshot());
+    if (point.step() != end.step()) return false;
+    const Snapshot &usual = snapshots.Get(point.snapshot()), &own = snapshots.Get(end.snapshot());
+    return own.key == usual.key && own.field_owners == usual.field_owners;
   });
 }
 

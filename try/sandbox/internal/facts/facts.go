@@ -25,6 +25,7 @@ import (
 // OfObject returns the facts of an object that was written during the period.
 func OfObject(o *unstructured.Unstructured, crds []*unstructured.Unstructured, period Period) *protocol.Facts {
 	f := flattener{Facts: identify(o, period), period: period, generation: fmt.Sprint(o.GetGeneration())}
+	f.FieldOwners = fieldOwners(o)
 	kind := shapeOf(o.GroupVersionKind(), crds)
 	for _, name := range slices.Sorted(maps.Keys(o.Object)) {
 		part := kind
@@ -34,6 +35,32 @@ func OfObject(o *unstructured.Unstructured, crds []*unstructured.Unstructured, p
 		f.add(name, o.Object[name], part.field(name))
 	}
 	return f.finish()
+}
+
+// fieldOwners returns Facts.field_owners. The keys of list items are omitted, because they may be UIDs or addresses.
+func fieldOwners(o *unstructured.Unstructured) string {
+	var lines []string
+	var add func(path string, fields any)
+	add = func(path string, fields any) {
+		children, _ := fields.(map[string]any)
+		if len(children) == 0 {
+			lines = append(lines, path)
+		}
+		for name, child := range children {
+			if isItem := !strings.HasPrefix(name, "f:") && name != "."; isItem {
+				name = "[]"
+			}
+			add(path+" "+name, child)
+		}
+	}
+	entries, _, _ := unstructured.NestedFieldNoCopy(o.Object, "metadata", "managedFields")
+	list, _ := entries.([]any)
+	for _, one := range list {
+		entry, _ := one.(map[string]any)
+		add(fmt.Sprint(entry["manager"], " ", entry["operation"], " ", entry["subresource"]), entry["fieldsV1"])
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
 }
 
 // OfExternal returns the facts of a dump. Unless it is a JSON object or array, its field is "lines".

@@ -211,8 +211,8 @@ type Campaign struct {
 	// number of crashes per run, a busy cluster, long downtime and more races.
 	// This is much slower.
 	Thorough *bool `protobuf:"varint,20,opt,name=thorough" json:"thorough,omitempty"`
-	// Follow each run to the end of the workload, as `thorough` does. By default, most end once they
-	// have reached the state of the reference run.
+	// Follow each run to the end of the workload and through its idle polls, as `thorough` does. By
+	// default, most end once they have reached the state of the reference run.
 	WholeRuns *bool `protobuf:"varint,71,opt,name=whole_runs,json=wholeRuns" json:"whole_runs,omitempty"`
 	// The kinds of fault to inject. By default, all but `busy-cluster`, which `thorough` adds.
 	Faults []string `protobuf:"bytes,25,rep,name=faults" json:"faults,omitempty"`

@@ -45,7 +45,7 @@ const (
 	Fault_LOST_RESPONSE Fault_Kind = 1
 	// Respond with 504 Timeout without storing `write`.
 	Fault_LOST_REQUEST Fault_Kind = 2
-	// Reject `write` with `code`. Also reject later writes to the same resource kind until
+	// Reject `write` with `code`. Also reject later writes to the same kind and subresource until
 	// `max_rejections` is reached, or for up to 15 s from when the controller is first idle.
 	Fault_REJECTED_WRITE Fault_Kind = 3
 	// Send SIGTERM after storing `write`.
@@ -1276,9 +1276,11 @@ type RunRequest struct {
 	Locks []string `protobuf:"bytes,9,rep,name=locks,proto3" json:"locks,omitempty"`
 	// End at the first convergence point after the fault, even if workload steps remain. On the way
 	// there, a controller that only repeats its polls counts as silent.
-	MayBeCut      bool `protobuf:"varint,10,opt,name=may_be_cut,json=mayBeCut,proto3" json:"may_be_cut,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MayBeCut bool `protobuf:"varint,10,opt,name=may_be_cut,json=mayBeCut,proto3" json:"may_be_cut,omitempty"`
+	// Do not let jumps grow, whatever `longest_wait_ms` and `may_be_cut` permit.
+	AvoidsLongJumps bool `protobuf:"varint,11,opt,name=avoids_long_jumps,json=avoidsLongJumps,proto3" json:"avoids_long_jumps,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RunRequest) Reset() {
@@ -1377,6 +1379,13 @@ func (x *RunRequest) GetLocks() []string {
 func (x *RunRequest) GetMayBeCut() bool {
 	if x != nil {
 		return x.MayBeCut
+	}
+	return false
+}
+
+func (x *RunRequest) GetAvoidsLongJumps() bool {
+	if x != nil {
+		return x.AvoidsLongJumps
 	}
 	return false
 }
@@ -3870,6 +3879,8 @@ type Ended struct {
 	LongestWaitMs []int64 `protobuf:"varint,16,rep,packed,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
 	// Whether the controller went on repeating its polls after RunRequest.longest_wait_ms.
 	PollsWhenIdle bool `protobuf:"varint,21,opt,name=polls_when_idle,json=pollsWhenIdle,proto3" json:"polls_when_idle,omitempty"`
+	// Whether a jump has grown past a timer of a silent controller.
+	HasSilentTimers bool `protobuf:"varint,23,opt,name=has_silent_timers,json=hasSilentTimers,proto3" json:"has_silent_timers,omitempty"`
 	// With images, the horizon after which a cluster that looks finished has converged, if that is
 	// shorter than the campaign's. See docs/internals/pods.md.
 	HorizonMs int64 `protobuf:"varint,22,opt,name=horizon_ms,json=horizonMs,proto3" json:"horizon_ms,omitempty"`
@@ -4047,6 +4058,13 @@ func (x *Ended) GetLongestWaitMs() []int64 {
 func (x *Ended) GetPollsWhenIdle() bool {
 	if x != nil {
 		return x.PollsWhenIdle
+	}
+	return false
+}
+
+func (x *Ended) GetHasSilentTimers() bool {
+	if x != nil {
+		return x.HasSilentTimers
 	}
 	return false
 }
@@ -4874,13 +4892,16 @@ type Facts struct {
 	Name      string `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
 	Uid       string `protobuf:"bytes,6,opt,name=uid,proto3" json:"uid,omitempty"`
 	// The name with "*" for a part that Kubernetes generates or that is a time, if it has one.
-	Generated     string `protobuf:"bytes,7,opt,name=generated,proto3" json:"generated,omitempty"`
-	Stem          string `protobuf:"bytes,8,opt,name=stem,proto3" json:"stem,omitempty"`                         // The name with "*" for each part that looks numbered or random.
-	OwnerUid      string `protobuf:"bytes,9,opt,name=owner_uid,json=ownerUid,proto3" json:"owner_uid,omitempty"` // Of the first owner.
-	OwnerName     string `protobuf:"bytes,10,opt,name=owner_name,json=ownerName,proto3" json:"owner_name,omitempty"`
-	Address       string `protobuf:"bytes,11,opt,name=address,proto3" json:"address,omitempty"`                       // A Pod's IP or a Service's cluster IP.
-	IsHistory     bool   `protobuf:"varint,12,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"` // A revision that a built-in controller keeps only for a rollback.
-	IsOneOff      bool   `protobuf:"varint,13,opt,name=is_one_off,json=isOneOff,proto3" json:"is_one_off,omitempty"`  // A Job, or a Pod that runs to completion and does not belong to one.
+	Generated string `protobuf:"bytes,7,opt,name=generated,proto3" json:"generated,omitempty"`
+	Stem      string `protobuf:"bytes,8,opt,name=stem,proto3" json:"stem,omitempty"`                         // The name with "*" for each part that looks numbered or random.
+	OwnerUid  string `protobuf:"bytes,9,opt,name=owner_uid,json=ownerUid,proto3" json:"owner_uid,omitempty"` // Of the first owner.
+	OwnerName string `protobuf:"bytes,10,opt,name=owner_name,json=ownerName,proto3" json:"owner_name,omitempty"`
+	Address   string `protobuf:"bytes,11,opt,name=address,proto3" json:"address,omitempty"`                       // A Pod's IP or a Service's cluster IP.
+	IsHistory bool   `protobuf:"varint,12,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"` // A revision that a built-in controller keeps only for a rollback.
+	IsOneOff  bool   `protobuf:"varint,13,opt,name=is_one_off,json=isOneOff,proto3" json:"is_one_off,omitempty"`  // A Job, or a Pod that runs to completion and does not belong to one.
+	// The object's metadata.managedFields as sorted lines, without times and the keys of list items.
+	// They decide what a later server-side apply removes.
+	FieldOwners   string `protobuf:"bytes,14,opt,name=field_owners,json=fieldOwners,proto3" json:"field_owners,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5004,6 +5025,13 @@ func (x *Facts) GetIsOneOff() bool {
 		return x.IsOneOff
 	}
 	return false
+}
+
+func (x *Facts) GetFieldOwners() string {
+	if x != nil {
+		return x.FieldOwners
+	}
+	return ""
 }
 
 // Starts a program with the controller's environment and account.
@@ -5239,7 +5267,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa8\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd4\x03\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -5254,7 +5282,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05locks\x18\t \x03(\tR\x05locks\x12\x1c\n" +
 	"\n" +
 	"may_be_cut\x18\n" +
-	" \x01(\bR\bmayBeCut\x1a>\n" +
+	" \x01(\bR\bmayBeCut\x12*\n" +
+	"\x11avoids_long_jumps\x18\v \x01(\bR\x0favoidsLongJumps\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
@@ -5545,7 +5574,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"owner_uids\x18\t \x03(\tR\townerUids\";\n" +
 	"\vBlockedStep\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error\"\xb4\x06\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\"\xe0\x06\n" +
 	"\x05Ended\x123\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x1b.try_.protocol.Ended.ReasonR\x06reason\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\x05R\x04code\x12\x1a\n" +
@@ -5567,7 +5596,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bnotified\x18\x0e \x03(\tR\bnotified\x12#\n" +
 	"\rstreams_lists\x18\x0f \x01(\bR\fstreamsLists\x12&\n" +
 	"\x0flongest_wait_ms\x18\x10 \x03(\x03R\rlongestWaitMs\x12&\n" +
-	"\x0fpolls_when_idle\x18\x15 \x01(\bR\rpollsWhenIdle\x12\x1d\n" +
+	"\x0fpolls_when_idle\x18\x15 \x01(\bR\rpollsWhenIdle\x12*\n" +
+	"\x11has_silent_timers\x18\x17 \x01(\bR\x0fhasSilentTimers\x12\x1d\n" +
 	"\n" +
 	"horizon_ms\x18\x16 \x01(\x03R\thorizonMs\x12#\n" +
 	"\rwas_preempted\x18\x11 \x01(\bR\fwasPreempted\x12\x10\n" +
@@ -5677,7 +5707,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\acommand\x18\x02 \x01(\tR\acommand\x12 \n" +
 	"\vcalled_kind\x18\xa0\x01 \x01(\tR\n" +
 	"calledKind\x12\x14\n" +
-	"\x05times\x18\x03 \x03(\tR\x05times\"\x80\x04\n" +
+	"\x05times\x18\x03 \x03(\tR\x05times\"\xa3\x04\n" +
 	"\x05Facts\x122\n" +
 	"\x06fields\x18\x01 \x03(\v2\x1a.try_.protocol.Facts.FieldR\x06fields\x12\x14\n" +
 	"\x05times\x18\x02 \x03(\tR\x05times\x12\x12\n" +
@@ -5695,7 +5725,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"is_history\x18\f \x01(\bR\tisHistory\x12\x1c\n" +
 	"\n" +
-	"is_one_off\x18\r \x01(\bR\bisOneOff\x1a\x8f\x01\n" +
+	"is_one_off\x18\r \x01(\bR\bisOneOff\x12!\n" +
+	"\ffield_owners\x18\x0e \x01(\tR\vfieldOwners\x1a\x8f\x01\n" +
 	"\x05Field\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\fR\x04text\x123\n" +
