@@ -4,7 +4,8 @@ import threading
 import time
 
 from common import FIXED, case, memory, take_lease
-from kube import Retry, cache, call, create, ensure, get, name_of, patch, set_status, wake
+from kube import (TRANSIENT_ERRORS, Retry, cache, call, create, ensure, get, name_of, patch,
+                  set_status, wake)
 
 
 @case()
@@ -117,3 +118,19 @@ def healed_by_timer(app):
             raise
         print("cannot publish the connection:", error, flush=True)
     return max(0, leftover_at - time.time())
+
+
+@case()
+def annotation_dropped(app):
+    """Unless FIXED, it only logs a failed patch. A timer causes one more reconcile soon after."""
+    app = get("App", name_of(app))
+    patch(app, subresource="/status", status={"phase": "Ready"})
+    if "annotations" not in app["metadata"]:
+        try:
+            patch(app, {"annotations": {"example.dev/applied": "true"}})
+        except TRANSIENT_ERRORS:
+            if FIXED:
+                raise
+    if memory.setdefault("requeue", time.monotonic() + 1) > time.monotonic():
+        return 1
+    return None

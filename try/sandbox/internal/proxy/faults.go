@@ -89,21 +89,24 @@ func timeout() *metav1.Status {
 
 // rejection is the state of a REJECTED_WRITE fault.
 type rejection struct {
-	kind  string
-	left  uint32
-	until time.Time // zero until the controller has been idle
+	kind string
+	// A rejected status update would cause the retry that a controller omits for its other write.
+	subresource string
+	left        uint32
+	until       time.Time // zero until the controller has been idle
 }
 
 // covers reports whether a rejection in progress extends to a later write.
 func (r rejection) covers(a *attempt, now time.Time) bool {
 	isOver := r.left == 0 || (!r.until.IsZero() && !now.Before(r.until))
-	return !isOver && r.kind == a.groupKind() && !a.isLock
+	isSameResource := r.kind == a.groupKind() && r.subresource == a.Subresource
+	return !isOver && isSameResource && !a.isLock
 }
 
 // rejects reports whether to reject a write, and counts it if so.
 func (s *Session) rejects(a *attempt) bool {
 	if s.isTarget(a) {
-		s.rejection = rejection{kind: a.groupKind(), left: max(1, s.fault.MaxRejections)}
+		s.rejection = rejection{kind: a.groupKind(), subresource: a.Subresource, left: max(1, s.fault.MaxRejections)}
 	} else if !s.rejection.covers(a, s.World.Now()) {
 		return false
 	}
