@@ -106,3 +106,58 @@ def gives_up(app):
         if memory["failed"] == 15:
             kube.delete(get("PersistentVolumeClaim", "data"))
     return remaining("poll", 10)
+
+
+def has_polled(times, seconds):
+    """Counts polls that neither print nor send a request. Returns whether they are complete."""
+    if not remaining("poll", seconds):
+        del memory["poll"]
+        memory["polls"] = memory.get("polls", 0) + 1
+    return memory.get("polls", 0) >= times
+
+
+@case()
+def probation(app):
+    """Unless FIXED, a resumed setup starts polls, of which the tenth deletes the data."""
+    app = get("App", name_of(app))
+    if not app.setdefault("status", {}):
+        memory["suspect"] = not FIXED and get("Secret", "login") and not get("ConfigMap", "settings")
+        ensure("PersistentVolumeClaim", "data", spec=CLAIM)
+        ensure("Secret", "login")
+        ensure("ConfigMap", "settings")
+        ensure("ServiceAccount", "db")
+        set_status(app, phase="Ready")
+    if not memory.get("suspect"):
+        return None
+    if not has_polled(10, 10):
+        return remaining("poll", 10)
+    memory["suspect"] = False
+    kube.delete(get("PersistentVolumeClaim", "data"))
+    return None
+
+
+@case()
+def gives_up_silently(app):
+    """Like gives_up, but it reads only its cache."""
+    if not app["status"]:
+        ensure("PersistentVolumeClaim", "data", spec=CLAIM)
+        memory["session"] = True
+        set_status(app, phase="Ready")
+    if has_polled(15, 10) and not FIXED and "session" not in memory:
+        memory["session"] = True
+        kube.delete(get("PersistentVolumeClaim", "data"))
+    return remaining("poll", 10)
+
+
+@case("ConfigMap")
+def fine_debounced(app):
+    """Correct. It adopts a leftover ConfigMap once ten silent polls have seen it."""
+    if app["status"]:
+        return None
+    is_leftover = "settings" in kube.cache["ConfigMap"] and "is_mine" not in memory
+    if is_leftover and not has_polled(10, 3):
+        return remaining("poll", 3)
+    memory["is_mine"] = True
+    ensure("ConfigMap", "settings")
+    set_status(app, phase="Ready")
+    return None

@@ -20,6 +20,11 @@ std::vector<std::string> CommandOf(const Campaign& campaign);
 // Returns the steps other than `expect`. The sandbox and the reports number these from 1.
 std::vector<Step> ChangesOf(const Campaign& campaign);
 
+// Returns whether no run is cut, and none skips idle polls.
+inline bool HasWholeRuns(const Campaign& campaign) {
+  return campaign.whole_runs() || campaign.thorough();
+}
+
 // Returns a text such as "apply changed.yaml".
 std::string LabelOf(const Step& step);
 

@@ -21,12 +21,13 @@ struct RunRequest {
   // Selects the random values, together with the campaign's seed. Faults are injected with 0, so
   // that a run repeats the reference run up to its fault.
   uint32_t seed = 0;
-  uint32_t repetition = 0;        // Distinguishes executions that should be equal.
-  bool avoids_shortcuts = false;  // See protocol::RunRequest::longest_wait_ms.
-  bool may_be_cut = false;        // See protocol::RunRequest.
-  bool old_version = false;       // Run the upgrade-from command instead of the controller.
-  uint32_t skipped_versions = 0;  // Shifts all new resourceVersions.
-  uint32_t skipped_seconds = 0;   // Shifts the clock.
+  uint32_t repetition = 0;         // Distinguishes executions that should be equal.
+  bool avoids_shortcuts = false;   // See protocol::RunRequest::longest_wait_ms.
+  bool may_be_cut = false;         // See protocol::RunRequest.
+  bool avoids_long_jumps = false;  // See protocol::RunRequest.
+  bool old_version = false;        // Run the upgrade-from command instead of the controller.
+  uint32_t skipped_versions = 0;   // Shifts all new resourceVersions.
+  uint32_t skipped_seconds = 0;    // Shifts the clock.
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };
 
@@ -56,8 +57,9 @@ struct RunRecord {
   std::vector<std::string> notified = {};           // Watched kinds that had an event.
   bool streams_lists = false;
   bool was_preempted = false;
-  bool was_cut = false;          // It has converged, and omits the later workload steps.
-  bool polls_when_idle = false;  // See protocol::Ended.
+  bool was_cut = false;            // It has converged, and omits the later workload steps.
+  bool polls_when_idle = false;    // See protocol::Ended.
+  bool has_silent_timers = false;  // See protocol::Ended.
   std::vector<int64_t> longest_wait_ms = {};  // See protocol::Ended.
   bool fault_fired = false;                   // Whether the requested fault was injected.
   std::string fault_obstacle = {};            // See protocol::Ended.

@@ -57,6 +57,7 @@ absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const Histo
                         .seed = run.recording().seed(),
                         .repetition = kExactRepetition,
                         .may_be_cut = run.recording().may_be_cut(),
+                        .avoids_long_jumps = run.recording().avoids_long_jumps(),
                         .old_version = run.old_version()};
   if (request.fault.kind != Fault::Kind::kStaleState) return request;
   const size_t stale_writes = run.recording().stale_writes();
@@ -83,6 +84,7 @@ schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
                                 const SnapshotStore& snapshots) {
   schedule::Recording recording;
   recording.set_may_be_cut(IsShortened(segment));
+  recording.set_avoids_long_jumps(segment.request.avoids_long_jumps);
   recording.set_seed(segment.request.seed);
   if (const Fault& fault = segment.request.fault; fault.kind == Fault::Kind::kStaleState) {
     const std::vector<std::string> states = StatesOf(first);

@@ -336,7 +336,7 @@ PlannerOptions Search::PlannerOptionsOf() const {
                          .can_run_twice = opened_.isolated(),
                          .upgrade = campaign().has_upgrade_from(),
                          .has_images = !campaign().images().empty()};
-  plan.cuts_runs = !campaign().thorough() && !campaign().whole_runs() && !plan.has_images;
+  plan.cuts_runs = !config::HasWholeRuns(campaign()) && !plan.has_images;
   for (const config::Step& step : config::ChangesOf(campaign())) {
     if (step.has_run()) plan.client_steps.insert(plan.workload.size());
     plan.workload.push_back(config::LabelOf(step));
@@ -387,11 +387,13 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   unplanned_.clear();
   for (const std::string& reason : reasons)
     unplanned_.push_back(absl::StrCat(absl::StrJoin(kinds[reason], ", "), ": ", reason));
-  const auto may_be_cut = [](const PlannedRun& run) { return run.request.may_be_cut; };
+  const bool has_cuts =
+      absl::c_any_of(sample, [](const PlannedRun& run) { return run.request.may_be_cut; });
   std::vector<std::string> cut;
-  if (!planner.options().workload.empty()) cut.emplace_back("later steps");
-  if (reference_->polls_when_idle) cut.emplace_back("idle polls");
-  if (!cut.empty() && absl::c_any_of(sample, may_be_cut)) {
+  if (has_cuts && !planner.options().workload.empty()) cut.emplace_back("later steps");
+  if ((has_cuts && reference_->polls_when_idle) || reference_->has_silent_timers)
+    cut.emplace_back("idle polls");
+  if (!cut.empty()) {
     unplanned_.push_back(
         absl::StrCat("the ", absl::StrJoin(cut, " and "),
                      " of most runs that reach the reference run's state: only with --whole-runs"));
@@ -486,11 +488,19 @@ bool Search::MayExtend(const RunResult& result) const {
   return !is_sample && !HasError(result.differences) && !has_known_bug;
 }
 
-// Returns whether a history whose last run is shortened shows nothing that the rest could add to.
-bool Search::MayStayCut(const History& history) {
-  if (!HasRejoined(*history.back().record, *reference_, snapshots_)) return false;
+// Returns whether a shortcut in the last run of a history may have hidden or caused a difference.
+bool Search::NeedsWholeRun(const History& history) {
+  const RunRecord& run = *history.back().record;
+  const bool is_shortened = IsShortened(history.back());
+  const bool has_long_jumps = run.has_silent_timers && run.end == RunRecord::End::kConverged;
+  if (!is_shortened && !has_long_jumps) return false;
+  const bool has_new_polls = is_shortened && run.polls_when_idle && !reference_->polls_when_idle;
+  const bool has_new_timers = has_long_jumps && !reference_->has_silent_timers;
+  if (has_new_polls || has_new_timers) return true;
+  if (is_shortened && !HasRejoined(run, *reference_, snapshots_)) return true;
   const RunResult result = ResultOf(history);
-  return result.differences.empty() && result.rules.empty();
+  if (is_shortened) return !result.differences.empty() || !result.rules.empty();
+  return HasError(result.differences);
 }
 
 PlanSummary Search::Prepare() {
@@ -522,9 +532,10 @@ void Search::ExploreDownTo(Risk risk) {
 // Executes and checks a run, and queues those that continue it.
 void Search::Inject(const Pending& next) {
   std::optional<History> history = RunUntilFired(next);
-  if (history && IsShortened(history->back()) && !MayStayCut(*history)) {
+  if (history && NeedsWholeRun(*history)) {
     Pending whole = next;
     whole.run.request.may_be_cut = false;
+    whole.run.request.avoids_long_jumps = true;
     history = RunUntilFired(whole);
   }
   if (!history) return;

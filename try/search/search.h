@@ -192,7 +192,7 @@ class Search {
   void SetHealth(Health health, const RunRecord& without_faults);
   RunRequest RunWithoutFaults() const;
   bool Check(const History& history, const std::vector<uint32_t>& position);
-  bool MayStayCut(const History& history);
+  bool NeedsWholeRun(const History& history);
   bool MayExtend(const RunResult& result) const;
   void LookBeyondHorizon();
 

@@ -62,6 +62,7 @@ void RecordEnd(const protocol::Ended& ended, RunRecord& record) {
   record.streams_lists = ended.streams_lists();
   record.was_preempted = ended.was_preempted();
   record.polls_when_idle = ended.polls_when_idle();
+  record.has_silent_timers = ended.has_silent_timers();
   record.longest_wait_ms.assign(ended.longest_wait_ms().begin(), ended.longest_wait_ms().end());
   record.fault_fired = ended.fault_fired();
   record.fault_obstacle = ended.fault_obstacle();
@@ -336,6 +337,7 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
     run.mutable_locks()->Assign(locks_.begin(), locks_.end());
   }
   run.set_may_be_cut(request.may_be_cut);
+  run.set_avoids_long_jumps(request.avoids_long_jumps || config::HasWholeRuns(campaign));
   run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
   return run;
 }

@@ -158,17 +158,21 @@ func (r *run) jumpOrConverge() {
 	r.stage.Jumped(now, r.Now().Sub(now)-usual)
 }
 
-// lengthened applies the shortcut of RunRequest.longest_wait_ms to a jump. A controller that polls may be
-// counting, so it gets a long jump only in a run that the client repeats if it finds any difference.
+// lengthened applies the shortcut of RunRequest.longest_wait_ms to a jump. The controller may be counting
+// its polls, even silently, so the client repeats a run with long jumps if it finds a bug.
 func (r *run) lengthened(jump time.Duration) time.Duration {
 	waits := r.request.LongestWaitMs
-	if len(waits) == 0 || r.replicas.AwaitsElection() || r.sandbox.hasImages() {
+	if len(waits) == 0 || r.request.AvoidsLongJumps || r.replicas.AwaitsElection() || r.sandbox.hasImages() {
 		return jump
 	}
 	longestWait := time.Duration(waits[min(int(r.state.StepsDone), len(waits)-1)]) * time.Millisecond
 	long := r.tracker.LongJump(r.Now(), longestWait)
-	if long <= jump || r.tracker.IsSilent(r.activity.Last, longestWait) {
-		return max(jump, long)
+	if long <= jump {
+		return jump
+	}
+	if r.tracker.IsSilent(r.activity.Last, longestWait) {
+		r.hasSilentTimers = true
+		return long
 	}
 	if !r.activity.RepeatsPolls() {
 		return jump

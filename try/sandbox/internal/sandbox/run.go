@@ -66,8 +66,9 @@ type run struct {
 	achievements *invariant.Achievements
 
 	// See Ended.
-	longestWaitMs []int64
-	pollsWhenIdle bool
+	longestWaitMs   []int64
+	pollsWhenIdle   bool
+	hasSilentTimers bool
 
 	// See Observations.
 	unreachable                 []string
@@ -387,25 +388,26 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 	first := r.replicas.All()[0]
 	r.flush()
 	ended := &protocol.Ended{
-		Reason:        reason,
-		Code:          int32(first.Process.ExitCode()),
-		Snapshot:      r.name,
-		Ms:            r.Now().Sub(r.began).Milliseconds(),
-		Output:        first.Output.Lines(outputLines),
-		Observations:  r.observations(),
-		Watched:       session.Watched(),
-		Notified:      session.Notified(),
-		StaleReadable: session.StaleReadable(),
-		StreamsLists:  session.StreamsLists(),
-		ReadDirectly:  session.ReadDirectly(),
-		ListedCustom:  session.ListedCustom(),
-		Locks:         r.leadership.Leases(),
-		FaultFired:    r.faults.hasFired(),
-		FaultObstacle: r.faults.obstacle(),
-		Restarts:      r.replicas.Restarts(),
-		WasPreempted:  s.world.WasPreempted,
-		PollsWhenIdle: r.pollsWhenIdle,
-		HorizonMs:     r.short.Length().Milliseconds(),
+		Reason:          reason,
+		Code:            int32(first.Process.ExitCode()),
+		Snapshot:        r.name,
+		Ms:              r.Now().Sub(r.began).Milliseconds(),
+		Output:          first.Output.Lines(outputLines),
+		Observations:    r.observations(),
+		Watched:         session.Watched(),
+		Notified:        session.Notified(),
+		StaleReadable:   session.StaleReadable(),
+		StreamsLists:    session.StreamsLists(),
+		ReadDirectly:    session.ReadDirectly(),
+		ListedCustom:    session.ListedCustom(),
+		Locks:           r.leadership.Leases(),
+		FaultFired:      r.faults.hasFired(),
+		FaultObstacle:   r.faults.obstacle(),
+		Restarts:        r.replicas.Restarts(),
+		WasPreempted:    s.world.WasPreempted,
+		PollsWhenIdle:   r.pollsWhenIdle,
+		HasSilentTimers: r.hasSilentTimers,
+		HorizonMs:       r.short.Length().Milliseconds(),
 	}
 	switch reason {
 	case protocol.Ended_CUT:
