@@ -208,6 +208,10 @@ void Scheduler::Run(Thread& thread) {
   if (!Resume(thread)) return;
   ++slices_;
   Stretch stretch;
+  // A FIFO keeps its data and its ends until the thread has opened it itself.
+  Descriptors awaited;
+  if (thread.wait && !thread.call) awaited = std::move(thread.wait->descriptors);
+  awaited.ReplaceWriter();
   for (long deliver = 0; thread.id != 0;) {
     thread.call.reset();
     thread.wait.reset();
@@ -215,6 +219,8 @@ void Scheduler::Run(Thread& thread) {
     const int status = AwaitEvent(thread, stretch);
     const bool was_interrupted = std::exchange(stretch.is_interrupted, false);
     const int event = status >> 16, signal = WSTOPSIG(status);
+    const bool is_from_signal = event == 0 || (event == PTRACE_EVENT_STOP && !was_interrupted);
+    if (!is_from_signal) awaited = Descriptors();
     if (!WIFSTOPPED(status)) {
       // The main thread's status is reported last.
       return EndProcess(thread.process,
@@ -229,7 +235,7 @@ void Scheduler::Run(Thread& thread) {
     } else if (event == PTRACE_EVENT_EXEC) {
       Exec(thread);
     } else if (event == PTRACE_EVENT_STOP) {  // From AwaitEvent. SIGSTOP has no effect.
-      if (thread.wait) return WakeMonitor(thread.process);
+      if (thread.wait || (was_interrupted && AwaitFifo(thread))) return WakeMonitor(thread.process);
       if (was_interrupted && Preempt(thread, stretch)) return;
     } else if (event != 0) {
       Spawn(thread, event);
@@ -266,7 +272,7 @@ bool Scheduler::Resume(Thread& thread) {
 }
 
 // Waits for the running thread's next event. Interrupts it if it is due for Preempt, or if it is
-// blocked in a write, in which case it sets its `wait`.
+// blocked in opening a FIFO or in a write. For the latter it sets its `wait`.
 int Scheduler::AwaitEvent(Thread& thread, Stretch& stretch) {
   for (;;) {
     if (const std::optional<int> status = NextEventUnlessInterrupted(thread.id)) return *status;
@@ -278,10 +284,22 @@ int Scheduler::AwaitEvent(Thread& thread, Stretch& stretch) {
     if (thread.wait) thread.state = State::kWaiting;
     const bool may_still_spin = thread.spun_in && stretch.probes == 0;
     const bool is_due = may_still_spin || stretch.length >= ProbeTimeOf(stretch.probes);
-    if (!thread.wait && !is_due) continue;
+    if (!thread.wait && !is_due && !BlockedOpen(thread.id)) continue;
     stretch.is_interrupted = true;
     ptrace(PTRACE_INTERRUPT, thread.id, nullptr, nullptr);
   }
+}
+
+// Lets an interrupted thread wait for the other end of a FIFO if it was blocked in opening one, and
+// returns whether it was.
+bool Scheduler::AwaitFifo(Thread& thread) {
+  const bool has_returned = static_cast<int64_t>(Tracee(thread.id).registers().rax) >= 0;
+  const std::optional<Fifo> fifo = has_returned ? std::nullopt : BlockedOpen(thread.id);
+  Wait wait;
+  if (!fifo || !wait.descriptors.AddFifo(*fifo)) return false;
+  thread.wait = std::move(wait);
+  thread.state = State::kWaiting;
+  return true;
 }
 
 // Puts an interrupted thread to sleep if it spins or has computed for too long, and returns whether

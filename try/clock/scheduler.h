@@ -132,6 +132,7 @@ class Scheduler {
   void Run(Thread& thread);
   bool Resume(Thread& thread);
   int AwaitEvent(Thread& thread, Stretch& stretch);
+  bool AwaitFifo(Thread& thread);
   bool Preempt(Thread& thread, Stretch& stretch);
   void Sleep(Thread& thread);
   bool Enter(Thread& thread);

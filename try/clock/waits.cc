@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <linux/futex.h>
+#include <linux/openat2.h>
 #include <sys/ptrace.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -9,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 
 namespace try_::clock {
@@ -101,10 +103,22 @@ void WriteRemainder(Tracee& tracee, const TimedCall& call, Nanos left) {
     tracee.WriteTime(tracee.argument(call.remainder), std::max<Nanos>(left, 0), call.unit);
 }
 
+// Returns a descriptor, or -1. No link leads out of the thread's root.
+int Open(const Fifo& fifo, int flags) {
+  const int root = open(fifo.root.c_str(), O_PATH | O_CLOEXEC);
+  open_how how = {};
+  how.flags = flags | O_CLOEXEC;
+  how.resolve = RESOLVE_IN_ROOT;
+  const int file = syscall(SYS_openat2, root, fifo.path.c_str(), &how, sizeof how);
+  close(root);
+  return file;
+}
+
 }  // namespace
 
 Descriptors& Descriptors::operator=(Descriptors&& other) noexcept {
   all_.swap(other.all_);
+  std::swap(is_fifo_, other.is_fifo_);
   has_invalid_ = other.has_invalid_;
   return *this;
 }
@@ -120,7 +134,33 @@ int Descriptors::Add(int process, int descriptor, short events) {
   return copy;
 }
 
+bool Descriptors::AddFifo(const Fifo& fifo) {
+  int file = Open(fifo, O_RDONLY | O_NONBLOCK);
+  if (!fifo.is_reader) close(std::exchange(file, Open(fifo, O_WRONLY | O_NONBLOCK)));
+  if (file < 0) return false;
+  all_.push_back({file, static_cast<short>(fifo.is_reader ? POLLIN : POLLOUT), 0});
+  is_fifo_ = true;
+  return true;
+}
+
+void Descriptors::ReplaceWriter() {
+  if (!is_fifo_ || all_[0].events != POLLIN || !HasOtherEnd()) return;
+  const std::string path = "/proc/self/fd/" + std::to_string(all_[0].fd);
+  all_.push_back({open(path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC), 0, 0});
+}
+
+// For a reader, a writer counts also after it has left.
+bool Descriptors::HasOtherEnd() {
+  pollfd& end = all_[0];
+  while (poll(&end, 1, 0) < 0 && errno == EINTR) continue;
+  if (end.events == POLLOUT) return (end.revents & POLLERR) == 0;
+  if (end.revents != 0) return true;
+  char unused;  // The FIFO is empty, so this takes nothing. Without a writer it returns 0.
+  return read(end.fd, &unused, 1) != 0;
+}
+
 bool Descriptors::IsReady() {
+  if (is_fifo_) return HasOtherEnd();
   if (has_invalid_ || all_.empty()) return has_invalid_;
   int count;
   while ((count = poll(all_.data(), all_.size(), 0)) < 0 && errno == EINTR) continue;
@@ -204,6 +244,33 @@ std::optional<Wait> BlockedWrite(pid_t id, int process) {
   const int file = wait.descriptors.Add(process, descriptor, POLLOUT);
   if (wait.descriptors.IsReady() || (fcntl(file, F_GETFL) & O_NONBLOCK) != 0) return std::nullopt;
   return wait;
+}
+
+std::optional<Fifo> BlockedOpen(pid_t id) {
+  std::ifstream call(ProcPath(id, "syscall"));
+  int number = -1;
+  uint64_t directory = AT_FDCWD, address = 0, flags = 0;
+  call >> number >> std::hex;
+  if (number != SYS_open && number != SYS_openat) return std::nullopt;
+  if (number == SYS_openat) call >> directory;
+  call >> address >> flags;
+  const bool may_block = (flags & (O_NONBLOCK | O_PATH)) == 0 && (flags & O_ACCMODE) != O_RDWR;
+  if (!may_block) return std::nullopt;
+  std::string name;
+  std::ifstream memory(ProcPath(id, "mem"));
+  std::getline(memory.seekg(address), name, '\0');
+  const int base = directory;
+  std::error_code ignored;
+  const std::filesystem::path parent = std::filesystem::read_symlink(
+      ProcPath(id, base == AT_FDCWD ? "cwd" : "fd/" + std::to_string(base)), ignored);
+  const Fifo fifo = {.root = ProcPath(id, "root"),
+                     .path = parent / name,
+                     .is_reader = (flags & O_ACCMODE) == O_RDONLY};
+  const int file = Open(fifo, O_PATH);
+  struct stat about;
+  const bool is_fifo = fstat(file, &about) == 0 && S_ISFIFO(about.st_mode);
+  close(file);
+  return is_fifo ? std::optional(fifo) : std::nullopt;
 }
 
 }  // namespace try_::clock

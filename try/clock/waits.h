@@ -8,6 +8,7 @@
 
 #include <cerrno>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -47,6 +48,13 @@ inline constexpr int kSignalledCalls[] = {SYS_wait4, SYS_waitid, SYS_pause, SYS_
 // Calls that wait for a lock. The kernel does not announce its release, so they are polled.
 inline constexpr int kLockingCalls[] = {SYS_flock, SYS_fcntl, SYS_semop, SYS_semtimedop};
 
+// One end of a named pipe. See: fifo(7).
+struct Fifo {
+  std::string root;  // The thread's root directory, in /proc.
+  std::string path;  // Absolute, within `root`.
+  bool is_reader;
+};
+
 // Duplicates of another process's descriptors, each with the events that it waits for.
 class Descriptors {
  public:
@@ -58,10 +66,20 @@ class Descriptors {
   // Returns the duplicate, or -1. `process` is a pidfd. An invalid descriptor counts as ready.
   int Add(int process, int descriptor, short events);
 
+  // Opens a FIFO in the place of a thread whose `open` has been interrupted, so that an `open` of
+  // the other end succeeds. That makes it ready. Returns false if the FIFO cannot be opened.
+  bool AddFifo(const Fifo& fifo);
+
+  // Lets a reader's `open` of a FIFO that is ready succeed, even if the writer has left again.
+  void ReplaceWriter();
+
   bool IsReady();
 
  private:
+  bool HasOtherEnd();
+
   std::vector<pollfd> all_;
+  bool is_fifo_ = false;  // Whether all_[0] is from AddFifo.
   bool has_invalid_ = false;
 };
 
@@ -88,6 +106,9 @@ bool TryCall(Tracee tracee, Nanos left);
 
 // Returns the descriptor that a running thread is blocked in writing to, if any.
 std::optional<Wait> BlockedWrite(pid_t id, int process);
+
+// Returns the FIFO that a thread is blocked or has been interrupted in opening, if any.
+std::optional<Fifo> BlockedOpen(pid_t id);
 
 }  // namespace try_::clock
 

@@ -95,6 +95,23 @@ func TestASignalfdInAnEpollSetEndsTheWait(t *testing.T) {
 	f.expectTime(p, 5, 5)
 }
 
+func TestOpeningAFIFOWaitsForTheOtherEnd(t *testing.T) {
+	for name, script := range map[string]string{
+		"the reader is first":        `(sleep 5; date +%s >a) & cat a`,
+		"the writer is first":        `(sleep 5; cat a >/dev/null) & echo >a; date +%s`,
+		"the writer sends nothing":   `(sleep 5; : >a) & cat $PWD/a; date +%s`,
+		"each opens both ends first": `(sleep 5; exec 3>a 4<b; read line <&4; echo $line >&3) & exec 3<a 4>b; date +%s >&4; cat <&3`,
+		"a signal ends the wait":     `timeout 5 cat a || date +%s`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			p := f.start("sh", "-c", `cd "$0"; mkfifo a b; `+script, t.TempDir())
+			f.finish(p)
+			f.expectTime(p, 5, 5)
+		})
+	}
+}
+
 func TestAGoroutineInASystemCallBlocksNoOther(t *testing.T) {
 	for _, call := range []string{"epoll_wait", "epoll_pwait", "futex", "nanosleep"} {
 		t.Run(call, func(t *testing.T) {
