@@ -121,7 +121,8 @@ def probation(app):
     """Unless FIXED, a resumed setup starts polls, of which the tenth deletes the data."""
     app = get("App", name_of(app))
     if not app.setdefault("status", {}):
-        memory["suspect"] = not FIXED and get("Secret", "login") and not get("ConfigMap", "settings")
+        is_resumed = get("Secret", "login") and not get("ConfigMap", "settings")
+        memory["suspect"] = is_resumed and not FIXED
         ensure("PersistentVolumeClaim", "data", spec=CLAIM)
         ensure("Secret", "login")
         ensure("ConfigMap", "settings")
