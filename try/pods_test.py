@@ -44,6 +44,12 @@ def processes_with(word):
     return found
 
 
+def give(directory, user):
+    """Changes the owner of all files to NOBODY, or for {} to this process's user."""
+    owner = f"{user.get('user', os.getuid())}:{user.get('group', os.getgid())}"
+    subprocess.run(["chown", "-R", owner, directory], check=True)
+
+
 def wait_until(condition):
     deadline = time.monotonic() + 120
     while not condition():
@@ -78,8 +84,7 @@ class Fixture(unittest.TestCase):
             subprocess.run(["cp", "-RL", os.environ[name], self.directory / name], check=True)
             self.environment[name] = str(self.directory / name)
         self.environment["HOME"] = str(self.directory)
-        if IS_ROOT:
-            subprocess.run(["chown", "-R", "65534:65534", self.directory], check=True)
+        give(self.directory, NOBODY)
 
     def edit(self, name, pattern, replacement):
         file = self.directory / name
@@ -110,15 +115,15 @@ class PodsTest(Fixture):
         self.assertIn("[pod/cache-v2-1/redis]", (self.directory / "report.html").read_text())
         schedule = "schedules/latest/1.schedule"
         self.assertRegex((self.directory / schedule).read_text(), r'digest: "sha256:')
-        self.assertIn("reproduced exactly", self.stopgap(1, "replay", schedule))
+        self.assertIn("reproduced exactly", self.stopgap(1, "replay", schedule, **NOBODY))
         self.edit(schedule, r' *command: "--with-bug"\n', "")
-        self.stopgap(0, "replay", schedule)
+        self.stopgap(0, "replay", schedule, **NOBODY)
 
     @unittest.skipUnless(IS_ROOT, "needs files of another user")
     def test_without_root_the_files_of_an_image_must_be_the_users(self):
         self.prepare_redis()
         self.give_to_nobody()
-        subprocess.run(["chown", "-R", "0:0", self.directory / "image"], check=True)
+        give(self.directory / "image", {})
         self.assertIn("the image's files must belong to your user and your group",
                       self.stopgap(2, "check", "--config=redis.yaml", **NOBODY))
 
@@ -173,6 +178,7 @@ class NightlyTest(Fixture):
             shutil.rmtree(self.directory / "schedules", ignore_errors=True)
             workers = f"--parallel={1 + number % 3}"  # Three on two cores are also a load.
             user = NOBODY if number % 2 else {}
+            give(self.directory, user)
             outputs.add(self.stopgap(1, "try", "--config=redis.yaml", workers, **user))
         self.assertEqual([LOSS in output for output in outputs], [True], outputs)
 
