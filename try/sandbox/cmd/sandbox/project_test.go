@@ -121,6 +121,39 @@ for owner in (one["metadata"]["ownerReferences"] for _ in range(2)):
 	}
 }
 
+func TestThePodStubCallsTheControllersOwnService(t *testing.T) {
+	const service = `{apiVersion: v1, kind: Service, metadata: {name: callback, namespace: system},
+  spec: {selector: {app: operator}, ports: [{port: 80, targetPort: 8080}]}}
+---
+{apiVersion: v1, kind: ServiceAccount, metadata: {name: operator, namespace: system}}
+---
+{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: {name: all},
+  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}, subjects: [{kind: ServiceAccount, name: operator, namespace: system}]}`
+	const script = `
+import http.server, json, urllib.request
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        print("called", self.path, flush=True)
+        self.send_response(204)
+        self.end_headers()
+    def log_message(self, *_): pass
+server = http.server.HTTPServer(("", 8080), Handler)
+pod = {"metadata": {"name": "p"}, "spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": "any"}]}}
+urllib.request.urlopen(urllib.request.Request("http://127.0.0.1:16443/api/v1/namespaces/default/pods", json.dumps(pod).encode(), {"Content-Type": "application/json"}))
+server.serve_forever(poll_interval=3600)
+`
+	c := launchAlone(t)
+	c.open(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", service+"\n---\n"+operatorDeployment)}, Campaign: &protocol.Campaign{
+		Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}}},
+		PodStub:   new("curl -sf callback.system/done"),
+	}})
+	s := c.run(t, c.start, nil, "/usr/bin/python3", write(t, "server.py", script))
+	expect(t, s.ended.GetOutput(), []string{"called /done"})
+	if phase := c.podAtEnd(t, s, "p").Status.Phase; phase != "Succeeded" {
+		t.Error(phase)
+	}
+}
+
 func TestVolumesAndFilesCoverADirectoryOfTheImage(t *testing.T) {
 	c, source := launchAlone(t), t.TempDir()
 	files := []string{source + "/base:/stopgap-app", source + "/more:/stopgap-app", source + "/base/same:/stopgap-app/same"}
