@@ -33,6 +33,13 @@ reports::Result ShowReference(Search& search, const Environment& environment,
     absl::StrAppend(&text, "image: ", image, " runs\n");
   for (const std::string& image : observed.simulated_images())
     absl::StrAppend(&text, "image: ", image, " is simulated\n");
+  if (search.campaign().has_verify()) {
+    const auto& points = search.attempt()->converged;
+    const auto passes = absl::c_count_if(
+        points, [](const protocol::Converged& point) { return point.verify_failure().empty(); });
+    absl::StrAppend(&text, "verify: passes at ", passes, " of ",
+                    reports::Plural(points.size(), "convergence point"), "\n");
+  }
   for (const Problem& problem : search.health().problems)
     absl::StrAppend(&text, "problem: ", problem.text, "\n");
   reports::Result result;

@@ -148,6 +148,7 @@ class PodsTest(Fixture):
         output = self.stopgap(3, "check", config)
         self.assertIn("image: shell runs", output)
         self.assertIn("image: exporter is simulated", output)
+        self.assertIn("verify: passes at 0 of 1 convergence point", output)
         self.assertIn("`verify` fails before the first step: empty", output)
 
     def test_a_misspelled_image_is_no_pass(self):
