@@ -472,8 +472,9 @@ Verdict Oracle::Check(const History& history, const InjectedFaults& faults) {
 // distinct states. Later ones are merged, or the search would never end.
 void Oracle::HashState(const History& history, const Snapshot& state, base::Hasher& hasher) const {
   constexpr size_t kDistinctRuns = 3;
+  hasher.Hash(state.field_owners);
   if (history.size() <= kDistinctRuns || state.has_hidden_state) {
-    hasher.Hash({state.key.hi, state.key.lo}).Hash(state.field_owners);
+    hasher.Hash({state.key.hi, state.key.lo});
     return;
   }
   for (const auto& [subject, object] : state.objects) {

@@ -28,7 +28,7 @@ inline void AddFakeFields(const std::string& path, const nlohmann::json& value, 
     field.set_text(text);
     field.set_type(type);
   };
-  if (value.is_null() || path == "metadata.uid") return;
+  if (value.is_null() || path == "metadata.uid" || path == "metadata.managedFields") return;
   if (value.is_string()) return add(path, value, Facts::Field::STRING);
   if (value.is_primitive()) return add(path, value.dump(), Facts::Field::LITERAL);
   std::vector<std::string> keys;
@@ -65,6 +65,7 @@ inline void SaveFakeObject(const std::string& directory, const std::string& dige
       facts.set_generated(metadata.value("generateName", "") + "*");
     facts.set_owner_uid(metadata.value("/ownerReferences/0/uid"_json_pointer, ""));
     facts.set_address(value.value("/status/podIP"_json_pointer, ""));
+    facts.set_field_owners(metadata.value("managedFields", ""));
     facts.set_is_one_off(facts.kind() == "Job");
   }
   AddFakeFields("", value, facts);
