@@ -38,10 +38,10 @@ uint32_t DefaultParallelism() {
 }
 
 // Updates one line on a terminal; otherwise logs a line every 15 seconds.
-void ShowProgress(const std::string& prefix, const Search& search) {
+void ShowProgress(const std::string& line) {
   static const bool is_terminal = isatty(STDERR_FILENO) == 1;
   if (is_terminal) {
-    std::fprintf(stderr, "\r\033[K%s%s", prefix.c_str(), search.Progress().c_str());
+    std::fprintf(stderr, "\r\033[K%s", line.c_str());
     return;
   }
   constexpr std::chrono::seconds kEvery(15);
@@ -49,7 +49,7 @@ void ShowProgress(const std::string& prefix, const Search& search) {
   const auto now = std::chrono::steady_clock::now();
   if (now - last < kEvery) return;
   last = now;
-  std::fprintf(stderr, "stopgap: %s%s\n", prefix.c_str(), search.Progress().c_str());
+  std::fprintf(stderr, "stopgap: %s\n", line.c_str());
 }
 
 // Returns the file that CI annotates, since the controller's source is unknown.
@@ -157,6 +157,14 @@ std::shared_ptr<Tester::Installation> Tester::InstallationFor(const config::Camp
   return last_installation_;
 }
 
+int64_t Tester::RemainingMsExcept(const Trial& current) const {
+  int64_t total_ms = 0;
+  for (const Trial* trial : planned_) {
+    if (trial != &current) total_ms += trial->search->RemainingMs();
+  }
+  return total_ms;
+}
+
 // `prefix` starts the lines of progress.
 absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workload& workload,
                                                              const std::string& prefix,
@@ -182,7 +190,9 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
     const size_t left = project_.workloads().size() - tested_++;
     settings.sample = (sample_left_ + left - 1) / left;
   }
-  settings.pool.on_progress = [&trial, prefix] { ShowProgress(prefix, *trial.search); };
+  settings.pool.on_progress = [this, &trial, prefix] {
+    ShowProgress(prefix + trial.search->Progress(RemainingMsExcept(trial)));
+  };
   Search& search = trial.search.emplace(std::move(settings));
   absl::Status status =
       search.was_interrupted() ? absl::CancelledError("interrupted") : search.Open();
@@ -253,7 +263,7 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(
   const std::vector<config::Workload>& workloads = project_.workloads();
   const bool takes_turns = workloads.size() > 1;
   std::vector<std::unique_ptr<Trial>> trials;
-  std::vector<Trial*> planned;
+  planned_.clear();
   std::vector<PlanSummary> plans;
   for (const config::Workload& workload : workloads) {
     const std::string prefix = takes_turns ? workload.campaign.name() + ": " : "";
@@ -262,7 +272,7 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(
     Trial& trial = *trials.back();
     if (!trial.result && trial.search->has_begun()) {
       plans.push_back(trial.plan = trial.search->Prepare());
-      planned.push_back(&trial);
+      planned_.push_back(&trial);
       sample_left_ -= std::min(sample_left_, trial.search->planned().size());
       ClearProgress();
       if (trial.plan.runs > 0) base::Warn(prefix + "plan: " + trial.plan.Text());
@@ -270,12 +280,12 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(
     if (takes_turns) trial.search->Suspend();
   }
   for (const std::string& line : CostOf(plans, !options_.sample && !shard_)) base::Warn(line);
-  absl::c_stable_sort(planned, [](const Trial* a, const Trial* b) {
+  absl::c_stable_sort(planned_, [](const Trial* a, const Trial* b) {
     return a->plan.highest_risk > b->plan.highest_risk;
   });
-  if (planned.size() > 1) {
+  if (planned_.size() > 1) {
     for (const Risk risk : {Risk::kHighest, Risk::kHigh}) {
-      for (Trial* trial : planned) {
+      for (Trial* trial : planned_) {
         trial->search->ExploreDownTo(risk);
         trial->search->Suspend();
       }
@@ -285,6 +295,7 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(
   std::vector<Result> results;
   for (size_t i = 0; i < trials.size(); ++i) {
     const std::unique_ptr<Trial> trial = std::move(trials[i]);
+    std::erase(planned_, trial.get());
     introduce(workloads[i]);
     if (!trial->result) {
       ASSIGN_OR_RETURN(trial->result, finish(*trial->search, trial->environment));

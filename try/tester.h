@@ -62,6 +62,7 @@ class Tester {
   struct Trial;
 
   std::shared_ptr<Installation> InstallationFor(const config::Campaign& campaign);
+  int64_t RemainingMsExcept(const Trial& current) const;
   absl::StatusOr<std::unique_ptr<Trial>> Begin(const config::Workload& workload,
                                                const std::string& prefix, const Shortcut& shortcut);
   void ReportReference(const config::Workload& workload, const absl::Status& status, Trial& trial);
@@ -78,6 +79,7 @@ class Tester {
   std::optional<reports::Shard> shard_;
   Project project_;
   WorkerPoolOptions pool_;
+  std::vector<Trial*> planned_;  // The unfinished ones of TestAll that have a plan.
   size_t sample_left_;
   size_t tested_ = 0;  // Workloads.
   bool includes_failures_ = false;

@@ -16,7 +16,7 @@ inline constexpr uint32_t kSkippedSeconds = 67, kSkippedVersions = 1111;
 
 // Returns the first variation of the reference run. It has other entropy, and takes no shortcuts.
 inline RunRequest RunWithoutShortcuts(const std::string& start) {
-  return {.snapshot = start, .seed = 1, .avoids_shortcuts = true};
+  return {.snapshot = start, .seed = 1, .shortcuts = Shortcuts::kNone};
 }
 
 void PrefetchExperiments(const std::string& start, Runner& runner);

@@ -49,8 +49,8 @@ class OracleTest : public testing::Test, public Runner {
     inputs_ = request;
     if (request.fault.kind == Fault::Kind::kRace && !races_.empty())
       return &Record(races_[request.fault.order % races_.size()]);
-    if (request.fault.kind == Fault::Kind::kRace || (request.avoids_shortcuts && has_learned_))
-      return reference_run_;
+    const bool is_repetition = request.shortcuts == Shortcuts::kNone && has_learned_;
+    if (request.fault.kind == Fault::Kind::kRace || is_repetition) return reference_run_;
     if (request.fault.at_convergence || request.seed >= 0x80) return &Record(alternative_);
     const bool is_fresh =
         request.snapshot == start_ && request.fault.kind == Fault::Kind::kEarlyStep;
@@ -354,6 +354,24 @@ TEST_F(OracleTest, RecreationMattersForStorageAndJobs) {
     const engine::Key128 key = oracle_->KeyOf(HistoryOf(Script{{first}}));
     EXPECT_EQ(key, oracle_->KeyOf(HistoryOf(Script{{second}})));
     EXPECT_NE(key, oracle_->KeyOf(HistoryOf(Script{{first, second}})));
+  }
+}
+
+TEST_F(OracleTest, StatesWithOtherFieldOwnersAreNeverMerged) {
+  const auto owned_by = [](const std::string& manager) {
+    return Only("{'kind':'Pod','metadata':{'name':'a','managedFields':'" + manager + "'}}");
+  };
+  Learn(owned_by("one"));
+  for (const size_t crashes : {0, 5}) {
+    const auto key = [&](const std::string& manager) {
+      const History last = HistoryOf(owned_by(manager));
+      History history(crashes, last[0]);
+      for (Segment& earlier : history) earlier.crashed = true;
+      history.push_back(last[0]);
+      return oracle_->KeyOf(history);
+    };
+    EXPECT_EQ(key("one"), key("one"));
+    EXPECT_NE(key("one"), key("other")) << crashes;
   }
 }
 

@@ -65,7 +65,8 @@ bool CutAfter(int64_t step, History& history) {
 }
 
 bool Alternatives::Extend(RunRequest request, History& history) {
-  request.may_be_cut = false;  // Nobody would repeat an experiment that a shortcut has changed.
+  // Nobody would repeat an experiment that a cut has changed.
+  request.shortcuts = std::min(request.shortcuts, Shortcuts::kLongJumps);
   const RunRecord* run = runner_.Run(request);
   if (run != nullptr) history.push_back(WholeRun(request, *run));
   return run != nullptr && run->end == RunRecord::End::kConverged;

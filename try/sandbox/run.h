@@ -14,6 +14,14 @@
 
 namespace try_ {
 
+// What a run may omit. Each level includes those before it. protocol::RunRequest has the rules.
+enum class Shortcuts : uint8_t {
+  kNone,
+  kLearned,    // It uses the reference run's `longest_wait_ms` and `locks`.
+  kLongJumps,  // Jumps grow while the controller is silent.
+  kCut,        // See `may_be_cut`.
+};
+
 // Identifies a run. Equal requests share one cached result.
 struct RunRequest {
   std::string snapshot;  // ID of the snapshot to start from.
@@ -21,13 +29,13 @@ struct RunRequest {
   // Selects the random values, together with the campaign's seed. Faults are injected with 0, so
   // that a run repeats the reference run up to its fault.
   uint32_t seed = 0;
-  uint32_t repetition = 0;         // Distinguishes executions that should be equal.
-  bool avoids_shortcuts = false;   // See protocol::RunRequest::longest_wait_ms.
-  bool may_be_cut = false;         // See protocol::RunRequest.
-  bool avoids_long_jumps = false;  // See protocol::RunRequest.
-  bool old_version = false;        // Run the upgrade-from command instead of the controller.
-  uint32_t skipped_versions = 0;   // Shifts all new resourceVersions.
-  uint32_t skipped_seconds = 0;    // Shifts the clock.
+  uint32_t repetition = 0;  // Distinguishes executions that should be equal.
+  Shortcuts shortcuts = Shortcuts::kLongJumps;
+  bool old_version = false;       // Run the upgrade-from command instead of the controller.
+  uint32_t skipped_versions = 0;  // Shifts all new resourceVersions.
+  uint32_t skipped_seconds = 0;   // Shifts the clock.
+
+  bool may_be_cut() const { return shortcuts == Shortcuts::kCut; }
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };
 
@@ -97,9 +105,9 @@ inline Segment WholeRun(const RunRequest& request, const RunRecord& record) {
           .snapshot = record.snapshot};
 }
 
-// Returns whether RunRequest::may_be_cut may have kept the run from showing something.
+// Returns whether Shortcuts::kCut may have kept the run from showing something.
 inline bool IsShortened(const Segment& run) {
-  return run.record->was_cut || (run.request.may_be_cut && run.record->polls_when_idle);
+  return run.record->was_cut || (run.request.may_be_cut() && run.record->polls_when_idle);
 }
 
 // An execution from the initial snapshot across restarts, oldest segment first. Each segment starts

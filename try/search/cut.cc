@@ -64,7 +64,7 @@ void AllowCuts(SnapshotStore& snapshots, std::vector<PlannedRun>& runs) {
     const bool is_upgrade = !run->before.empty() && run->before[0].request.old_version;
     if (!EndsAtConvergence(kind) || is_upgrade) continue;
     const bool stays_whole = has_whole_run.emplace(kind, step).second;
-    run->request.may_be_cut = !stays_whole;
+    if (!stays_whole) run->request.shortcuts = Shortcuts::kCut;
   }
 }
 

@@ -13,7 +13,7 @@
 
 namespace try_ {
 
-// Sets RunRequest::may_be_cut in a plan. The last run of each kind of fault in each step stays
+// Sets Shortcuts::kCut in a plan. The last run of each kind of fault in each step stays
 // whole: the later a restart, the less of its memory a controller rebuilds by redoing work.
 void AllowCuts(SnapshotStore& snapshots, std::vector<PlannedRun>& runs);
 

@@ -15,7 +15,7 @@ void FirstStep::Offer(const RunRequest& request, const RunRecord& record) {
   const bool ends_before_steps = record.end == RunRecord::End::kConverged &&
                                  record.converged.size() == 1 && record.converged[0].step() == 0 &&
                                  !record.observations.has_blocked_step();
-  if (request.may_be_cut && is_fault_over && ends_before_steps) records_.emplace(request, record);
+  if (request.may_be_cut() && is_fault_over && ends_before_steps) records_.emplace(request, record);
 }
 
 std::optional<RunRecord> FirstStep::Find(const RunRequest& request,

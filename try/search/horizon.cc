@@ -30,7 +30,7 @@ std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::st
   if (!becomes_idle || wait_ms <= FirstConvergenceMs(reference)) return std::nullopt;
   const RunRecord* run = runner.Run({.snapshot = start,
                                      .fault = {.seconds = static_cast<uint32_t>(wait_ms / 1000)},
-                                     .avoids_shortcuts = true});
+                                     .shortcuts = Shortcuts::kNone});
   if (run == nullptr) return std::nullopt;
   int64_t changed_ms = 0;
   for (const WriteRecord& write : run->writes) {

@@ -49,6 +49,11 @@ absl::Status Differs(const std::string& what) {
   return absl::FailedPreconditionError("the replay differs from the recording at " + what);
 }
 
+Shortcuts ShortcutsOf(const schedule::Recording& recording) {
+  if (recording.may_be_cut()) return Shortcuts::kCut;
+  return recording.avoids_long_jumps() ? Shortcuts::kLearned : Shortcuts::kLongJumps;
+}
+
 // Returns the request for `run`, which continues the history `before`.
 absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const History& before,
                                            const PlannerOptions& options) {
@@ -56,8 +61,7 @@ absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const Histo
                         .fault = FaultOf(run, options.workload),
                         .seed = run.recording().seed(),
                         .repetition = kExactRepetition,
-                        .may_be_cut = run.recording().may_be_cut(),
-                        .avoids_long_jumps = run.recording().avoids_long_jumps(),
+                        .shortcuts = ShortcutsOf(run.recording()),
                         .old_version = run.old_version()};
   if (request.fault.kind != Fault::Kind::kStaleState) return request;
   const size_t stale_writes = run.recording().stale_writes();
@@ -84,7 +88,7 @@ schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
                                 const SnapshotStore& snapshots) {
   schedule::Recording recording;
   recording.set_may_be_cut(IsShortened(segment));
-  recording.set_avoids_long_jumps(segment.request.avoids_long_jumps);
+  recording.set_avoids_long_jumps(segment.request.shortcuts == Shortcuts::kLearned);
   recording.set_seed(segment.request.seed);
   if (const Fault& fault = segment.request.fault; fault.kind == Fault::Kind::kStaleState) {
     const std::vector<std::string> states = StatesOf(first);

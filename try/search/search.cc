@@ -388,7 +388,7 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   for (const std::string& reason : reasons)
     unplanned_.push_back(absl::StrCat(absl::StrJoin(kinds[reason], ", "), ": ", reason));
   const bool has_cuts =
-      absl::c_any_of(sample, [](const PlannedRun& run) { return run.request.may_be_cut; });
+      absl::c_any_of(sample, [](const PlannedRun& run) { return run.request.may_be_cut(); });
   std::vector<std::string> cut;
   if (has_cuts && !planner.options().workload.empty()) cut.emplace_back("later steps");
   if ((has_cuts && reference_->polls_when_idle) || reference_->has_silent_timers)
@@ -447,7 +447,7 @@ PlanSummary Search::Select(const Plan& plan) {
     taken_.push_back(planned_.back());
     const bool is_first_of_kind = ++counts[KindOf(runs[i])] == 1;
     const RunRequest& request = runs[i].request;
-    const bool ends_before_steps = request.may_be_cut && StepOfRecovery(request, snapshots_) == 0;
+    const bool ends_before_steps = request.may_be_cut() && StepOfRecovery(request, snapshots_) == 0;
     if (ends_before_steps && first_step_ != nullptr && !first_step_->Claim(request))
       ++summary.shared;
     summary.highest_risk = std::max(summary.highest_risk, risks[i]);
@@ -534,8 +534,7 @@ void Search::Inject(const Pending& next) {
   std::optional<History> history = RunUntilFired(next);
   if (history && NeedsWholeRun(*history)) {
     Pending whole = next;
-    whole.run.request.may_be_cut = false;
-    whole.run.request.avoids_long_jumps = true;
+    whole.run.request.shortcuts = Shortcuts::kLearned;
     history = RunUntilFired(whole);
   }
   if (!history) return;
@@ -685,19 +684,32 @@ absl::StatusOr<uint32_t> Search::Replay(const schedule::Schedule& schedule) {
   return executions;
 }
 
-std::string Search::Progress() const {
+int64_t Search::RemainingMs() const {
+  return pending_.empty() ? 0 : pool_.EstimateMs(pending_.size());
+}
+
+std::string Search::Progress(int64_t others_ms) const {
+  if (opened_.snapshot().empty()) return "starting the API server and installing the objects";
+  std::string text;
   if (plan_size_ == 0) {
-    const RunRecord* run = pool_.current();
-    if (opened_.snapshot().empty()) return "starting the API server and installing the objects";
-    std::string text = absl::StrCat("executing reference run ", pool_.runs_done() + 1);
-    if (run == nullptr || run->writes.empty()) return text;
-    const WriteRecord& last = run->writes.back();
-    return absl::StrCat(text, "; write ", run->writes.size(), " is \"", last.verb(), " ",
-                        last.kind(), "\"");
+    text = absl::StrCat("executing reference run ", pool_.runs_done() + 1);
+    if (const RunRecord* run = pool_.current(); run != nullptr && !run->writes.empty()) {
+      const WriteRecord& last = run->writes.back();
+      absl::StrAppend(&text, "; write ", run->writes.size(), " is \"", last.verb(), " ",
+                      last.kind(), "\"");
+    }
+  } else if (pending_.empty()) {
+    text = "checking the findings";
+  } else {
+    text = absl::StrCat(done_, " of ", done_ + pending_.size(), " runs, about ",
+                        Approximately(RemainingMs()), " left");
+    if (others_ms > 0)
+      absl::StrAppend(&text, " (", Approximately(RemainingMs() + others_ms), " in all)");
   }
-  if (pending_.empty()) return "checking the findings";
-  return absl::StrCat(done_, " of ", done_ + pending_.size(), " runs, about ",
-                      Approximately(pool_.EstimateMs(pending_.size())), " left");
+  constexpr int64_t kSlowRunMs = 10'000;
+  if (const int64_t run_ms = pool_.LongestRunMs(); run_ms >= kSlowRunMs)
+    absl::StrAppend(&text, "; this run has taken ", Approximately(run_ms));
+  return text;
 }
 
 bool Search::was_interrupted() const {

@@ -122,8 +122,11 @@ class Search {
   // requires a successful Begin.
   RunResult ResultOf(const History& history);
 
-  // Returns a one-line progress message.
-  std::string Progress() const;
+  // Estimates the real time that the queued runs take.
+  int64_t RemainingMs() const;
+
+  // Returns a one-line progress message. `others_ms` is RemainingMs of the other workloads.
+  std::string Progress(int64_t others_ms = 0) const;
 
   // The reference run's health, also after Begin has failed because of the controller.
   const Health& health() const { return health_; }

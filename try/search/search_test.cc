@@ -121,6 +121,14 @@ TEST_F(SearchTest, ProgressCountsTheReferenceRuns) {
   EXPECT_THAT(lines, HasSubstr("executing reference run 2"));
 }
 
+TEST_F(SearchTest, ProgressIncludesTheOtherWorkloads) {
+  Search search(Options("good"));
+  ASSERT_TRUE(Begin(search).ok());
+  search.Prepare();
+  EXPECT_THAT(search.Progress(), testing::EndsWith(" left"));
+  EXPECT_THAT(search.Progress(/*others_ms=*/1'200'000), testing::EndsWith(" left (21m in all)"));
+}
+
 TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
   Search search(Options("random-name"));
   ASSERT_TRUE(Begin(search).ok());
@@ -368,6 +376,20 @@ TEST_F(SearchTest, RepeatsARecordingWithoutReferenceRunsAndNamesTheFirstDifferen
   EXPECT_EQ(repeat("second-crash"), "");
   EXPECT_EQ(logs() - before, 2 * 3);  // The log and the trace of each run.
   EXPECT_THAT(repeat("good"), HasSubstr("at request 2, idle, in run 2"));
+}
+
+TEST_F(SearchTest, RepeatsARecordingWithItsShortcuts) {
+  Search& search = Explore(Options("random-name"));
+  for (const Shortcuts shortcuts : {Shortcuts::kLearned, Shortcuts::kLongJumps}) {
+    History history = Bugs().at(0);
+    history.back().request.shortcuts = shortcuts;
+    const schedule::Schedule schedule =
+        RecordedScheduleOf(history, search.reference(), search.pool(), search.snapshots());
+    Search again(Options("random-name"));
+    ASSERT_TRUE(again.Open().ok());
+    ASSERT_TRUE(again.Repeat(schedule).ok());
+    EXPECT_EQ(again.results().at(0).history.back().request.shortcuts, shortcuts);
+  }
 }
 
 TEST_F(SearchTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {

@@ -235,7 +235,8 @@ absl::StatusOr<std::string> WorkerPool::Pause(const std::string& snapshot) {
 
 absl::StatusOr<std::string> WorkerPool::StartRecording() {
   protocol::Request request;
-  *request.mutable_run() = ToSandbox({.snapshot = opened_->snapshot(), .avoids_shortcuts = true});
+  *request.mutable_run() =
+      ToSandbox({.snapshot = opened_->snapshot(), .shortcuts = Shortcuts::kNone});
   ASSIGN_OR_RETURN(*request.mutable_run()->mutable_record_at(), StartForwarder());
   workers_[0].sandbox->Send(request);
   ASSIGN_OR_RETURN(const protocol::Paused paused, AwaitPaused(*workers_[0].sandbox));
@@ -279,6 +280,14 @@ absl::StatusOr<protocol::Paused> WorkerPool::AwaitPaused(SandboxClient& sandbox)
 
 const RunRecord* WorkerPool::current() const {
   return workers_.empty() || workers_[0].job == nullptr ? nullptr : &workers_[0].job->record;
+}
+
+int64_t WorkerPool::LongestRunMs() const {
+  int64_t longest_ms = 0;
+  for (const Worker& worker : workers_) {
+    if (worker.job != nullptr) longest_ms = std::max(longest_ms, NowMs() - worker.started_ms);
+  }
+  return longest_ms;
 }
 
 int64_t WorkerPool::EstimateMs(size_t runs) const {
@@ -332,12 +341,13 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   run.mutable_fault()->set_skipped_versions(request.skipped_versions);
   run.mutable_fault()->set_skipped_seconds(request.skipped_seconds);
   run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);
-  if (!request.avoids_shortcuts) {
+  if (request.shortcuts >= Shortcuts::kLearned) {
     run.mutable_longest_wait_ms()->Assign(longest_wait_ms_.begin(), longest_wait_ms_.end());
     run.mutable_locks()->Assign(locks_.begin(), locks_.end());
   }
-  run.set_may_be_cut(request.may_be_cut);
-  run.set_avoids_long_jumps(request.avoids_long_jumps || config::HasWholeRuns(campaign));
+  run.set_may_be_cut(request.may_be_cut());
+  run.set_avoids_long_jumps(request.shortcuts < Shortcuts::kLongJumps ||
+                            config::HasWholeRuns(campaign));
   run.set_timeout_ms(config::Milliseconds(campaign.timeout()));
   return run;
 }

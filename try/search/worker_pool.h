@@ -89,8 +89,7 @@ class WorkerPool final : public Runner {
   // Why Open has failed; empty if it has not.
   protocol::Failure failure() const { return failed_.value_or(protocol::Failure()); }
 
-  // Sets protocol::RunRequest::longest_wait_ms for the runs that start later and are not marked
-  // `avoids_shortcuts`.
+  // Sets protocol::RunRequest::longest_wait_ms for the runs that start later and take shortcuts.
   void set_longest_wait_ms(std::vector<int64_t> waits) { longest_wait_ms_ = std::move(waits); }
   const std::vector<int64_t>& longest_wait_ms() const { return longest_wait_ms_; }
 
@@ -100,6 +99,8 @@ class WorkerPool final : public Runner {
 
   // The record so far of the first sandbox's run; null if it has none.
   const RunRecord* current() const;
+  // The real time so far of the oldest run in progress; 0 if there is none.
+  int64_t LongestRunMs() const;
   uint64_t runs_done() const { return runs_done_; }
 
   // Estimates the real time that further runs take. At least one must have ended.
