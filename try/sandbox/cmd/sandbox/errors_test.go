@@ -131,6 +131,21 @@ func TestObservationsShowWorkThatCannotBeDone(t *testing.T) {
 	}
 }
 
+func TestBuiltInControllersThatUndoEachOthersWorkAreBlocked(t *testing.T) {
+	const orphanedClaims = `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {
+  selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: any}]}},
+  volumeClaimTemplates: [{metadata: {name: data, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: gone, uid: gone}]},
+    spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}`
+	c := reused(t)
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{write(t, "set.yaml", orphanedClaims)}}})
+	ended := c.run(t, c.start, nil, "bash", "-c", hello+"sleep infinity").ended
+	blocked := ended.GetObservations().GetBlockedWrite()
+	if ended.GetReason() != protocol.Ended_FINISHED || blocked.GetName() != "data-db-0" ||
+		blocked.Message != "the garbage collector has deleted it 5 times in a row" {
+		t.Error(ended.GetReason(), blocked)
+	}
+}
+
 // failuresIn returns the panics, the unserved APIs and the blocked write.
 func failuresIn(observed *protocol.Observations) []string {
 	all := observed.GetPanics()

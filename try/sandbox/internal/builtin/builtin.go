@@ -130,12 +130,13 @@ func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error
 	if err := c.refresh(); err != nil {
 		return err
 	}
+	loops := livelocks{}
 	for {
 		if err := prepare(); err != nil {
 			return err
 		}
 		act, err := controllers.Next(c.config.Store.Objects(), c.optionsFor(state, 0))
-		if err != nil || act == nil {
+		if err != nil || act == nil || loops.obstacle(act) != "" {
 			return err
 		}
 		code, response, err := c.perform(act)
@@ -149,7 +150,9 @@ func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error
 			return nil
 		}
 		hasFailed := code >= http.StatusBadRequest || !act.HadEffect(c.config.Store.Objects())
-		if hasFailed && !c.mayRetry(act) {
+		if !hasFailed {
+			loops.performed(act)
+		} else if !c.mayRetry(act) {
 			return nil
 		}
 	}

@@ -50,8 +50,10 @@ type Run struct {
 	cluster *Cluster
 	config  RunConfig
 
-	isBlocked bool // the next action keeps failing, and nothing has changed since
-	outlook   outlook
+	isBlocked  bool // the next action keeps failing, and nothing has changed since
+	outlook    outlook
+	livelocks  livelocks
+	ownVersion uint64 // of the objects after the last action
 	// hasStartedPod is set from the start of a Pod's programs to the next write, which gets their effects.
 	hasStartedPod bool
 }
@@ -78,7 +80,7 @@ func (o *outlook) addDeadline(at time.Time) {
 // NewRun forgets the failures of earlier runs, and returns the state of a new one.
 func (c *Cluster) NewRun(config RunConfig) *Run {
 	clear(c.failures)
-	return &Run{cluster: c, config: config}
+	return &Run{cluster: c, config: config, livelocks: livelocks{}}
 }
 
 // DisableFaults treats all cluster faults as injected.
@@ -103,6 +105,7 @@ func (r *Run) IsPending() bool {
 	version, reports := c.config.Store.Version(), c.config.Kubelet.Version()
 	if r.outlook.hasExpired(c.config.Now()) || r.outlook.reports != reports {
 		r.Unblock() // the action that has become due precedes the failing one
+		clear(r.livelocks)
 	} else if r.outlook.version == version {
 		return r.outlook.isPending
 	}
@@ -207,6 +210,14 @@ func (r *Run) step() *controllers.Act {
 		r.startPod(act)
 		return cmp.Or(r.step(), act)
 	}
+	if c.config.Store.Version() != r.ownVersion {
+		clear(r.livelocks)
+	}
+	if obstacle := r.livelocks.obstacle(act); obstacle != "" {
+		r.config.SetBlockedWrite(health.RejectedWrite(act, obstacle))
+		r.isBlocked = true
+		return nil
+	}
 	failedReads := r.config.Session.FailedReads()
 	code, response, err := c.perform(act)
 	if !r.check(err) {
@@ -233,6 +244,10 @@ func (r *Run) step() *controllers.Act {
 		r.config.SetBlockedWrite(health.DiscardedWrite(act))
 	}
 	hasFailed := !w.Changed || isDiscarded
+	if !hasFailed {
+		r.livelocks.performed(act)
+	}
+	r.ownVersion = c.config.Store.Version()
 	// A webhook may deny a request because its own read has failed.
 	isDueToFault := r.config.Session.FailedReads() != failedReads
 	r.isBlocked = hasFailed && !c.mayRetry(act) && !isDueToFault

@@ -95,7 +95,7 @@ func jsonOf(value any) string {
 	return string(text)
 }
 
-// RejectedWrite describes an action that the API server has rejected with this message.
+// RejectedWrite describes an action that is impossible for the reason in message.
 func RejectedWrite(act *controllers.Act, message string) *protocol.BlockedWrite {
 	write := blockedWrite(act)
 	write.Message = message

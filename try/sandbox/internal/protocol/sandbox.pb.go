@@ -3699,7 +3699,7 @@ type BlockedWrite struct {
 	Name          string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
 	Subresource   string                 `protobuf:"bytes,6,opt,name=subresource,proto3" json:"subresource,omitempty"`
 	IsDiscarded   bool                   `protobuf:"varint,7,opt,name=is_discarded,json=isDiscarded,proto3" json:"is_discarded,omitempty"` // It succeeded but had no effect. Otherwise it was rejected.
-	Message       string                 `protobuf:"bytes,8,opt,name=message,proto3" json:"message,omitempty"`                             // The API server's error message.
+	Message       string                 `protobuf:"bytes,8,opt,name=message,proto3" json:"message,omitempty"`                             // The API server's error message, or what keeps undoing it.
 	OwnerUids     []string               `protobuf:"bytes,9,rep,name=owner_uids,json=ownerUids,proto3" json:"owner_uids,omitempty"`        // Of the object that was rejected.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
