@@ -13,15 +13,12 @@ func (in *Input) readBundle(q *protocol.OpenRequest) error {
 	skipped := q.Campaign.GetInstall().GetSkip()
 	unused := slices.Clone(skipped)
 	for _, path := range q.Bundle {
-		found, err := in.read(path)
+		found, err := in.readPartOfBundle(path, q.BundleTitle)
 		if err != nil {
 			return err
 		}
 		for _, m := range found {
 			m.Source = InBundle
-			if q.BundleTitle != "" {
-				m.file = q.BundleTitle
-			}
 			kind := m.Object.GetKind()
 			names := func(text string) bool {
 				return strings.EqualFold(text, kind) || strings.EqualFold(text, m.Title())
@@ -44,6 +41,14 @@ func (in *Input) readBundle(q *protocol.OpenRequest) error {
 		return protocol.InputErrorf("cannot skip %s: the bundle has no such KIND or KIND/NAME", unused[0])
 	}
 	return nil
+}
+
+// readPartOfBundle reads the user's file or directory, or a tool's temporary output if that has a title.
+func (in *Input) readPartOfBundle(path, title string) ([]*Manifest, error) {
+	if title == "" {
+		return in.read(path)
+	}
+	return in.readFile(path, title, false)
 }
 
 // Title returns KIND/NAME.

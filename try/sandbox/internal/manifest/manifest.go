@@ -194,7 +194,7 @@ func (in *Input) read(path string) ([]*Manifest, error) {
 		return nil, protocol.InputErrorf("%v", err)
 	}
 	if !about.IsDir() {
-		return in.readFile(path, false)
+		return in.readFile(path, path, false)
 	}
 	files := []string{}
 	err = filepath.WalkDir(path, func(file string, entry fs.DirEntry, err error) error {
@@ -213,7 +213,7 @@ func (in *Input) read(path string) ([]*Manifest, error) {
 			in.skip(file, "a patch of "+by)
 			continue
 		}
-		found, err := in.readFile(file, true)
+		found, err := in.readFile(file, file, true)
 		if err != nil {
 			return nil, err
 		}
@@ -225,28 +225,29 @@ func (in *Input) read(path string) ([]*Manifest, error) {
 	return all, nil
 }
 
-// readFile reads a multi-document file. Unrendered templates in a directory are skipped.
-func (in *Input) readFile(path string, inDirectory bool) ([]*Manifest, error) {
+// readFile reads a multi-document file, which messages call title. Unrendered templates in a directory are
+// skipped.
+func (in *Input) readFile(path, title string, inDirectory bool) ([]*Manifest, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, protocol.InputErrorf("%v", err)
 	}
 	if inDirectory && strings.Contains(string(text), "{{") {
 		if _, err := yaml.YAMLToJSON(text); err != nil {
-			in.skip(path, "an unrendered template")
+			in.skip(title, "an unrendered template")
 			return nil, nil
 		}
 	}
 	all := []*Manifest{}
 	for _, d := range documents(string(text)) {
-		found, reason, err := d.objects(path)
+		found, reason, err := d.objects(title)
 		if err != nil && inDirectory && in.readsSamples {
-			in.Unusable(path, err)
+			in.Unusable(title, err)
 		} else if err != nil {
 			return nil, err
 		}
 		if reason != "" {
-			in.skip(path, reason)
+			in.skip(title, reason)
 		}
 		all = append(all, found...)
 	}

@@ -89,6 +89,10 @@ func TestErrorsIncludeTheLine(t *testing.T) {
 				t.Errorf("%q: %v", text, err)
 			}
 		}
+		rendered := &protocol.OpenRequest{Bundle: []string{root + "/bad.yaml"}, BundleTitle: "output", Campaign: &protocol.Campaign{}}
+		if _, err := ReadInput(rendered); err == nil || !strings.Contains(err.Error(), strings.Replace(want, "bad.yaml", "output", 1)) {
+			t.Errorf("%q from a tool: %v", text, err)
+		}
 		in, err := ReadInput(&protocol.OpenRequest{Campaign: &protocol.Campaign{Apply: []string{root}}})
 		if err != nil || !in.Skipped[0].Unusable || !strings.Contains(in.Skipped[0].File+": "+in.Skipped[0].Reason, want) {
 			t.Errorf("%q as a sample: %v, %v", text, in, err)
