@@ -127,6 +127,13 @@ class PodsTest(Fixture):
         self.assertIn("the image's files must belong to your user and your group",
                       self.stopgap(2, "check", "--config=redis.yaml", **NOBODY))
 
+    @unittest.skipUnless(IS_ROOT, "needs files of another user")
+    def test_one_directory_of_another_user_is_named(self):
+        config = self.leader()
+        (self.directory / "image/data").mkdir()
+        give(self.directory / "image/data", NOBODY)
+        self.assertIn("image/data belongs to 65534:65534", self.stopgap(2, "check", config))
+
     def test_the_page_quotes_the_example(self):
         page = (TREE / "docs/try/pods.md").read_text()
         quoted = textwrap.dedent(re.search(r"^ +steps:\n(.+\n)+", page, re.MULTILINE)[0])

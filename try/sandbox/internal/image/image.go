@@ -23,6 +23,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
+	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
 	"stopgap.dev/sandbox/internal/protocol"
@@ -285,9 +286,26 @@ func fromDirectory(dir string) (*protocol.FetchedImage, error) {
 		if err != nil {
 			return err
 		}
+		if err := checkOwner(path); err != nil {
+			return err
+		}
 		return describe(sum, path, strings.TrimPrefix(path, root))
 	})
 	return &protocol.FetchedImage{Root: root, Digest: fmt.Sprintf("sha256:%x", sum.Sum(nil))}, err
+}
+
+// checkOwner requires the only IDs that the sandbox's user namespace maps. The overlay could neither copy
+// another file nor write to it.
+func checkOwner(path string) error {
+	var about unix.Stat_t
+	if err := unix.Lstat(path, &about); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if user, group := os.Geteuid(), os.Getegid(); int(about.Uid) != user || int(about.Gid) != group {
+		return fmt.Errorf("%s belongs to %d:%d; the image's files must belong to your user and your group, %d:%d",
+			path, about.Uid, about.Gid, user, group)
+	}
+	return nil
 }
 
 func describe(to io.Writer, path, name string) error {

@@ -117,10 +117,6 @@ func build(spec Spec) (*os.File, error) {
 	for _, step := range steps {
 		if err := step(); err != nil {
 			namespace.Close()
-			// The overlay cannot copy a file with an unmapped ID, or write to its directory.
-			if errors.Is(err, unix.EOVERFLOW) || errors.Is(err, unix.EACCES) {
-				err = fmt.Errorf("%w; the image's files must belong to your user and your group", err)
-			}
 			return nil, err
 		}
 	}
