@@ -189,7 +189,8 @@ Subject GeneralSubjectOf(const Difference& one) {
 }
 
 Root RootAt(const Departure& departure, const Difference& one) {
-  const std::string path = GenericPath(one.field);
+  // A rollout comes from a write to the template, and a deletion of the same object from another.
+  const std::string path = one.kind == kRolled ? "spec.template" : GenericPath(one.field);
   Root root = {.subject = GeneralSubjectOf(one), .path = path.substr(0, path.find("[]"))};
   // A record of history or a random choice takes any number of values for one cause.
   const bool is_record =
