@@ -165,6 +165,7 @@ TEST_F(SearchResultTest, SummarizesTheOtherFaultsOfABug) {
   Run("random-name");
   EXPECT_THAT(result_.causes(0).other_triggers(),
               testing::Contains("the response to \"create Job default/a-*\" is lost"));
+  EXPECT_THAT(result_.causes(0).other_triggers(), testing::Contains(HasSubstr("; then ")));
 }
 
 TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {

@@ -78,21 +78,21 @@ void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
   });
   finding.mutable_seen_in()->DeleteSubrange(1, finding.seen_in_size() - 1);
   std::vector<AlikeFaults> groups;
-  size_t combined = 0;
+  std::vector<std::string> combined;  // The histories with several faults.
   for (const reports::Check* check : others) {
     finding.add_seen_in(check->name());
     if (check->has_only_fault()) {
       AddFault(check->only_fault(), groups);
     } else {
-      ++combined;
+      combined.push_back(check->name());
     }
   }
   finding.clear_other_triggers();
   for (const AlikeFaults& group : groups) finding.add_other_triggers(TextOf(group));
-  if (combined > 0) {
-    finding.add_other_triggers(
-        absl::StrCat("several faults are combined (", Plural(combined, "schedule"), ")"));
-  }
+  if (combined.empty()) return;
+  const size_t more = combined.size() - 1;
+  finding.add_other_triggers(absl::StrCat(
+      combined[0], more == 0 ? "" : absl::StrCat(", or ", more, " more with several faults")));
 }
 
 std::string SampleText(const reports::CampaignReport& campaign) {
