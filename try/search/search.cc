@@ -614,7 +614,9 @@ RunResult Search::ResultOf(const History& history) {
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
   const InjectedFaults faults =
       InjectedFaultsOf(history, reference, targets_, config::StepNamesOf(campaign()), snapshots_);
+  runs_before_check_ = pool_.runs_done();
   Verdict verdict = oracle_->Check(history, faults);
+  runs_before_check_.reset();
   // The preemption itself may have caused a difference, by the time that it let pass or used up.
   const bool was_preempted =
       reference_->was_preempted ||
@@ -705,6 +707,10 @@ std::string Search::Progress(int64_t others_ms) const {
                         Approximately(RemainingMs()), " left");
     if (others_ms > 0)
       absl::StrAppend(&text, " (", Approximately(RemainingMs() + others_ms), " in all)");
+  }
+  if (runs_before_check_) {
+    absl::StrAppend(&text, "; further run ", pool_.runs_done() - *runs_before_check_ + 1,
+                    " to judge a difference");
   }
   constexpr int64_t kSlowRunMs = 10'000;
   if (const int64_t run_ms = pool_.LongestRunMs(); run_ms >= kSlowRunMs)

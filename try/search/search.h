@@ -218,6 +218,7 @@ class Search {
   std::optional<UpgradeEffects> upgrade_effects_;
   std::deque<Pending> pending_;
   size_t done_ = 0;
+  std::optional<uint64_t> runs_before_check_;  // Set while the oracles may execute further runs.
   std::vector<RunResult> results_;  // By the length of the position, and then by position.
   std::vector<UntestedFault> untested_;
   std::vector<std::string> incomplete_;

@@ -121,6 +121,14 @@ TEST_F(SearchTest, ProgressCountsTheReferenceRuns) {
   EXPECT_THAT(lines, HasSubstr("executing reference run 2"));
 }
 
+TEST_F(SearchTest, ProgressCountsTheRunsOfTheOracles) {
+  SearchOptions options = Options("random-name");
+  std::string lines;
+  options.pool.on_progress = [&] { lines += search_->Progress() + "\n"; };
+  Explore(options);
+  EXPECT_THAT(lines, HasSubstr("; further run 2 to judge a difference"));
+}
+
 TEST_F(SearchTest, ProgressIncludesTheOtherWorkloads) {
   Search search(Options("good"));
   ASSERT_TRUE(Begin(search).ok());
@@ -192,6 +200,15 @@ TEST_F(SearchTest, GivesOneFindingForEachCauseAndIdsThatSurviveAnotherSeed) {
   EXPECT_EQ(ids("phases-worse", 1).size(), 2u);
   EXPECT_EQ(ids("phases-counter", 1).size(), 2u);
   EXPECT_EQ(ids("secret", 1), ids("secret", 2));
+}
+
+TEST_F(SearchTest, ANeedlessRolloutAndADeletionHaveDifferentRoots) {
+  Search& search = Explore(Options("random-name"));
+  const auto roots = [&](Difference::Kind kind) {
+    const Difference difference = {.kind = kind, .object = ObjectNamed("StatefulSet", "", "db")};
+    return RootsOf(Bugs().at(0), {difference}, search.results()[0].history, search.snapshots());
+  };
+  EXPECT_NE(roots(Difference::Kind::kRolled), roots(Difference::Kind::kDeleted));
 }
 
 TEST_F(SearchTest, ARuleForAKnownBugHidesNoOtherOne) {

@@ -17,6 +17,8 @@
 namespace try_ {
 namespace {
 
+// The number of runs from which their mean duration is an estimate.
+constexpr size_t kFirstRuns = 20;
 // Time allowed beyond a run's timeout, for restoring a snapshot on a loaded machine.
 constexpr int64_t kGraceMs = 20000;
 constexpr int64_t kOpenMs = 120000;
@@ -291,10 +293,14 @@ int64_t WorkerPool::LongestRunMs() const {
 }
 
 int64_t WorkerPool::EstimateMs(size_t runs) const {
-  // The first runs are slow, because they take no shortcuts and the sandbox's caches are empty.
-  constexpr uint64_t kSettledRuns = 20;
-  const int64_t run_ms =
-      runs_done_ < kSettledRuns ? last_run_ms_ : busy_ms_ / static_cast<int64_t>(runs_done_);
+  int64_t run_ms = runs_done_ == 0 ? 0 : busy_ms_ / static_cast<int64_t>(runs_done_);
+  // Some of the first runs are slow, because they take no shortcuts and the sandbox's caches are
+  // empty. Their median ignores those, and also a run that ends at once.
+  if (runs_done_ > 0 && runs_done_ < kFirstRuns) {
+    std::vector<int64_t> sorted = first_runs_ms_;
+    absl::c_sort(sorted);
+    run_ms = sorted[(sorted.size() - 1) / 2];
+  }
   return run_ms * static_cast<int64_t>(runs) / (opened_->isolated() ? options_.parallel : 1);
 }
 
@@ -451,7 +457,9 @@ void WorkerPool::Finish(Worker& worker) {
   if (first_step_ != nullptr) first_step_->Offer(worker.job->request, worker.job->record);
   worker.job->done = true;
   worker.job = nullptr;
-  busy_ms_ += last_run_ms_ = NowMs() - worker.started_ms;
+  const int64_t run_ms = NowMs() - worker.started_ms;
+  busy_ms_ += run_ms;
+  if (first_runs_ms_.size() < kFirstRuns) first_runs_ms_.push_back(run_ms);
   ++runs_done_;
 }
 

@@ -156,7 +156,7 @@ class WorkerPool final : public Runner {
   uint64_t sequence_ = 0;
   uint64_t runs_done_ = 0;
   int64_t busy_ms_ = 0;  // The real duration of the completed runs.
-  int64_t last_run_ms_ = 0;
+  std::vector<int64_t> first_runs_ms_;
   std::vector<int64_t> longest_wait_ms_;
   FirstStep* first_step_ = nullptr;
   std::vector<std::string> locks_;
