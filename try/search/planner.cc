@@ -363,6 +363,8 @@ std::vector<std::string> Planner::Omissions(const RunRecord& reference) const {
   });
   if (Selects(Fault::Kind::kTermination) && changes > kTerminationsMax)
     omissions.push_back(absl::StrCat("shutdown at more than ", kTerminationsMax, " writes"));
+  if (Selects(Fault::Kind::kStaleState) && !reference.stale_readable.empty())
+    omissions.emplace_back("stale-state from before each write");
   if (Selects(Fault::Kind::kRejectedWrite) && changes > 0)
     omissions.emplace_back("rejected-write with each status code at each write");
   const bool stops_pods = absl::c_any_of(kPodFaults, [&](auto kind) { return Selects(kind); });

@@ -533,6 +533,7 @@ TEST_F(SearchTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
                       point, "; the controller restarts with stale state from before \"", write))));
     }
   }
+  EXPECT_THAT(search_->unplanned(), Contains(HasSubstr("stale-state from before each write")));
   EXPECT_THAT(stale, Contains(HasSubstr("stale Task objects from before \"the user: apply")));
   Explore(Options("good", 1));
   EXPECT_THAT(Injected(Fault::Kind::kStaleState), IsEmpty());
