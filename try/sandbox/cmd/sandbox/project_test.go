@@ -154,6 +154,20 @@ server.serve_forever(poll_interval=3600)
 	}
 }
 
+// The controller's volume duplicates the sandbox's mounts, including that of the Pods' files.
+func TestPodsStartAfreshInEachRunOfAControllerWithAVolume(t *testing.T) {
+	c := launchAlone(t)
+	q := withTools(t, &protocol.Campaign{Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}}},
+		Apply: []string{write(t, "pod.yaml", "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{"+shell("main", "sleep infinity")+"}]}}")}})
+	q.Bundle = []string{write(t, "bundle.yaml", permissions+"\n---\n"+operatorDeployment)}
+	c.open(t, q)
+	for range 3 {
+		if s := c.run(t, c.start, nil, "bash", "-c", hello+"sleep infinity"); len(s.ended.GetObservations().GetRealImages()) != 1 {
+			t.Fatal(s.failed, s.ended)
+		}
+	}
+}
+
 func TestVolumesAndFilesCoverADirectoryOfTheImage(t *testing.T) {
 	c, source := launchAlone(t), t.TempDir()
 	files := []string{source + "/base:/stopgap-app", source + "/more:/stopgap-app", source + "/base/same:/stopgap-app/same"}

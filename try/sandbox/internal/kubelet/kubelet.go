@@ -97,9 +97,8 @@ func (k *Kubelet) Reset() error {
 	if !k.isDirty {
 		return nil
 	}
-	k.isDirty = false
 	unix.Unmount(k.Dir, unix.MNT_DETACH) // fails if there is no mount
-	if err := errors.Join(os.RemoveAll(k.Dir), os.Mkdir(k.Dir, 0o755)); err != nil {
+	if err := makeEmpty(k.Dir); err != nil {
 		return fmt.Errorf("removing the Pods' files: %w", err)
 	}
 	// Unlike the private directory, it is sure to allow programs, and it ends with the sandbox.
@@ -108,7 +107,21 @@ func (k *Kubelet) Reset() error {
 			return fmt.Errorf("mounting a tmpfs for the Pods' files: %w", err)
 		}
 	}
+	k.isDirty = false
 	return nil
+}
+
+// makeEmpty keeps the directory itself, which cannot be removed while another path shows it as a mount point.
+// The controller's volumes create such paths.
+func makeEmpty(dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, entry.Name())))
+	}
+	return err
 }
 
 // makeDirectory creates a directory below Dir, unless it exists.
