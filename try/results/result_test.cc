@@ -328,6 +328,13 @@ TEST_F(SearchResultTest, VerdictStatesASampleAndNondeterminism) {
   EXPECT_THAT(result_.headline(), testing::MatchesRegex("no bugs; a sample of 5 of [0-9]+ runs"));
 }
 
+TEST_F(SearchResultTest, ABugDoesNotHideThatTheSearchIsIncomplete) {
+  options_.is_out_of_time = [runs = 0]() mutable { return ++runs > 10; };
+  Run("random-name");
+  EXPECT_THAT(result_.headline(), testing::StartsWith("1 bug"));
+  EXPECT_THAT(result_.headline(), HasSubstr("; incomplete: the time budget ran out"));
+}
+
 TEST_F(SearchResultTest, InterruptedCampaignIsIncomplete) {
   Run("random-name", /*interrupt=*/true);
   EXPECT_FALSE(result_.incomplete().empty());

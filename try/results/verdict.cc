@@ -259,6 +259,10 @@ void Conclude(Result& result) {
     Summarize(*finding);
   }
   Remarks remarks = RemarksOn(result);
+  // Otherwise the summary says so.
+  const bool may_have_more_bugs =
+      !result.causes().empty() && !result.incomplete().empty() && !result.campaign().interrupted();
+  if (may_have_more_bugs) remarks.push_back("incomplete: " + result.incomplete(0));
   const bool lacks_evidence = result.campaign().lacks_evidence();
   if (result.has_shard()) {  // Its reports must not look like a pass.
     const bool has_other_summary = !result.causes().empty() || !result.incomplete().empty() ||
