@@ -107,8 +107,9 @@ def run_case(case, command, directory):
 def run_with_and_without_cuts(case, command, directory):
     """Like run_case. The result is also wrong if cutting runs changes a bug or a warning."""
     findings = []
-    for flags in ([], ["--whole-runs"]):
-        outcome = run_case(case, [*command, *flags], directory)
+    whole = dataclasses.replace(case, output="")  # Its report names no shortcuts.
+    for variant, flags in ((case, []), (whole, ["--whole-runs"])):
+        outcome = run_case(variant, [*command, *flags], directory)
         if outcome[0]:
             return outcome
         result = json.loads((directory / f"{case.name}.json").read_text("utf-8"))
