@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -64,12 +67,29 @@ func (r *run) checkGoal() {
 		return
 	}
 	reached.Hidden = goal.Hidden // the API server's own records have random UIDs
-	if !proto.Equal(reached, goal) {
-		r.stop(notRepeated(fmt.Sprintf("its snapshot %d has other objects, or differs by %d ms", r.saves, reached.TimeMs-goal.TimeMs)))
+	if parts := differingParts(reached, goal); len(parts) > 0 {
+		r.stop(notRepeated(fmt.Sprintf("its snapshot %d differs in %s", r.saves, strings.Join(parts, ", "))))
 		return
 	}
 	r.stop(errReached)
 	r.sandbox.world.Halt()
+}
+
+// differingParts returns the names of the fields that differ, with the first such key of a stored object.
+func differingParts(a, b *protocol.Snapshot) (parts []string) {
+	first, second := a.ProtoReflect(), b.ProtoReflect()
+	fields := first.Descriptor().Fields()
+	for i := range fields.Len() {
+		if field := fields.Get(i); !first.Get(field).Equal(second.Get(field)) {
+			parts = append(parts, string(field.Name()))
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(a.Objects)) {
+		if a.Objects[key] != b.Objects[key] {
+			return append(parts, "first at "+key)
+		}
+	}
+	return parts
 }
 
 // send passes a result to the client, which knows those of a repeated run already.

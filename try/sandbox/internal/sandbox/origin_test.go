@@ -1,0 +1,23 @@
+package sandbox
+
+import (
+	"slices"
+	"testing"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+func TestAnInexactRepetitionNamesWhatDiffers(t *testing.T) {
+	snapshot := func(timeMs int64, digest string) *protocol.Snapshot {
+		return &protocol.Snapshot{TimeMs: timeMs, Objects: map[string]string{"/a": "same", "/b": digest}, Origin: &protocol.Origin{Number: 1}}
+	}
+	for other, want := range map[*protocol.Snapshot][]string{
+		snapshot(1, "x"): nil,
+		snapshot(2, "x"): {"time_ms"},
+		snapshot(1, "y"): {"objects", "first at /b"},
+	} {
+		if got := differingParts(snapshot(1, "x"), other); !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
