@@ -259,7 +259,7 @@ void Conclude(Result& result) {
     Summarize(*finding);
   }
   Remarks remarks = RemarksOn(result);
-  // Otherwise the summary says so.
+  // Without a bug, the summary itself gives the reason why a search is incomplete.
   const bool may_have_more_bugs =
       !result.causes().empty() && !result.incomplete().empty() && !result.campaign().interrupted();
   if (may_have_more_bugs) remarks.push_back("incomplete: " + result.incomplete(0));
