@@ -5,11 +5,11 @@
 #include <poll.h>
 #include <sched.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
-#include <sys/shm.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -151,7 +151,7 @@ Scheduler::Start StartOf(const Request& request, pid_t process) {
 
 // Returns false at the end of the input.
 bool Receive(Request& request, std::vector<int>& files, std::string& text) {
-  alignas(cmsghdr) char control[CMSG_SPACE(6 * sizeof(int))];
+  alignas(cmsghdr) char control[CMSG_SPACE(7 * sizeof(int))];
   iovec part = {&request, sizeof request};
   msghdr message = {};
   message.msg_iov = &part;
@@ -182,10 +182,19 @@ absl::Status MountProc() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Page*> Attach(int segment) {
-  void* memory = shmat(segment, nullptr, 0);
-  if (memory == reinterpret_cast<void*>(-1)) return SystemError("cannot attach shared memory");
-  return static_cast<Page*>(memory);
+struct SharedClock {
+  Page* page;
+  VdsoPatch patch;
+};
+
+// The file and its mapping last until this process exits.
+absl::StatusOr<SharedClock> OpenClock(const std::string& path) {
+  const int file = open(path.c_str(), O_RDWR | O_CLOEXEC);
+  if (file < 0) return SystemError("cannot open " + path);
+  void* const memory = mmap(nullptr, sizeof(Page), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  if (memory == MAP_FAILED) return SystemError("cannot map shared memory");
+  ASSIGN_OR_RETURN(VdsoPatch patch, VdsoPatch::Prepare(file));
+  return SharedClock{.page = static_cast<Page*>(memory), .patch = std::move(patch)};
 }
 
 // Responds to the calls of InterceptRandom with Page::Uuid, until `process` exits.
@@ -211,10 +220,9 @@ Nanos ReadMonotonic() {
 
 }  // namespace
 
-absl::Status Serve(int segment) {
-  ASSIGN_OR_RETURN(Page* const page, Attach(segment));
+absl::Status Serve(const std::string& page_path) {
+  ASSIGN_OR_RETURN(const SharedClock shared, OpenClock(page_path));
   RETURN_IF_ERROR(MountProc());
-  ASSIGN_OR_RETURN(const VdsoPatch patch, VdsoPatch::Prepare(segment));
   SourcePorts ports(IsIsolated());
   std::deque<Scheduler> programs;
   std::map<int32_t, int32_t> containers;  // By the programs that have joined them.
@@ -231,7 +239,7 @@ absl::Status Serve(int segment) {
       };
       ASSIGN_OR_RETURN(const pid_t process, ForkPlaced(request, programs, fork));
       for (const int file : files) close(file);
-      programs.emplace_back(*page, patch, ports, StartOf(request, process));
+      programs.emplace_back(*shared.page, shared.patch, ports, StartOf(request, process));
       if (request.placement == Request::Placement::kJoinedContainer)
         containers[request.program] = request.container;
     }
@@ -250,10 +258,9 @@ absl::Status Serve(int segment) {
   }
 }
 
-absl::Status RunWall(int segment, char** command) {
-  ASSIGN_OR_RETURN(const Page* const page, Attach(segment));
-  ASSIGN_OR_RETURN(const VdsoPatch patch, VdsoPatch::Prepare(segment));
-  const int listener = InterceptRandom(sizeof page->Uuid());
+absl::Status RunWall(const std::string& page_path, char** command) {
+  ASSIGN_OR_RETURN(const SharedClock shared, OpenClock(page_path));
+  const int listener = InterceptRandom(sizeof shared.page->Uuid());
   ASSIGN_OR_RETURN(const pid_t process, ForkTraced(PTRACE_O_TRACEEXEC, [&] {
                      execvp(command[0], command);
                      return SystemError(command[0]);
@@ -262,9 +269,9 @@ absl::Status RunWall(int segment, char** command) {
   int status = NextEvent(process);
   if (WIFSTOPPED(status)) {
     // A process with real timers reads the clock at arbitrary moments, so it must not advance it.
-    RETURN_IF_ERROR(patch.Apply(process, {.clocks = kWallClocks, .reading_cost = 0}));
+    RETURN_IF_ERROR(shared.patch.Apply(process, {.clocks = kWallClocks, .reading_cost = 0}));
     ptrace(PTRACE_DETACH, process, nullptr, nullptr);
-    if (listener >= 0) ServeUuids(listener, process, *page);
+    if (listener >= 0) ServeUuids(listener, process, *shared.page);
     status = NextEvent(process);
   }
   std::_Exit(ExitCodeOf(status));
@@ -278,9 +285,6 @@ absl::Status Check() {
   }
   if (ReadMonotonic() != before + 2 * kReadingCost) {
     return absl::UnavailableError("patching the vDSO had no effect");
-  }
-  if (syscall(SYS_pidfd_getfd, syscall(SYS_pidfd_open, getpid(), 0), STDIN_FILENO, 0) < 0) {
-    return SystemError("pidfd_getfd is unavailable");
   }
   return absl::OkStatus();
 }

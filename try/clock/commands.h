@@ -4,19 +4,20 @@
 #ifndef TRY_CLOCK_COMMANDS_H_
 #define TRY_CLOCK_COMMANDS_H_
 
+#include <string>
+
 #include "absl/status/status.h"
 
 namespace try_::clock {
 
 // Serves requests until standard input is closed.
-absl::Status Serve(int segment);
+absl::Status Serve(const std::string& page_path);
 
 // Runs the null-terminated `command`, and exits with its code. Returns only on error.
 // Where seccomp permits a listener, the UUIDs that it draws are Page::Uuid.
-absl::Status RunWall(int segment, char** command);
+absl::Status RunWall(const std::string& page_path, char** command);
 
-// Succeeds if this process's vDSO and system calls both read the virtual clock, and its tracer can
-// inspect its descriptors.
+// Succeeds if this process's vDSO and system calls both read the virtual clock.
 absl::Status Check();
 
 }  // namespace try_::clock

@@ -2,7 +2,7 @@
 // with seeded random numbers. It needs no privileges. The sandbox uses it through the Go package
 // internal/lockstep, which also holds its tests. See: docs/internals/lockstep.md
 //
-// PAGE is the System V shared memory id of a Page, which the client creates.
+// PAGE is the path of a file with a Page, which the client creates.
 //
 //   clock serve PAGE
 //     Serves the requests of protocol.h on standard input, a Unix stream socket. At the end of the
@@ -27,8 +27,8 @@ absl::Status Dispatch([[maybe_unused]] int count, [[maybe_unused]] char** argume
 #ifdef __x86_64__
   const std::string_view name = count > 1 ? arguments[1] : "";
   if (name == "check") return Check();
-  if (name == "serve" && count == 3) return Serve(std::atoi(arguments[2]));
-  if (name == "run-wall" && count > 3) return RunWall(std::atoi(arguments[2]), arguments + 3);
+  if (name == "serve" && count == 3) return Serve(arguments[2]);
+  if (name == "run-wall" && count > 3) return RunWall(arguments[2], arguments + 3);
   return absl::InvalidArgumentError("usage: clock serve PAGE | run-wall PAGE COMMAND... | check");
 #else
   return absl::UnimplementedError("the virtual clock supports only x86-64");

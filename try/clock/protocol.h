@@ -14,7 +14,7 @@ namespace try_::clock {
 struct Request {
   enum class Type : int32_t {
     // Creates the next program, which first runs in a kTurn. `value` seeds its random numbers. The
-    // request carries its standard input, output and error, and up to three namespaces to join, as
+    // request carries its standard input, output and error, and up to four namespaces to join, as
     // SCM_RIGHTS. `size` bytes follow: the number of arguments, the working directory (empty to
     // keep it), the arguments and the environment, each terminated by a zero byte.
     kStart,

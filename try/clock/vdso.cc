@@ -2,7 +2,11 @@
 
 #include <elf.h>
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/ptrace.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,11 +18,12 @@
 
 #include "base/status_macros.h"
 
-extern "C" const char patch_begin[], patch_gettimeofday[], patch_time[], patch_attach[],
-    patch_call[], patch_settings[], patch_end[];
+extern "C" const char patch_begin[], patch_gettimeofday[], patch_time[], patch_call[],
+    patch_settings[], patch_end[];
 
-// Position-independent code that is only ever copied. The numbers are SYS_clock_gettime (228)
-// and SYS_shmat (30). The data at the end is a `Settings`.
+// Position-independent code that is only ever copied. 228 is SYS_clock_gettime. patch_call takes
+// its number from rbx, because the return from exec overwrites rax. The data at the end is a
+// `Settings`.
 asm(R"(
   .pushsection .rodata
 patch_begin:
@@ -78,12 +83,8 @@ patch_time:
 1:
   ret
 
-patch_attach:
-  mov %ebx, %edi
-  xor %esi, %esi
-  xor %edx, %edx
-  mov $30, %eax
 patch_call:
+  mov %ebx, %eax
   syscall
   int3
 patch_settings:
@@ -107,14 +108,16 @@ struct Mapping {
   uint64_t end = 0;
 };
 
-Mapping FindVdso(pid_t process) {
-  std::ifstream maps(ProcPath(process, "maps"));
+Mapping FindVdso(const std::string& maps_path) {
+  std::ifstream maps(maps_path);
   Mapping found;
   for (std::string line; std::getline(maps, line);) {
     if (line.ends_with("[vdso]")) std::sscanf(line.c_str(), "%lx-%lx", &found.begin, &found.end);
   }
   return found;
 }
+
+uint64_t VdsoOf(pid_t process) { return FindVdso(ProcPath(process, "maps")).begin; }
 
 // Returns whether the last `size` bytes of `image` are zero and outside the ELF file.
 bool HasPadding(const std::vector<char>& image, size_t size) {
@@ -151,29 +154,98 @@ absl::Status WriteCode(pid_t process, uint64_t address, const void* data, size_t
   return written ? absl::OkStatus() : absl::PermissionDeniedError("cannot write to the vDSO");
 }
 
-// Runs a process with the registers of `caller` up to the patch's trap, and returns those that it
-// has there, unless it ends.
-std::optional<user_regs_struct> RunToTrap(const Tracee& caller) {
-  const pid_t process = caller.id();
+// Makes a process execute a system call at `code`, the address of its patch_call, and restores its
+// registers. Returns the result or -errno.
+int64_t CallAt(pid_t process, uint64_t code, int number, VdsoPatch::Arguments arguments) {
+  const Tracee entry(process);
+  Tracee caller = entry;
+  caller.registers().rip = code;
+  caller.registers().rbx = number;
+  for (size_t i = 0; i < arguments.size(); ++i) caller.argument(i) = arguments[i];
   caller.StoreRegisters();
   // A signal that is pending from before exec has to wait for the program.
   uint64_t mask = 0;
   const uint64_t all_but_trap = ~(uint64_t{1} << (SIGTRAP - 1));
   ptrace(PTRACE_GETSIGMASK, process, sizeof mask, &mask);
   ptrace(PTRACE_SETSIGMASK, process, sizeof mask, &all_but_trap);
-  ptrace(PTRACE_CONT, process, nullptr, nullptr);
-  if (!AwaitStop(process)) return std::nullopt;
+  int status = 0;
+  do {
+    ptrace(PTRACE_CONT, process, nullptr, nullptr);
+    status = NextEvent(process);
+  } while (status >> 16 == PTRACE_EVENT_SECCOMP);
+  if (!WIFSTOPPED(status)) {
+    PutBackEvent(process, status);
+    return -ESRCH;
+  }
   ptrace(PTRACE_SETSIGMASK, process, sizeof mask, &mask);
-  return Tracee(process).registers();
+  const int64_t result = Tracee(process).registers().rax;
+  entry.StoreRegisters();
+  return result;
+}
+
+// A datagram that carries only a descriptor, and its pair of sockets. See: unix(7), SCM_RIGHTS.
+struct Handover {
+  int sockets[2];
+  msghdr message;
+  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+};
+
+// Sends `file` from a socket of `process`, and returns whether that succeeded.
+bool SendFrom(pid_t process, int socket, int file) {
+  Handover own = {};
+  own.message.msg_control = own.control;
+  own.message.msg_controllen = sizeof own.control;
+  cmsghdr* const rights = CMSG_FIRSTHDR(&own.message);
+  rights->cmsg_len = CMSG_LEN(sizeof file);
+  rights->cmsg_level = SOL_SOCKET;
+  rights->cmsg_type = SCM_RIGHTS;
+  std::memcpy(CMSG_DATA(rights), &file, sizeof file);
+  const int handle = syscall(SYS_pidfd_open, process, 0);
+  const int copy = syscall(SYS_pidfd_getfd, handle, socket, 0);
+  const bool is_sent = sendmsg(copy, &own.message, MSG_DONTWAIT) == 0;
+  close(copy);
+  close(handle);
+  return is_sent;
+}
+
+// Maps the Page in `file` into a process that is stopped at exec, and returns its address there.
+// The file goes through a socket, because the process may have any root, user and IPC namespace.
+// `code` is as for CallAt.
+absl::StatusOr<uint64_t> MapPage(pid_t process, uint64_t code, int file) {
+  const auto call = [&](int number, auto... arguments) {
+    return CallAt(process, code, number, {static_cast<uint64_t>(arguments)...});
+  };
+  Tracee tracee(process);
+  const uint64_t at = tracee.registers().rsp - sizeof(Handover);  // The stack is not in use yet.
+  Handover theirs = {};
+  theirs.message.msg_control = reinterpret_cast<void*>(at + offsetof(Handover, control));
+  theirs.message.msg_controllen = sizeof theirs.control;
+  const bool has_sockets =
+      tracee.Write(at, &theirs, sizeof theirs) &&
+      call(SYS_socketpair, AF_UNIX, SOCK_DGRAM, 0, at + offsetof(Handover, sockets)) == 0 &&
+      tracee.Read(at, &theirs, sizeof theirs);
+  if (!has_sockets) return absl::PermissionDeniedError("cannot create sockets in a traced process");
+  if (!SendFrom(process, theirs.sockets[0], file))
+    return absl::PermissionDeniedError("cannot use a traced process's socket with pidfd_getfd");
+  const bool has_file =
+      call(SYS_recvmsg, theirs.sockets[1], at + offsetof(Handover, message), MSG_DONTWAIT) == 0 &&
+      tracee.Read(at, &theirs, sizeof theirs) && (theirs.message.msg_flags & MSG_CTRUNC) == 0;
+  if (!has_file) return absl::PermissionDeniedError("cannot pass a file to a traced process");
+  int received = -1;
+  std::memcpy(&received, theirs.control + CMSG_LEN(0), sizeof received);
+  const int64_t page = call(SYS_mmap, 0, sizeof(Page), PROT_READ | PROT_WRITE, MAP_SHARED, received);
+  for (const int one : {theirs.sockets[0], theirs.sockets[1], received}) call(SYS_close, one);
+  if (page < 0) return absl::PermissionDeniedError("cannot map shared memory");
+  return page;
 }
 
 }  // namespace
 
-absl::StatusOr<VdsoPatch> VdsoPatch::Prepare(int segment) {
-  const Mapping own = FindVdso(getpid());
+absl::StatusOr<VdsoPatch> VdsoPatch::Prepare(int page_file) {
+  const Mapping own = FindVdso("/proc/self/maps");
   if (own.begin == 0) return absl::FailedPreconditionError("there is no vDSO");
   VdsoPatch patch;
-  patch.segment_ = segment;
+  patch.page_file_ = page_file;
   patch.image_.assign(reinterpret_cast<char*>(own.begin), reinterpret_cast<char*>(own.end));
   const size_t size = patch_end - patch_begin;
   if (!HasPadding(patch.image_, size)) {
@@ -190,7 +262,7 @@ absl::StatusOr<VdsoPatch> VdsoPatch::Prepare(int segment) {
     const size_t entry = FindSymbol(patch.image_, name);
     if (entry >= patch.code_offset_) return absl::FailedPreconditionError("the vDSO lacks " + name);
     constexpr size_t kJumpSize = 5;
-    const int32_t distance = patch.code_offset_ + (code - patch_begin) - (entry + kJumpSize);
+    const int32_t distance = patch.OffsetOf(code) - (entry + kJumpSize);
     patch.image_[entry] = '\xe9';  // jmp rel32
     std::memcpy(&patch.image_[entry + 1], &distance, sizeof distance);
   }
@@ -202,37 +274,27 @@ absl::StatusOr<VdsoPatch> VdsoPatch::Prepare(int segment) {
 
 absl::Status VdsoPatch::Apply(pid_t process, Scope scope) const {
   constexpr uint64_t k64BitCodeSegment = 0x33;
-  Tracee entry(process), attaching = entry;
+  Tracee entry(process);
   if (entry.registers().cs != k64BitCodeSegment) {
     return absl::FailedPreconditionError("32-bit programs are not supported");
   }
-  const uint64_t vdso = FindVdso(process).begin;
+  const uint64_t vdso = VdsoOf(process);
   RETURN_IF_ERROR(WriteCode(process, vdso, image_.data(), image_.size()));
-  attaching.registers().rip = vdso + code_offset_ + (patch_attach - patch_begin);
-  attaching.registers().rbx = segment_;
-  const std::optional<user_regs_struct> after = RunToTrap(attaching);
-  if (!after || static_cast<int64_t>(after->rax) < 0) {
-    return absl::PermissionDeniedError("cannot attach shared memory");
-  }
   entry.registers().rax = 0;  // The result of exec.
   entry.StoreRegisters();
-  const Settings settings = {.page = after->rax,
+  ASSIGN_OR_RETURN(const uint64_t page, MapPage(process, vdso + OffsetOf(patch_call), page_file_));
+  const Settings settings = {.page = page,
                              .reading_cost = scope.reading_cost,
                              .virtual_clocks = scope.clocks,
                              .wall_clocks = kWallClocks};
-  // The settings directly follow the instruction that trapped.
-  return WriteCode(process, after->rip, &settings, sizeof settings);
+  return WriteCode(process, vdso + OffsetOf(patch_settings), &settings, sizeof settings);
 }
 
-int64_t VdsoPatch::Call(pid_t process, int number, std::array<uint64_t, 3> arguments) const {
-  const Tracee entry(process);
-  Tracee caller = entry;
-  caller.registers().rip = FindVdso(process).begin + code_offset_ + (patch_call - patch_begin);
-  caller.registers().rax = number;
-  for (size_t i = 0; i < arguments.size(); ++i) caller.argument(i) = arguments[i];
-  const std::optional<user_regs_struct> after = RunToTrap(caller);
-  entry.StoreRegisters();
-  return after ? static_cast<int64_t>(after->rax) : -ESRCH;
+int64_t VdsoPatch::Call(pid_t process, int number, Arguments arguments) const {
+  return CallAt(process, VdsoOf(process) + OffsetOf(patch_call), number, arguments);
 }
+
+// Returns where a label of the patch is in the vDSO.
+size_t VdsoPatch::OffsetOf(const char* label) const { return code_offset_ + (label - patch_begin); }
 
 }  // namespace try_::clock

@@ -19,9 +19,9 @@ namespace try_::clock {
 
 class VdsoPatch {
  public:
-  // Prepares a patch from this process's vDSO. `segment` is the Page's System V shared memory id.
+  // Prepares a patch from this process's vDSO. `page_file` holds the Page, and must stay open.
   // Errors: FailedPrecondition if there is no vDSO, or it lacks a function or free space.
-  static absl::StatusOr<VdsoPatch> Prepare(int segment);
+  static absl::StatusOr<VdsoPatch> Prepare(int page_file);
 
   struct Scope {
     uint32_t clocks;     // kAllClocks or kWallClocks.
@@ -30,15 +30,19 @@ class VdsoPatch {
 
   // Patches a process that is stopped at exec, and leaves it stopped before its first instruction.
   // Errors: FailedPrecondition for a 32-bit program; PermissionDenied if the patch cannot be
-  // written or the Page cannot be attached.
+  // written or the Page cannot be mapped.
   absl::Status Apply(pid_t process, Scope scope) const;
 
-  // Makes a process that Apply has just left stopped execute a system call that the filter allows.
+  using Arguments = std::array<uint64_t, 6>;
+
+  // Makes a process that Apply has just left stopped execute a system call that does not block.
   // Returns its result or -errno.
-  int64_t Call(pid_t process, int number, std::array<uint64_t, 3> arguments) const;
+  int64_t Call(pid_t process, int number, Arguments arguments) const;
 
  private:
-  int segment_ = -1;
+  size_t OffsetOf(const char* label) const;
+
+  int page_file_ = -1;
   std::vector<char> image_;  // The patched vDSO.
   size_t code_offset_ = 0;
 };

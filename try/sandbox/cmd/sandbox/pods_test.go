@@ -143,6 +143,16 @@ func TestContainersFromImages(t *testing.T) {
 			t.Error(left)
 		}
 	})
+	t.Run("System V objects belong to one Pod and one run", func(t *testing.T) {
+		// It prints the ID of a new segment with a fixed key, as PostgreSQL creates one.
+		const create = `perl -le 'print shmget(5432, 64, 03600) // $!'`
+		spec := `restartPolicy: Never, initContainers: [{` + shell("first", create) + `}], containers: [{` + shell("second", create) + `}]`
+		const logs = "sleep 20; for pod in a b; do api pods/$pod/log?container=first; api pods/$pod/log; done"
+		for range 2 {
+			got := output(t, create+"; "+postPod("a", spec)+postPod("b", spec)+logs)
+			expect(t, got, []string{"0", "0", "File exists", "0", "File exists"})
+		}
+	})
 	t.Run("a Service leads to ready Pods and a claim outlives its Pod", func(t *testing.T) {
 		db := postPod("db-0", `hostname: db-0, subdomain: peers, volumes: [{name: data, persistentVolumeClaim: {claimName: data}}],
 			containers: [{`+shell("main", "echo start >>/data/log; echo start >>/tmp/log; cat /data/log /tmp/log; sleep 20; exec serve")+`,

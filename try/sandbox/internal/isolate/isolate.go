@@ -160,7 +160,6 @@ func SetUp() bool {
 	if err != nil {
 		os.Exit(setUpFailed)
 	}
-	os.WriteFile("/proc/sys/kernel/shm_rmid_forced", []byte("1"), 0) // killed programs would use up the segments
 	return true
 }
 

@@ -15,12 +15,12 @@ import (
 // Network is an additional network namespace with only a loopback interface, and its own host name.
 // A nil *Network is the namespace of this process.
 type Network struct {
-	Namespaces [2]*os.File // network and UTS, for setns(2)
+	Namespaces []*os.File // for setns(2): network and UTS, and IPC after SeparateIPC
 }
 
 // threadNamespaces opens those of the calling thread.
 func threadNamespaces() (n *Network, err error) {
-	n = &Network{}
+	n = &Network{Namespaces: make([]*os.File, 2)}
 	for i, kind := range []string{"net", "uts"} {
 		if n.Namespaces[i], err = os.Open("/proc/thread-self/ns/" + kind); err != nil {
 			return nil, err
@@ -64,6 +64,27 @@ func NewNetwork() (n *Network, err error) {
 		return setUpLoopback()
 	})
 	return n, err
+}
+
+// SeparateIPC gives the programs in the namespace their own System V objects and message queues, as a Pod
+// has. See ipc_namespaces(7).
+func (n *Network) SeparateIPC() error {
+	const path = "/proc/thread-self/ns/ipc"
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	own, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer own.Close()
+	if err := unix.Unshare(unix.CLONE_NEWIPC); err != nil {
+		return fmt.Errorf("cannot create an IPC namespace: %w", err)
+	}
+	created, err := os.Open(path)
+	if err == nil {
+		n.Namespaces = append(n.Namespaces, created)
+	}
+	return errors.Join(err, unix.Setns(int(own.Fd()), unix.CLONE_NEWIPC))
 }
 
 // Close lets the namespace end with its last process and socket.

@@ -4,8 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"os"
-	"strconv"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 	"unsafe"
@@ -32,26 +31,29 @@ type page struct {
 // Clock is a virtual clock or the real one. Virtual time stands still except in World.Advance. To
 // let loops that wait for the clock end, each reading by a program adds 100 ns.
 type Clock struct {
-	program string // the path of try/clock
-	segment int
-	page    *page // nil in real time
+	program  string // the path of try/clock
+	pagePath string // where that program opens the page
+	page     *page  // nil in real time
 }
 
 func newVirtualClock(program string) (Clock, error) {
-	mode := 0o600
-	if os.Geteuid() == 0 { // programs that root starts may switch to another user
-		mode = 0o666
+	const size = int(unsafe.Sizeof(page{}))
+	file, err := unix.MemfdCreate("clock", unix.MFD_CLOEXEC)
+	if err == nil {
+		err = unix.Ftruncate(file, int64(size))
 	}
-	segment, err := unix.SysvShmGet(unix.IPC_PRIVATE, int(unsafe.Sizeof(page{})), mode)
 	if err != nil {
 		return Clock{}, fmt.Errorf("cannot create shared memory: %w", err)
 	}
-	defer unix.SysvShmCtl(segment, unix.IPC_RMID, nil) // Linux lets processes attach it until the last one exits
-	memory, err := unix.SysvShmAttach(segment, 0, 0)
+	memory, err := unix.Mmap(file, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	if err != nil {
-		return Clock{}, fmt.Errorf("cannot attach shared memory: %w", err)
+		return Clock{}, fmt.Errorf("cannot map shared memory: %w", err)
 	}
-	return Clock{program: program, segment: segment, page: (*page)(unsafe.Pointer(&memory[0]))}, nil
+	self, err := filepath.EvalSymlinks("/proc/self") // /proc may be that of an outer PID namespace
+	if err != nil {
+		return Clock{}, err
+	}
+	return Clock{program: program, pagePath: fmt.Sprint(self, "/fd/", file), page: (*page)(unsafe.Pointer(&memory[0]))}, nil
 }
 
 // Virtual reports whether the clock is virtual.
@@ -89,7 +91,7 @@ func (c Clock) WallCommand(command []string) []string {
 	if !c.Virtual() {
 		return command
 	}
-	return append([]string{c.program, "run-wall", strconv.Itoa(c.segment)}, command...)
+	return append([]string{c.program, "run-wall", c.pagePath}, command...)
 }
 
 // SetUUID decides the random bytes of each UUID that a WallCommand draws from now on. With zeros, they

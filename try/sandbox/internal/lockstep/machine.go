@@ -76,7 +76,7 @@ type tracer struct {
 	count   int32 // of the programs started
 }
 
-// startTracer gives the programs their own PID namespace if isolated, so that their IDs repeat.
+// startTracer gives the programs their own PID and IPC namespaces if isolated, so that their IDs repeat.
 func startTracer(c Clock, isolated bool) (*tracer, error) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -84,12 +84,12 @@ func startTracer(c Clock, isolated bool) (*tracer, error) {
 	}
 	theirs := os.NewFile(uintptr(ends[1]), "tracer")
 	defer theirs.Close()
-	t := &tracer{command: exec.Command(c.program, "serve", strconv.Itoa(c.segment)), socket: ends[0]}
+	t := &tracer{command: exec.Command(c.program, "serve", c.pagePath), socket: ends[0]}
 	t.command.Stdin = theirs
 	t.command.Stderr = &t.log
 	t.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if isolated {
-		t.command.SysProcAttr.Cloneflags = syscall.CLONE_NEWPID
+		t.command.SysProcAttr.Cloneflags = syscall.CLONE_NEWPID | syscall.CLONE_NEWIPC
 	}
 	if err := t.command.Start(); err != nil {
 		unix.Close(t.socket)

@@ -2,6 +2,7 @@ package lockstep
 
 import (
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -138,8 +139,11 @@ for _ in range(50):
 // The client closes the first connection and the server the second, so each end has a TIME_WAIT.
 func TestSourcePortsRepeat(t *testing.T) {
 	f, paths := openFixture(t, true), ""
-	if !f.isolated {
+	if exec.Command("unshare", "--pid", "--ipc", "--fork", "--mount-proc", "true").Run() != nil {
 		t.Skip("no PID namespace")
+	}
+	if !f.isolated {
+		t.Fatal("the tracer has no namespaces, although this machine allows them")
 	}
 	environment := f.serve(&paths)
 	for range 3 {

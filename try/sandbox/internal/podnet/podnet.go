@@ -237,7 +237,7 @@ func (n *Node) AddPod(address netip.Addr, hostname string) (*Link, error) {
 	}
 	l := &Link{Network: network, node: n, address: address}
 	n.pods[address] = true
-	if err := errors.Join(network.SetHostname(hostname), l.configure()); err != nil {
+	if err := errors.Join(network.SetHostname(hostname), network.SeparateIPC(), l.configure()); err != nil {
 		l.Close()
 		return nil, err
 	}
