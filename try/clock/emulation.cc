@@ -1,6 +1,8 @@
 #include "try/clock/emulation.h"
 
 #include <elf.h>
+#include <sys/resource.h>
+#include <sys/times.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -38,6 +40,18 @@ std::optional<int64_t> EmulateCall(Tracee& tracee, Page& page, Random& entropy) 
     case SYS_time: {
       const int64_t seconds = page.Read(CLOCK_REALTIME) / kSecond;
       return first == 0 || tracee.Write(first, &seconds, sizeof seconds) ? seconds : -EFAULT;
+    }
+    case SYS_getrusage: {
+      const Nanos used = page.Read(CLOCK_PROCESS_CPUTIME_ID);
+      rusage usage = {};
+      usage.ru_utime = {.tv_sec = used / kSecond, .tv_usec = used % kSecond / kMicrosecond};
+      return tracee.Write(second, &usage, sizeof usage) ? 0 : -EFAULT;
+    }
+    case SYS_times: {
+      constexpr Nanos kTick = 10 * kMillisecond;  // USER_HZ is 100.
+      tms usage = {};
+      usage.tms_utime = page.Read(CLOCK_PROCESS_CPUTIME_ID) / kTick;
+      return first == 0 || tracee.Write(first, &usage, sizeof usage) ? usage.tms_utime : -EFAULT;
     }
     case SYS_getrandom:
       return WriteEntropy(tracee, first, second, entropy);

@@ -1,5 +1,5 @@
 // Emulates the system calls and instructions whose results would differ between executions: clocks,
-// random numbers and the number of processors.
+// resource usage, random numbers and the number of processors.
 
 #ifndef TRY_CLOCK_EMULATION_H_
 #define TRY_CLOCK_EMULATION_H_
@@ -23,7 +23,7 @@ class Random {
 };
 
 inline constexpr int kEmulatedCalls[] = {SYS_clock_gettime, SYS_gettimeofday, SYS_time,
-                                         SYS_getrandom, SYS_sched_getaffinity};
+                                         SYS_getrusage, SYS_times, SYS_getrandom, SYS_sched_getaffinity};
 
 // Returns the result of the call that `tracee` is entering, if it is one of kEmulatedCalls.
 std::optional<int64_t> EmulateCall(Tracee& tracee, Page& page, Random& entropy);

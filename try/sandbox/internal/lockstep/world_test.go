@@ -15,8 +15,9 @@ func TestEqualSeedsGiveEqualRuns(t *testing.T) {
 		"go":    {os.Args[0], "noise"},
 		"shell": {"sh", "-c", `od -An -N16 /dev/urandom; date +%N; for i in 0 1 2 3; do curl -s $URL/$i & done; wait`},
 		"python": {python, "-c", `
-import os, random, threading, time, urllib.request, uuid
+import os, random, resource, threading, time, urllib.request, uuid
 print(uuid.uuid4(), random.random(), time.time_ns(), set("abcdef"), id(object()))
+print(resource.getrusage(resource.RUSAGE_SELF), os.times())
 for i in range(4): threading.Thread(target=urllib.request.urlopen, args=[f"{os.environ['URL']}/{i}"]).start()`},
 		"node": {"node", "-e", `
 console.log(Math.random(), require("crypto").randomUUID(), process.hrtime.bigint());
