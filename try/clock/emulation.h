@@ -22,8 +22,9 @@ class Random {
   uint64_t state_;
 };
 
-inline constexpr int kEmulatedCalls[] = {SYS_clock_gettime, SYS_gettimeofday, SYS_time,
-                                         SYS_getrusage, SYS_times, SYS_getrandom, SYS_sched_getaffinity};
+inline constexpr int kEmulatedCalls[] = {SYS_clock_gettime,    SYS_gettimeofday, SYS_time,
+                                         SYS_getrusage,        SYS_times,        SYS_getrandom,
+                                         SYS_sched_getaffinity};
 
 // Returns the result of the call that `tracee` is entering, if it is one of kEmulatedCalls.
 std::optional<int64_t> EmulateCall(Tracee& tracee, Page& page, Random& entropy);

@@ -233,7 +233,8 @@ absl::StatusOr<uint64_t> MapPage(pid_t process, uint64_t code, int file) {
   if (!has_file) return absl::PermissionDeniedError("cannot pass a file to a traced process");
   int received = -1;
   std::memcpy(&received, theirs.control + CMSG_LEN(0), sizeof received);
-  const int64_t page = call(SYS_mmap, 0, sizeof(Page), PROT_READ | PROT_WRITE, MAP_SHARED, received);
+  const int64_t page =
+      call(SYS_mmap, 0, sizeof(Page), PROT_READ | PROT_WRITE, MAP_SHARED, received);
   for (const int one : {theirs.sockets[0], theirs.sockets[1], received}) call(SYS_close, one);
   if (page < 0) return absl::PermissionDeniedError("cannot map shared memory");
   return page;
