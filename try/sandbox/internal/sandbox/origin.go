@@ -68,7 +68,8 @@ func (r *run) checkGoal() {
 	}
 	reached.Hidden = goal.Hidden // the API server's own records have random UIDs
 	if parts := differingParts(reached, goal); len(parts) > 0 {
-		r.stop(notRepeated(fmt.Sprintf("its snapshot %d differs in %s", r.saves, strings.Join(parts, ", "))))
+		observed := fmt.Sprintf("its snapshot %d differs in %s", r.saves, strings.Join(parts, ", "))
+		r.stop(notRepeated(observed + differingLogLine(goal.Logs, reached.Logs, r.sandbox.snapshots.Blob)))
 		return
 	}
 	r.stop(errReached)
@@ -90,6 +91,24 @@ func differingParts(a, b *protocol.Snapshot) (parts []string) {
 		}
 	}
 	return parts
+}
+
+// differingLogLine returns a clause with the first line in which two values of Snapshot.logs differ, or "".
+func differingLogLine(before, now map[string]string, read func(digest string) ([]byte, error)) string {
+	for _, key := range slices.Sorted(maps.Keys(before)) {
+		first, firstErr := read(before[key])
+		second, secondErr := read(now[key])
+		if firstErr != nil || secondErr != nil {
+			continue
+		}
+		firstLines, secondLines := strings.Split(string(first), "\n"), strings.Split(string(second), "\n")
+		for i := range min(len(firstLines), len(secondLines)) {
+			if firstLines[i] != secondLines[i] {
+				return fmt.Sprintf("; a container printed %.300q, and now %.300q", firstLines[i], secondLines[i])
+			}
+		}
+	}
+	return ""
 }
 
 // send passes a result to the client, which knows those of a repeated run already.

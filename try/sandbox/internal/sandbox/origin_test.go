@@ -21,3 +21,13 @@ func TestAnInexactRepetitionNamesWhatDiffers(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInexactRepetitionQuotesADifferingLog(t *testing.T) {
+	read := func(digest string) ([]byte, error) { return []byte("starting\n" + digest), nil }
+	before := map[string]string{"a": "same", "b": "segment 1"}
+	for digest, want := range map[string]string{"segment 1": "", "segment 2": `; a container printed "segment 1", and now "segment 2"`} {
+		if got := differingLogLine(before, map[string]string{"a": "same", "b": digest}, read); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
