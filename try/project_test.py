@@ -692,6 +692,26 @@ class KustomizeTest(RealTestCase):
         self.assertIn("BUG 1", alone)
         self.assertIn(alone, shared)
 
+    def test_steps_that_apply_files_prevent_sharing_only_with_a_webhook(self):
+        self.init(KUBEBUILDER)
+        self.write({
+            "task.yaml": TASK,
+            "map.yaml": "{apiVersion: v1, kind: ConfigMap, metadata: {name: later}}",
+            "hook.yaml": yaml.safe_dump({
+                "apiVersion": "admissionregistration.k8s.io/v1",
+                "kind": "ValidatingWebhookConfiguration", "metadata": {"name": "later"},
+                "webhooks": [{"name": "later.example.com", "sideEffects": "None",
+                              "admissionReviewVersions": ["v1"],
+                              "clientConfig": {"service": {"namespace": "a", "name": "b"}}}]})})
+        project = yaml.safe_load(self.read())
+        project["apply"] = ["task.yaml"]
+        project["workloads"] = {name: {"steps": [{"apply": f"{name}.yaml"}]}
+                                for name in ("task", "map", "hook")}
+        self.write({"stopgap.yaml": yaml.safe_dump(project, sort_keys=False)})
+        output = self.stopgap(1, "try", "--faults=crash")
+        self.assertRegex(output, r"map: plan: \d+ runs \(\d+ shared\)")
+        self.assertRegex(output, r"hook: plan: \d+ runs, ")
+
 
 class VerifiedInitTest(RealTestCase):
     def test_prefers_the_sample_that_makes_the_controller_work(self):

@@ -1,8 +1,5 @@
 #include "try/search/first_step.h"
 
-#include <utility>
-
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
@@ -29,15 +26,11 @@ std::optional<RunRecord> FirstStep::Find(const RunRequest& request,
 
 std::string InstallationOf(config::Campaign campaign) {
   campaign.clear_name();
-  for (const config::Step& step : std::exchange(*campaign.mutable_steps(), {})) {
-    const bool has_own_file =
-        step.has_apply() && !absl::c_linear_search(campaign.apply(), step.apply());
-    if (has_own_file) *campaign.add_steps() = step;
-  }
+  campaign.clear_steps();
   return campaign.ShortDebugString();
 }
 
-std::string BeginningOf(const std::string& start, const RunRecord& measured) {
+std::string BeginningOf(const protocol::Opened& opened, const RunRecord& measured) {
   STOPGAP_CHECK(measured.end == RunRecord::End::kConverged, "the run has not converged");
   // The steps decide which expectations apply at the first point, and which objects are the user's.
   std::string views;
@@ -45,7 +38,8 @@ std::string BeginningOf(const std::string& start, const RunRecord& measured) {
     if (view.step() == 0) views += view.ShortDebugString();
   }
   const int64_t wait_ms = measured.longest_wait_ms.empty() ? 0 : measured.longest_wait_ms[0];
-  return absl::StrCat(start, "\n", wait_ms, "\n", absl::StrJoin(measured.locks, " "), "\n", views);
+  return absl::StrCat(opened.snapshot(), "\n", absl::StrJoin(opened.webhooks(), " "), "\n", wait_ms,
+                      "\n", absl::StrJoin(measured.locks, " "), "\n", views);
 }
 
 }  // namespace try_

@@ -37,13 +37,12 @@ class FirstStep {
 // By BeginningOf. All workloads must have the same InstallationOf and snapshot directory.
 using FirstSteps = std::map<std::string, FirstStep>;
 
-// Identifies all settings other than the name and the steps. A step that applies a further file
-// counts, because the set-up looks into it for webhooks and their Services.
+// Identifies all settings other than the name and the steps.
 std::string InstallationOf(config::Campaign campaign);
 
 // Identifies all else that decides a run up to its first convergence point. `measured` is the run
 // that the shortcuts were learnt from, and must have converged.
-std::string BeginningOf(const std::string& start, const RunRecord& measured);
+std::string BeginningOf(const protocol::Opened& opened, const RunRecord& measured);
 
 }  // namespace try_
 

@@ -290,7 +290,7 @@ absl::Status Search::Begin() {
     pool_.set_longest_wait_ms(reference->longest_wait_ms);
     pool_.set_locks(reference->locks);
     if (options_.first_steps != nullptr && opened_.virtual_clock()) {
-      first_step_ = &(*options_.first_steps)[BeginningOf(opened_.snapshot(), *reference)];
+      first_step_ = &(*options_.first_steps)[BeginningOf(opened_, *reference)];
       pool_.ShareRuns(*first_step_);
     }
     if (has_cluster_faults) pool_.Prefetch(without_faults, 1);

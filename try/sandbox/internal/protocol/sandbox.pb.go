@@ -1859,8 +1859,11 @@ type Opened struct {
 	Limits         []string               `protobuf:"bytes,5,rep,name=limits,proto3" json:"limits,omitempty"`                                       // Warnings about features that are unavailable on this machine.
 	VirtualClock   bool                   `protobuf:"varint,6,opt,name=virtual_clock,json=virtualClock,proto3" json:"virtual_clock,omitempty"`      // False if runs use real time.
 	ServiceAccount string                 `protobuf:"bytes,7,opt,name=service_account,json=serviceAccount,proto3" json:"service_account,omitempty"` // Whose RBAC applies to the controller; empty if none does.
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// HOST:TARGET_PORT of each webhook in the inputs. Those of later steps count, because the
+	// controller's certificate names them from the start.
+	Webhooks      []string `protobuf:"bytes,8,rep,name=webhooks,proto3" json:"webhooks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Opened) Reset() {
@@ -1940,6 +1943,13 @@ func (x *Opened) GetServiceAccount() string {
 		return x.ServiceAccount
 	}
 	return ""
+}
+
+func (x *Opened) GetWebhooks() []string {
+	if x != nil {
+		return x.Webhooks
+	}
+	return nil
 }
 
 // An input file or document that was not applied.
@@ -5360,7 +5370,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x11STEP_DURING_RETRY\x10\x17\x12\x15\n" +
 	"\x11STEP_DURING_DELAY\x10\x18\x12\x14\n" +
 	"\x10KILLED_CONTAINER\x10\x19\x12\x0f\n" +
-	"\vDELETED_POD\x10\x1a\"\xf7\x01\n" +
+	"\vDELETED_POD\x10\x1a\"\x93\x02\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -5368,7 +5378,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\askipped\x18\x04 \x03(\v2\x1b.try_.protocol.SkippedInputR\askipped\x12\x16\n" +
 	"\x06limits\x18\x05 \x03(\tR\x06limits\x12#\n" +
 	"\rvirtual_clock\x18\x06 \x01(\bR\fvirtualClock\x12'\n" +
-	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\"V\n" +
+	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\x12\x1a\n" +
+	"\bwebhooks\x18\b \x03(\tR\bwebhooks\"V\n" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +

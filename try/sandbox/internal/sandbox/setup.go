@@ -70,6 +70,7 @@ func (s *sandbox) reportOpened(q *protocol.OpenRequest) {
 		Skipped:        s.input.Skipped,
 		Limits:         s.limits(),
 		ServiceAccount: s.account.Name,
+		Webhooks:       s.webhooks.Routes,
 		VirtualClock:   s.world.Virtual(),
 	})
 }

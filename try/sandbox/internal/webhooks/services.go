@@ -31,6 +31,8 @@ const (
 // Services describes the Services of the webhooks in the user's files.
 type Services struct {
 	Certificate, Key []byte // PEM; valid for all of them
+	// Routes has HOST:TARGET_PORT for each webhook, including those of the workload's steps.
+	Routes []string
 
 	inputs     []*unstructured.Unstructured // all objects in the files
 	namespaces []string
@@ -47,9 +49,11 @@ func Trust(input *manifest.Input, authority *pki.Authority) (*Services, error) {
 		for _, config := range serviceConfigs(o) {
 			config["caBundle"] = base64.StdEncoding.EncodeToString(authority.Certificate)
 			service := serviceOf(config)
-			names = append(names, service.Name+"."+service.Namespace+".svc")
+			host, port := service.Name+"."+service.Namespace+".svc", targetPort(s.inputs, service)
+			names = append(names, host)
+			s.Routes = append(s.Routes, fmt.Sprint(host, ":", port))
 			s.namespaces = append(s.namespaces, service.Namespace)
-			if port := targetPort(s.inputs, service); i < initial && !slices.Contains(s.ports, port) {
+			if i < initial && !slices.Contains(s.ports, port) {
 				s.ports = append(s.ports, port)
 			}
 		}
