@@ -232,16 +232,16 @@ func TestContainersFromImages(t *testing.T) {
 			t.Error(status)
 		}
 	})
-	t.Run("a poll does not hide a command that begins alike", func(t *testing.T) {
+	t.Run("only a command that goes on recurring is a poll", func(t *testing.T) {
 		s := c.script(t, c.start, nil, postPod("db", serving)+"sleep 30; "+findAddress+`exec 4<>/dev/tcp/$ip/7000
-			for call in status status promote; do echo "SELECT $call()" >&4; read <&4; sleep 5; done; while sleep 30; do echo "SELECT status()" >&4; done`)
+			for call in status status promote move move; do echo "SELECT $call()" >&4; read <&4; sleep 5; done; while sleep 30; do echo "SELECT status()" >&4; done`)
 		var isPoll []bool
 		for _, w := range s.writes {
 			if w.Verb == "send" {
 				isPoll = append(isPoll, w.Periodic)
 			}
 		}
-		if !slices.Equal(isPoll, []bool{true, false}) {
+		if !slices.Equal(isPoll, []bool{true, false, false}) {
 			t.Error(isPoll)
 		}
 	})

@@ -71,9 +71,8 @@ type commandKey struct {
 }
 
 type commandUse struct {
-	record   *protocol.WriteRecord // of the first
-	lastSent time.Time
-	count    int
+	record *protocol.WriteRecord // of the first
+	sent   []time.Time
 }
 
 // captureCommands implements lockstep.World.AfterTurn. The first command of each kind is a crash point.
@@ -97,8 +96,7 @@ func (r *run) captureCommands(p *lockstep.Process) {
 			r.commands[key] = &commandUse{record: w}
 			s.world.Go(nil, func() { r.recordCommand(w) })
 		}
-		r.commands[key].lastSent = r.Now()
-		r.commands[key].count++
+		r.commands[key].sent = append(r.commands[key].sent, r.Now())
 	}
 }
 
@@ -114,16 +112,27 @@ func (r *run) recordCommand(w *protocol.WriteRecord) {
 	r.Record(w)
 }
 
-// polls returns the records of the commands that the controller has repeated after the last relevant change.
-// They only read, or are idempotent.
-func (all commands) polls(lastChange time.Time) map[*protocol.WriteRecord]bool {
+// polls returns the records of the commands that the controller is still repeating, although nothing has
+// changed since lastChange. They only read, or are idempotent.
+func (all commands) polls(lastChange, now time.Time) map[*protocol.WriteRecord]bool {
 	polls := map[*protocol.WriteRecord]bool{}
 	for _, use := range all {
-		if use.count > 1 && use.lastSent.After(lastChange.Add(time.Second)) {
-			polls[use.record] = true
-		}
+		polls[use.record] = use.isStillRepeated(lastChange, now)
 	}
 	return polls
+}
+
+// isStillRepeated reports whether the current pause is in line with the others since lastChange. It may be twice
+// as long, because of jitter or a back-off.
+func (use *commandUse) isStillRepeated(lastChange, now time.Time) bool {
+	last, longestPause := lastChange, time.Duration(0)
+	for _, sent := range use.sent {
+		if sent.After(last) {
+			longestPause = max(longestPause, sent.Sub(last))
+			last = sent
+		}
+	}
+	return len(use.sent) > 1 && now.Sub(last) < 2*longestPause
 }
 
 // letPodsWork lets time pass for a Pod that is not ready, and reports whether there is one. A controller that

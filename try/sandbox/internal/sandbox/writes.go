@@ -135,7 +135,7 @@ func (r *run) Save() {
 
 // flush sends the held writes.
 func (r *run) flush() {
-	polls := r.commands.polls(r.tracker.LastChange(r.Now()))
+	polls := r.commands.polls(r.tracker.LastChange(r.Now()), r.Now())
 	clear(r.commands)
 	for _, w := range r.journal.Flush(r.Now()) {
 		if w.Verb == sendVerb {
