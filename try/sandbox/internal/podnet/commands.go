@@ -63,8 +63,8 @@ type Command struct {
 	To netip.Addr
 	// Label is alike for messages that do the same: "CLUSTER MEET", "GET /status", "52 encrypted bytes".
 	Label string
-	// Shape tells apart the texts with one label. It has the words at the start of the message, except those
-	// with a digit. It is empty for an encrypted one.
+	// Shape tells apart the texts with one label. It has the words at the start of the message, except
+	// identifiers. It is empty for an encrypted one.
 	Shape string
 }
 
@@ -96,16 +96,28 @@ var (
 
 // A text may be framed by binary fields, as in the protocols of PostgreSQL and MongoDB.
 var (
-	word       = regexp.MustCompile(`[\w-]{4,}`)
-	identifier = regexp.MustCompile(`\d`)
+	printable = regexp.MustCompile(`[\s!-~]+`)
+	longWord  = regexp.MustCompile(`[\w-]{4}`) // binary fields seldom have one by chance
+	word      = regexp.MustCompile(`[\w-]+`)
 )
+
+// isIdentifier reports whether a word may differ between equal commands. 0 and 1 may be a switch.
+func isIdentifier(word string) bool {
+	return strings.ContainsAny(word, "0123456789") && word != "0" && word != "1"
+}
 
 // shapeOf returns Command.Shape.
 func shapeOf(start []byte) string {
 	if isRecord(start) {
 		return ""
 	}
-	return strings.Join(slices.DeleteFunc(word.FindAllString(string(start), -1), identifier.MatchString), " ")
+	var words []string
+	for _, text := range printable.FindAllString(string(start), -1) {
+		if len(text) == len(start) || longWord.MatchString(text) {
+			words = append(words, word.FindAllString(text, -1)...)
+		}
+	}
+	return strings.Join(slices.DeleteFunc(words, isIdentifier), " ")
 }
 
 func isRecord(start []byte) bool {

@@ -20,8 +20,18 @@ func TestMessagesThatDoTheSameHaveOneLabel(t *testing.T) {
 
 func TestTheShapeHasTheWordsButNoIdentifiers(t *testing.T) {
 	shape := func(message string) string { return shapeOf([]byte(message)) }
-	if shape("SELECT frozen()") == shape("SELECT freeze()") {
-		t.Error("two functions have one shape")
+	for one, other := range map[string]string{
+		"SELECT frozen()":                    "SELECT freeze()",
+		"SET a on":                           "SET a off",
+		"$10\r\nappendonly\r\n$3\r\nyes\r\n": "$10\r\nappendonly\r\n$2\r\nno\r\n",
+		"\x00\x03SET read_only=1":            "\x00\x03SET read_only=0",
+	} {
+		if shape(one) == shape(other) {
+			t.Errorf("%q and %q have one shape", one, other)
+		}
+	}
+	if shape("ab\x00hello") != shape("cd\x00hello") {
+		t.Error("a binary field is part of the shape")
 	}
 	if shape("GET /status HTTP/1.1\r\nRequest: a1b2c3\r\n") != shape("GET /status HTTP/1.1\r\nRequest: 9f8e7d\r\n") {
 		t.Error("an identifier is part of the shape")
