@@ -202,9 +202,10 @@ func TestALayerCannotWriteOutsideItsDirectory(t *testing.T) {
 }
 
 func TestAReferenceMatchesItsTagOrElseItsRepository(t *testing.T) {
-	images := []*protocol.FetchedImage{{Name: "db:1"}, {Name: "db"}, {Name: "db:2"}, {Name: "example.com:5000/a/cache:1"}}
+	images := []*protocol.FetchedImage{{Name: "db:1"}, {Name: "db"}, {Name: "db:2"}, {Name: "db@sha256:1"}, {Name: "example.com:5000/a/cache:1"}}
 	for reference, want := range map[string]string{
 		"db:1": "db:1", "docker.io/library/db:2": "db:2", "db:3": "db", "db@sha256:0": "db", "other/db:1": "", "db-exporter": "",
+		"db:2@sha256:0": "db:2", "db:2@sha256:1": "db@sha256:1",
 		"example.com:5000/a/cache:2": "example.com:5000/a/cache:1", "example.com:5000/a/cache": "example.com:5000/a/cache:1",
 	} {
 		if got := Match(images, reference).GetName(); got != want {

@@ -9,31 +9,54 @@ import (
 )
 
 // Match returns the image that a container's reference stands for, or nil. That is the one with the same
-// tag or digest, else the one whose name has neither, else the first of the same repository.
-func Match(images []*protocol.FetchedImage, reference string) *protocol.FetchedImage {
-	repository, version := split(reference)
-	var best *protocol.FetchedImage
+// digest, else with the same tag, else the one whose name has neither, else the first of the same repository.
+func Match(images []*protocol.FetchedImage, reference string) (best *protocol.FetchedImage) {
+	wanted, bestFit := split(reference), otherRepository
 	for _, one := range images {
-		switch ownRepository, ownVersion := split(one.Name); {
-		case ownRepository != repository:
-		case ownVersion == version:
-			return one
-		case ownVersion == "" || best == nil:
-			best = one
+		if own := split(one.Name).fitFor(wanted); own > bestFit {
+			best, bestFit = one, own
 		}
 	}
 	return best
 }
 
-// split returns the repository with its registry, and the rest: ":TAG", "@DIGEST", both or nothing.
-func split(reference string) (repository, version string) {
-	repository, _, _ = strings.Cut(reference, "@")
-	if colon := strings.LastIndex(repository, ":"); colon > strings.LastIndex(repository, "/") {
-		repository = repository[:colon]
+type fit int
+
+const (
+	otherRepository fit = iota
+	otherVersion
+	anyVersion
+	sameTag
+	sameDigest
+	sameName
+)
+
+// nameParts are those of REPOSITORY[:TAG][@DIGEST]. The repository includes its registry.
+type nameParts struct{ repository, tag, digest string }
+
+func (p nameParts) fitFor(wanted nameParts) fit {
+	switch {
+	case p.repository != wanted.repository:
+		return otherRepository
+	case p == wanted:
+		return sameName
+	case p.digest != "" && p.digest == wanted.digest:
+		return sameDigest
+	case p.tag != "" && p.tag == wanted.tag:
+		return sameTag
+	case p.tag == "" && p.digest == "":
+		return anyVersion
 	}
-	version = reference[len(repository):]
-	if parsed, err := name.NewRepository(repository); err == nil {
-		repository = parsed.Name()
+	return otherVersion
+}
+
+func split(reference string) (p nameParts) {
+	p.repository, p.digest, _ = strings.Cut(reference, "@")
+	if colon := strings.LastIndex(p.repository, ":"); colon > strings.LastIndex(p.repository, "/") {
+		p.repository, p.tag = p.repository[:colon], p.repository[colon+1:]
 	}
-	return repository, version
+	if parsed, err := name.NewRepository(p.repository); err == nil {
+		p.repository = parsed.Name()
+	}
+	return p
 }
