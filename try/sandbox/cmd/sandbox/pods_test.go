@@ -212,6 +212,15 @@ func TestContainersFromImages(t *testing.T) {
 			`sleep 20; api pods/p/log | grep -o 'system:serviceaccount:[a-z:]*\|cannot list'`)
 		expect(t, got, []string{"system:serviceaccount:default:agent", "cannot list"})
 	})
+	t.Run("the stop signal follows a hook that uses up the grace period", func(t *testing.T) {
+		const volume, mount = "volumes: [{name: node, hostPath: {path: /data}}], ", ", volumeMounts: [{name: node, mountPath: /data}]"
+		got := output(t, postPod("db", volume+`terminationGracePeriodSeconds: 5,
+			containers: [{`+shell("main", "trap 'sleep 1; echo saved >>/data/log; exit' TERM; sleep infinity & wait")+mount+`,
+				lifecycle: {preStop: {exec: {command: [sh, -c, "echo '$$' >>/data/log; sleep 9"]}}}}]`)+
+			"sleep 20; api pods/db -o /dev/null -X DELETE; sleep 20; "+
+			postPod("p", volume+"restartPolicy: Never, containers: [{"+shell("main", "cat /data/log")+mount+"}]")+"sleep 20; api pods/p/log")
+		expect(t, got, []string{"$$", "saved"})
+	})
 	t.Run("exec runs in the container", func(t *testing.T) {
 		got := output(t, postPod("worker", serving)+"sleep 30; BE_CONTROLLER=command exec "+os.Args[0])
 		const line = `"hello you from worker\n" "" command terminated with exit code 3`

@@ -334,6 +334,10 @@ func (in *instance) simulate() {
 	in.finish(0, "Completed", "")
 }
 
+// shortestGracePeriod follows the stop signal even if a hook or a forced deletion has left no time. See:
+// https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
+const shortestGracePeriod = 2 * time.Second
+
 // stop runs the preStop hook, sends the stop signal, and waits for the rest of the grace period.
 func (in *instance) stop() {
 	c := in.container
@@ -350,10 +354,8 @@ func (in *instance) stop() {
 			in.note("the preStop hook failed: " + err.Error())
 		}
 	}
-	if left() <= 0 {
-		return
-	}
 	in.process.Signal(stopSignalOf(image.Match(c.pod.kubelet.Images, in.reference)))
+	world.WaitFor(shortestGracePeriod, in.process.Exited)
 	for !in.process.Exited() && left() > 0 {
 		known := c.killAt
 		world.WaitFor(left(), func() bool { return in.process.Exited() || !c.killAt.Equal(known) })

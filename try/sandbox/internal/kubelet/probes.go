@@ -147,7 +147,7 @@ func (in *instance) rest(waited time.Duration) {
 func (in *instance) check(action core.ProbeHandler, limit time.Duration) error {
 	switch {
 	case action.Exec != nil:
-		return in.checkCommand(action.Exec.Command, limit)
+		return in.checkCommand(in.expanded(action.Exec.Command), limit)
 	case action.HTTPGet != nil:
 		return in.checkResponse(action.HTTPGet, limit)
 	case action.TCPSocket != nil:
@@ -164,20 +164,27 @@ func (in *instance) runHook(hook *core.LifecycleHandler, limit time.Duration) er
 		in.container.world().WaitFor(min(length, limit), func() bool { return !in.isRunning() })
 		return nil
 	}
-	return in.check(core.ProbeHandler{Exec: hook.Exec, HTTPGet: hook.HTTPGet}, limit)
+	if hook.Exec != nil {
+		return in.checkCommand(hook.Exec.Command, limit)
+	}
+	return in.check(core.ProbeHandler{HTTPGet: hook.HTTPGet}, limit)
 }
 
-func (in *instance) checkCommand(words []string, limit time.Duration) error {
-	literals := map[string]string{} // only these are expanded in a probe
+// expanded returns a probe's command. Only variables with a literal value are replaced there, and none in a hook.
+func (in *instance) expanded(words []string) (command []string) {
+	literals := map[string]string{}
 	for _, variable := range in.container.spec.Env {
 		if variable.ValueFrom == nil {
 			literals[variable.Name] = variable.Value
 		}
 	}
-	var command []string
 	for _, word := range words {
 		command = append(command, podfiles.Expand(word, literals))
 	}
+	return command
+}
+
+func (in *instance) checkCommand(command []string, limit time.Duration) error {
 	var output bytes.Buffer
 	code, err := in.execute(limit, command, nil, &output, nil)
 	if err == nil && code != 0 {
