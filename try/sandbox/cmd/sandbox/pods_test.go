@@ -221,6 +221,14 @@ func TestContainersFromImages(t *testing.T) {
 			postPod("p", volume+"restartPolicy: Never, containers: [{"+shell("main", "cat /data/log")+mount+"}]")+"sleep 20; api pods/p/log")
 		expect(t, got, []string{"$$", "saved"})
 	})
+	service := func(name string) string {
+		return post("services", "{metadata: {name: "+name+"}, spec: {selector: {app: db}, ports: [{name: kv, port: 7000}]}}")
+	}
+	t.Run("each Service reaches its Pods in turn", func(t *testing.T) {
+		got := output(t, postPod("a", serving)+postPod("b", serving)+service("one")+service("other")+
+			"sleep 30; for i in 1 2; do ask one; ask other >/dev/null; done | sort")
+		expect(t, got, []string{"a", "b"})
+	})
 	t.Run("exec runs in the container", func(t *testing.T) {
 		got := output(t, postPod("worker", serving)+"sleep 30; BE_CONTROLLER=command exec "+os.Args[0])
 		const line = `"hello you from worker\n" "" command terminated with exit code 3`

@@ -60,13 +60,14 @@ func (r *Router) forwardToPods(address netip.AddrPort) error {
 	if err := r.node.AddService(address.Addr()); err != nil {
 		return err
 	}
+	turn := 0 // selects the next endpoint
 	l, err := r.world.Listen(r.node.Network, address, func(client *lockstep.Conn) {
 		endpoints := r.table.forwards[address].endpoints
 		if len(endpoints) == 0 {
 			return
 		}
-		r.turn++
-		if server, err := r.node.Dial(endpoints[r.turn%len(endpoints)]); err == nil {
+		turn++
+		if server, err := r.node.Dial(endpoints[turn%len(endpoints)]); err == nil {
 			r.world.Relay(client, server, nil)
 		}
 	})

@@ -36,7 +36,6 @@ type Router struct {
 
 	node     *podnet.Node // nil until AddNode
 	forwards map[netip.AddrPort]*lockstep.Listener
-	turn     int // selects the next endpoint of a Service
 }
 
 type listenerKey struct {
@@ -82,7 +81,6 @@ func (r *Router) Reset() {
 	clear(r.resolved)
 	r.refused()
 	r.Update(nil, nil)
-	r.turn = 0
 	if r.node != nil {
 		r.node.Reset()
 	}
