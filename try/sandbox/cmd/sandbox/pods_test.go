@@ -229,6 +229,11 @@ func TestContainersFromImages(t *testing.T) {
 			"sleep 30; for i in 1 2; do ask one; ask other >/dev/null; done | sort")
 		expect(t, got, []string{"a", "b"})
 	})
+	t.Run("a container has the variables of the Services", func(t *testing.T) {
+		spec := "restartPolicy: Never, containers: [{" + shell("main", "echo has ${MY_DB_PORT/$MY_DB_SERVICE_HOST/IP} $MY_DB_SERVICE_PORT_KV") + "}]"
+		got := output(t, service("my-db")+postPod("p", spec)+postPod("q", "enableServiceLinks: false, "+spec)+"sleep 20; api pods/p/log; api pods/q/log")
+		expect(t, got, []string{"has tcp://IP:7000 7000", "has"})
+	})
 	t.Run("exec runs in the container", func(t *testing.T) {
 		got := output(t, postPod("worker", serving)+"sleep 30; BE_CONTROLLER=command exec "+os.Args[0])
 		const line = `"hello you from worker\n" "" command terminated with exit code 3`

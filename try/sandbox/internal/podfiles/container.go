@@ -160,14 +160,21 @@ func (c *Container) certificates(s sources) (secrets sources) {
 	return secrets
 }
 
-// Variables returns the container's variables, and HOSTNAME. It fails if one has no source.
-func (c *Container) Variables(objects []*unstructured.Unstructured) (map[string]string, error) {
-	return c.variables(c.sources(objects))
+// Variables returns the container's variables, those of the Services, and HOSTNAME. It fails if one has no source.
+func (c *Container) Variables(objects []*unstructured.Unstructured) (_ map[string]string, err error) {
+	s := c.sources(objects)
+	var inherited map[string]string
+	if links := c.Pod.Spec.EnableServiceLinks; links == nil || *links {
+		if inherited, err = s.serviceVariables(); err != nil {
+			return nil, err
+		}
+	}
+	return c.variables(s, inherited)
 }
 
 // hostVariables returns those for a program that runs outside the image.
 func (c *Container) hostVariables(s sources) (map[string]string, error) {
-	variables, err := c.variables(s)
+	variables, err := c.variables(s, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -176,8 +183,9 @@ func (c *Container) hostVariables(s sources) (map[string]string, error) {
 	return variables, nil
 }
 
-func (c *Container) variables(s sources) (map[string]string, error) {
+func (c *Container) variables(s sources, inherited map[string]string) (map[string]string, error) {
 	variables := map[string]string{}
+	maps.Copy(variables, inherited)
 	if c.Pod.Name != "" {
 		variables["HOSTNAME"] = c.Pod.Name
 	}
