@@ -167,6 +167,11 @@ class PodsTest(Fixture):
         config = self.leader(images={"shell": {"archive": "none.tar"}})
         self.assertRegex(self.stopgap(2, "check", config), r"stopgap.yaml:\d+.*none.tar")
 
+    def test_a_container_inherits_no_descriptor(self):
+        with tempfile.TemporaryFile() as file, open(os.dup2(file.fileno(), 99)):
+            config = self.leader(verify={"image": "shell", "command": "[ ! -e /proc/self/fd/99 ]"})
+            self.stopgap(0, "check", config, pass_fds=[99])
+
     def test_no_container_survives_sigkill(self):
         mark = f"{os.getpid()}000"
         config = self.leader(verify={"image": "shell", "command": f"while :; do :; done # {mark}"})

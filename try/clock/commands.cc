@@ -107,6 +107,9 @@ absl::Status Execute(const Request& request, const std::vector<int>& files, std:
   for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
   personality(ADDR_NO_RANDOMIZE);  // Addresses decide the order of some hash tables.
   const bool is_container = request.placement != Request::Placement::kHost;
+  // Whoever started Stopgap may have left descriptors of the host open.
+  if (is_container && syscall(SYS_close_range, STDERR_FILENO + 1, ~0u, 0) != 0)
+    return SystemError("close_range");
   RETURN_IF_ERROR(InstallFilter(is_container));
   prctl(PR_SET_TSC, PR_TSC_SIGSEGV);  // See EmulateInstruction.
   environ = words.data() + count + 1;
