@@ -3,9 +3,11 @@
 #include <elf.h>
 #include <sys/resource.h>
 #include <sys/times.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -23,6 +25,18 @@ int64_t WriteEntropy(const Tracee& tracee, uint64_t address, size_t size, Random
   std::vector<uint64_t> words((size + 7) / 8);
   for (uint64_t& word : words) word = entropy.Next();
   return tracee.Write(address, words.data(), size) ? static_cast<int64_t>(size) : -EFAULT;
+}
+
+int64_t ReadUuid(Tracee& tracee, int file, Random& entropy) {
+  std::string text = "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx\n";  // RFC 9562, section 5.4.
+  for (char& digit : text) {
+    if (digit == 'x') digit = "0123456789abcdef"[entropy.Next() % 16];
+  }
+  const size_t offset = std::min<size_t>(lseek(file, 0, SEEK_CUR), text.size());
+  const std::string part = text.substr(offset, tracee.argument(2));
+  if (!tracee.Write(tracee.argument(1), part.data(), part.size())) return -EFAULT;
+  lseek(file, std::ssize(part), SEEK_CUR);
+  return std::ssize(part);
 }
 
 std::optional<int64_t> EmulateCall(Tracee& tracee, Page& page, Random& entropy) {

@@ -32,6 +32,10 @@ std::optional<int64_t> EmulateCall(Tracee& tracee, Page& page, Random& entropy);
 // Fills a buffer of `tracee` as getrandom does, and returns the size or -errno.
 int64_t WriteEntropy(const Tracee& tracee, uint64_t address, size_t size, Random& entropy);
 
+// Returns the result of the `read` of /proc/sys/kernel/random/uuid that `tracee` is entering.
+// `file` is a duplicate of its descriptor. See: random(4).
+int64_t ReadUuid(Tracee& tracee, int file, Random& entropy);
+
 // Overwrites AT_RANDOM of a process that is stopped at exec. It seeds Go's maps and `select`.
 void SeedAuxiliaryVector(Tracee tracee, Random& entropy);
 

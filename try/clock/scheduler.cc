@@ -354,6 +354,7 @@ bool Scheduler::Enter(Thread& thread) {
   std::optional<Wait> wait = result ? std::nullopt : WaitOf(call, process.handle, page_);
   if (wait && wait->reads_entropy)
     result = WriteEntropy(call, call.argument(1), call.argument(2), entropy_);
+  if (wait && wait->uuid_file) result = ReadUuid(call, *wait->uuid_file, entropy_);
   if (result) {
     call.SkipCall(*result);
     return thread.state == State::kRunnable;

@@ -54,6 +54,13 @@ std::optional<Nanos> DeadlineOf(Tracee& tracee, const TimedCall& call, const Pag
   return id ? *time - page.OffsetOf(*id) : page.Now() + *time;
 }
 
+bool IsUuidSource(int file, const struct stat& about) {
+  const bool may_be_in_proc = S_ISREG(about.st_mode) && about.st_size == 0;
+  std::error_code ignored;
+  return may_be_in_proc && std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file),
+                                                         ignored) == "/proc/sys/kernel/random/uuid";
+}
+
 std::optional<Wait> WaitForInput(Tracee& tracee, int process, const Page& page) {
   const int number = tracee.call();
   const int flags = number == SYS_recvmsg                              ? tracee.argument(2)
@@ -63,7 +70,12 @@ std::optional<Wait> WaitForInput(Tracee& tracee, int process, const Page& page) 
   Wait wait;
   const int file = wait.descriptors.Add(process, tracee.argument(0), POLLIN);
   struct stat about;
-  if (fstat(file, &about) != 0 || S_ISREG(about.st_mode)) return std::nullopt;
+  if (fstat(file, &about) != 0) return std::nullopt;
+  if (number == SYS_read && IsUuidSource(file, about)) {
+    wait.uuid_file = file;
+    return wait;
+  }
+  if (S_ISREG(about.st_mode)) return std::nullopt;
   wait.reads_entropy = number == SYS_read && S_ISCHR(about.st_mode) &&
                        (about.st_rdev == makedev(1, 8) || about.st_rdev == makedev(1, 9));
   if (wait.reads_entropy) return wait;

@@ -89,6 +89,8 @@ struct Wait {
   bool needs_kernel = false;   // Only the kernel can say whether the call blocks; see TryCall.
   bool polls = false;          // It is one of kLockingCalls.
   bool reads_entropy = false;  // It reads /dev/random or /dev/urandom, and so does not block.
+  // It reads /proc/sys/kernel/random/uuid. This is the duplicate, which `descriptors` owns.
+  std::optional<int> uuid_file;
 };
 
 // Returns what the call that `tracee` is entering waits for, or nullopt if it cannot block.

@@ -234,6 +234,15 @@ func TestContainersFromImages(t *testing.T) {
 		got := output(t, service("my-db")+postPod("p", spec)+postPod("q", "enableServiceLinks: false, "+spec)+"sleep 20; api pods/p/log; api pods/q/log")
 		expect(t, got, []string{"has tcp://IP:7000 7000", "has"})
 	})
+	t.Run("the kernel's UUIDs are distinct and repeat", func(t *testing.T) {
+		const draw = "cd /proc/sys/kernel/random; echo $(cat uuid); sh -c 'read id <uuid; echo $id'"
+		script := postPod("p", "restartPolicy: Never, containers: [{"+shell("main", draw)+"}]") + "sleep 20; api pods/p/log"
+		first := output(t, script)
+		if len(first) != 2 || first[0] == first[1] || len(first[0]) != 36 || len(first[1]) != 36 {
+			t.Error(first)
+		}
+		expect(t, output(t, script), first)
+	})
 	t.Run("exec runs in the container", func(t *testing.T) {
 		got := output(t, postPod("worker", serving)+"sleep 30; BE_CONTROLLER=command exec "+os.Args[0])
 		const line = `"hello you from worker\n" "" command terminated with exit code 3`
