@@ -282,7 +282,7 @@ void AddRestrictions(const Search& search, reports::Result& result) {
     campaign.add_limits("a paused leader cannot be tested on the host's network");
   if (search.opened().virtual_clock() && !search.nondeterminism().empty()) {
     result.add_notes("runs are not reproducible: " + search.nondeterminism());
-    campaign.add_limits("the controller is not deterministic");
+    campaign.add_limits("the runs are not deterministic");
   }
   const auto& writes = search.reference().writes;
   const auto all = std::count_if(writes.begin(), writes.end(), IsSignificant);

@@ -321,7 +321,7 @@ TEST_F(SearchResultTest, WriteTableListsOtherFaults) {
 
 TEST_F(SearchResultTest, VerdictStatesASampleAndNondeterminism) {
   Run("noisy");
-  EXPECT_EQ(result_.headline(), "no bugs; the controller is not deterministic");
+  EXPECT_EQ(result_.headline(), "no bugs; the runs are not deterministic");
   options_.sample = 5;
   Run("good");
   EXPECT_EQ(result_.verdict(), "passed");
