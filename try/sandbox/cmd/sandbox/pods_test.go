@@ -328,7 +328,7 @@ func TestClientsWriteAndVerifyData(t *testing.T) {
 			run(&protocol.Client{Command: new(ask + " >>$CLIENT_DIR/seen"), Image: new("tools")}),
 			run(&protocol.Client{Command: new(ask + " >>$CLIENT_DIR/seen")}),
 		},
-		Verify:  &protocol.Client{Command: new(`[ ! -e $CLIENT_DIR/seen ] || { echo ignored; echo saw $(cat $CLIENT_DIR/seen); exit 1; }`)},
+		Verify:  &protocol.Client{Command: new(`[ ! -e $CLIENT_DIR/seen ] || { echo ignored; echo saw $(cat $CLIENT_DIR/seen) in $RUNNING_PODS; exit 1; }`)},
 		Horizon: new("1m"),
 	}
 	c.open(t, withTools(t, campaign))
@@ -336,7 +336,7 @@ func TestClientsWriteAndVerifyData(t *testing.T) {
 	for _, point := range c.script(t, c.start, nil, "").converged {
 		failures = append(failures, point.VerifyFailure)
 	}
-	expect(t, failures, []string{"", "saw db-0", "saw db-0 db-0"})
+	expect(t, failures, []string{"", "saw db-0 in default/db-0", "saw db-0 db-0 in default/db-0"})
 
 	s := &transcript{}
 	campaign.Verify.Image = new("unknown")

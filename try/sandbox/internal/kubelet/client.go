@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"stopgap.dev/sandbox/internal/image"
@@ -51,6 +52,7 @@ func (k *Kubelet) RunClient(name string, client *protocol.Client, namespace stri
 		}
 		defer release()
 	}
+	program.Environment = append(program.Environment, "RUNNING_PODS="+strings.Join(k.RunningPods(), " "))
 	p, err := k.World.Start(program)
 	if err != nil {
 		return "", fmt.Errorf("starting %s: %w", name, err)
