@@ -159,7 +159,8 @@ class PodsTest(Fixture):
         self.assertIn("`verify` fails before the first step: empty", output)
 
     def test_a_misspelled_image_is_no_pass(self):
-        config = self.leader(images={"shel": {"directory": "image"}})
+        config = self.leader(images={"shel": {"directory": "image"}},
+                             verify={"image": "shel", "command": "true"})
         self.assertIn("no container runs: `images` has shel, and the Pods name exporter, shell",
                       self.stopgap(3, "check", config))
 

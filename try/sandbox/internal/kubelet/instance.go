@@ -136,6 +136,7 @@ func (in *instance) imageProgram() (program lockstep.Program, err error) {
 	if err != nil {
 		return program, err
 	}
+	k.hasRealPod = true
 	user, group := c.runAs()
 	box := containerSpec{
 		image: c.image, dir: in.dir, mounts: mounts, workingDirectory: c.spec.WorkingDir, user: user, group: group,

@@ -64,12 +64,13 @@ type Kubelet struct {
 	run  Run
 	pods []*pod // oldest first
 
-	version   uint64 // counts the changes of the reports
-	followed  uint64 // the Store's version at the last Sync
-	changedAt time.Time
-	starts    int             // of containers; names their directories
-	used      map[string]bool // the names of the images that have run
-	isDirty   bool            // Dir may have files
+	version    uint64 // counts the changes of the reports
+	followed   uint64 // the Store's version at the last Sync
+	changedAt  time.Time
+	starts     int             // of containers; names their directories
+	used       map[string]bool // the names of the images that have run
+	hasRealPod bool            // one of them has run in a Pod, and not as a client
+	isDirty    bool            // Dir may have files
 }
 
 // New returns a kubelet without Pods. Call Reset and Attach before any other method.
@@ -94,6 +95,7 @@ func (k *Kubelet) Reset() error {
 	k.Close()
 	k.followed, k.starts = 0, 0
 	clear(k.used)
+	k.hasRealPod = false
 	if !k.isDirty {
 		return nil
 	}
@@ -188,10 +190,11 @@ func (k *Kubelet) ImagesIn(objects []*unstructured.Unstructured) (real, simulate
 	return real, simulated
 }
 
-// UnusedImages returns the names of the Images from which nothing has run since Reset.
+// UnusedImages returns the names of the Images from which nothing has run since Reset. Clients count only
+// if a Pod has had a real container.
 func (k *Kubelet) UnusedImages() (names []string) {
 	for _, one := range k.Images {
-		if !k.used[one.Name] {
+		if !k.used[one.Name] || !k.hasRealPod {
 			names = append(names, one.Name)
 		}
 	}
