@@ -7,6 +7,7 @@
 with all faults. --pull runs it on published images, and needs the network.
 """
 
+import json
 import os
 import pathlib
 import re
@@ -100,7 +101,7 @@ class Fixture(unittest.TestCase):
         return try_setup.write_config(self.directory, {
             "processes": [{"command": command}], "images": {"shell": {"directory": "image"}},
             "expect": ["objects.exists(o, o.kind == 'Pod' && o.metadata.labels.role == 'leader')"],
-            "faults": ["deleted-pod"], "horizon": "25s"}, settings)
+            "faults": ["deleted-pod"], "horizon": "25s", **settings})
 
 
 class PodsTest(Fixture):
@@ -157,6 +158,30 @@ class PodsTest(Fixture):
         self.assertIn("image: exporter is simulated", output)
         self.assertIn("verify: passes at 0 of 1 convergence point", output)
         self.assertIn("`verify` fails before the first step: empty", output)
+
+    def with_pod(self, script, container=None, **settings):
+        """Like leader, with one more Pod that runs a script and has a volume at /data."""
+        main = {"name": "main", "image": "shell", "command": ["sh", "-c", script],
+                "volumeMounts": [{"name": "data", "mountPath": "/data"}], **(container or {})}
+        (self.directory / "pod.yaml").write_text(json.dumps({
+            "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "app"},
+            "spec": {"containers": [main], "volumes": [{"name": "data", "emptyDir": {}}]}}))
+        return self.leader(apply=["pod.yaml"], **settings)
+
+    def test_a_crash_loop_after_a_fault_is_reported_with_its_output(self):
+        lock = "[ ! -e /data/lock ] || { echo locked; %s; }; : >/data/lock; exec sleep infinity"
+        self.stopgap(0, "try", self.with_pod(lock % "true", faults=["killed-container"]))
+        output = self.stopgap(1, "try", self.with_pod(lock % "exit 1", faults=["killed-container"]))
+        self.assertIn("BUG 1  Pod default/app is in a crash loop", output)
+        self.assertRegex(output, r"this\s+output:\s+locked")
+
+    def test_a_failed_client_names_a_pod_that_is_not_ready(self):
+        fails = {"command": "false"}
+        config = self.with_pod("sleep infinity", {"readinessProbe": {"tcpSocket": {"port": 1}}},
+                               verify=fails, steps=[{"run": fails}])
+        output = self.stopgap(3, "check", config)
+        for problem in ("`verify` fails", "workload step 1"):
+            self.assertRegex(output, f"problem: {problem}.*Pod/default/app is not ready.*probe")
 
     def test_a_misspelled_image_is_no_pass(self):
         config = self.leader(images={"shel": {"directory": "image"}},

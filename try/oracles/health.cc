@@ -34,7 +34,14 @@ Health HealthOf(const RunRecord& run) {
   if (run.end != RunRecord::End::kConverged) return health;
   Append(readiness.unready, health.problems);
   Append(UnmetExpectations(observed.views()), health.problems);
-  if (const std::optional<Problem> step = BlockedStepIn(observed)) health.problems.push_back(*step);
+  const auto context_after = [&](int32_t step) {
+    const std::optional<std::string> obstacle = ObstacleAfter(step, observed.views());
+    return obstacle ? "; at that point, " + *obstacle : "";
+  };
+  if (std::optional<Problem> step = BlockedStepIn(observed)) {
+    step->text += context_after(observed.blocked_step().number() - 1);
+    health.problems.push_back(*step);
+  }
   const bool runs_nothing = observed.real_images().empty() && !observed.simulated_images().empty();
   if (runs_nothing && !observed.unused_images().empty()) {
     health.problems.push_back(
@@ -50,7 +57,7 @@ Health HealthOf(const RunRecord& run) {
          .text = absl::StrCat("`verify` fails ",
                               point->step() == 0 ? "before the first step"
                                                  : absl::StrCat("after step ", point->step()),
-                              ": ", point->verify_failure())});
+                              ": ", point->verify_failure(), context_after(point->step()))});
   }
   return health;
 }

@@ -64,6 +64,21 @@ Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_
   return differences;
 }
 
+// Returns a difference for each Pod whose container keeps failing at the end of a run.
+Differences CrashLoopsOfPods(const RunRecord& run, SnapshotStore& snapshots) {
+  Differences differences;
+  const auto& views = run.observations.views();
+  if (run.end != RunRecord::End::kConverged || views.empty()) return differences;
+  for (const protocol::ObjectView& object : views.rbegin()->objects()) {
+    if (object.obstacle().kind() != protocol::Obstacle::CONTAINER_KEEPS_FAILING) continue;
+    differences.push_back(
+        {.kind = kCrashLoop,
+         .object = snapshots.SubjectOf(object.kind(), object.namespace_(), object.name()),
+         .found = object.obstacle().message()});
+  }
+  return differences;
+}
+
 // The globs of two runs may be of different precision.
 bool Overlap(const Difference& one, const Difference& other) {
   const std::string &a = one.field, &b = other.field;
@@ -121,6 +136,9 @@ Differences CheckRuns(const History& history, const RunRecord& reference,
     const int64_t step = snapshots.Get(history.back().snapshot).steps_done;
     differences = CheckEnd(*history.back().record, reference,
                            step < snapshots.Get(reference.snapshot).steps_done);
+    // If a Pod also fails without faults, the comparison of the states decides.
+    if (CrashLoopsOfPods(reference, snapshots).empty())
+      Append(CrashLoopsOfPods(*history.back().record, snapshots), differences);
     for (Difference& one : differences) one.step = step;
   }
   for (const Segment& segment : history) {

@@ -250,6 +250,17 @@ std::optional<std::string> StuckDependentOf(const ObjectView& owner, const Clust
   return StuckDependent(owner, view, seen);
 }
 
+std::optional<std::string> ObstacleAfter(int32_t step, const ClusterViews& views) {
+  const auto view = std::find_if(views.rbegin(), views.rend(),
+                                 [&](const ClusterView& one) { return one.step() == step; });
+  if (view == views.rend()) return std::nullopt;
+  for (const ObjectView& object : view->objects()) {
+    if (const auto obstacle = ObstacleText(object, *view))
+      return OneLine(absl::StrCat(ViewName(object), " ", *obstacle));
+  }
+  return std::nullopt;
+}
+
 std::optional<std::string> FailedWorkOf(const ObjectView& sample, const ClusterView& view) {
   for (const ObjectView& object : view.objects()) {
     const std::optional<std::string> failure = FailureOf(object, view);

@@ -44,6 +44,10 @@ bool HasOwnerWithReadyCondition(const protocol::ObjectView& object,
 std::optional<std::string> StuckDependentOf(const protocol::ObjectView& owner,
                                             const protocol::ClusterView& view);
 
+// Returns a clause such as "Pod/a/b is not ready: ..." for the first object that has an obstacle
+// in the last view after `step` workload steps.
+std::optional<std::string> ObstacleAfter(int32_t step, const ClusterViews& views);
+
 // Returns a clause such as "Pod/a/b exited with code 1" if a Pod or Job has failed that belongs
 // to `sample` or to no given object, and no owner below the sample has succeeded all the same.
 std::optional<std::string> FailedWorkOf(const protocol::ObjectView& sample,
