@@ -163,6 +163,25 @@ std::vector<config::Rule> RulesOf(const config::Campaign& campaign) {
   return {campaign.rules().begin(), campaign.rules().end()};
 }
 
+// Returns what a campaign with real containers leaves unchecked, each as "WHAT: WHY".
+std::vector<std::string> LimitsOfContainers(const RunRecord& reference,
+                                            const config::Campaign& campaign) {
+  const protocol::Observations& observed = reference.observations;
+  if (observed.real_images().empty()) return {};
+  std::vector<std::string> limits = {
+      "killing any but a Pod's first real container; a crash at a poll or at a repeated command: "
+      "not supported",
+      "what depends on the age of a file: its timestamps follow this machine's clock"};
+  if (!observed.simulated_images().empty()) {
+    limits.push_back(absl::StrCat("the programs of ",
+                                  absl::StrJoin(observed.simulated_images(), ", "),
+                                  ": not among `images`"));
+  }
+  if (!campaign.has_verify())
+    limits.emplace_back("a check of the application's data: `verify` is not set");
+  return limits;
+}
+
 std::string Approximately(int64_t ms) {
   const absl::Duration unit = ms > 120'000 ? absl::Minutes(1) : absl::Seconds(1);
   return absl::FormatDuration(absl::Ceil(absl::Milliseconds(std::max<int64_t>(ms, 1)), unit));
@@ -411,8 +430,8 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   });
   if (!planner.options().has_images && planner.options().thorough && has_running_stub)
     unplanned_.emplace_back("more than two crashes: not while `pod-stub` runs");
-  if (!reference_->observations.real_images().empty() && !campaign().has_verify())
-    unplanned_.emplace_back("a check of the application's data: `verify` is not set");
+  for (std::string& limit : LimitsOfContainers(*reference_, campaign()))
+    unplanned_.push_back(std::move(limit));
   for (const std::string& image : reference_->observations.unused_images())
     unplanned_.push_back(absl::StrCat("the image ", image, ": no container names it"));
   if (old_version_ == nullptr) unplanned_.emplace_back("upgrade: `upgrade-from` is not set");
