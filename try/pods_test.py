@@ -135,6 +135,13 @@ class PodsTest(Fixture):
         give(self.directory / "image/data", NOBODY)
         self.assertIn("image/data belongs to 65534:65534", self.stopgap(2, "check", config))
 
+    def test_make_image_moves_a_library_to_where_the_loader_finds_it(self):
+        libraries = subprocess.check_output(["ldd", "/bin/sh"], text=True)
+        shutil.copy(re.search(r"/\S*/libc\.so\.6", libraries)[0], self.directory)
+        subprocess.run([TREE / "tools/make_image", self.directory / "image", "sh"], check=True,
+                       env={**os.environ, "LD_LIBRARY_PATH": str(self.directory)})
+        self.assertTrue((self.directory / "image/usr/lib/libc.so.6").exists())
+
     def test_the_page_quotes_the_example(self):
         page = (TREE / "docs/try/pods.md").read_text()
         quoted = textwrap.dedent(re.search(r"^ +steps:\n(.+\n)+", page, re.MULTILINE)[0])
