@@ -279,7 +279,7 @@ type Campaign struct {
 	Images []*Image `protobuf:"bytes,66,rep,name=images" json:"images,omitempty"`
 	// A client that checks the application's data at every convergence point. It must exit with 0.
 	//
-	// Otherwise its last line of output is the title of the finding.
+	// Otherwise its last line of output leads the finding.
 	Verify *Client `protobuf:"bytes,67,opt,name=verify" json:"verify,omitempty"`
 	// A shell command that runs in place of the containers of each Pod that has none from `images`.
 	//
