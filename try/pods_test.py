@@ -113,6 +113,7 @@ class PodsTest(Fixture):
         page = (TREE / "docs/try/pods.md").read_text()
         for line in re.findall(r"^ +((?:BUG|actual|faults) .*)", page, re.MULTILINE):
             self.assertIn(line, output)
+        self.assertIn("`verify` passes at each convergence point of the reference run", output)
         self.assertIn("[pod/cache-v2-1/redis]", (self.directory / "report.html").read_text())
         schedule = "schedules/latest/1.schedule"
         self.assertRegex((self.directory / schedule).read_text(), r'digest: "sha256:')

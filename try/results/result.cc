@@ -229,6 +229,12 @@ void AddMaskedFields(Search& search, reports::Result& result) {
 void AddHealth(const Search& search, reports::Result& result) {
   for (const std::string& line : search.health().conditions)
     result.mutable_campaign()->add_conditions(line);
+  const auto passes = [](const protocol::Converged& one) { return one.verify_failure().empty(); };
+  const bool has_verified = search.campaign().has_verify() && search.has_begun();
+  if (has_verified && absl::c_all_of(search.attempt()->converged, passes)) {
+    result.mutable_campaign()->add_conditions(
+        "`verify` passes at each convergence point of the reference run");
+  }
   if (!search.is_inconclusive()) return;
   for (const Problem& problem : search.health().problems) result.add_inconclusive(problem.text);
   reports::Check* check = result.add_checks();
