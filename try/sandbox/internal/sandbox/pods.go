@@ -125,14 +125,12 @@ func (all commands) polls(lastChange, now time.Time) map[*protocol.WriteRecord]b
 // isStillRepeated reports whether the current pause is in line with the others since lastChange. It may be twice
 // as long, because of jitter or a back-off.
 func (use *commandUse) isStillRepeated(lastChange, now time.Time) bool {
-	last, longestPause := lastChange, time.Duration(0)
-	for _, sent := range use.sent {
-		if sent.After(last) {
-			longestPause = max(longestPause, sent.Sub(last))
-			last = sent
-		}
+	last, longestPause := use.sent[0], time.Duration(0)
+	for _, sent := range use.sent[1:] {
+		longestPause = max(longestPause, min(sent.Sub(last), sent.Sub(lastChange)))
+		last = sent
 	}
-	return len(use.sent) > 1 && now.Sub(last) < 2*longestPause
+	return now.Sub(last) < 2*longestPause
 }
 
 // letPodsWork lets time pass for a Pod that is not ready, and reports whether there is one. A controller that
