@@ -69,23 +69,25 @@ func (s *Server) SyncKeys(keys []string) {
 }
 
 // awaitIdle waits for a moment at which no thread of kube-apiserver or of this process has work.
-// The server does not expose its informers' progress, but no timer lies between a storage change
-// and their handlers, so an undelivered event keeps some thread runnable.
+// The server does not expose its informers' progress, but no timer lies between an open watch
+// and their handlers, so an undelivered event keeps some thread runnable. A timer does precede the
+// reopening of a watch, so the storage must also confirm that no event awaits one.
 func (s *Server) awaitIdle(timeout time.Duration) error {
 	for began := time.Now(); time.Since(began) < timeout; {
+		activity := s.Storage.WatchActivity()
 		before, asleep := threadsOf(s.PID())
 		if before == "" && asleep {
 			return fmt.Errorf("kube-apiserver has exited")
 		}
 		if _, isWrapperAsleep := threadsOf(s.child); asleep && isWrapperAsleep && isSelfIdle() {
-			if after, _ := threadsOf(s.PID()); after == before {
+			if after, _ := threadsOf(s.PID()); after == before && s.Storage.Acknowledge(activity) {
 				return nil
 			}
 		}
 		// Sleeping lets this process's goroutines run, even if it has only one CPU.
 		time.Sleep(min(100*time.Microsecond+time.Since(began)/8, 10*time.Millisecond))
 	}
-	return fmt.Errorf("kube-apiserver was still busy after %v", timeout)
+	return fmt.Errorf("kube-apiserver has not finished handling the stored changes after %v", timeout)
 }
 
 // pollers returns the descriptors of this process's network poller.

@@ -26,11 +26,14 @@ type Store struct {
 	revision   int64
 	oldest     int64    // the earliest revision that can be read
 	history    []Change // the changes after oldest, in order
-	watchers   map[*watcher]bool
 	readOnly   bool
 	leases     int64                       // the number granted
 	isInternal func(*mvccpb.KeyValue) bool // may be nil
 	internal   int64                       // the number of revisions given to internal entries
+
+	watchers      map[*watcher]bool // the open ones
+	logs          map[keyRange]*resumeLog
+	watchActivity int64
 }
 
 // Change is one event in the history. That of an internal entry has the revision of the next write.
@@ -44,7 +47,7 @@ const FirstInternalRevision = 1 << 40
 
 // New returns an empty store.
 func New() *Store {
-	return &Store{contents: Contents{}, revision: 1, watchers: map[*watcher]bool{}}
+	return &Store{contents: Contents{}, revision: 1, watchers: map[*watcher]bool{}, logs: map[keyRange]*resumeLog{}}
 }
 
 // Revision returns the current revision, which lists report as their resourceVersion.
@@ -191,6 +194,7 @@ func (s *Store) remove(entry *mvccpb.KeyValue, revision int64) {
 
 func (s *Store) publish(c Change) {
 	s.history = append(s.history, c)
+	s.logEvent(c.Event)
 	for w := range s.watchers {
 		if c.Revision >= w.start {
 			s.deliver(w, c.Event)

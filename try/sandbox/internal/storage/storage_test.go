@@ -3,10 +3,12 @@ package storage
 import (
 	"context"
 	"net"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -95,6 +97,77 @@ func TestResumableWatchSurvivesResets(t *testing.T) {
 			t.Errorf("after a reset to %d: %v", revision, r)
 		}
 	}
+}
+
+// openAt opens a watch of all keys for a client at a revision. Its stream only queues the responses.
+func openAt(s *Store, position int64) *stream {
+	t := &stream{}
+	s.openWatcher(t, &pb.WatchCreateRequest{Key: []byte("/"), RangeEnd: []byte("0"), StartRevision: position + 1})
+	return t
+}
+
+func closeStream(s *Store, t *stream) {
+	s.closeWatchers(func(w *watcher) bool { return w.stream == t })
+}
+
+func expectRevisions(t *testing.T, watch *stream, want ...int64) {
+	t.Helper()
+	var got []int64
+	for _, response := range watch.queue {
+		for _, event := range response.Events {
+			got = append(got, event.Kv.ModRevision)
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the events have the revisions %v, want %v", got, want)
+	}
+}
+
+func TestResumedWatchGetsTheEventsThatWereInTransit(t *testing.T) {
+	s := New()
+	s.Reset(nil, 50)
+	first := openAt(s, 50)
+	s.MakeWatchesResumable()
+	s.Reset(oneKey(50), 50) // the client's revision recurs
+	s.Reset(oneKey(5), 10)
+	s.Write("/b", []byte{})
+	closeStream(s, first)
+	expectRevisions(t, openAt(s, 50), 50, 5, 11)
+	expectRevisions(t, openAt(s, 5), 11)
+}
+
+func TestWatchStaysResumableAfterANewList(t *testing.T) {
+	s := New()
+	first := openAt(s, 1)
+	s.MakeWatchesResumable()
+	closeStream(s, first)
+	s.Reset(nil, 50)
+	closeStream(s, openAt(s, 50))
+	s.Reset(oneKey(5), 10)
+	expectRevisions(t, openAt(s, 50), 5)
+}
+
+func TestAcknowledgeWaitsForAClosedWatchThatLacksEvents(t *testing.T) {
+	s := New()
+	first := openAt(s, 1)
+	s.MakeWatchesResumable()
+	closeStream(s, first)
+	if !s.Acknowledge(s.WatchActivity()) {
+		t.Error("it waits although no event is missing")
+	}
+	s.Reset(oneKey(5), 10)
+	whileClosed := s.WatchActivity()
+	if s.Acknowledge(whileClosed) {
+		t.Error("it does not wait for the closed watch")
+	}
+	openAt(s, 1)
+	if s.Acknowledge(whileClosed) {
+		t.Error("it does not wait for the event in transit")
+	}
+	if !s.Acknowledge(s.WatchActivity()) {
+		t.Error("it waits although the event is handled")
+	}
+	expectRevisions(t, openAt(s, 1)) // the log has dropped it
 }
 
 func TestWritesMoveToNewConnectionsWithoutAnError(t *testing.T) {

@@ -15,28 +15,11 @@ type stream struct {
 }
 
 type watcher struct {
-	keys   keyRange
-	start  int64   // earlier changes are not delivered
-	stream *stream // nil while a resumable watcher is closed
-	id     int64
-
-	resumable bool
-	position  int64           // the last revision that the client was sent
-	missed    []*mvccpb.Event // while closed
-}
-
-// maxMissed is the number of events after which a closed watcher is no longer resumable.
-const maxMissed = 1000
-
-// MakeWatchesResumable lets the currently open watches be closed and reopened from their last
-// revision, even if a Reset has invalidated it. kube-apiserver's informers do so every few minutes,
-// and after an error their caches would be stale for a second.
-func (s *Store) MakeWatchesResumable() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for w := range s.watchers {
-		w.resumable = true
-	}
+	keys     keyRange
+	start    int64 // earlier changes are not delivered
+	position int64 // the last revision that the client was sent
+	stream   *stream
+	id       int64
 }
 
 func (t *stream) send(r *pb.WatchResponse) {
@@ -48,15 +31,10 @@ func (t *stream) send(r *pb.WatchResponse) {
 }
 
 func (s *Store) deliver(w *watcher, event *mvccpb.Event) {
-	switch {
-	case !w.keys.contains(string(event.Kv.Key)):
-	case w.stream != nil:
+	if w.keys.contains(string(event.Kv.Key)) {
+		s.watchActivity++
 		w.position = event.Kv.ModRevision
 		w.stream.send(&pb.WatchResponse{Header: s.header(), WatchId: w.id, Events: []*mvccpb.Event{event}})
-	case len(w.missed) < maxMissed:
-		w.missed = append(w.missed, event)
-	default:
-		delete(s.watchers, w)
 	}
 }
 
@@ -106,10 +84,7 @@ func (s *Store) receive(client pb.Watch_WatchServer, t *stream) {
 func (s *Store) closeWatchers(matches func(*watcher) bool) {
 	for w := range s.watchers {
 		if matches(w) {
-			w.stream = nil
-			if !w.resumable {
-				delete(s.watchers, w)
-			}
+			delete(s.watchers, w)
 		}
 	}
 }
@@ -118,6 +93,7 @@ func (s *Store) openWatcher(t *stream, q *pb.WatchCreateRequest) {
 	start := cmp.Or(q.StartRevision, s.revision+1)
 	w := &watcher{keys: keyRange{string(q.Key), string(q.RangeEnd)}, start: start, position: start - 1, stream: t, id: t.watches}
 	t.watches++
+	s.watchActivity++
 	t.send(&pb.WatchResponse{Header: s.header(), WatchId: w.id, Created: true})
 	if s.resume(w) {
 		return
@@ -130,28 +106,9 @@ func (s *Store) openWatcher(t *stream, q *pb.WatchCreateRequest) {
 	for _, c := range s.after(w.position) {
 		s.deliver(w, c.Event)
 	}
-}
-
-// resume lets w continue a resumable watcher with the same keys and position, if there is one. That
-// watcher may still be open, since its cancellation can arrive later.
-func (s *Store) resume(w *watcher) bool {
-	for old := range s.watchers {
-		if !old.resumable || old.keys != w.keys || old.position != w.position {
-			continue
-		}
-		if old.stream == nil {
-			delete(s.watchers, old)
-		} else if w.position >= s.oldest && w.position <= s.revision {
-			continue // probably another client, and the history suffices
-		}
-		w.resumable, w.start = true, 0
-		s.watchers[w] = true
-		for _, event := range old.missed {
-			s.deliver(w, event)
-		}
-		return true
+	if log := s.logs[w.keys]; log != nil { // the informer may have listed again
+		log.addPosition(w.position)
 	}
-	return false
 }
 
 // hasHistoryFor reports whether all changes that w asks for are known. For a single key, that holds
