@@ -153,7 +153,7 @@ class PodsTest(Fixture):
         self.assertIn("Roles that have only moved to another Pod", output)
         self.assertIn("a check of the application's data: `verify` is not set", output)
         self.assertIn("the programs of exporter: not among `images`", output)
-        self.assertIn("what depends on the age of a file", output)
+        self.assertIn("runAsNonRoot", output)
 
     def test_a_failover_does_not_excuse_its_own_damage(self):
         self.assertIn("Missing Pod default/db-", self.stopgap(1, "try", self.leader("forgets")))

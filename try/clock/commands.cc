@@ -227,6 +227,8 @@ absl::Status Serve(const std::string& page_path) {
   ASSIGN_OR_RETURN(const SharedClock shared, OpenClock(page_path));
   RETURN_IF_ERROR(MountProc());
   SourcePorts ports(IsIsolated());
+  FileTimes file_times;
+  bool has_containers = false;
   std::deque<Scheduler> programs;
   std::map<int32_t, int32_t> containers;  // By the programs that have joined them.
   for (Request request;;) {
@@ -242,10 +244,13 @@ absl::Status Serve(const std::string& page_path) {
       };
       ASSIGN_OR_RETURN(const pid_t process, ForkPlaced(request, programs, fork));
       for (const int file : files) close(file);
-      programs.emplace_back(*shared.page, shared.patch, ports, StartOf(request, process));
+      programs.emplace_back(*shared.page, shared.patch, ports, file_times,
+                            StartOf(request, process));
+      has_containers |= request.placement != Request::Placement::kHost;
       if (request.placement == Request::Placement::kJoinedContainer)
         containers[request.program] = request.container;
     }
+    if (has_containers) RETURN_IF_ERROR(file_times.Follow(*shared.page));
     Scheduler& program = programs.at(request.program);
     Response response;
     if (request.type == Request::Type::kTurn) program.Turn(response);

@@ -53,6 +53,7 @@ Program BuildFilter(bool is_container) {
   }
   if (is_container) {
     for (const int number : kIdentityCalls) add(number, {kTrace});
+    for (const int number : kStatCalls) add(number, {kTrace});
     for (const int number : kOwnershipCalls) add(number, {kSucceed});
     // These reach the host's control groups and keys. Container runtimes forbid them too.
     for (const int number :

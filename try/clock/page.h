@@ -50,11 +50,15 @@ class Page {
             __atomic_load_n(&uuid_[1], __ATOMIC_SEQ_CST)};
   }
 
+  // CLOCK_REALTIME_COARSE before the tracer started. The client may create files from then on.
+  Nanos RealStart() const { return __atomic_load_n(&real_start_, __ATOMIC_SEQ_CST); }
+
  private:
   Nanos monotonic_ = 0;
   // Written by the client.
   Nanos wall_offset_ = 0;
   uint64_t uuid_[2] = {};
+  Nanos real_start_ = 0;
 };
 
 }  // namespace try_::clock

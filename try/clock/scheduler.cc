@@ -92,10 +92,12 @@ bool IsDying(pid_t id) {
 
 }  // namespace
 
-Scheduler::Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, const Start& start)
+Scheduler::Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports,
+                     const FileTimes& file_times, const Start& start)
     : page_(page),
       patch_(patch),
       ports_(ports),
+      file_times_(file_times),
       first_(start.process),
       is_init_(start.is_init),
       entropy_(start.entropy),
@@ -475,6 +477,9 @@ void Scheduler::Observe(Thread& thread) {
     ptrace(PTRACE_SYSCALL, thread.id, nullptr, nullptr);
     AwaitStop(thread.id);
     NoticeSignals();
+  } else if (std::ranges::count(kStatCalls, number) > 0) {
+    ptrace(PTRACE_SYSCALL, thread.id, nullptr, nullptr);
+    if (AwaitStop(thread.id)) file_times_.TranslateResult(Tracee(thread.id));
   }
 }
 

@@ -17,6 +17,7 @@
 #include <optional>
 
 #include "try/clock/emulation.h"
+#include "try/clock/file_times.h"
 #include "try/clock/identity.h"
 #include "try/clock/ports.h"
 #include "try/clock/protocol.h"
@@ -51,8 +52,9 @@ class Scheduler {
     std::optional<Identity> identity = {};  // Only in a container.
   };
 
-  // `page`, `patch` and `ports` must outlive the scheduler.
-  Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, const Start& start);
+  // `page`, `patch`, `ports` and `file_times` must outlive the scheduler.
+  Scheduler(Page& page, const VdsoPatch& patch, SourcePorts& ports, const FileTimes& file_times,
+            const Start& start);
 
   // Runs threads until all are blocked, and sets the flags of `response`.
   void Turn(Response& response);
@@ -151,6 +153,7 @@ class Scheduler {
   Page& page_;
   const VdsoPatch& patch_;
   SourcePorts& ports_;
+  const FileTimes& file_times_;
   const pid_t first_;
   const bool is_init_;
   Random entropy_;

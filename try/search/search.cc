@@ -171,7 +171,9 @@ std::vector<std::string> LimitsOfContainers(const RunRecord& reference,
   std::vector<std::string> limits = {
       "killing any but a Pod's first real container; a crash at a poll or at a repeated command: "
       "not supported",
-      "what depends on the age of a file: its timestamps follow this machine's clock"};
+      "power loss, network partitions, resource limits, file owners, and a Pod's "
+      "readOnlyRootFilesystem, runAsNonRoot, shareProcessNamespace and activeDeadlineSeconds: "
+      "not simulated"};
   if (!observed.simulated_images().empty()) {
     limits.push_back(absl::StrCat("the programs of ",
                                   absl::StrJoin(observed.simulated_images(), ", "),

@@ -243,6 +243,19 @@ func TestContainersFromImages(t *testing.T) {
 		}
 		expect(t, output(t, script), first)
 	})
+	t.Run("files age in virtual time", func(t *testing.T) {
+		// Each file is first examined after all have changed. perl calls newfstatat, and ls statx.
+		const script = `for dir in /tmp /data /dev/shm; do
+				cd $dir; for i in 1 2 3 4 5; do echo >$i; sleep 1; done
+				echo >>1; touch 2; sleep 10; read <3; touch -r 4 copy; touch -d @1000 old
+				perl -le 'print join " ", map(time - (stat)[9], 1..5, "copy"), time - (stat 3)[8], (stat "old")[9]'
+			done
+			set -- $(ls -lc --time-style=+%s 5); echo $[EPOCHSECONDS - $6]`
+		got := output(t, postPod("p", `restartPolicy: Never, volumes: [{name: data, emptyDir: {}}],
+			containers: [{`+shell("main", script)+`, volumeMounts: [{name: data, mountPath: /data}]}]`)+"sleep 70; api pods/p/log")
+		const ages = "10 10 13 12 11 12 13 1000"
+		expect(t, got, []string{ages, ages, ages, "11"})
+	})
 	t.Run("exec runs in the container", func(t *testing.T) {
 		got := output(t, postPod("worker", serving)+"sleep 30; BE_CONTROLLER=command exec "+os.Args[0])
 		const line = `"hello you from worker\n" "" command terminated with exit code 3`

@@ -24,6 +24,7 @@ import (
 	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/podnet"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/rootfs"
 )
 
 // Store holds the cluster's objects, and other data by digest; see snapshot.Store.
@@ -105,7 +106,7 @@ func (k *Kubelet) Reset() error {
 	}
 	// Unlike the private directory, it is sure to allow programs, and it ends with the sandbox.
 	if k.Node != nil {
-		if err := unix.Mount("tmpfs", k.Dir, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=0755"); err != nil {
+		if err := unix.Mount("tmpfs", k.Dir, "tmpfs", rootfs.MountFlags, "mode=0755"); err != nil {
 			return fmt.Errorf("mounting a tmpfs for the Pods' files: %w", err)
 		}
 	}

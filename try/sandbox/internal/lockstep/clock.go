@@ -26,6 +26,7 @@ const (
 type page struct {
 	monotonic, wallOffset atomic.Int64
 	uuid                  [2]atomic.Uint64
+	realStart             atomic.Int64
 }
 
 // Clock is a virtual clock or the real one. Virtual time stands still except in World.Advance. To

@@ -78,6 +78,11 @@ type tracer struct {
 
 // startTracer gives the programs their own PID and IPC namespaces if isolated, so that their IDs repeat.
 func startTracer(c Clock, isolated bool) (*tracer, error) {
+	var now unix.Timespec
+	if err := unix.ClockGettime(unix.CLOCK_REALTIME_COARSE, &now); err != nil {
+		return nil, fmt.Errorf("reading the real time: %w", err)
+	}
+	c.page.realStart.Store(now.Nano())
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, fmt.Errorf("creating the tracer's socket: %w", err)

@@ -20,6 +20,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// MountFlags are for each file system that a container can write. Whether a read updates a file's access time
+// would otherwise depend on the ticks of the real clock.
+const MountFlags = unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOATIME
+
 // Mount makes a file or directory of the sandbox appear in a container.
 type Mount struct {
 	Source, Target string
@@ -181,7 +185,7 @@ func (t tree) mountOverlay(spec Spec) error {
 		paths = append(paths, fmt.Sprint("/proc/self/fd/", file.Fd()))
 	}
 	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,userxattr", paths...)
-	if err := unix.Mount("overlay", string(t), "overlay", unix.MS_NOSUID|unix.MS_NODEV, options); err != nil {
+	if err := unix.Mount("overlay", string(t), "overlay", MountFlags, options); err != nil {
 		return fmt.Errorf("cannot mount an overlay file system, which needs Linux 5.11: %w", err)
 	}
 	return nil
@@ -197,7 +201,7 @@ func (t tree) mountDevices() error {
 		if err != nil {
 			return err
 		}
-		if err := unix.Mount("tmpfs", dir, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, ""); err != nil {
+		if err := unix.Mount("tmpfs", dir, "tmpfs", MountFlags, ""); err != nil {
 			return fmt.Errorf("mounting %s: %w", path, err)
 		}
 	}
