@@ -125,6 +125,9 @@ func (all commands) polls(lastChange, now time.Time) map[*protocol.WriteRecord]b
 // isStillRepeated reports whether the current pause is in line with the others since lastChange. It may be twice
 // as long, because of jitter or a back-off.
 func (use *commandUse) isStillRepeated(lastChange, now time.Time) bool {
+	if pauses := len(use.sent) - 1; pauses < 2 { // one pause shows no period
+		return false
+	}
 	last, longestPause := use.sent[0], time.Duration(0)
 	for _, sent := range use.sent[1:] {
 		longestPause = max(longestPause, min(sent.Sub(last), sent.Sub(lastChange)))

@@ -15,6 +15,7 @@ func TestAPollRecursUpToTheConvergencePoint(t *testing.T) {
 		"once":                   {[]int64{159}, false},
 		"an early pair":          {[]int64{102, 104}, false},
 		"a late pair":            {[]int64{140, 142}, false},
+		"a distant pair":         {[]int64{105, 135}, false},
 		"again after the change": {[]int64{0, 102}, false},
 	} {
 		var use commandUse
