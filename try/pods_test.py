@@ -30,6 +30,8 @@ STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 LOSS = "the cluster fails `verify`: 100 acknowledged keys are lost"
 # No write passes this focus, so only the commands to the Pods are crash points.
 ONLY_COMMANDS = ["--faults=crash", "--focus=false"]
+# A container's script, which runs a command if it finds the lock of an earlier instance.
+LOCK = "[ ! -e /data/lock ] || { echo locked; %s; }; : >/data/lock; exec sleep infinity"
 IS_ROOT = os.getuid() == 0
 NOBODY = {"user": 65534, "group": 65534, "extra_groups": []} if IS_ROOT else {}
 
@@ -169,21 +171,36 @@ class PodsTest(Fixture):
         self.assertIn("verify: passes at 0 of 1 convergence point", output)
         self.assertIn("`verify` fails before the first step: empty", output)
 
-    def with_pod(self, script, container=None, **settings):
-        """Like leader, with one more Pod that runs a script and has a volume at /data."""
+    def with_pod(self, script, container=None, key="containers", **settings):
+        """Like leader, with one more Pod that runs a script and has a volume at /data.
+
+        That container is the last of the list `key`. The Pod's first main container only sleeps.
+        """
         main = {"name": "main", "image": "shell", "command": ["sh", "-c", script],
                 "volumeMounts": [{"name": "data", "mountPath": "/data"}], **(container or {})}
+        idle = {"name": "idle", "image": "shell", "command": ["sleep", "infinity"]}
+        spec = {"containers": [idle], "volumes": [{"name": "data", "emptyDir": {}}]}
+        spec.setdefault(key, []).append(main)
         (self.directory / "pod.yaml").write_text(json.dumps({
-            "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "app"},
-            "spec": {"containers": [main], "volumes": [{"name": "data", "emptyDir": {}}]}}))
+            "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "app"}, "spec": spec}))
         return self.leader(apply=["pod.yaml"], **settings)
 
     def test_a_crash_loop_after_a_fault_is_reported_with_its_output(self):
-        lock = "[ ! -e /data/lock ] || { echo locked; %s; }; : >/data/lock; exec sleep infinity"
-        self.stopgap(0, "try", self.with_pod(lock % "true", faults=["killed-container"]))
-        output = self.stopgap(1, "try", self.with_pod(lock % "exit 1", faults=["killed-container"]))
+        self.stopgap(0, "try", self.with_pod(LOCK % "true", faults=["killed-container"]))
+        output = self.stopgap(1, "try", self.with_pod(LOCK % "exit 1", faults=["killed-container"]))
         self.assertIn("BUG 1  Pod default/app is in a crash loop", output)
         self.assertRegex(output, r"this\s+output:\s+locked")
+
+    def test_a_sidecar_is_killed_too(self):
+        config = self.with_pod(LOCK % "exit 1", {"name": "side", "restartPolicy": "Always"},
+                               "initContainers", faults=["killed-container"])
+        output = self.stopgap(1, "try", config)
+        self.assertIn("container side of Pod default/app is killed", output)
+        self.assertIn("kill container side of Pod default/app", output)
+        schedule = "schedules/latest/1.schedule"
+        self.assertIn("reproduced exactly", self.stopgap(1, "replay", schedule))
+        self.edit(schedule, 'container: "side"', "")
+        self.assertIn("expected the container", self.stopgap(2, "replay", schedule))
 
     def test_a_failed_client_names_a_pod_that_is_not_ready(self):
         fails = {"command": "false"}

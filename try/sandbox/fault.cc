@@ -34,7 +34,8 @@ constexpr FaultDefinition kDefinitions[] = {
      "workload step during a delay", "workload steps during a delay",
      "the user applies $steps while watch events for $kind are delayed"},
     {Kind::kKilledContainer, protocol::Fault::KILLED_CONTAINER, "killed-container",
-     "killed container", "killed containers", "a container of Pod $pod is killed after $write"},
+     "killed container", "killed containers",
+     "container $container of Pod $pod is killed after $write"},
     {Kind::kDeletedPod, protocol::Fault::DELETED_POD, "deleted-pod", "deleted Pod", "deleted Pods",
      "another actor deletes Pod $pod after $write"},
     {Kind::kDowntime, protocol::Fault::DOWNTIME, "downtime", "delayed restart", "delayed restarts",
@@ -90,7 +91,8 @@ std::string ActionOf(const WriteTarget& write) {
                                           write.name_space.empty() ? "" : "/", write.name);
   if (write.verb == "exec") return absl::StrCat("run a command in ", object);
   if (write.verb == "send") return absl::StrCat("send ", write.subresource, " to ", object);
-  if (write.verb == "kill") return absl::StrCat("kill a container of ", object);
+  if (write.verb == "kill")
+    return absl::StrCat("kill container ", write.subresource, " of ", object);
   if (write.group == "application")
     return absl::StrCat(write.verb, " ", object, " ", write.subresource);
   return absl::StrCat(write.verb, " ", object,
@@ -104,6 +106,7 @@ std::string Expanded(absl::string_view text, const Fault& fault) {
       text, {{"$steps", fault.step_labels},
              {"$kind", kind},
              {"$pod", LabelOf(fault.pod)},
+             {"$container", fault.pod.container},
              {"$point", fault.write.step == 0 ? "the first convergence"
                                               : absl::StrCat("step ", fault.write.step)},
              {"$state", kind.empty() ? "state" : kind + " objects"},
@@ -191,6 +194,7 @@ protocol::Fault ToProto(const Fault& fault) {
   message.set_group_kind(fault.target);
   message.set_pod(fault.pod.pattern);
   message.set_pod_index(fault.pod.index);
+  message.set_container(fault.pod.container);
   message.set_snapshot(fault.snapshot);
   message.set_code(static_cast<int32_t>(fault.code));
   if (fault.kind == Kind::kRejectedWrite) message.set_max_rejections(fault.rejections);

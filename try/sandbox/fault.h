@@ -28,8 +28,9 @@ struct WriteTarget {
 
 // Identifies a running Pod, even if its name is generated.
 struct PodTarget {
-  std::string pattern = {};  // NAMESPACE/NAME, with "*" for the generated parts.
-  uint32_t index = 0;        // Among those that match, in the order of their names.
+  std::string pattern = {};    // NAMESPACE/NAME, with "*" for the generated parts.
+  uint32_t index = 0;          // Among those that match, in the order of their names.
+  std::string container = {};  // Empty if the whole Pod is meant.
   friend auto operator<=>(const PodTarget&, const PodTarget&) = default;
 };
 

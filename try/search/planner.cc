@@ -451,15 +451,21 @@ void Planner::AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault
   if (leaves_work_to_cluster) faults.push_back({.kind = Fault::Kind::kBusyCluster});
 }
 
-// `running` is as protocol::Converged::running_pods.
-std::vector<PodTarget> Planner::PodsAmong(const PodNames& running) const {
+// Returns each Pod or each container, for one of kPodFaults.
+std::vector<PodTarget> Planner::PodTargetsOf(Fault::Kind kind, const RunningPods& running) const {
   std::vector<PodTarget> pods;
   std::map<std::string, uint32_t> counts;
-  for (const std::string& pod : running) {
-    const std::pair<std::string, std::string> parts = absl::StrSplit(pod, '/');
+  for (const protocol::RunningPod& pod : running) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(pod.name(), '/');
     const Subject subject = snapshots_.SubjectOf("Pod", parts.first, parts.second);
     const std::string pattern = absl::StrCat(subject.name_space, "/", subject.name);
-    pods.push_back({pattern, counts[pattern]++});
+    const uint32_t index = counts[pattern]++;
+    STOPGAP_CHECK(!pod.containers().empty(), "a running Pod has a container");
+    if (kind == Fault::Kind::kDeletedPod) {
+      pods.push_back({pattern, index});
+    } else {
+      for (const std::string& name : pod.containers()) pods.push_back({pattern, index, name});
+    }
   }
   return pods;
 }
@@ -468,8 +474,8 @@ std::vector<RunRequest> Planner::Failovers(const RunRecord& reference) const {
   std::set<RunRequest> runs;
   for (const protocol::Converged& point : reference.converged) {
     snapshots_.Get(point.snapshot());  // Records the generated names.
-    for (const PodTarget& pod : PodsAmong(point.running_pods())) {
-      for (const Fault::Kind kind : kPodFaults) {
+    for (const Fault::Kind kind : kPodFaults) {
+      for (const PodTarget& pod : PodTargetsOf(kind, point.running_pods())) {
         const Fault fault = {.kind = kind, .write = {.step = point.step()}, .pod = pod};
         runs.insert({.snapshot = options_.start, .fault = fault});
       }
@@ -478,8 +484,8 @@ std::vector<RunRequest> Planner::Failovers(const RunRecord& reference) const {
   return {runs.begin(), runs.end()};
 }
 
-// Stops each Pod at each convergence point. At the first write of each verb and kind in a step, the
-// Pods take turns.
+// Stops each Pod and each container at each convergence point. At the first write of each verb and
+// kind in a step, they take turns.
 void Planner::AddPodFaults(const RunRecord& reference, std::vector<Fault>& faults) const {
   if (!options_.has_images) return;
   for (const RunRequest& run : Failovers(reference)) faults.push_back(run.fault);
@@ -494,7 +500,7 @@ void Planner::AddPodFaults(const RunRecord& reference, std::vector<Fault>& fault
         seen.insert(absl::StrCat(write.step(), " ", write.verb(), " ", KindOf(write))).second;
     if (!is_first_of_kind && !options_.thorough) continue;
     for (size_t k = 0; k < kPodFaults.size(); ++k) {
-      std::vector<PodTarget> pods = PodsAmong(write.running_pods());
+      std::vector<PodTarget> pods = PodTargetsOf(kPodFaults[k], write.running_pods());
       if (!options_.thorough) pods = {pods[(turn + k) % pods.size()]};
       for (const PodTarget& pod : pods)
         found.insert({.kind = kPodFaults[k], .write = targets[i], .pod = pod});

@@ -75,8 +75,8 @@ class Planner {
   void AddWatchFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddConcurrencyFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
   void AddPodFaults(const RunRecord& reference, std::vector<Fault>& faults) const;
-  using PodNames = google::protobuf::RepeatedPtrField<std::string>;
-  std::vector<PodTarget> PodsAmong(const PodNames& running) const;
+  using RunningPods = google::protobuf::RepeatedPtrField<protocol::RunningPod>;
+  std::vector<PodTarget> PodTargetsOf(Fault::Kind kind, const RunningPods& running) const;
   void AddRestartFaults(const History& history, std::vector<Fault>& faults) const;
   void AddStaleStates(const Segment& past, std::vector<Fault>& faults) const;
   void AddSteps(Fault fault, size_t first, std::vector<Fault>& faults) const;

@@ -78,6 +78,7 @@ schedule::Run ScheduledStartOf(const RunRequest& request, SnapshotStore& snapsho
   saved.set_group_kind(fault.target);
   saved.set_pod(fault.pod.pattern);
   saved.set_pod_index(fault.pod.index);
+  saved.set_container(fault.pod.container);
   saved.set_code(fault.code);
   saved.set_seconds(fault.seconds);
   saved.set_order(fault.order);
@@ -117,6 +118,8 @@ absl::Status CheckScheduledRun(const schedule::Run& run, size_t steps) {
     return absl::InvalidArgumentError(
         absl::StrCat("expected consecutive steps of the workload, which has ", steps));
   }
+  if (definition->kind == Fault::Kind::kKilledContainer && run.fault().container().empty())
+    return absl::InvalidArgumentError("expected the container that the fault kills");
   if (run.has_crash() && run.crash().point_case() == schedule::CrashPoint::POINT_NOT_SET)
     return absl::InvalidArgumentError("expected after_write or idle_after_step in the crash");
   return absl::OkStatus();
@@ -133,7 +136,7 @@ Fault FaultOf(const schedule::Run& run, const std::vector<std::string>& workload
                  .order = saved.order(),
                  .refuses_streaming = saved.refuses_streaming(),
                  .at_convergence = saved.at_convergence(),
-                 .pod = {saved.pod(), saved.pod_index()}};
+                 .pod = {saved.pod(), saved.pod_index(), saved.container()}};
   if (AppliesSteps(fault.kind)) {
     fault.steps = static_cast<uint32_t>(saved.steps_size());
     fault.step_labels = DescribeSteps(workload, saved.steps(0) - 1, fault.steps);

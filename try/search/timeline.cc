@@ -60,10 +60,10 @@ std::string SummaryOfWrites(absl::Span<const WriteTarget> writes) {
   constexpr size_t kListedMax = 4;
   std::vector<std::string> listed;
   for (const WriteTarget& write : writes) {
-    const bool is_notable =
-        write.by == WriteRecord::USER || IsOneOf(write.verb, {"create", "delete", "kill"});
-    if (is_notable && write.subresource.empty() && listed.size() < kListedMax)
-      listed.push_back(LabelWithoutWriter(write));
+    const bool is_major =
+        write.by == WriteRecord::USER || IsOneOf(write.verb, {"create", "delete"});
+    const bool is_notable = write.verb == "kill" || (is_major && write.subresource.empty());
+    if (is_notable && listed.size() < kListedMax) listed.push_back(LabelWithoutWriter(write));
   }
   if (const size_t more = writes.size() - listed.size(); more > 0) {
     listed.push_back(

@@ -302,7 +302,7 @@ func TestContainersFromImages(t *testing.T) {
 		}
 	})
 	t.Run("faults kill a container or delete a Pod", func(t *testing.T) {
-		killed := c.script(t, c.start, parseFault(t, `kind: KILLED_CONTAINER pod: "default/d*" write {}`), asksTwice)
+		killed := c.script(t, c.start, parseFault(t, `kind: KILLED_CONTAINER pod: "default/d*" container: "main" write {}`), asksTwice)
 		status := c.podAtEnd(t, killed, "db").Status.ContainerStatuses[0]
 		if !killed.ended.FaultFired || status.RestartCount != 1 || status.LastTerminationState.Terminated.ExitCode != 137 || !status.Ready {
 			t.Error(status)
@@ -313,6 +313,9 @@ func TestContainersFromImages(t *testing.T) {
 		}
 		if absent := c.script(t, c.start, parseFault(t, `kind: DELETED_POD pod: "default/*" pod_index: 1 write {}`), asksTwice); absent.ended.FaultFired {
 			t.Error("a fault without a Pod has fired")
+		}
+		if absent := c.script(t, c.start, parseFault(t, `kind: KILLED_CONTAINER pod: "default/db" container: "other" write {}`), asksTwice); absent.ended.FaultFired {
+			t.Error("a fault without a container has fired")
 		}
 	})
 }

@@ -52,7 +52,11 @@ func (k *Kubelet) RunClient(name string, client *protocol.Client, namespace stri
 		}
 		defer release()
 	}
-	program.Environment = append(program.Environment, "RUNNING_PODS="+strings.Join(k.RunningPods(), " "))
+	var running []string
+	for _, pod := range k.RunningPods() {
+		running = append(running, pod.Name)
+	}
+	program.Environment = append(program.Environment, "RUNNING_PODS="+strings.Join(running, " "))
 	p, err := k.World.Start(program)
 	if err != nil {
 		return "", fmt.Errorf("starting %s: %w", name, err)

@@ -346,24 +346,26 @@ func (k *Kubelet) BusyUntil() (until time.Time) {
 }
 
 // RunningPods returns the value of protocol.Converged.running_pods.
-func (k *Kubelet) RunningPods() (names []string) {
+func (k *Kubelet) RunningPods() (pods []*protocol.RunningPod) {
 	for _, p := range k.pods {
-		if p.victim() != nil {
-			names = append(names, p.name())
+		if containers := p.victims(); containers != nil {
+			pods = append(pods, &protocol.RunningPod{Name: p.name(), Containers: containers})
 		}
 	}
-	slices.Sort(names)
-	return names
+	slices.SortFunc(pods, func(a, b *protocol.RunningPod) int { return cmp.Compare(a.Name, b.Name) })
+	return pods
 }
 
 // Stored returns the object of one of RunningPods.
 func (k *Kubelet) Stored(name string) *unstructured.Unstructured { return k.running(name).stored }
 
-// KillContainer sends SIGKILL to the first real container of one of RunningPods.
-func (k *Kubelet) KillContainer(name string) { k.running(name).victim().instance.process.Kill() }
+// KillContainer sends SIGKILL to a container that RunningPods lists.
+func (k *Kubelet) KillContainer(pod, name string) {
+	k.running(pod).container(name).instance.process.Kill()
+}
 
 func (k *Kubelet) running(name string) *pod {
-	return k.pods[slices.IndexFunc(k.pods, func(p *pod) bool { return p.name() == name && p.victim() != nil })]
+	return k.pods[slices.IndexFunc(k.pods, func(p *pod) bool { return p.name() == name && p.victims() != nil })]
 }
 
 // Obstacle explains why a Pod with real containers is not ready, or returns nil.

@@ -92,14 +92,17 @@ func (p *pod) container(name string) *container {
 	return nil
 }
 
-// victim returns the container that a fault would kill, or nil.
-func (p *pod) victim() *container {
-	for _, c := range p.main {
-		if c.image != nil && c.isRunning() && p.alwaysRestarts() && !p.isTerminating {
-			return c
+// victims returns the value of protocol.RunningPod.containers, or nil for a Pod that no fault hits.
+func (p *pod) victims() (names []string) {
+	if !p.alwaysRestarts() || p.isTerminating {
+		return nil
+	}
+	for _, c := range p.all() {
+		if c.image != nil && c.isRunning() && c.runsForever() {
+			names = append(names, c.spec.Name)
 		}
 	}
-	return nil
+	return names
 }
 
 // run is the Pod's task.

@@ -101,7 +101,7 @@ const (
 	Fault_STEP_DURING_DELAY Fault_Kind = 24
 	// The next two hit `pod` just after `write`. If that has no verb, they do so when the system
 	// would otherwise have converged after `write.step` steps.
-	// Send SIGKILL to the first of its containers that runs from an image.
+	// Send SIGKILL to its `container`.
 	Fault_KILLED_CONTAINER Fault_Kind = 25
 	// Delete it, with its grace period.
 	Fault_DELETED_POD Fault_Kind = 26
@@ -245,7 +245,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15, 0}
 }
 
 type Obstacle_Kind int32
@@ -303,7 +303,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -356,7 +356,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28, 0}
 }
 
 type Streak_End int32
@@ -405,7 +405,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
 }
 
 type Ended_Reason int32
@@ -463,7 +463,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type Failure_Source int32
@@ -518,7 +518,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
 }
 
 type Facts_Field_Type int32
@@ -567,7 +567,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0, 0}
 }
 
 type Request struct {
@@ -1718,6 +1718,7 @@ type Fault struct {
 	AtConvergence bool   `protobuf:"varint,11,opt,name=at_convergence,json=atConvergence,proto3" json:"at_convergence,omitempty"`
 	Pod           string `protobuf:"bytes,13,opt,name=pod,proto3" json:"pod,omitempty"`                            // NAMESPACE/NAME, in which "*" matches any text.
 	PodIndex      uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
+	Container     string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of its RunningPod.containers.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1850,6 +1851,67 @@ func (x *Fault) GetPodIndex() uint32 {
 	return 0
 }
 
+func (x *Fault) GetContainer() string {
+	if x != nil {
+		return x.Container
+	}
+	return ""
+}
+
+// A Pod that always restarts, is not terminating and runs a container from an image.
+type RunningPod struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // NAMESPACE/NAME.
+	// The names of the sidecars and main containers that are running from images. Never empty.
+	Containers    []string `protobuf:"bytes,2,rep,name=containers,proto3" json:"containers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunningPod) Reset() {
+	*x = RunningPod{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunningPod) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunningPod) ProtoMessage() {}
+
+func (x *RunningPod) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunningPod.ProtoReflect.Descriptor instead.
+func (*RunningPod) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *RunningPod) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RunningPod) GetContainers() []string {
+	if x != nil {
+		return x.Containers
+	}
+	return nil
+}
+
 type Opened struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Snapshot       string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`  // The state before the controller first runs.
@@ -1868,7 +1930,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1880,7 +1942,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1893,7 +1955,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -1964,7 +2026,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1976,7 +2038,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1989,7 +2051,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -2054,16 +2116,16 @@ type WriteRecord struct {
 	Conditional bool   `protobuf:"varint,24,opt,name=conditional,proto3" json:"conditional,omitempty"` // Whether the request names the resourceVersion that it replaces.
 	// The groups in which it leaves one ready Pod fewer, as they are after it. Empty for the user's
 	// writes, for injected ones, and for the replacement of Pods that a workload's spec declares.
-	Disrupted     []*PodGroup `protobuf:"bytes,60,rep,name=disrupted,proto3" json:"disrupted,omitempty"`
-	AwaitsPod     bool        `protobuf:"varint,61,opt,name=awaits_pod,json=awaitsPod,proto3" json:"awaits_pod,omitempty"`      // Whether a Pod is in its start-up or termination period.
-	RunningPods   []string    `protobuf:"bytes,62,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"` // As in Converged.
+	Disrupted     []*PodGroup   `protobuf:"bytes,60,rep,name=disrupted,proto3" json:"disrupted,omitempty"`
+	AwaitsPod     bool          `protobuf:"varint,61,opt,name=awaits_pod,json=awaitsPod,proto3" json:"awaits_pod,omitempty"`      // Whether a Pod is in its start-up or termination period.
+	RunningPods   []*RunningPod `protobuf:"bytes,62,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"` // As in Converged.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2137,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2150,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -2287,7 +2349,7 @@ func (x *WriteRecord) GetAwaitsPod() bool {
 	return false
 }
 
-func (x *WriteRecord) GetRunningPods() []string {
+func (x *WriteRecord) GetRunningPods() []*RunningPod {
 	if x != nil {
 		return x.RunningPods
 	}
@@ -2312,7 +2374,7 @@ type PodGroup struct {
 
 func (x *PodGroup) Reset() {
 	*x = PodGroup{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2324,7 +2386,7 @@ func (x *PodGroup) String() string {
 func (*PodGroup) ProtoMessage() {}
 
 func (x *PodGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2337,7 +2399,7 @@ func (x *PodGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodGroup.ProtoReflect.Descriptor instead.
 func (*PodGroup) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PodGroup) GetGroupKind() string {
@@ -2400,10 +2462,8 @@ type Converged struct {
 	// The leader election locks that a process keeps renewing, such as "Lease shop/leader". Sorted.
 	RenewedLocks []string `protobuf:"bytes,61,rep,name=renewed_locks,json=renewedLocks,proto3" json:"renewed_locks,omitempty"`
 	// Those that no process has written for longer than it takes a candidate to acquire them.
-	AbandonedLocks []string `protobuf:"bytes,62,rep,name=abandoned_locks,json=abandonedLocks,proto3" json:"abandoned_locks,omitempty"`
-	// The Pods that always restart, are not terminating and run a container from an image, as
-	// NAMESPACE/NAME. Sorted.
-	RunningPods []string `protobuf:"bytes,63,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"`
+	AbandonedLocks []string      `protobuf:"bytes,62,rep,name=abandoned_locks,json=abandonedLocks,proto3" json:"abandoned_locks,omitempty"`
+	RunningPods    []*RunningPod `protobuf:"bytes,63,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"` // Sorted by name.
 	// The last line of Campaign.verify's output, or else its exit code. Empty if it has succeeded.
 	VerifyFailure string `protobuf:"bytes,64,opt,name=verify_failure,json=verifyFailure,proto3" json:"verify_failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2412,7 +2472,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2424,7 +2484,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2437,7 +2497,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -2524,7 +2584,7 @@ func (x *Converged) GetAbandonedLocks() []string {
 	return nil
 }
 
-func (x *Converged) GetRunningPods() []string {
+func (x *Converged) GetRunningPods() []*RunningPod {
 	if x != nil {
 		return x.RunningPods
 	}
@@ -2553,7 +2613,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2565,7 +2625,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2578,7 +2638,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -2621,7 +2681,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2633,7 +2693,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2646,7 +2706,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Question) GetViews() []*ClusterView {
@@ -2665,7 +2725,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +2737,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +2750,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Answer) GetHasWorkLeft() bool {
@@ -2739,7 +2799,7 @@ type Observations struct {
 
 func (x *Observations) Reset() {
 	*x = Observations{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2811,7 @@ func (x *Observations) String() string {
 func (*Observations) ProtoMessage() {}
 
 func (x *Observations) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2824,7 @@ func (x *Observations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observations.ProtoReflect.Descriptor instead.
 func (*Observations) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Observations) GetViews() []*ClusterView {
@@ -2898,7 +2958,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2910,7 +2970,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2923,7 +2983,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -2964,7 +3024,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2976,7 +3036,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2989,7 +3049,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -3046,7 +3106,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3058,7 +3118,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3071,7 +3131,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -3119,7 +3179,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3131,7 +3191,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3144,7 +3204,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -3259,7 +3319,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3271,7 +3331,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3284,7 +3344,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Condition) GetType() string {
@@ -3334,7 +3394,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3346,7 +3406,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3359,7 +3419,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -3395,7 +3455,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3407,7 +3467,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3420,7 +3480,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -3455,7 +3515,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3467,7 +3527,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3480,7 +3540,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -3511,7 +3571,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3583,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3596,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -3581,7 +3641,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3593,7 +3653,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3606,7 +3666,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -3643,7 +3703,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3655,7 +3715,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3668,7 +3728,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -3717,7 +3777,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3729,7 +3789,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3742,7 +3802,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -3819,7 +3879,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3831,7 +3891,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3844,7 +3904,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -3911,7 +3971,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3923,7 +3983,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3936,7 +3996,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -4112,7 +4172,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4124,7 +4184,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4137,7 +4197,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -4189,7 +4249,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4201,7 +4261,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4214,7 +4274,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -4351,7 +4411,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4363,7 +4423,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4376,7 +4436,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -4450,7 +4510,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4462,7 +4522,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4475,7 +4535,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -4533,7 +4593,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4545,7 +4605,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4558,7 +4618,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -4620,7 +4680,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4632,7 +4692,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4645,7 +4705,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -4766,7 +4826,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4778,7 +4838,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4791,7 +4851,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Origin) GetRequest() *RunRequest {
@@ -4828,7 +4888,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4840,7 +4900,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4853,7 +4913,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -4918,7 +4978,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4930,7 +4990,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4943,7 +5003,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -5056,7 +5116,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5068,7 +5128,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5081,7 +5141,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -5110,7 +5170,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5122,7 +5182,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5135,7 +5195,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -5170,7 +5230,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5182,7 +5242,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5195,7 +5255,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -5322,7 +5382,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04step\x18\a \x01(\x05R\x04step\x12\x1e\n" +
 	"\n" +
 	"occurrence\x18\b \x01(\rR\n" +
-	"occurrence\"\xc6\a\n" +
+	"occurrence\"\xe4\a\n" +
 	"\x05Fault\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.try_.protocol.Fault.KindR\x04kind\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x1d\n" +
@@ -5339,7 +5399,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x0fskipped_seconds\x18\f \x01(\rR\x0eskippedSeconds\x12%\n" +
 	"\x0eat_convergence\x18\v \x01(\bR\ratConvergence\x12\x10\n" +
 	"\x03pod\x18\r \x01(\tR\x03pod\x12\x1b\n" +
-	"\tpod_index\x18\x0e \x01(\rR\bpodIndex\"\xf5\x03\n" +
+	"\tpod_index\x18\x0e \x01(\rR\bpodIndex\x12\x1c\n" +
+	"\tcontainer\x18\x0f \x01(\tR\tcontainer\"\xf5\x03\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x11\n" +
 	"\rLOST_RESPONSE\x10\x01\x12\x10\n" +
@@ -5370,7 +5431,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x11STEP_DURING_RETRY\x10\x17\x12\x15\n" +
 	"\x11STEP_DURING_DELAY\x10\x18\x12\x14\n" +
 	"\x10KILLED_CONTAINER\x10\x19\x12\x0f\n" +
-	"\vDELETED_POD\x10\x1a\"\x93\x02\n" +
+	"\vDELETED_POD\x10\x1a\"@\n" +
+	"\n" +
+	"RunningPod\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"containers\x18\x02 \x03(\tR\n" +
+	"containers\"\x93\x02\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -5383,7 +5450,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bunusable\x18d \x01(\bR\bunusable\"\xb1\a\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\"\xcc\a\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -5417,8 +5484,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\vconditional\x18\x18 \x01(\bR\vconditional\x125\n" +
 	"\tdisrupted\x18< \x03(\v2\x17.try_.protocol.PodGroupR\tdisrupted\x12\x1d\n" +
 	"\n" +
-	"awaits_pod\x18= \x01(\bR\tawaitsPod\x12!\n" +
-	"\frunning_pods\x18> \x03(\tR\vrunningPods\"=\n" +
+	"awaits_pod\x18= \x01(\bR\tawaitsPod\x12<\n" +
+	"\frunning_pods\x18> \x03(\v2\x19.try_.protocol.RunningPodR\vrunningPods\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
@@ -5432,7 +5499,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1c\n" +
 	"\tcontainer\x18\x04 \x01(\tR\tcontainer\x12\x14\n" +
 	"\x05ready\x18\x05 \x01(\rR\x05ready\x12\x1a\n" +
-	"\brequired\x18\x06 \x01(\rR\brequired\"\x89\x04\n" +
+	"\brequired\x18\x06 \x01(\rR\brequired\"\xa4\x04\n" +
 	"\tConverged\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
@@ -5448,8 +5515,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"pod_groups\x18< \x03(\v2\x17.try_.protocol.PodGroupR\tpodGroups\x12#\n" +
 	"\rrenewed_locks\x18= \x03(\tR\frenewedLocks\x12'\n" +
-	"\x0fabandoned_locks\x18> \x03(\tR\x0eabandonedLocks\x12!\n" +
-	"\frunning_pods\x18? \x03(\tR\vrunningPods\x12%\n" +
+	"\x0fabandoned_locks\x18> \x03(\tR\x0eabandonedLocks\x12<\n" +
+	"\frunning_pods\x18? \x03(\v2\x19.try_.protocol.RunningPodR\vrunningPods\x12%\n" +
 	"\x0everify_failure\x18@ \x01(\tR\rverifyFailure\"w\n" +
 	"\x0ePeriodicChange\x12\x1d\n" +
 	"\n" +
@@ -5761,7 +5828,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -5783,131 +5850,134 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Paused)(nil),                 // 17: try_.protocol.Paused
 	(*WriteTarget)(nil),            // 18: try_.protocol.WriteTarget
 	(*Fault)(nil),                  // 19: try_.protocol.Fault
-	(*Opened)(nil),                 // 20: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 21: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 22: try_.protocol.WriteRecord
-	(*PodGroup)(nil),               // 23: try_.protocol.PodGroup
-	(*Converged)(nil),              // 24: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 25: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 26: try_.protocol.Question
-	(*Answer)(nil),                 // 27: try_.protocol.Answer
-	(*Observations)(nil),           // 28: try_.protocol.Observations
-	(*HotLoop)(nil),                // 29: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 30: try_.protocol.ClusterView
-	(*MetExpectation)(nil),         // 31: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 32: try_.protocol.ObjectView
-	(*Condition)(nil),              // 33: try_.protocol.Condition
-	(*Obstacle)(nil),               // 34: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 35: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 36: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 37: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 38: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 39: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 40: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 41: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 42: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 43: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 44: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 45: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 46: try_.protocol.Controlled
-	(*Failure)(nil),                // 47: try_.protocol.Failure
-	(*Snapshot)(nil),               // 48: try_.protocol.Snapshot
-	(*Origin)(nil),                 // 49: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 50: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 51: try_.protocol.Facts
-	nil,                            // 52: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 53: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 54: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 55: try_.protocol.ControlRequest.Cluster
-	nil,                            // 56: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 57: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 58: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 59: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 60: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 61: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 62: try_.config.Campaign
-	(*Step)(nil),                   // 63: try_.config.Step
+	(*RunningPod)(nil),             // 20: try_.protocol.RunningPod
+	(*Opened)(nil),                 // 21: try_.protocol.Opened
+	(*SkippedInput)(nil),           // 22: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 23: try_.protocol.WriteRecord
+	(*PodGroup)(nil),               // 24: try_.protocol.PodGroup
+	(*Converged)(nil),              // 25: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 26: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 27: try_.protocol.Question
+	(*Answer)(nil),                 // 28: try_.protocol.Answer
+	(*Observations)(nil),           // 29: try_.protocol.Observations
+	(*HotLoop)(nil),                // 30: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 31: try_.protocol.ClusterView
+	(*MetExpectation)(nil),         // 32: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 33: try_.protocol.ObjectView
+	(*Condition)(nil),              // 34: try_.protocol.Condition
+	(*Obstacle)(nil),               // 35: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 36: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 37: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 38: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 39: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 40: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 41: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 42: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 43: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 44: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 45: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 46: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 47: try_.protocol.Controlled
+	(*Failure)(nil),                // 48: try_.protocol.Failure
+	(*Snapshot)(nil),               // 49: try_.protocol.Snapshot
+	(*Origin)(nil),                 // 50: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 51: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 52: try_.protocol.Facts
+	nil,                            // 53: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 54: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 55: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 56: try_.protocol.ControlRequest.Cluster
+	nil,                            // 57: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 58: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 59: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 60: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 61: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 62: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 63: try_.config.Campaign
+	(*Step)(nil),                   // 64: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	13, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	14, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	44, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	45, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	16, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	27, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
-	20, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	22, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	24, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	26, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	42, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	47, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	46, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	28, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	21, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	23, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	25, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	27, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	43, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	48, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	47, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	17, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	15, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	11, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	12, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	62, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	52, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	63, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	53, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	12, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	53, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	54, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	19, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	63, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	64, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	0,  // 23: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
 	18, // 24: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
-	21, // 25: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	22, // 25: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 26: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	43, // 27: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	23, // 28: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
-	43, // 29: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	25, // 30: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	23, // 31: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	30, // 32: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	30, // 33: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	36, // 34: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	35, // 35: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	38, // 36: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	39, // 37: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	40, // 38: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	40, // 39: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	41, // 40: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	29, // 41: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	22, // 42: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	32, // 43: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	43, // 44: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	40, // 45: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	31, // 46: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	33, // 47: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	34, // 48: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 49: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 50: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	35, // 51: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	37, // 52: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 53: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	37, // 54: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 55: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	28, // 56: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	54, // 57: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	45, // 58: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	45, // 59: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	55, // 60: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	45, // 61: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	45, // 62: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	56, // 63: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	57, // 64: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 65: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	58, // 66: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	59, // 67: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	50, // 68: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	60, // 69: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	49, // 70: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	14, // 71: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	61, // 72: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 73: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	74, // [74:74] is the sub-list for method output_type
-	74, // [74:74] is the sub-list for method input_type
-	74, // [74:74] is the sub-list for extension type_name
-	74, // [74:74] is the sub-list for extension extendee
-	0,  // [0:74] is the sub-list for field type_name
+	44, // 27: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	24, // 28: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	20, // 29: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
+	44, // 30: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	26, // 31: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	24, // 32: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	20, // 33: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
+	31, // 34: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	31, // 35: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	37, // 36: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	36, // 37: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	39, // 38: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	40, // 39: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	41, // 40: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	41, // 41: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	42, // 42: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	30, // 43: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	23, // 44: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	33, // 45: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	44, // 46: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	41, // 47: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	32, // 48: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	34, // 49: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	35, // 50: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 51: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 52: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	36, // 53: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	38, // 54: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 55: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	38, // 56: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 57: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	29, // 58: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	55, // 59: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	46, // 60: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	46, // 61: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	56, // 62: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	46, // 63: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	46, // 64: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	57, // 65: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	58, // 66: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 67: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	59, // 68: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	60, // 69: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	51, // 70: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	61, // 71: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	50, // 72: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	14, // 73: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	62, // 74: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 75: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	76, // [76:76] is the sub-list for method output_type
+	76, // [76:76] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -5941,7 +6011,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[36].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[37].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -5956,7 +6026,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   54,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -223,21 +223,24 @@ func (in *injector) hitPod() {
 	r := in.run
 	k := r.sandbox.kubelet
 	in.hasSoughtPod = true
-	running := slices.DeleteFunc(k.RunningPods(), func(name string) bool { return !proxy.MatchesPattern(in.fault.Pod, name) })
+	running := slices.DeleteFunc(k.RunningPods(), func(pod *protocol.RunningPod) bool { return !proxy.MatchesPattern(in.fault.Pod, pod.Name) })
 	i := int(in.fault.PodIndex)
 	if i >= len(running) || r.isOver() {
 		return
 	}
+	if in.injects(protocol.Fault_KILLED_CONTAINER) && !slices.Contains(running[i].Containers, in.fault.Container) {
+		return
+	}
 	in.fired = true
-	pod := k.Stored(running[i])
+	pod := k.Stored(running[i].Name)
 	if in.injects(protocol.Fault_DELETED_POD) {
 		in.interference = workload.Deletion(r.sandbox.kinds, pod)
 		in.sendInterference()
 		return
 	}
-	k.KillContainer(running[i])
+	k.KillContainer(running[i].Name, in.fault.Container)
 	r.Record(&protocol.WriteRecord{
-		By: protocol.WriteRecord_CLUSTER, Actor: otherActor, Verb: "kill", Kind: "Pod",
+		By: protocol.WriteRecord_CLUSTER, Actor: otherActor, Verb: "kill", Kind: "Pod", Subresource: in.fault.Container,
 		Namespace: pod.GetNamespace(), Name: pod.GetName(), Code: http.StatusOK, Faulted: true,
 	})
 }
@@ -245,6 +248,9 @@ func (in *injector) hitPod() {
 func (in *injector) podObstacle() string {
 	if !in.hasSoughtPod {
 		return ""
+	}
+	if in.injects(protocol.Fault_KILLED_CONTAINER) {
+		return fmt.Sprintf("container %s of Pod %s was not running", in.fault.Container, in.fault.Pod)
 	}
 	return fmt.Sprintf("no container of Pod %s was running", in.fault.Pod)
 }
