@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <iterator>
@@ -11,34 +12,42 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/status/statusor.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 
 namespace try_::clock {
 namespace {
 
+template <typename Timestamp>
+Nanos NanosOf(const Timestamp& time) {
+  return std::clamp<Nanos>(time.tv_sec, 0, UINT32_MAX) * kSecond + time.tv_nsec;
+}
+
 Nanos RealTime() {
   timespec time = {};
   clock_gettime(CLOCK_REALTIME, &time);  // NOLINT(clock)
-  return time.tv_sec * kSecond + time.tv_nsec;
+  return NanosOf(time);
 }
 
-// Returns a real time that is after every timestamp so far, and not after any later one. The clock
-// itself will not do, because the kernel stamps files with a coarse clock that lags behind it.
+absl::StatusOr<Nanos> Touch(int file) {
+  struct stat about;
+  if (file < 0 || futimens(file, nullptr) != 0 || fstat(file, &about) != 0)
+    return absl::UnavailableError(std::string("cannot set a file's time: ") + std::strerror(errno));
+  return NanosOf(about.st_mtim);
+}
+
+// Returns a real time that is after every timestamp so far, and not after any later one. RealTime
+// will not do, because the kernel stamps files with a coarse clock that lags behind it. With
+// multigrain timestamps, the second Touch advances that clock.
 absl::StatusOr<Nanos> NextTimestamp() {
-  // With multigrain timestamps, a file that is read and changed within a tick gets the exact time.
-  constexpr int kAttemptsWithoutPause = 2;
-  constexpr useconds_t kPauseUs = 500;
-  const Nanos now = RealTime();
+  constexpr useconds_t kPauseUs = 200;
   const int file = memfd_create("timestamp", MFD_CLOEXEC);
   const absl::Cleanup closer = [&] { close(file); };
-  struct stat about;
-  for (int attempts = 1; file >= 0 && futimens(file, nullptr) == 0 && fstat(file, &about) == 0;
-       ++attempts) {
-    const Nanos stamp = about.st_mtim.tv_sec * kSecond + about.st_mtim.tv_nsec;
-    if (stamp > now) return stamp;
-    if (attempts >= kAttemptsWithoutPause) usleep(kPauseUs);
+  ASSIGN_OR_RETURN(const Nanos latest, Touch(file));
+  for (;; usleep(kPauseUs)) {
+    ASSIGN_OR_RETURN(const Nanos next, Touch(file));
+    if (next != latest) return next;
   }
-  return absl::UnavailableError(std::string("cannot set a file's time: ") + std::strerror(errno));
 }
 
 }  // namespace
@@ -53,15 +62,22 @@ absl::Status FileTimes::Follow(const Page& page) {
 }
 
 template <typename Timestamp>
-void FileTimes::Translate(Timestamp& time) const {
-  // The test for a whole second keeps a copied timestamp even if the virtual date is the real one.
-  const bool may_be_from_kernel =
-      time.tv_nsec != 0 && time.tv_sec > 0 && time.tv_sec <= RealTime() / kSecond;
-  if (!may_be_from_kernel) return;
-  const auto following = seconds_.upper_bound(time.tv_sec * kSecond + time.tv_nsec);
-  if (following == seconds_.begin()) return;
-  time.tv_sec = std::prev(following)->second;
-  time.tv_nsec = 0;
+void FileTimes::Translate(Timestamp changed, Timestamp modified,
+                          std::initializer_list<Timestamp*> all) const {
+  STOPGAP_CHECK(!seconds_.empty(), "Follow precedes a container's first turn");
+  const auto [real_start, virtual_start] = *seconds_.begin();
+  // statx may leave out a time that was not requested.
+  const bool is_unchanged = changed.tv_sec != 0 && NanosOf(changed) < real_start;
+  const Nanos now = RealTime();
+  for (Timestamp* time : all) {
+    const Nanos real = NanosOf(*time);
+    // A whole second has been copied from another file, even if the virtual date is the real one.
+    const bool is_from_kernel = real >= real_start && real <= now && time->tv_nsec != 0;
+    if (!is_unchanged && !is_from_kernel) continue;
+    time->tv_sec = is_unchanged ? std::min<int64_t>(modified.tv_sec, virtual_start - 1)
+                                : std::prev(seconds_.upper_bound(real))->second;
+    time->tv_nsec = 0;
+  }
 }
 
 void FileTimes::TranslateResult(Tracee tracee) const {
@@ -70,14 +86,14 @@ void FileTimes::TranslateResult(Tracee tracee) const {
     const uint64_t address = tracee.argument(4);
     struct statx about;
     if (!tracee.Read(address, &about, sizeof about)) return;
-    for (auto* time : {&about.stx_atime, &about.stx_btime, &about.stx_ctime, &about.stx_mtime})
-      Translate(*time);
+    Translate(about.stx_ctime, about.stx_mtime,
+              {&about.stx_atime, &about.stx_btime, &about.stx_ctime, &about.stx_mtime});
     tracee.Write(address, &about, sizeof about);
   } else {
     const uint64_t address = tracee.argument(tracee.call() == SYS_newfstatat ? 2 : 1);
     struct stat about;
     if (!tracee.Read(address, &about, sizeof about)) return;
-    for (auto* time : {&about.st_atim, &about.st_ctim, &about.st_mtim}) Translate(*time);
+    Translate(about.st_ctim, about.st_mtim, {&about.st_atim, &about.st_ctim, &about.st_mtim});
     tracee.Write(address, &about, sizeof about);
   }
 }

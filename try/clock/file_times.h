@@ -2,7 +2,8 @@
 //
 // The kernel stamps files with the real time. Tracing each write would be slow, so the tracer
 // records the real time at which each virtual second begins, and translates the results of stat(2).
-// A timestamp from outside the tracer's life, as in an image or from utimensat(2), stays as it is.
+// A time that a program has set with utimensat(2) stays. An unchanged file of an image has its
+// modification time for all timestamps, but is always older than the first container.
 //
 // See: inode(7); https://docs.kernel.org/filesystems/multigrain-ts.html.
 
@@ -12,6 +13,7 @@
 #include <sys/syscall.h>
 
 #include <cstdint>
+#include <initializer_list>
 #include <map>
 
 #include "absl/status/status.h"
@@ -33,9 +35,10 @@ class FileTimes {
   void TranslateResult(Tracee tracee) const;
 
  private:
-  // `Timestamp` is timespec or statx_timestamp.
+  // Rewrites `all` timestamps of a file. `Timestamp` is timespec or statx_timestamp.
   template <typename Timestamp>
-  void Translate(Timestamp& time) const;
+  void Translate(Timestamp changed, Timestamp modified,
+                 std::initializer_list<Timestamp*> all) const;
 
   std::map<Nanos, int64_t> seconds_;  // Virtual Unix times, by the real times at which they began.
 };

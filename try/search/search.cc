@@ -173,7 +173,8 @@ std::vector<std::string> LimitsOfContainers(const RunRecord& reference,
       "not supported",
       "power loss, network partitions, resource limits, file owners, and a Pod's "
       "readOnlyRootFilesystem, runAsNonRoot, shareProcessNamespace and activeDeadlineSeconds: "
-      "not simulated"};
+      "not simulated",
+      "what depends on the order of files that change within a second: their timestamps are equal"};
   if (!observed.simulated_images().empty()) {
     limits.push_back(absl::StrCat("the programs of ",
                                   absl::StrJoin(observed.simulated_images(), ", "),

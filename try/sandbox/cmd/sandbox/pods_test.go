@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -318,6 +319,22 @@ func TestContainersFromImages(t *testing.T) {
 			t.Error("a fault without a container has fired")
 		}
 	})
+}
+
+func TestAnImageIsOlderThanItsContainers(t *testing.T) {
+	c := reused(t)
+	q := withTools(t, &protocol.Campaign{Horizon: new("1m")})
+	for name, year := range map[string]int{"serve": 2001, "greet": 2200} {
+		date := time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)
+		if err := os.Chtimes(filepath.Join(q.Images[0].Root, "usr/bin", name), date, date); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.open(t, q)
+	const script = `cd /usr/bin; touch /tmp/new; [ greet -ot /tmp/new ] && ls -t greet /tmp/new
+		perl -le 'print join " ", (stat "serve")[8..10]'`
+	s := c.script(t, c.start, nil, postPod("p", "restartPolicy: Never, containers: [{"+shell("main", script)+"}]")+"sleep 20; api pods/p/log")
+	expect(t, s.ended.Output, []string{"/tmp/new", "greet", "978307200 978307200 978307200"})
 }
 
 func TestASnapshotThatDoesNotRepeatIsAnError(t *testing.T) {
