@@ -123,6 +123,27 @@ class PodsTest(Fixture):
         self.edit(schedule, r' *command: "--with-bug"\n', "")
         self.stopgap(0, "replay", schedule, **NOBODY)
 
+    def mover(self, *bug):
+        """Returns the flag for a project of examples/controllers/mover.py. Needs prepare_redis."""
+        command = ["/usr/bin/python3", "-S", str(TREE / "examples/controllers/mover.py"), *bug]
+        write = "redis-cli -h db set inbox text && : >$CLIENT_DIR/written"
+        verify = '[ ! -e $CLIENT_DIR/written ] || [ "$(redis-cli -h db get outbox)" = text ]'
+        return try_setup.write_config(self.directory, {
+            "processes": [{"command": command}], "images": {"redis": {"directory": "image"}},
+            "steps": [{"run": {"image": "redis", "command": write}}], "horizon": "20s",
+            "verify": {"image": "redis", "command": verify},
+            "expect": ["objects.exists(o, o.kind == 'Pod')"]})
+
+    def test_a_poll_is_a_crash_point(self):
+        self.prepare_redis()
+        self.stopgap(0, "try", self.mover(), *ONLY_COMMANDS)
+        output = self.stopgap(1, "try", self.mover("--with-bug"), *ONLY_COMMANDS)
+        self.assertIn('the controller crashes after "send GETDEL', output)
+        self.assertIn("GETDEL", (self.directory / "schedules/latest/1.rules.yaml").read_text())
+        replay = self.stopgap(1, "replay", "schedules/latest/1.schedule")
+        self.assertRegex(replay, r"(?m)^ +\d+ .*send GETDEL")
+        self.assertIn("reproduced exactly", replay)
+
     @unittest.skipUnless(IS_ROOT, "needs files of another user")
     def test_without_root_the_files_of_an_image_must_be_the_users(self):
         self.prepare_redis()
@@ -144,6 +165,14 @@ class PodsTest(Fixture):
         subprocess.run([TREE / "tools/make_image", self.directory / "image", "sh"], check=True,
                        env={**os.environ, "LD_LIBRARY_PATH": str(self.directory)})
         self.assertTrue((self.directory / "image/usr/lib/libc.so.6").exists())
+
+    def test_make_image_names_a_missing_library(self):
+        program = pathlib.Path(shutil.copy("/bin/bash", self.directory))
+        program.write_bytes(program.read_bytes().replace(b"libtinfo.so", b"libnone1.so"))
+        run = subprocess.run([TREE / "tools/make_image", self.directory / "image", program],
+                             check=False, capture_output=True, text=True)
+        self.assertEqual(run.returncode, 2)
+        self.assertIn("libnone1.so", run.stderr)
 
     def test_the_page_quotes_the_example(self):
         page = (TREE / "docs/try/pods.md").read_text()
@@ -196,9 +225,10 @@ class PodsTest(Fixture):
                                "initContainers", faults=["killed-container"])
         output = self.stopgap(1, "try", config)
         self.assertIn("container side of Pod default/app is killed", output)
-        self.assertIn("kill container side of Pod default/app", output)
         schedule = "schedules/latest/1.schedule"
-        self.assertIn("reproduced exactly", self.stopgap(1, "replay", schedule))
+        replay = self.stopgap(1, "replay", schedule)
+        self.assertIn("kill container side of Pod default/app", replay)
+        self.assertIn("reproduced exactly", replay)
         self.edit(schedule, 'container: "side"', "")
         self.assertIn("expected the container", self.stopgap(2, "replay", schedule))
 

@@ -78,7 +78,9 @@ InjectedFault StopOf(const Segment& segment, SnapshotStore& snapshots) {
   }
   for (size_t i = segment.writes; i-- > 0;) {
     const WriteRecord& write = segment.record->writes[i];
-    if (!IsSignificant(write) || write.by() == WriteRecord::CLUSTER) continue;
+    const bool is_crash_at_poll = segment.crashed && i + 1 == segment.writes && IsPoll(write);
+    const bool names_the_stop = IsSignificant(write) || is_crash_at_poll;
+    if (!names_the_stop || write.by() == WriteRecord::CLUSTER) continue;
     SetWrite(TargetAt(*segment.record, i, snapshots), stop);
     stop.sets = WordSetBy(segment, i, snapshots);
     return stop;

@@ -169,8 +169,8 @@ std::vector<std::string> LimitsOfContainers(const RunRecord& reference,
   const protocol::Observations& observed = reference.observations;
   if (observed.real_images().empty()) return {};
   std::vector<std::string> limits = {
-      "killing an init container or a Job's container; a crash at a poll or at a repeated command: "
-      "not supported",
+      "killing an init container or a Job's container; a crash at a command that its Pod has "
+      "already received in that step: not supported",
       "power loss, network partitions, resource limits, file owners, and a Pod's "
       "readOnlyRootFilesystem, runAsNonRoot, shareProcessNamespace and activeDeadlineSeconds: "
       "not simulated",

@@ -38,7 +38,7 @@ std::set<std::string> ObservedKinds(const RunRecord& record) {
 // if it changes nothing.
 bool IsCrashPoint(const WriteRecord& write, SnapshotStore& snapshots) {
   if (write.out_of_focus()) return false;
-  if (write.by() != WriteRecord::USER) return IsSignificant(write);
+  if (write.by() != WriteRecord::USER) return IsSignificant(write) || IsPoll(write);
   return !write.snapshot().empty() && snapshots.Get(write.snapshot()).steps_done > write.step();
 }
 
@@ -46,6 +46,10 @@ bool IsCrashPoint(const WriteRecord& write, SnapshotStore& snapshots) {
 
 bool IsSignificant(const WriteRecord& write) {
   return write.changed() && !write.periodic() && !write.election() && !write.snapshot().empty();
+}
+
+bool IsPoll(const WriteRecord& write) {
+  return write.verb() == "send" && write.periodic() && !write.snapshot().empty();
 }
 
 bool IsFaultTarget(const WriteRecord& write) {

@@ -17,6 +17,10 @@ namespace try_ {
 // neither periodic nor part of leader election.
 bool IsSignificant(const WriteRecord& write);
 
+// Returns whether `write` is the first use of a command that the controller keeps sending to a
+// container. It is a crash point although it is not significant: nothing shows that it only reads.
+bool IsPoll(const WriteRecord& write);
+
 // Returns whether the write is significant and --focus does not exclude it.
 bool IsFaultTarget(const WriteRecord& write);
 
@@ -48,8 +52,8 @@ std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record
                                                          SnapshotStore& snapshots);
 
 // Returns the prefixes of the whole run `run` that end in a crash: one after each significant write
-// that the controller could observe, and one at each convergence point. Each has a unique
-// `crash_text`.
+// that the controller could observe, after each poll, and at each convergence point. Each has a
+// unique `crash_text`.
 std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots);
 
 // Returns the `crash_text` for the convergence point after `step` workload steps.

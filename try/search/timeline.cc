@@ -158,8 +158,9 @@ void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
   for (size_t at = 0, points = 0; at <= segment.writes; ++at) {
     for (; points < segment.converged && record.converged[points].writes() <= at; ++points)
       run.AddConvergence(record.converged[points]);
-    if (at == segment.writes || record.writes[at].periodic()) continue;
+    if (at == segment.writes) continue;
     const WriteRecord& write = record.writes[at];
+    if (write.periodic() && !IsPoll(write)) continue;
     if (IsControllers(write)) {
       run.AddOwnWrite(write, targets[at]);
     } else {

@@ -113,7 +113,7 @@ func (r *run) recordCommand(w *protocol.WriteRecord) {
 }
 
 // polls returns the records of the commands that the controller is still repeating, although nothing has
-// changed since lastChange. They only read, or are idempotent.
+// changed since lastChange. They are the least likely to have an effect.
 func (all commands) polls(lastChange, now time.Time) map[*protocol.WriteRecord]bool {
 	polls := map[*protocol.WriteRecord]bool{}
 	for _, use := range all {
