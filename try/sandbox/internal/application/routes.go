@@ -167,6 +167,7 @@ func listedFor(service *corev1.Service, pods []*corev1.Pod, objects []*unstructu
 		return nil
 	}
 	isListed := map[string]bool{}
+	//lint:ignore SA1019 The applications under test still write Endpoints.
 	for _, endpoints := range allOf[corev1.Endpoints](objects, "Endpoints") {
 		for _, subset := range endpoints.Subsets {
 			for _, address := range subset.Addresses {

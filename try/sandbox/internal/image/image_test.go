@@ -141,8 +141,8 @@ func TestTheDigestOfADirectoryFollowsItsContent(t *testing.T) {
 		check(os.WriteFile(filepath.Join(dir, "file"), []byte(text), 0o644))
 		return must(newCache(t).Fetch(&protocol.Image{Source: &protocol.Image_Directory{Directory: dir}})).Digest
 	}
-	if digestOf("a") != digestOf("a") || digestOf("a") == digestOf("b") {
-		t.Error(digestOf("a"), digestOf("b"))
+	if first, same, other := digestOf("a"), digestOf("a"), digestOf("b"); first != same || first == other {
+		t.Error(first, same, other)
 	}
 }
 
