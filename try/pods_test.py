@@ -185,6 +185,7 @@ class PodsTest(Fixture):
         self.assertIn("a check of the application's data: `verify` is not set", output)
         self.assertIn("the programs of exporter: not among `images`", output)
         self.assertIn("runAsNonRoot", output)
+        self.assertIn("files that change within a second", output)
 
     def test_a_failover_does_not_excuse_its_own_damage(self):
         self.assertIn("Missing Pod default/db-", self.stopgap(1, "try", self.leader("forgets")))

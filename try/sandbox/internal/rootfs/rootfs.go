@@ -20,8 +20,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// MountFlags are for each file system that a container can write. Whether a read updates a file's access time
-// would otherwise depend on the ticks of the real clock.
+// MountFlags are for each file system that a container can write. Without MS_NOATIME, whether a read
+// updates a file's access time would depend on the ticks of the real clock.
 const MountFlags = unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOATIME
 
 // Mount makes a file or directory of the sandbox appear in a container.

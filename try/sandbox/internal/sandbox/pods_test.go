@@ -13,10 +13,10 @@ func TestAPollRecursUpToTheConvergencePoint(t *testing.T) {
 	}{
 		"a steady period":        {[]int64{90, 120, 150}, true},
 		"once":                   {[]int64{159}, false},
-		"an early pair":          {[]int64{102, 104}, false},
-		"a late pair":            {[]int64{140, 142}, false},
+		"an early burst":         {[]int64{102, 104, 106}, false},
+		"a late burst":           {[]int64{140, 142, 144}, false},
 		"a distant pair":         {[]int64{105, 135}, false},
-		"again after the change": {[]int64{0, 102}, false},
+		"again after the change": {[]int64{0, 50, 102}, false},
 	} {
 		var use commandUse
 		for _, second := range one.sent {
