@@ -51,9 +51,10 @@ absl::Status Read(const Settings& settings, api::FramePayload& frame) {
   if (name != operation::kPlan && name != operation::kObserve) {
     return Failure("UnknownOperation", "unknown operation '" + name + "'");
   }
-  ASSIGN_OR_RETURN(const SchemaChanges changes, CompareSchema(settings, artifact.files, database));
-  if (name == operation::kPlan) return ReportPlan(settings, changes, frame);
-  ReportDrift(changes, frame);
+  ASSIGN_OR_RETURN(const SchemaComparison comparison,
+                   CompareSchema(settings, artifact.files, database));
+  if (name == operation::kPlan) return ReportPlan(settings, comparison, frame);
+  ReportDrift(comparison.changes, frame);
   return absl::OkStatus();
 }
 

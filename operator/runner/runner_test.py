@@ -261,6 +261,54 @@ class RunnerTest(unittest.TestCase):
             self.perform("apply")
             counted = sql("SELECT runs FROM ledger.changes WHERE statement ~ 'twice'")
             self.assertEqual(counted, [runs])
+            sql("SET session_replication_role = replica; DROP TABLE twice")  # Not counted.
+
+    def test_a_stale_plan_is_refused_and_a_fresh_one_runs(self):
+        def assert_refused():
+            ledger = sql("TABLE ledger.changes")
+            frame = self.perform("apply", "StalePlan", transaction_mode="none")
+            self.assertEqual(frame["childExitCode"], -1)
+            self.assertFalse({"mutationStarted", "uncertain"} & frame.keys())
+            self.assertEqual(sql("TABLE ledger.changes"), ledger)
+
+        (self.artifact / "a.table").write_text("id int")
+        for change in ("CREATE TABLE b ()", "ALTER TABLE b ADD c int",
+                       "ALTER TABLE b ALTER c TYPE text", "DROP TABLE b"):
+            self.plan()
+            sql(change)
+            assert_refused()
+        self.plan()
+        self.perform("apply")
+        self.assertEqual(tables(), ["a"])
+        assert_refused()
+
+    def test_the_fingerprint_omits_rows_excluded_tables_and_the_databases_identity(self):
+        (self.artifact / "a.table").write_text("id int")
+        other = self.settings["target_url"] + "&dbname=template1"
+        self.assertEqual(self.plan(), self.plan(target_url=other))
+        self.settings["exclude"] = "other"
+        sql("CREATE TABLE a ()")
+        self.plan()
+        sql("INSERT INTO a DEFAULT VALUES; CREATE TABLE other (); CREATE TABLE ptah_history ()")
+        self.perform("apply")
+
+    def test_only_one_of_two_concurrent_runs_applies_a_plan(self):
+        def wait_for_blocked(count):
+            wait_until(lambda: len(sql("SELECT pid FROM pg_locks WHERE NOT granted")) == count)
+
+        (self.artifact / "a.table").write_text("id int")
+        sql("CREATE TABLE a ()")
+        self.plan()
+        with subprocess.Popen([DATABASE, "sql", "-c", "LOCK a; SELECT pg_sleep(100)"],
+                              stderr=subprocess.DEVNULL):
+            wait_until(sleepers)
+            first = self.start("apply")
+            wait_for_blocked(1)
+            second = self.start("apply")
+            wait_for_blocked(2)
+            sql(f"SELECT pg_cancel_backend({sleepers()[0]})")
+        self.finish(first)
+        self.finish(second, "StalePlan")
 
     def test_another_database_has_another_identity(self):
         other = self.settings["target_url"] + "&dbname=template1"

@@ -51,6 +51,10 @@ absl::StatusOr<Tables> DeclaredTables(const Files& files, Database& database) {
   return tables;
 }
 
+bool IsExcluded(const Settings& settings, const std::string& table) {
+  return table == kHistoryTable || MatchesAny(settings.exclude, table);
+}
+
 absl::StatusOr<Tables> ActualTables(Database& database) {
   constexpr char kColumns[] = R"(
       SELECT relname, attname, format_type(atttypid, atttypmod) FROM pg_class
@@ -63,6 +67,37 @@ absl::StatusOr<Tables> ActualTables(Database& database) {
     if (!row[1].empty()) columns[row[1]] = row[2];
   }
   return tables;
+}
+
+std::string FingerprintOf(const Settings& settings, const Tables& tables) {
+  api::Encoder encoder;
+  for (const auto& [table, columns] : tables) {
+    if (IsExcluded(settings, table)) continue;
+    encoder.Text("table").Text(table);
+    for (const auto& [name, type] : columns) encoder.Text("column").Text(name).Text(type);
+  }
+  return encoder.Digest();
+}
+
+// Returns the comment that starts a plan's first statement. The plan's digest covers it, and so
+// does an approval.
+std::string FingerprintComment(const std::string& fingerprint) {
+  return absl::StrCat("/* for schema ", fingerprint, " */ ");
+}
+
+// Returns the plan's statements without the fingerprint, if that is the schema's.
+absl::StatusOr<std::vector<std::string>> VerifiedStatements(const Settings& settings,
+                                                            api::PlanContent plan,
+                                                            Database& database) {
+  if (plan.statements.empty()) return plan.statements;
+  // The lock lasts for the session. Without it, two concurrent runs could both pass the check.
+  RETURN_IF_ERROR(database.Query("SELECT pg_advisory_lock(hashtext('ptah_schema'))").status());
+  ASSIGN_OR_RETURN(const Tables actual, ActualTables(database));
+  const std::string comment = FingerprintComment(FingerprintOf(settings, actual));
+  if (!plan.statements[0].starts_with(comment))
+    return Failure("StalePlan", "the plan was made for another state of the database's schema");
+  plan.statements[0].erase(0, comment.size());
+  return plan.statements;
 }
 
 SchemaChange CreateTable(const std::string& table, const Columns& columns) {
@@ -92,10 +127,11 @@ void AlterTable(const std::string& table, Columns actual, const Columns& declare
 
 }  // namespace
 
-absl::StatusOr<SchemaChanges> CompareSchema(const Settings& settings, const Files& files,
-                                            Database& database) {
+absl::StatusOr<SchemaComparison> CompareSchema(const Settings& settings, const Files& files,
+                                               Database& database) {
   ASSIGN_OR_RETURN(const Tables declared, DeclaredTables(files, database));
   ASSIGN_OR_RETURN(Tables actual, ActualTables(database));
+  const std::string fingerprint = FingerprintOf(settings, actual);
   SchemaChanges changes;
   for (const auto& [table, columns] : declared) {
     if (const auto found = actual.extract(table)) {
@@ -107,10 +143,9 @@ absl::StatusOr<SchemaChanges> CompareSchema(const Settings& settings, const File
   for (const auto& [table, columns] : actual) {
     changes.push_back({table, "tables_removed", "DROP TABLE IF EXISTS " + Quoted(table)});
   }
-  std::erase_if(changes, [&](const SchemaChange& change) {
-    return change.table == kHistoryTable || MatchesAny(settings.exclude, change.table);
-  });
-  return changes;
+  std::erase_if(changes,
+                [&](const SchemaChange& change) { return IsExcluded(settings, change.table); });
+  return SchemaComparison{fingerprint, changes};
 }
 
 void ReportDrift(const SchemaChanges& changes, api::FramePayload& frame) {
@@ -135,8 +170,9 @@ void ReportDrift(const SchemaChanges& changes, api::FramePayload& frame) {
   }
 }
 
-absl::Status ReportPlan(const Settings& settings, const SchemaChanges& changes,
+absl::Status ReportPlan(const Settings& settings, const SchemaComparison& comparison,
                         api::FramePayload& frame) {
+  const SchemaChanges& changes = comparison.changes;
   api::PlanContent plan;
   plan.dialect = api::DialectOfEngine(settings.engine);
   for (const SchemaChange& change : changes) {
@@ -150,6 +186,7 @@ absl::Status ReportPlan(const Settings& settings, const SchemaChanges& changes,
     plan.destructive = plan.destructive || IsDestructive(change.category);
     plan.statements.push_back(change.statement);
   }
+  if (!changes.empty()) plan.statements[0].insert(0, FingerprintComment(comparison.fingerprint));
   frame.set_plan_outcome(changes.empty() ? api::plan_outcome::kNoChanges
                                          : api::plan_outcome::kChanges);
   frame.set_stdout(api::RenderPlanContent(plan));
@@ -165,11 +202,13 @@ absl::Status ApplyPlan(const Settings& settings, Database& database, api::FrameP
     return Failure("PlanMismatch", "the mounted plan has an unexpected digest");
   }
   ASSIGN_OR_RETURN(const api::PlanContent plan, api::ParsePlanContent(bytes));
+  ASSIGN_OR_RETURN(const std::vector<std::string> statements,
+                   VerifiedStatements(settings, plan, database));
   const bool in_transaction = settings.transaction_mode != "none";
   if (in_transaction) RETURN_IF_ERROR(database.Change("BEGIN"));
   frame.set_mutation_started(true);
   frame.set_uncertain(true);
-  for (const std::string& statement : plan.statements) RETURN_IF_ERROR(database.Change(statement));
+  for (const std::string& statement : statements) RETURN_IF_ERROR(database.Change(statement));
   if (in_transaction) RETURN_IF_ERROR(database.Change("COMMIT"));
   frame.set_uncertain(false);
   return absl::OkStatus();

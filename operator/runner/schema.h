@@ -22,20 +22,28 @@ struct SchemaChange {
 };
 using SchemaChanges = std::vector<SchemaChange>;
 
+struct SchemaComparison {
+  // A digest of the tables and columns that are not excluded. Equal schemas in two databases have
+  // the same one.
+  std::string fingerprint;
+  SchemaChanges changes;
+};
+
 // Compares the schema `public` with `files`. Errors: the Failure InvalidArtifact; those of
 // Database.
-absl::StatusOr<SchemaChanges> CompareSchema(const Settings& settings, const Files& files,
-                                            Database& database);
+absl::StatusOr<SchemaComparison> CompareSchema(const Settings& settings, const Files& files,
+                                               Database& database);
 
 // Adds the result of an Observe to `frame`.
 void ReportDrift(const SchemaChanges& changes, api::FramePayload& frame);
 
 // Adds the result of a Plan to `frame`. Errors: the Failure ProtectedTable.
-absl::Status ReportPlan(const Settings& settings, const SchemaChanges& changes,
+absl::Status ReportPlan(const Settings& settings, const SchemaComparison& comparison,
                         api::FramePayload& frame);
 
 // Runs the mounted plan, and records in `frame` whether it began and ended.
-// Errors: the Failure PlanMismatch; those of ReadFiles and Database.
+// Errors: the Failure PlanMismatch; the Failure StalePlan, before any change, unless the schema has
+// the plan's fingerprint; those of ReadFiles and Database.
 absl::Status ApplyPlan(const Settings& settings, Database& database, api::FramePayload& frame);
 
 }  // namespace ptah_runner
