@@ -592,6 +592,15 @@ class RulesTest(ProjectTestCase):
         self.assertIn("<error ", self.read("r.xml"))
 
 
+class SecretsTest(ProjectTestCase):
+    def test_a_value_inside_a_secret_reaches_no_output(self):
+        output = self.stopgap(1, "try", "--json=r.json", "--html=r.html", "--", "secret")
+        self.assertIn("logging in with <redacted> and abc", self.read("schedules/1/1.log"))
+        for file in (*self.root.glob("r.*"), *self.root.glob("schedules/1/*")):
+            output += file.read_text()
+        self.assertNotIn("inner-password", output)
+
+
 class WorkloadsTest(ProjectTestCase):
     def test_all_are_planned_and_their_riskiest_faults_tried_before_any_report(self):
         self.write({"stopgap.yaml": "processes: [{command: [random-name]}]\n"

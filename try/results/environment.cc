@@ -14,8 +14,6 @@
 namespace try_ {
 namespace {
 
-constexpr size_t kRedactedBytesMin = 8;
-
 std::string JsonEscaped(const std::string& value) {
   return absl::StrReplaceAll(
       value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}});

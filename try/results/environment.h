@@ -11,6 +11,9 @@
 
 namespace try_ {
 
+// Shorter values are not redacted, since they also occur by coincidence.
+inline constexpr size_t kRedactedBytesMin = 8;
+
 class Environment {
  public:
   // Each entry is NAME=VALUE, or NAME to inherit this process's value, if it has one.
@@ -22,7 +25,7 @@ class Environment {
   void Hide(const std::string& value, const std::string& placeholder);
 
   // Replaces inherited values by "${NAME}", also if they are JSON-escaped, in base64, split into
-  // lines or cut off by "...". Values under 8 bytes stay, since they also occur by coincidence.
+  // lines or cut off by "...". Values under kRedactedBytesMin stay.
   std::string Redact(std::string text) const;
   // Redacts all strings in a report, except fixed words, file contents and Stopgap's own paths.
   void RedactFields(google::protobuf::Message& message) const;

@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -17,6 +19,7 @@
 #include "reports/render/schedule_directory.h"
 #include "reports/result.h"
 #include "try/oracles/json.h"
+#include "try/results/inner_values.h"
 #include "try/search/timeline.h"
 
 namespace try_ {
@@ -197,6 +200,26 @@ std::string RulesFileOf(const reports::CauseReport& finding) {
   return text;
 }
 
+// Returns the values inside the `secrets`. A configuration file also names objects, kinds and
+// fields. Those of the snapshot `id` are omitted, because reports and rules need them.
+std::set<std::string> PrivateValuesIn(const std::set<std::string>& secrets, const std::string& id,
+                                      SnapshotStore& snapshots) {
+  std::set<std::string> values;
+  for (const std::string& secret : secrets) values.merge(InnerValuesOf(secret));
+  if (values.empty()) return values;
+  std::string names, paths;
+  for (const auto& [subject, object] : snapshots.Get(id).objects) {
+    if (object->uid.empty()) continue;  // The external state.
+    absl::StrAppend(&names, object->kind, " ", subject.name_space, " ", object->name, " ");
+    for (const auto& [path, field] : object->fields) absl::StrAppend(&paths, path, " ");
+  }
+  std::erase_if(values, [&](const std::string& value) {
+    const bool is_word = absl::c_all_of(value, absl::ascii_isalpha);
+    return absl::StrContains(names, value) || (is_word && absl::StrContains(paths, value));
+  });
+  return values;
+}
+
 }  // namespace
 
 Environment WithSecretsOf(Search& search, Environment environment) {
@@ -216,6 +239,9 @@ Environment WithSecretsOf(Search& search, Environment environment) {
     }
   }
   for (const std::string& id : ids) values.merge(search.snapshots().SecretValues(id));
+  const bool has_end = search.attempt() != nullptr && !search.attempt()->snapshot.empty();
+  values.merge(
+      PrivateValuesIn(values, has_end ? search.attempt()->snapshot : start, search.snapshots()));
   // A Secret may name an object that is created only later, such as a Service.
   std::set<std::string> names;
   for (const RunRecord* run : runs) {

@@ -13,7 +13,7 @@
 namespace try_ {
 
 // Returns `environment`, extended to redact the Secret values of the reference run and of every run
-// with a difference. A replay's last run counts too.
+// with a difference, and the values inside them. A replay's last run counts too.
 Environment WithSecretsOf(Search& search, Environment environment);
 
 // Fills the `comparison` and `files` of the cause's report. `redactor` is applied to the files; the

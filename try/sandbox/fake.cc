@@ -262,6 +262,9 @@ class FakeRun {
       secret["data"] = {{"key", exists ? "b3RoZXItcGFzc3dvcmQ=" : "Zmlyc3QtcGFzc3dvcmQ="},
                         {"pin", "YWJj"}};
       log_.push_back(exists ? "using other-password" : "using first-password");
+      // {"a":"inner-password"}
+      secret["data"]["json"] = "eyJhIjoiaW5uZXItcGFzc3dvcmQifQ==";
+      log_.push_back("logging in with inner-password and abc");
       secret["data"]["host"] = "ZGF0YWJhc2UtcHJpbWFyeQ==";
       Store(exists ? "update" : "create", "/secret", secret);
       if (!objects_.contains("/service"))
