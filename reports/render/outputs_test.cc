@@ -15,6 +15,12 @@
 namespace reports {
 namespace {
 
+TEST(ScheduleDirectoryTest, SavesNothingOutside) {
+  const std::string directory = testing::TempDir() + "/confined";
+  EXPECT_EQ(ScheduleDirectory(directory).Save("../outside", "text"), "");
+  EXPECT_FALSE(base::ReadFile(directory + "/outside").ok());
+}
+
 TEST(ScheduleDirectoryTest, NumbersRunsAndLinksTheLatest) {
   const std::string directory = testing::TempDir() + "/runs";
   ScheduleDirectory first(directory), second(directory);

@@ -47,6 +47,10 @@ bool ScheduleDirectory::Make() {
 }
 
 std::string ScheduleDirectory::Save(const std::string& name, const std::string& bytes) {
+  if (name.find('/') != std::string::npos) {  // The name may come from a shard.
+    base::Warn(name + ": not saved, because the name of a schedule cannot contain a slash");
+    return "";
+  }
   if (own_.empty() && !Make()) {
     const absl::Status writable = base::CheckWritableDirectory(directory_);
     base::Warn(writable.ok() ? directory_ + ": cannot create a subdirectory"
