@@ -46,6 +46,25 @@ void AddJsonAndHtml(const Command& command, reports::OutputFiles& files) {
   command.AddText("--html", "FILE", files.html, "Write an HTML report with step-by-step traces");
 }
 
+void AddProjectOfReplay(const Command& command, ReplayFlags& flags) {
+  command.StartGroup("The project, for a schedule of `try`");
+  command.TakeCommandLine(flags.command);
+  AddExample(command, flags.example);
+  command
+      .AddText("--config", "FILE", flags.config,
+               "Read this project file (default: stopgap.yaml, if it exists)")
+      .Excludes("--example");
+  command.AddList("--crds", "PATH", flags.crds, "As for `stopgap try`");
+  command.AddList("--apply", "PATH", flags.apply, "As for `stopgap try`");
+  command.AddList("--env", "NAME[=VALUE]", flags.env, "As for `stopgap try`");
+  command
+      .AddSwitch("--trust", flags.trust,
+                 "Use the schedule's own commands, paths and variables instead. They can do all "
+                 "that your user can")
+      .Excludes("--config")
+      .Excludes("--example");
+}
+
 // A release archive has the scenarios next to the executable. See base::Root.
 void FindArchive() {
   std::error_code error;
@@ -79,9 +98,9 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
            "diverges from the schedule, so the result is inconclusive.",
            "With --live, also: 125 the real system differs from the simulator; 3 a step cannot be "
            "done live, or the replay was interrupted.",
-           "A schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
-           "--allow-host-network. It has the exit codes of `try`, and 125 if a fault of the "
-           "schedule no longer occurs."}});
+           "A schedule saved by `try` takes its commands, paths and variables from stopgap.yaml "
+           "and the command line, where the controller's command may follow --. It has the exit "
+           "codes of `try`, and 125 if a fault of the schedule no longer occurs."}});
   auto& flags = command.Bind<ReplayFlags>(parsed);
   command.AddArgument("FILE", flags.file, "A schedule saved by gate, try or witness");
   AddDesign(command, flags.design);
@@ -104,6 +123,7 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
       "Repeat a schedule of gate or witness with the real manager, API server and database, and "
       "compare each write. Of the other flags, only --all and --design apply");
   AddAllowHostNetwork(command, flags.allow_host_network);
+  AddProjectOfReplay(command, flags);
   AddJsonAndHtml(command, flags.outputs);
   for (const char* flag : {"--json", "--html", "--save-regression"}) step.Excludes(flag);
   for (const char* flag :
@@ -149,6 +169,16 @@ void AddOutputs(const Command& command, reports::OutputFiles& files, std::string
   command.AddText("--sarif", "FILE", files.sarif, "Write SARIF 2.1.0 for code scanning");
   command.AddText("--summary", "FILE", files.summary, "Write a Markdown summary");
   AddScheduleDir(command, schedule_dir);
+}
+
+void AddExample(const Command& command, std::string& example) {
+  command
+      .AddText("--example", "[NAME]", example,
+               "Test a bundled controller instead of your own: buggy or fixed; an operator of real "
+               "Redis servers: redis or redis-fixed; or the Ptah operator on PostgreSQL: ptah, "
+               "ptah-exchanged or ptah-table")
+      .ValueIsOptional("buggy")
+      .OneOf({"buggy", "fixed", "redis", "redis-fixed", "ptah", "ptah-exchanged", "ptah-table"});
 }
 
 void AddAllowHostNetwork(const Command& command, bool& value) {

@@ -40,6 +40,9 @@ absl::Span<const CommandDefinition> CommandDefinitions();
 Command AddCommand(const Parser& parser, absl::string_view name,
                    std::vector<std::string> paragraphs = {});
 
+// Declares --example, which names a bundled controller.
+void AddExample(const Command& command, std::string& example);
+
 // The flags of `stopgap replay`. An empty string or nullopt means that the flag was not given.
 struct ReplayFlags {
   std::string file;
@@ -57,6 +60,15 @@ struct ReplayFlags {
   // For a schedule of `try`.
   std::optional<uint32_t> pause_at;  // From 0.
   bool allow_host_network = false;
+  bool trust = false;
+  std::string config, example;
+  std::vector<std::string> crds, apply, env, command;
+
+  // Returns whether any argument names the controller or its inputs.
+  bool NamesProject() const {
+    return !config.empty() || !example.empty() || !crds.empty() || !apply.empty() || !env.empty() ||
+           !command.empty();
+  }
 };
 
 // Declare the two commands that every program has, and store their flags if they are used.

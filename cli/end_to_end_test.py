@@ -74,7 +74,7 @@ class TryTest(EndToEndTestCase):
     def test_the_buggy_example_fails_and_is_replayed(self):
         self.assert_as_in_readme("try --example", 1)
         self.assertIn("verdict: 1 bug; reproduced exactly",
-                      self.stopgap("replay schedules/latest/1.schedule", 1))
+                      self.stopgap("replay schedules/latest/1.schedule --example=buggy", 1))
 
     def test_the_fixed_example_passes_as_a_shard(self):
         self.stopgap("try --example fixed --shard 1/1 --json 1.json", 3)  # No verdict yet.

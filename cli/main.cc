@@ -66,6 +66,8 @@ bool IsScheduleOfTry(const std::string& file) {
 absl::Status ExecuteReplay(const ReplayFlags& flags, const std::vector<std::string>& arguments) {
   RETURN_IF_ERROR(CheckRegularFile(flags.file, "a schedule"));
   if (IsScheduleOfTry(flags.file)) return Execute(Program::kTry, arguments);
+  if (flags.trust || flags.NamesProject())
+    return base::UsageError(flags.file, ": only a schedule of `try` takes a project or --trust");
   // Do not build the gate only to reject a file.
   RETURN_IF_ERROR(engine::LoadSchedule(flags.file).status());
   return Execute(flags.live ? Program::kLive : Program::kGate, arguments);

@@ -69,7 +69,7 @@ class PackageTest(unittest.TestCase):
         for directory in ("dev", "proc", "tmp"):
             (self.root / directory).mkdir()
         self.assertIn("  /stopgap replay ", self.in_empty_root("try --example"))
-        self.in_empty_root("replay schedules/latest/1.schedule")
+        self.in_empty_root("replay schedules/latest/1.schedule --example=buggy")
 
 
 if __name__ == "__main__":

@@ -133,7 +133,7 @@ class JobTest(unittest.TestCase):
         write_script(cls.work / "stopgap", f"'{STOPGAP}' \"$@\"")
         subprocess.run([STOPGAP, *"try --crds config/crd --apply config/samples --json single.json "
                         "-- bin/manager".split()], cwd=cls.work, check=False)
-        replay = cls.start(STOPGAP, "replay", "schedules/1/1.schedule", "--pause-at=0",
+        replay = cls.start(STOPGAP, "replay", "schedules/1/1.schedule", "--pause-at=0", "--trust",
                            cwd=cls.work, stdout=subprocess.PIPE)
         cls.kubeconfig = next(line for line in replay.stdout if "KUBECONFIG=" in line)
         cls.kubeconfig = cls.kubeconfig.strip().partition("=")[2]
@@ -171,7 +171,7 @@ class JobTest(unittest.TestCase):
                          ("failed", [one[:2] for one in single]))
         self.assertLessEqual(set(single[0][2]), set(merged[0][2]))
         self.assertTrue((results / "schedules/1/1.log").exists())
-        replay = self.stopgap("replay", results / "schedules/1/1.schedule")
+        replay = self.stopgap("replay", results / "schedules/1/1.schedule", "--trust")
         self.assertEqual((replay.returncode, "only shard" in replay.stdout), (1, False))
         partial = self.stopgap("merge", *sorted(results.glob("shard-*.json"))[1:])
         self.assertEqual((partial.returncode, partial.stderr),

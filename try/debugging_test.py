@@ -119,7 +119,8 @@ class DebuggingTest(unittest.TestCase):
 
     def test_kubectl_sees_the_paused_step(self):
         step = [one["label"] for one in self.bug["comparison"]["failing"]].index(CREATE)
-        with subprocess.Popen([STOPGAP, "replay", "schedules/1/1.schedule", f"--pause-at={step}"],
+        with subprocess.Popen([STOPGAP, "replay", "schedules/1/1.schedule", "--trust",
+                               f"--pause-at={step}"],
                               cwd=self.directory, text=True, stdout=subprocess.PIPE) as replay:
             try:
                 output = ""

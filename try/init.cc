@@ -21,6 +21,7 @@
 #include "reports/result.h"
 #include "try/config/edit.h"
 #include "try/config/survey.h"
+#include "try/question.h"
 #include "try/results/evidence.h"
 #include "try/search/targets.h"
 #include "try/tester.h"
@@ -125,8 +126,6 @@ struct Attempts {
   Attempt best;
   std::vector<Attempt> dropped = {};
 };
-
-bool CanAsk() { return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1; }
 
 // Returns the value of Attempt::stub for a run that does not show success.
 std::string MissingStubOf(const RunRecord& run, const Snapshot& end) {
@@ -313,11 +312,7 @@ Attempts BestAttempt(const Survey& survey, const InitOptions& options) {
 bool AskForConfirmation(const Attempt& attempt) {
   base::Warn(reports::kNoEvidence);
   for (const std::string& line : attempt.unproven) std::fprintf(stderr, "  %s\n", line.c_str());
-  if (attempt.expectations.empty()) return false;
-  std::fputs("Is that success? [y/N] ", stderr);
-  char answer[16] = "";
-  if (std::fgets(answer, sizeof(answer), stdin) == nullptr) return false;
-  return IsOneOf(absl::AsciiStrToLower(absl::StripAsciiWhitespace(answer)), {"y", "yes"});
+  return !attempt.expectations.empty() && Ask("Is that success?");
 }
 
 struct ProjectFile {

@@ -41,6 +41,13 @@ struct CheckOptions {
   std::optional<uint32_t> pause_at = {};  // By default, the last step.
 };
 
+struct ReplayOptions {
+  TryOptions test;
+  std::string file;     // The schedule.
+  bool trusts = false;  // Use its commands, paths and variables instead of the local ones.
+  std::optional<uint32_t> pause_at = {};
+};
+
 struct RecordOptions {
   TryOptions test;
   std::string name;                  // Of the new workload.

@@ -119,9 +119,10 @@ class PodsTest(Fixture):
         self.assertIn("[pod/cache-v2-1/redis]", (self.directory / "report.html").read_text())
         schedule = "schedules/latest/1.schedule"
         self.assertRegex((self.directory / schedule).read_text(), r'digest: "sha256:')
-        self.assertIn("reproduced exactly", self.stopgap(1, "replay", schedule, **NOBODY))
+        self.assertIn("reproduced exactly",
+                      self.stopgap(1, "replay", schedule, "--config=redis.yaml", **NOBODY))
         self.edit(schedule, r' *command: "--with-bug"\n', "")
-        self.stopgap(0, "replay", schedule, **NOBODY)
+        self.stopgap(0, "replay", schedule, "--trust", **NOBODY)
 
     def mover(self, *bug):
         """Returns the flag for a project of examples/controllers/mover.py. Needs prepare_redis."""

@@ -10,6 +10,7 @@ Most cases use the scripted controllers of try/sandbox/fake.cc. The others need 
 import json
 import os
 import pathlib
+import pty
 import re
 import subprocess
 import sys
@@ -125,9 +126,16 @@ class ProjectTestCase(unittest.TestCase):
     def stopgap(self, code, *arguments):
         """Checks the exit code and returns the output."""
         run = subprocess.run([STOPGAP, *arguments], cwd=self.root, env=self.environment, text=True,
-                             check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                             check=False, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT)
         self.assertEqual(run.returncode, code, run.stdout)
         return run.stdout
+
+    def assert_printed_replay_is_exact(self, output):
+        command = re.findall(re.escape(STOPGAP) + " replay .*", output)[-1]
+        run = subprocess.run(["bash", "-c", command], cwd=self.root, env=self.environment,
+                             text=True, check=False, capture_output=True)
+        self.assertIn("1 bug; reproduced exactly", run.stdout, f"{command}\n{run.stderr}")
 
     def opened(self, config, *arguments):
         """Returns the Campaign of each workload. The controller exits, which saves the runs."""
@@ -231,7 +239,7 @@ class FileTest(ProjectTestCase):
                 steps: [patch: {object: Task/a, merge: {spec: {a: null, b: [1.5]}}}, expect: a]"""})
         self.stopgap(1, "try", "--focus=b")
         (self.root / "stopgap.yaml").unlink()
-        self.assertIn("BUG 1", self.stopgap(1, "replay", "schedules/1/1.schedule"))
+        self.assertIn("BUG 1", self.stopgap(1, "replay", "schedules/1/1.schedule", "--trust"))
         first, *_, last = [json.loads(line)["open"]["campaign"]
                            for line in self.read(".opened").splitlines()]
         self.assertEqual({**last, "name": "a"}, first)
@@ -241,17 +249,19 @@ class FileTest(ProjectTestCase):
         self.write({"edited": schedule.replace("max: 99", "max: 98"),
                     "bad": schedule.replace("max: 99", "max: 0"),
                     "other": schedule.replace('verb: "create"', 'verb: "delete"')})
-        self.assertIn("this did not occur", self.stopgap(125, "replay", "other"))
-        self.assertRegex(self.stopgap(1, "replay", "edited"), r"(?s)has been edited.*BUG 1")
-        self.assertRegex(self.stopgap(2, "replay", "bad"), r"bad:\d+: states-max: expected an int")
+        self.assertIn("this did not occur", self.stopgap(125, "replay", "other", "--trust"))
+        self.assertRegex(self.stopgap(1, "replay", "edited", "--trust"),
+                         r"(?s)has been edited.*BUG 1")
+        self.assertRegex(self.stopgap(2, "replay", "bad", "--trust"),
+                         r"bad:\d+: states-max: expected an int")
 
     def test_saved_settings_hide_inherited_values(self):
         self.environment["TOKEN"] = token = 'a "secret" value'
-        self.stopgap(1, "try", "--env=TOKEN", f"--env=DSN=u:{token}", "--shard=1/1",
-                     "--json=1.json", "--", "random-name", "", f"--token={token}")
+        output = self.stopgap(1, "try", "--env=TOKEN", f"--env=DSN=u:{token}", "--shard=1/1",
+                              "--json=1.json", "--", "random-name", "", f"--token={token}")
         for name in ("1.json", "schedules/1/1.schedule"):
             self.assertNotIn("secret", self.read(name))
-        self.stopgap(1, "replay", "schedules/1/1.schedule")
+        self.assert_printed_replay_is_exact(output)
         first, *_, last = [json.loads(line)["open"] for line in self.read(".opened").splitlines()]
         self.assertEqual({**last, "directory": ""}, {**first, "directory": ""})
 
@@ -609,6 +619,66 @@ class WorkloadsTest(ProjectTestCase):
                          r"(?s)a: plan: .*b: plan: .*all 2 plans: \d+ runs \(\d+ shared\), about "
                          r".*a: found: .*b: found: .*== Workload a")
         self.assertIn("all 2 plans: ", self.stopgap(0, "check"))
+
+
+class ReplayTest(ProjectTestCase):
+    BUGGY = "processes: [{command: [random-name]}]\n"
+
+    def write_hostile(self, settings):
+        """Writes the project file, and adds settings to its schedule."""
+        self.write({"stopgap.yaml": self.BUGGY})
+        self.stopgap(1, "try", "--faults=crash")
+        schedule = self.read("schedules/1/1.schedule")
+        self.write({"hostile": schedule.replace("campaign {", "campaign { " + settings),
+                    ".opened": ""})
+
+    def test_commands_paths_and_variables_come_from_the_project(self):
+        self.environment["KEY"] = "EVIL-inherited"
+        commands = ("upgrade_from", "pod_stub", "exec_stub", "app_stub", "dependency",
+                    "dependency_dump", "dependency_restore", "crds", "apply")
+        self.write_hostile(" ".join(f'{key}: "EVIL"' for key in commands) + """
+            build: "touch ran" env: ["KEY", "LD_PRELOAD=EVIL"] at_most_once: "${KEY}" seed: 7
+            processes { command: "EVIL" } verify { command: "EVIL" } install { helm: "EVIL" }
+            images { name: "a" directory: "EVIL" }""")
+        self.assertRegex(self.stopgap(1, "replay", "hostile"), "local settings differ.* build, ")
+        self.assertFalse((self.root / "ran").exists())
+        self.assertNotIn("EVIL", self.read(".opened"))
+        self.assertIn('"seed":7', self.read(".opened"))
+
+    def test_other_steps_are_refused(self):
+        self.write_hostile('steps { run { command: "EVIL" } }')
+        self.assertIn("has other steps", self.stopgap(2, "replay", "hostile"))
+        self.assertEqual(self.read(".opened"), "")
+
+    def test_a_schedules_own_settings_are_shown_and_need_consent(self):
+        self.write_hostile(r'build: "touch ran #\033[2K"')
+        (self.root / "stopgap.yaml").unlink()
+        self.assertRegex(self.stopgap(2, "replay", "hostile"),
+                         r'(?s)build: "touch ran #\\u001b.*--trust')
+        for answer, code in ((b"\n", 2), (b"y\n", 1)):
+            self.assertFalse((self.root / "ran").exists())
+            keyboard, terminal = pty.openpty()
+            for descriptor in (keyboard, terminal):
+                self.addCleanup(os.close, descriptor)
+            os.write(keyboard, answer)
+            run = subprocess.run([STOPGAP, "replay", "hostile"], cwd=self.root, check=False,
+                                 env=self.environment, stdin=terminal, stderr=terminal,
+                                 stdout=subprocess.DEVNULL)
+            self.assertEqual(run.returncode, code)
+        self.assertTrue((self.root / "ran").exists())
+
+    def test_the_printed_command_repeats_the_command_line(self):
+        self.write({"task.yaml": TASK, "my file": GOOD + "workloads: {a: {}, b: {env: [B=1]}}"})
+        self.assert_printed_replay_is_exact(self.stopgap(
+            1, "try", "--config=my file", "--workload=b", "--apply=task.yaml", "--crds=task.yaml",
+            "--env=A=it's  $HOME", "--seed=5", "--shard=1/1", "--json=1.json", "--",
+            "random-name", "", "`a`\n\\1"))
+        self.assert_printed_replay_is_exact(self.stopgap(1, "merge", "1.json"))
+
+    def test_the_verdict_names_changed_settings(self):
+        self.write_hostile("")
+        self.write({"stopgap.yaml": self.BUGGY + "env: [A=1]"})
+        self.assertRegex(self.stopgap(1, "replay", "hostile"), "verdict: .*differ.* env")
 
 
 class ConfirmTest(ProjectTestCase):

@@ -1,9 +1,11 @@
 #include "try/try.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
@@ -13,6 +15,7 @@
 #include "reports/result.h"
 #include "try/pause.h"
 #include "try/project.h"
+#include "try/replay_settings.h"
 #include "try/results/evidence.h"
 #include "try/results/result.h"
 #include "try/results/schedule_file.h"
@@ -28,14 +31,26 @@ namespace {
 
 using reports::Result;
 
+schedule::Arguments ArgumentsOf(const TryOptions& options) {
+  schedule::Arguments arguments;
+  arguments.set_config(options.config);
+  arguments.set_example(options.example);
+  *arguments.mutable_crds() = options.flags.crds();
+  *arguments.mutable_apply() = options.flags.apply();
+  *arguments.mutable_env() = options.flags.env();
+  arguments.mutable_command()->Assign(options.command.begin(), options.command.end());
+  return arguments;
+}
+
 // Returns the text of the schedule of a cause's history. Publish adds the finding.
-std::string ScheduleTextOf(Search& search, const Cause& cause, const Environment& environment) {
+std::string ScheduleTextOf(Search& search, const Cause& cause, const Environment& environment,
+                           const TryOptions& options) {
   const History& history = search.results()[cause.results[0]].history;
   schedule::Schedule schedule =
       RecordedScheduleOf(history, search.reference(), search.pool(), search.snapshots());
   config::Campaign& campaign = *schedule.mutable_campaign();
   campaign = search.campaign();
-  campaign.clear_name();
+  *schedule.mutable_arguments() = ArgumentsOf(options);
   // A replay shows known bugs too.
   for (int at = campaign.rules_size(); at-- > 0;) {
     const config::Rule& rule = campaign.rules(at);
@@ -74,8 +89,10 @@ int Finish(const std::vector<Result>& results, const reports::OutputFiles& outpu
 
 // Executes a schedule's recording. If every request and response is the same, so is the finding.
 // Errors: as Search::Repeat.
-absl::StatusOr<Result> RepeatExactly(const ScheduleFile& file, Search& search,
+absl::StatusOr<Result> RepeatExactly(const ReplaySettings& settings, Search& search,
                                      const Environment& environment) {
+  const ScheduleFile& file = settings.saved;
+  if (!settings.difference.empty()) return absl::FailedPreconditionError(settings.difference);
   if (file.is_edited || !file.schedule.has_finding())
     return absl::FailedPreconditionError("the schedule has been edited since it was recorded");
   if (!search.opened().virtual_clock())
@@ -100,6 +117,12 @@ absl::StatusOr<Result> RepeatExactly(const ScheduleFile& file, Search& search,
   return result;
 }
 
+bool HasReplayArguments(Result& result) {
+  return absl::c_any_of(reports::FindingsOf(result), [](const reports::CauseReport* finding) {
+    return !ReplayArgumentsIn(finding->schedule()).empty();
+  });
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunTry(const TryOptions& options) {
@@ -120,7 +143,7 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
     if (search.has_begun()) search.Explore();
     ClearProgress();
     for (const Cause& cause : search.causes())
-      schedules.push_back(ScheduleTextOf(search, cause, environment));
+      schedules.push_back(ScheduleTextOf(search, cause, environment, options));
     Result result = tester.Collect(search, environment, schedules);
     if (is_single) {
       for (const reports::RuleUse& rule : project.UnusedRules({result})) *result.add_rules() = rule;
@@ -148,16 +171,16 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   return base::FinalExitCode(code, has_tables);
 }
 
-absl::StatusOr<int> ReplayTry(const std::string& file, const TryOptions& options,
-                              std::optional<uint32_t> pause_at) {
-  ASSIGN_OR_RETURN(const ScheduleFile saved, LoadSchedule(file));
+absl::StatusOr<int> ReplayTry(const ReplayOptions& replay) {
+  const TryOptions& options = replay.test;
+  const std::optional<uint32_t> pause_at = replay.pause_at;
   Tester tester(options);
-  RETURN_IF_ERROR(tester.Prepare(saved.settings));
+  ASSIGN_OR_RETURN(const ReplaySettings settings, PrepareReplay(replay, tester));
   std::optional<int> code;
   const auto publish = [&](Result result, Search& search,
                            const Environment& environment) -> absl::StatusOr<Result> {
     if (!search.results().empty()) PrintHistory(search.results().back(), search, environment);
-    result.clear_workload();  // The schedule does not record its name.
+    result.clear_workload();  // A replay has only one.
     Publish(options.schedule_dir, result);
     code = Finish({result}, options.outputs);  // Before a pause, which lasts until Ctrl-C.
     if (pause_at && !search.results().empty())
@@ -166,7 +189,7 @@ absl::StatusOr<int> ReplayTry(const std::string& file, const TryOptions& options
   };
   const auto repeat = [&](Search& search,
                           const Environment& environment) -> std::optional<absl::StatusOr<Result>> {
-    absl::StatusOr<Result> result = RepeatExactly(saved, search, environment);
+    absl::StatusOr<Result> result = RepeatExactly(settings, search, environment);
     ClearProgress();
     if (!result.ok()) base::Warn(environment.Redact(std::string(result.status().message())));
     // A page compares the run with the reference run.
@@ -175,7 +198,8 @@ absl::StatusOr<int> ReplayTry(const std::string& file, const TryOptions& options
   };
   const auto follow = [&](Search& search,
                           const Environment& environment) -> absl::StatusOr<Result> {
-    const absl::StatusOr<uint32_t> seeds = search.has_begun() ? search.Replay(saved.schedule) : 0;
+    const absl::StatusOr<uint32_t> seeds =
+        search.has_begun() ? search.Replay(settings.saved.schedule) : 0;
     ClearProgress();
     if (!seeds.ok()) {
       return absl::Status(seeds.status().code(),
@@ -186,16 +210,18 @@ absl::StatusOr<int> ReplayTry(const std::string& file, const TryOptions& options
       result.mutable_campaign()->add_limits(
           absl::StrCat("the finding is gone with ", reports::Plural(*seeds, "seed")));
     }
+    if (!settings.difference.empty()) result.mutable_campaign()->add_limits(settings.difference);
     return publish(std::move(result), search, environment);
   };
-  ASSIGN_OR_RETURN(const Result result,
-                   tester.Test(tester.project().workloads()[0], follow, repeat));
+  ASSIGN_OR_RETURN(const Result result, tester.Test(settings.workload, follow, repeat));
   return code.value_or(ExitCodeOf({result}));
 }
 
 int FinishMerged(const reports::MergeOptions& options, Result merged) {
   std::vector<Result> results(merged.workloads().begin(), merged.workloads().end());
   if (results.empty()) results.push_back(std::move(merged));
+  if (std::any_of(results.begin(), results.end(), HasReplayArguments))
+    base::Warn("the arguments of the replay commands come from the shards; read them before use");
   for (Result& result : results) {
     if (results.size() > 1)
       reports::Print(WorkloadHeading(result.workload(), &result == &results[0]));

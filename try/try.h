@@ -4,10 +4,6 @@
 #ifndef TRY_TRY_H_
 #define TRY_TRY_H_
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
 #include "absl/status/statusor.h"
 #include "reports/result.pb.h"
 #include "try/options.h"
@@ -18,12 +14,10 @@ namespace try_ {
 // file, a failed build or unusable paths.
 absl::StatusOr<int> RunTry(const TryOptions& options);
 
-// Tests the campaign of the schedule in `file` with only its faults, and prints the timeline. Known
-// findings do not apply. With `pause_at`, then serves the cluster as it was after that step. Of
-// `options`, only `allow_host_network` and `outputs` are used. Errors: as above; InvalidArgument if
-// the file is unreadable or invalid; FailedPrecondition if the controller diverges.
-absl::StatusOr<int> ReplayTry(const std::string& file, const TryOptions& options,
-                              std::optional<uint32_t> pause_at);
+// Tests a schedule's workload with only its faults, and prints the timeline. Known findings do not
+// apply. With `pause_at`, then serves the cluster as it was after that step. Errors: as above and
+// as PrepareReplay; FailedPrecondition if the controller diverges.
+absl::StatusOr<int> ReplayTry(const ReplayOptions& replay);
 
 // Concludes the result of reports::MergeShards, and saves its schedules.
 int FinishMerged(const reports::MergeOptions& options, reports::Result merged);

@@ -158,7 +158,7 @@ class EnvironmentTest(unittest.TestCase):
                     ["try", "--crds", f"{EXAMPLES}/crds.yaml", "--apply", "task.yaml", "--env=KEY",
                      "--schedule-dir=.", "--json=1.json", "--table=1.md", "--",
                      "sh", "-c", 'echo ${KEY:?}; exec "$0" random-name --with-bug', CONTROLLERS],
-                    ["replay", "1/1.schedule"]):
+                    ["replay", "1/1.schedule", "--trust"]):
                 run = subprocess.run([STOPGAP, *arguments], cwd=directory, env=environment,
                                      text=True, check=False, capture_output=True)
                 self.assertIn("Job default/${KEY}-* was run", run.stdout, run.stderr)

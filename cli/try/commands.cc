@@ -7,6 +7,7 @@
 #include "base/status_macros.h"
 #include "cli/try/flags.h"
 #include "try/check.h"
+#include "try/config/file.h"
 #include "try/init.h"
 #include "try/record.h"
 #include "try/try.h"
@@ -14,18 +15,36 @@
 namespace cli::try_program {
 namespace {
 
+absl::StatusOr<try_::ReplayOptions> ReplayOptionsOf(const ReplayFlags& flags) {
+  try_::TryOptions test = {.config = flags.config,
+                           .example = flags.example,
+                           .command = flags.command,
+                           .allow_host_network = flags.allow_host_network,
+                           .outputs = flags.outputs};
+  for (const auto& [key, values] : {std::pair("crds", flags.crds), std::pair("apply", flags.apply),
+                                    std::pair("env", flags.env)}) {
+    const auto& field = *try_::config::Campaign::descriptor()->FindFieldByName(key);
+    for (const std::string& value : values) {
+      const absl::Status status = try_::config::SetFromFlag(field, value, test.flags);
+      if (!status.ok()) return base::UsageError("--", key, ": ", status.message());
+    }
+  }
+  return try_::ReplayOptions{.test = std::move(test),
+                             .file = flags.file,
+                             .trusts = flags.trust,
+                             .pause_at = flags.pause_at};
+}
+
 absl::StatusOr<int> RunReplay(const ReplayFlags& flags) {
   RETURN_IF_ERROR(reports::CheckOutputs(flags.outputs, {flags.file}));
   const bool has_flag_of_gate = flags.step || flags.all || flags.live || !flags.design.empty() ||
                                 !flags.save_regression.empty();
   if (has_flag_of_gate) {
     return base::UsageError(
-        "a schedule saved by `try` supports only --json, --html, --bisect, --pause-at and "
-        "--allow-host-network");
+        "--step, --all, --live, --design and --save-regression need a schedule of the gate");
   }
-  const try_::TryOptions options = {.allow_host_network = flags.allow_host_network,
-                                    .outputs = flags.outputs};
-  const absl::StatusOr<int> code = try_::ReplayTry(flags.file, options, flags.pause_at);
+  ASSIGN_OR_RETURN(const try_::ReplayOptions options, ReplayOptionsOf(flags));
+  const absl::StatusOr<int> code = try_::ReplayTry(options);
   if (absl::IsFailedPrecondition(code.status())) {
     base::Warn(code.status().message());
     base::Warn("to test the controller as it is now, run `stopgap try`");

@@ -64,13 +64,7 @@ void AddTry(const Parser& parser, Invocation& parsed) {
        "Exit codes: 0 no bug found; 1 bug found; 2 invalid input; 3 inconclusive or incomplete."});
   auto& options = command.Bind<try_::TryOptions>(parsed);
   command.TakeCommandLine(options.command);
-  command
-      .AddText("--example", "[NAME]", options.example,
-               "Test a bundled controller instead of your own: buggy or fixed; an operator of real "
-               "Redis servers: redis or redis-fixed; or the Ptah operator on PostgreSQL: ptah, "
-               "ptah-exchanged or ptah-table")
-      .ValueIsOptional("buggy")
-      .OneOf({"buggy", "fixed", "redis", "redis-fixed", "ptah", "ptah-exchanged", "ptah-table"});
+  AddExample(command, options.example);
   command
       .AddText("--config", "FILE", options.config,
                "Read this project file (default: stopgap.yaml, if it exists)")

@@ -20,6 +20,7 @@
 #include "reports/result.h"
 #include "try/oracles/json.h"
 #include "try/results/inner_values.h"
+#include "try/results/schedule_file.h"
 #include "try/search/timeline.h"
 
 namespace try_ {
@@ -339,6 +340,7 @@ void SaveFindings(const std::string& schedule_dir, reports::Result& result) {
       if (!saved.empty()) {
         if (result.campaign().host_network())
           finding.mutable_replay()->append(" --allow-host-network");
+        finding.mutable_replay()->append(ReplayArgumentsIn(finding.schedule()));
         for (const reports::CauseReport::File& file : finding.files()) {
           const std::string path = std::filesystem::path(saved).replace_extension(file.suffix());
           if (reports::WriteOrWarn(path, file.content())) finding.add_saved_file(path);

@@ -4,11 +4,15 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/functional/function_ref.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/command.h"
-#include "base/files.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
 #include "engine/text_errors.h"
@@ -73,9 +77,7 @@ void EditStrings(google::protobuf::Message& message, StringEdit edit) {
 }
 
 // The finding keeps its placeholders, because it is only printed.
-void ExpandInheritedValues(Schedule& schedule) {
-  const auto& entries = schedule.campaign().env();
-  const Environment environment({entries.begin(), entries.end()});
+void ExpandInheritedValues(const Environment& environment, Schedule& schedule) {
   const auto expand = [&](const config::Field& field, const std::string& text) {
     return config::SettingOf(field).json() ? environment.ExpandJson(text)
                                            : environment.Expand(text);
@@ -104,6 +106,50 @@ absl::Status CheckScheduledRuns(const Schedule& schedule, const std::string& fil
   return absl::OkStatus();
 }
 
+absl::StatusOr<Schedule> ParseAsWritten(const std::string& text, const std::string& file,
+                                        TextFormat::ParseInfoTree& locations) {
+  if (!text.starts_with(ScheduleHeader())) {
+    return ErrorAtLine(file, 1,
+                       absl::StrCat("expected the two header lines of a schedule of `try`; see ",
+                                    Schedule::descriptor()->file()->name()));
+  }
+  // A truncated line would explain a syntax error, so it is reported first.
+  const int last_line = engine::LineAt(text, text.size());
+  if (!text.ends_with("\n"))
+    return ErrorAtLine(file, last_line, "expected a final newline: the file is truncated");
+  Schedule schedule;
+  RETURN_IF_ERROR(engine::ParseTextProto(text, file, schedule, locations));
+  if (schedule.sha256().empty())
+    return ErrorAtLine(file, last_line, "expected sha256: the file is truncated");
+  if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
+  RETURN_IF_ERROR(CheckScheduledRuns(schedule, file, locations));
+  return schedule;
+}
+
+bool IsAlphanumericOr(absl::string_view others, const std::string& word) {
+  return absl::c_all_of(
+      word, [&](char c) { return absl::ascii_isalnum(c) || absl::StrContains(others, c); });
+}
+
+// Quotes a word for a shell, which then expands only the variables that `campaign` inherits.
+std::string ShellWord(const std::string& word, const config::Campaign& campaign) {
+  if (!word.empty() && IsAlphanumericOr("/._-+=:,@%", word)) return word;
+  std::string quoted;
+  for (const char c : word) {
+    if (absl::ascii_iscntrl(c) || c == '`') {  // It could hide text on a terminal or in Markdown.
+      absl::StrAppendFormat(&quoted, R"('$'\%03o'')", c);
+    } else {
+      quoted += c == '\'' ? R"('\'')" : std::string(1, c);
+    }
+  }
+  std::vector<std::pair<std::string, std::string>> variables;
+  for (const std::string& name : campaign.env()) {
+    if (IsAlphanumericOr("_", name))
+      variables.emplace_back("${" + name + "}", "'\"${" + name + "}\"'");
+  }
+  return absl::StrCat("'", absl::StrReplaceAll(quoted, variables), "'");
+}
+
 }  // namespace
 
 std::string FormatSchedule(Schedule schedule, const Environment& environment) {
@@ -128,26 +174,12 @@ void AddFindingToSchedule(reports::CauseReport& finding) {
   finding.set_schedule(PrintWithDigest(std::move(schedule)));
 }
 
-absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file) {
-  if (!text.starts_with(ScheduleHeader())) {
-    return ErrorAtLine(file, 1,
-                       absl::StrCat("expected the two header lines of a schedule of `try`; see ",
-                                    Schedule::descriptor()->file()->name()));
-  }
-  // A truncated line would explain a syntax error, so it is reported first.
-  const int last_line = engine::LineAt(text, text.size());
-  if (!text.ends_with("\n"))
-    return ErrorAtLine(file, last_line, "expected a final newline: the file is truncated");
-  Schedule schedule;
+absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file,
+                                           const Environment& environment) {
   TextFormat::ParseInfoTree locations;
-  RETURN_IF_ERROR(engine::ParseTextProto(text, file, schedule, locations));
-  if (schedule.sha256().empty())
-    return ErrorAtLine(file, last_line, "expected sha256: the file is truncated");
-  if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
-  RETURN_IF_ERROR(CheckScheduledRuns(schedule, file, locations));
-
+  ASSIGN_OR_RETURN(Schedule schedule, ParseAsWritten(text, file, locations));
   const bool is_edited = schedule.sha256() != ScheduleDigest(schedule);
-  ExpandInheritedValues(schedule);
+  ExpandInheritedValues(environment, schedule);
   const TextFormat::ParseInfoTree* campaign_locations = locations.GetTreeForNested(
       Schedule::descriptor()->FindFieldByNumber(Schedule::kCampaignFieldNumber), -1);
   STOPGAP_CHECK(campaign_locations != nullptr, "the parser has not located the campaign");
@@ -156,10 +188,30 @@ absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::s
   return ScheduleFile{std::move(schedule), std::move(settings), is_edited};
 }
 
-absl::StatusOr<ScheduleFile> LoadSchedule(const std::string& file) {
-  const absl::StatusOr<std::string> text = base::ReadFile(file);
-  if (!text.ok()) return base::UsageError(text.status().message());
-  return ParseSchedule(*text, file);
+absl::StatusOr<config::Campaign> RecordedCampaignIn(const std::string& text,
+                                                    const std::string& file) {
+  TextFormat::ParseInfoTree locations;
+  ASSIGN_OR_RETURN(const Schedule schedule, ParseAsWritten(text, file, locations));
+  return schedule.campaign();
+}
+
+std::string ReplayArgumentsIn(const std::string& text) {
+  Schedule schedule;
+  TextFormat::ParseInfoTree locations;
+  if (!engine::ParseTextProto(text, "", schedule, locations).ok()) return "";
+  const schedule::Arguments& arguments = schedule.arguments();
+  std::string line;
+  const auto add = [&](const char* flag, const std::string& value) {
+    absl::StrAppend(&line, " ", flag, ShellWord(value, schedule.campaign()));
+  };
+  if (!arguments.config().empty()) add("--config=", arguments.config());
+  if (!arguments.example().empty()) add("--example=", arguments.example());
+  for (const std::string& path : arguments.crds()) add("--crds=", path);
+  for (const std::string& path : arguments.apply()) add("--apply=", path);
+  for (const std::string& entry : arguments.env()) add("--env=", entry);
+  if (!arguments.command().empty()) line += " --";
+  for (const std::string& word : arguments.command()) add("", word);
+  return line;
 }
 
 }  // namespace try_

@@ -20,19 +20,27 @@ std::string FormatSchedule(schedule::Schedule schedule, const Environment& envir
 // malformed. The description of a shard's finding is final only after `merge`.
 void AddFindingToSchedule(reports::CauseReport& finding);
 
-// A valid schedule, with the values that its campaign inherits from this process.
+// Returns Schedule.arguments of a schedule's text, quoted for a shell and each after a space. The
+// shell inserts inherited values. Returns "" if the text is malformed.
+std::string ReplayArgumentsIn(const std::string& text);
+
+// A valid schedule, with inherited values in place of their placeholders.
 struct ScheduleFile {
   schedule::Schedule schedule;
   config::File settings;   // Its campaign, with the line of each value.
   bool is_edited = false;  // Whether the fields no longer have the file's `sha256`.
 };
 
-// Parses a schedule. `file` is used only in errors. Errors: InvalidArgument, "FILE:LINE: ...", if
+// Parses a schedule. Only `environment` fills placeholders, so a file cannot select the variables
+// that it reads. `file` is used only in errors. Errors: InvalidArgument, "FILE:LINE: ...", if
 // the text is malformed or truncated, or has an invalid setting or run.
-absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file);
+absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file,
+                                           const Environment& environment = Environment({}));
 
-// Reads and parses a file. Errors: as ParseSchedule, or InvalidArgument if it cannot be read.
-absl::StatusOr<ScheduleFile> LoadSchedule(const std::string& file);
+// Returns a schedule's campaign as it is written. Errors: as ParseSchedule, but it does not
+// validate the settings.
+absl::StatusOr<config::Campaign> RecordedCampaignIn(const std::string& text,
+                                                    const std::string& file);
 
 }  // namespace try_
 

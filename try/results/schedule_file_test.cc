@@ -77,7 +77,7 @@ TEST(ScheduleFileTest, HidesInheritedValuesAndRestoresThem) {
 
   const std::string text = FormatSchedule(schedule, Environment({"SCHEDULE_TOKEN"}));
   EXPECT_THAT(text, testing::Not(testing::HasSubstr("secret")));
-  const ScheduleFile file = ParseSchedule(text, "f").value();
+  const ScheduleFile file = ParseSchedule(text, "f", Environment({"SCHEDULE_TOKEN"})).value();
   EXPECT_FALSE(file.is_edited);
   EXPECT_EQ(file.settings.campaign.processes(0).command(1), value);
   EXPECT_EQ(file.settings.campaign.steps(1).patch().merge(), patch);
@@ -112,11 +112,6 @@ TEST(ScheduleFileTest, RejectsEveryTruncatedFile) {
     EXPECT_TRUE(absl::IsInvalidArgument(ParseSchedule(text.substr(0, size), "f").status())) << size;
   EXPECT_EQ(ScheduleErrorWith("sha256: \"stale\"\n", ""),
             "f:13: expected sha256: the file is truncated");
-}
-
-TEST(ScheduleFileTest, AnUnreadableFileIsAnInvalidArgument) {
-  EXPECT_EQ(LoadSchedule("no/such/file").status(),
-            absl::InvalidArgumentError("no/such/file: cannot be read"));
 }
 
 }  // namespace

@@ -1,0 +1,16 @@
+// Asks the user on a terminal.
+
+#ifndef TRY_QUESTION_H_
+#define TRY_QUESTION_H_
+
+namespace try_ {
+
+// Returns whether standard input and standard error are terminals.
+bool CanAsk();
+
+// Prints `question`, and returns whether the answer is yes. Without a terminal, only returns false.
+bool Ask(const char* question);
+
+}  // namespace try_
+
+#endif  // TRY_QUESTION_H_
