@@ -12,9 +12,11 @@ import os
 import pathlib
 import pty
 import re
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 import jsonschema
@@ -680,6 +682,25 @@ class ReplayTest(ProjectTestCase):
         self.write({"stopgap.yaml": self.BUGGY + "env: [A=1]"})
         self.assertRegex(self.stopgap(1, "replay", "hostile"), "verdict: .*differ.* env")
 
+    def test_an_announced_bug_survives_sigkill(self):
+        self.write({"stopgap.yaml": self.BUGGY})
+        # This sandbox hangs once a bug has been announced, so there is never a report.
+        self.write({".hangs": self.read(".sandbox").replace(
+            "case $line", "grep -q found: log && exec cat 3>&1 >/dev/null\ncase $line")})
+        (self.root / ".hangs").chmod(0o755)
+        environment = dict(self.environment, STOPGAP_SANDBOX=str(self.root / ".hangs"))
+        with (self.root / "log").open("w") as log, subprocess.Popen(
+                [STOPGAP, "try", "--parallel=1"], cwd=self.root, env=environment,
+                stderr=log) as process:
+            while process.poll() is None and "found: " not in self.read("log"):
+                time.sleep(0.01)
+            process.kill()
+        self.assertEqual(process.returncode, -signal.SIGKILL)
+        self.assert_printed_replay_is_exact(self.read("log"))
+        self.stopgap(1, "try")
+        self.assertEqual([one.name for one in self.root.glob("schedules/2/*.schedule")],
+                         ["1.schedule"])
+
 
 class ConfirmTest(ProjectTestCase):
     SILENT = "# Kept.\nprocesses: [{command: [good, silent]}]\n"
@@ -900,7 +921,7 @@ class NightlyTest(RealTestCase):
         self.edit("helm: chart", "helm: chart\n  set: ['args={early-release,--with-bug}']")
         output = self.stopgap(1, "try", "--accept=later")
         self.assertRegex(output, "task-create +no bugs.*\ntask-delete +1 bug")
-        schedule = re.search(r"replay (\S+\.schedule)", output)[1]
+        schedule = re.search(r"replay (\S+/\d+\.schedule)", output)[1]
         self.assertIn("Extra ConfigMap", self.stopgap(1, "replay", schedule))
         for _ in range(5):
             self.stopgap(0, "try", "--workload=task-delete")

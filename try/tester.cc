@@ -181,9 +181,11 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
   SearchOptions settings = SearchOptionsFor(workload.campaign, trial.environment);
   settings.pool.directory = trial.installation->directory.name();
   if (project_.workloads().size() > 1) settings.first_steps = &trial.installation->first_steps;
-  settings.announce = [&trial, prefix](const std::string& line) {
+  settings.announce = [this, &trial, prefix](const std::string& line) {
     ClearProgress();
-    base::Warn(prefix + WithSecretsOf(*trial.search, trial.environment).Redact(line));
+    const std::string replay = save_bug_ ? save_bug_(*trial.search, trial.environment) : "";
+    base::Warn(absl::StrCat(prefix, WithSecretsOf(*trial.search, trial.environment).Redact(line),
+                            replay.empty() ? "" : "; saved until the report: ", replay));
   };
   if (options_.sample) {  // An equal part of what the earlier workloads have left.
     settings.sample_offset = tested_;

@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -27,6 +28,8 @@ class Tester {
   // Receives an opened search. If it returns a result, there are no reference runs.
   using Shortcut =
       std::function<std::optional<absl::StatusOr<reports::Result>>(Search&, const Environment&)>;
+  // Saves the last result of a search, which shows a new bug. Returns its replay command, or "".
+  using BugSaver = std::function<std::string(Search&, const Environment&)>;
 
   explicit Tester(const TryOptions& options)
       : options_(options), sample_left_(options.sample.value_or(0)) {}
@@ -44,6 +47,8 @@ class Tester {
   // explore what is left. As with Test, some workloads end without `finish`.
   absl::StatusOr<std::vector<reports::Result>> TestAll(
       absl::FunctionRef<void(const config::Workload&)> introduce, Body finish);
+  // Makes each search call `save` before it announces a bug.
+  void SaveBugsWith(BugSaver save) { save_bug_ = std::move(save); }
   // Makes Test call `body` for any reference run that has failed.
   void IncludeFailures() { includes_failures_ = true; }
 
@@ -80,6 +85,7 @@ class Tester {
   Project project_;
   WorkerPoolOptions pool_;
   std::vector<Trial*> planned_;  // The unfinished ones of TestAll that have a plan.
+  BugSaver save_bug_;
   size_t sample_left_;
   size_t tested_ = 0;  // Workloads.
   bool includes_failures_ = false;

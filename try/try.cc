@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <map>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -60,11 +61,22 @@ std::string ScheduleTextOf(Search& search, const Cause& cause, const Environment
   return FormatSchedule(std::move(schedule), environment);
 }
 
+// Returns the complete schedule of the last result of a search, which must show a bug.
+std::string ScheduleOfLastBug(Search& search, const Environment& environment,
+                              const TryOptions& options) {
+  const Cause cause = {.results = {search.results().size() - 1},
+                       .roots = search.results().back().roots};
+  reports::CauseReport finding = DescriptionOf(search, cause, WithSecretsOf(search, environment));
+  finding.set_schedule(ScheduleTextOf(search, cause, environment, options));
+  AddFindingToSchedule(finding);
+  return finding.schedule();
+}
+
 // Concludes a workload's result, saves its schedules and prints its report.
-void Publish(const std::string& schedule_dir, Result& result) {
+void Publish(FindingFiles files, Result& result) {
   Conclude(result);
   for (reports::CauseReport* finding : reports::FindingsOf(result)) AddFindingToSchedule(*finding);
-  SaveFindings(schedule_dir, result);
+  files.SaveAll(result);
   reports::Print(reports::RenderTerminal(result));
   if (!result.has_shard()) reports::PrintAnnotations(result);
 }
@@ -138,6 +150,13 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   const bool is_single = project.workloads().size() == 1;
   bool has_tables = true;
 
+  std::map<std::string, FindingFiles> files;  // By workload.
+  for (const config::Workload& workload : project.workloads())
+    files.emplace(workload.campaign.name(), options.schedule_dir);
+  tester.SaveBugsWith([&](Search& search, const Environment& environment) {
+    return files.at(search.campaign().name())
+        .SaveEarly(ScheduleOfLastBug(search, environment, options), search);
+  });
   const auto explore = [&](Search& search, const Environment& environment) {
     std::vector<std::string> schedules;
     if (search.has_begun()) search.Explore();
@@ -153,7 +172,7 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
       result.mutable_campaign()->set_reference_file(
           tester.Save(search, environment, reports::kNoEvidence));
     }
-    Publish(options.schedule_dir, result);
+    Publish(std::move(files.at(search.campaign().name())), result);
     if (std::filesystem::path table = options.table; !table.empty() && search.has_begun()) {
       if (!is_single) table.replace_extension(result.workload() + table.extension().string());
       has_tables &= reports::WriteOrWarn(table, environment.Redact(WriteTable(search)));
@@ -181,7 +200,7 @@ absl::StatusOr<int> ReplayTry(const ReplayOptions& replay) {
                            const Environment& environment) -> absl::StatusOr<Result> {
     if (!search.results().empty()) PrintHistory(search.results().back(), search, environment);
     result.clear_workload();  // A replay has only one.
-    Publish(options.schedule_dir, result);
+    Publish(FindingFiles(options.schedule_dir), result);
     code = Finish({result}, options.outputs);  // Before a pause, which lasts until Ctrl-C.
     if (pause_at && !search.results().empty())
       RETURN_IF_ERROR(PauseAt(*pause_at, search.results().back().history, environment, search));
@@ -226,7 +245,7 @@ int FinishMerged(const reports::MergeOptions& options, Result merged) {
     if (results.size() > 1)
       reports::Print(WorkloadHeading(result.workload(), &result == &results[0]));
     RegroupFindings(result);
-    Publish(options.schedule_dir, result);
+    Publish(FindingFiles(options.schedule_dir), result);
   }
   return Finish(results, options.outputs);
 }

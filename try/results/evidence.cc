@@ -1,6 +1,7 @@
 #include "try/results/evidence.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -221,6 +222,17 @@ std::set<std::string> PrivateValuesIn(const std::set<std::string>& secrets, cons
   return values;
 }
 
+struct SavedSchedule {
+  std::string file, text;
+  bool has_host_network = false;
+};
+
+std::string ReplayCommandOf(const SavedSchedule& saved) {
+  return absl::StrCat(base::ReplayCommand(saved.file),
+                      saved.has_host_network ? " --allow-host-network" : "",
+                      ReplayArgumentsIn(saved.text));
+}
+
 }  // namespace
 
 Environment WithSecretsOf(Search& search, Environment environment) {
@@ -325,22 +337,31 @@ void WarnOfUnreachable(Search& search, const Environment& environment) {
   base::Warn(WithSecretsOf(search, environment).Redact(UnreachableText(search.health())));
 }
 
-void SaveFindings(const std::string& schedule_dir, reports::Result& result) {
-  reports::ScheduleDirectory directory(schedule_dir);
+std::string FindingFiles::SaveEarly(const std::string& schedule, const Search& search) {
+  const std::string saved =
+      directory_.Save(absl::StrCat("found-", early_files_.size() + 1, ".schedule"), schedule);
+  if (saved.empty()) return "";
+  early_files_.push_back(saved);
+  return ReplayCommandOf({.file = saved,
+                          .text = schedule,
+                          .has_host_network = search.options().pool.open.allow_host_network()});
+}
+
+void FindingFiles::SaveAll(reports::Result& result) {
   for (const auto& [prefix, findings] :
        {std::pair("", result.mutable_causes()), std::pair("warning-", result.mutable_warnings())}) {
     for (reports::CauseReport& finding : *findings) {
       const std::string name = absl::StrCat(prefix, finding.number(), ".schedule");
       const std::string saved =
-          finding.schedule().empty() ? "" : directory.Save(name, finding.schedule());
+          finding.schedule().empty() ? "" : directory_.Save(name, finding.schedule());
       finding.set_schedule_file(saved);
-      finding.set_replay(base::ReplayCommand(saved));
+      finding.clear_replay();
       finding.clear_saved_file();
       finding.clear_rules_file();
       if (!saved.empty()) {
-        if (result.campaign().host_network())
-          finding.mutable_replay()->append(" --allow-host-network");
-        finding.mutable_replay()->append(ReplayArgumentsIn(finding.schedule()));
+        finding.set_replay(ReplayCommandOf({.file = saved,
+                                            .text = finding.schedule(),
+                                            .has_host_network = result.campaign().host_network()}));
         for (const reports::CauseReport::File& file : finding.files()) {
           const std::string path = std::filesystem::path(saved).replace_extension(file.suffix());
           if (reports::WriteOrWarn(path, file.content())) finding.add_saved_file(path);
@@ -355,6 +376,11 @@ void SaveFindings(const std::string& schedule_dir, reports::Result& result) {
       finding.clear_shard();
     }
   }
+  const auto is_unsaved = [](const reports::CauseReport& bug) {
+    return bug.schedule_file().empty();
+  };
+  if (absl::c_any_of(result.causes(), is_unsaved)) return;
+  for (const std::string& file : std::exchange(early_files_, {})) std::remove(file.c_str());
 }
 
 }  // namespace try_

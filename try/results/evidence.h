@@ -6,6 +6,7 @@
 
 #include <vector>
 
+#include "reports/render/schedule_directory.h"
 #include "reports/result.pb.h"
 #include "try/results/environment.h"
 #include "try/search/search.h"
@@ -33,10 +34,26 @@ SavedReference SaveReference(const std::string& schedule_dir, Search& search,
 // Prints the hosts and ports that the controller could not reach in the reference run, if any.
 void WarnOfUnreachable(Search& search, const Environment& environment);
 
-// Saves each finding's `schedule`, `files` and rules in a new directory under `schedule_dir`, and
-// sets their paths and the replay command. Prints a warning for a file that cannot be written. Only
-// a shard's result keeps the contents.
-void SaveFindings(const std::string& schedule_dir, reports::Result& result);
+// Saves the findings of one workload in a new directory. Prints a warning for a file that cannot be
+// written.
+class FindingFiles {
+ public:
+  // `schedule_dir` is the parent of that directory.
+  explicit FindingFiles(const std::string& schedule_dir) : directory_(schedule_dir) {}
+
+  // Saves the text of a schedule while the search is running, so that it survives SIGKILL. Returns
+  // its replay command, or "" on failure.
+  std::string SaveEarly(const std::string& schedule, const Search& search);
+
+  // Saves each finding's `schedule`, `files` and rules, and sets their paths and the replay
+  // command. Only a shard's result keeps the contents. If all bugs are saved, removes the early
+  // files.
+  void SaveAll(reports::Result& result);
+
+ private:
+  reports::ScheduleDirectory directory_;
+  std::vector<std::string> early_files_;
+};
 
 }  // namespace try_
 

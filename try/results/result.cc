@@ -371,6 +371,15 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   return result;
 }
 
+reports::CauseReport DescriptionOf(const Search& search, const Cause& cause,
+                                   const Environment& redactor) {
+  reports::CauseReport report = SummaryOf(search, cause);
+  AddRoots(search, cause, redactor, report);
+  redactor.RedactFields(report);
+  Summarize(report);
+  return report;
+}
+
 std::string WriteTable(Search& search) {
   // By snapshot: the result of a plain restart there, and the bugs that need an additional fault.
   std::map<engine::Key128, std::string> outcomes;
