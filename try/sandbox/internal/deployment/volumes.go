@@ -139,14 +139,18 @@ func (p *Pods) LinkTemporary(temporary *isolate.TempDir) error {
 	if temporary == nil {
 		return nil
 	}
+	root, err := os.OpenRoot(temporary.Path())
+	if err != nil {
+		return err
+	}
+	defer root.Close()
 	for path, target := range p.volumeLinks() {
-		relative, isBelow := strings.CutPrefix(path, "/tmp/")
+		link, isBelow := strings.CutPrefix(path, "/tmp/")
 		files, _ := os.ReadDir(target)
 		if !isBelow || len(files) == 0 {
 			continue
 		}
-		link := filepath.Join(temporary.Path(), relative)
-		if err := errors.Join(os.RemoveAll(link), os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink(target, link)); err != nil {
+		if err := errors.Join(root.RemoveAll(link), root.MkdirAll(filepath.Dir(link), 0o755), root.Symlink(target, link)); err != nil {
 			return fmt.Errorf("providing %s in TMPDIR: %w", path, err)
 		}
 	}

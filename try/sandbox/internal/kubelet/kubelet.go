@@ -8,10 +8,12 @@ package kubelet
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"time"
 
@@ -127,11 +129,30 @@ func makeEmpty(dir string) error {
 	return err
 }
 
-// makeDirectory creates a directory below Dir, unless it exists.
+// makeDirectory creates a directory below Dir, unless it exists. Each name is one level, whatever it contains.
 func (k *Kubelet) makeDirectory(names ...string) (string, error) {
 	k.isDirty = true
-	dir := filepath.Join(k.Dir, filepath.Join(names...))
-	return dir, os.MkdirAll(dir, 0o755)
+	root, err := os.OpenRoot(k.Dir)
+	if err != nil {
+		return "", err
+	}
+	defer root.Close()
+	relative := ""
+	for _, name := range names {
+		relative = filepath.Join(relative, fileNameOf(name))
+	}
+	return filepath.Join(k.Dir, relative), root.MkdirAll(relative, 0o755)
+}
+
+var plainFileName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]*$`)
+
+// fileNameOf returns a valid and distinct file name for each text. The API server does not validate all names:
+// a claim's volumeName may be "../..".
+func fileNameOf(text string) string {
+	if len(text) <= unix.NAME_MAX && plainFileName.MatchString(text) {
+		return text
+	}
+	return fmt.Sprintf("_%x", sha256.Sum256([]byte(text)))
 }
 
 // HasPrograms reports whether any Pod can have one.

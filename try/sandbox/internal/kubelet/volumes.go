@@ -24,7 +24,7 @@ const lastingDir = "lasting"
 // volume is a directory that the containers of a Pod mount.
 type volume struct {
 	spec  core.Volume
-	dir   string
+	dir   string                   // no container can replace it; for a hostPath, it is the node's
 	files map[string]podfiles.File // nil unless they are projected from objects
 }
 
@@ -36,18 +36,32 @@ func (in *instance) mountsOf(variables map[string]string) (mounts []rootfs.Mount
 		if err != nil {
 			return nil, fmt.Errorf("the volume %s: %w", mount.Name, err)
 		}
-		// Another container may have put links there.
-		source, err := securejoin.SecureJoin(v.dir, cmp.Or(mount.SubPath, podfiles.Expand(mount.SubPathExpr, variables)))
-		if _, missing := os.Lstat(source); err == nil && missing != nil {
-			err = os.MkdirAll(source, 0o755)
-		}
+		source, err := v.source(cmp.Or(mount.SubPath, podfiles.Expand(mount.SubPathExpr, variables)))
 		if err != nil {
-			return nil, fmt.Errorf("the subPath of the volume %s: %w", mount.Name, err)
+			return nil, fmt.Errorf("the path or subPath of the volume %s: %w", mount.Name, err)
 		}
 		mounts = append(mounts, rootfs.Mount{Source: source, Target: mount.MountPath, IsReadOnly: mount.ReadOnly || v.files != nil})
 	}
 	path := cmp.Or(c.spec.TerminationMessagePath, core.TerminationMessagePathDefault)
 	return append(mounts, rootfs.Mount{Source: in.terminationLog, Target: path}), nil
+}
+
+// source returns the path to mount, and creates it if it is missing. A container may have put links on the way
+// since the last call. They are resolved within the volume, or for a hostPath within the node.
+func (v *volume) source(subPath string) (path string, err error) {
+	path = v.dir
+	if v.spec.HostPath != nil {
+		if path, err = securejoin.SecureJoin(path, v.spec.HostPath.Path); err != nil {
+			return "", err
+		}
+	}
+	if path, err = securejoin.SecureJoin(path, subPath); err != nil {
+		return "", err
+	}
+	if _, missing := os.Lstat(path); missing != nil {
+		err = os.MkdirAll(path, 0o755)
+	}
+	return path, err
 }
 
 func (p *pod) volume(name string) (v *volume, err error) {
@@ -84,15 +98,7 @@ func (p *pod) directoryOf(spec core.Volume, objects []*unstructured.Unstructured
 		bound, _, _ := unstructured.NestedString(objects[i].Object, "spec", "volumeName")
 		return k.makeDirectory(lastingDir, "volume-"+cmp.Or(bound, string(objects[i].GetUID())))
 	case spec.HostPath != nil:
-		node, err := k.makeDirectory(lastingDir, "node")
-		if err != nil {
-			return "", err
-		}
-		dir, err := securejoin.SecureJoin(node, spec.HostPath.Path)
-		if err != nil {
-			return "", err
-		}
-		return dir, os.MkdirAll(dir, 0o755)
+		return k.makeDirectory(lastingDir, "node")
 	}
 	return k.makeDirectory("pods", string(p.spec.UID), "volumes", spec.Name)
 }
@@ -111,17 +117,26 @@ func (p *pod) project(v *volume, objects []*unstructured.Unstructured) (err erro
 	if !isProjected {
 		return nil
 	}
+	if maps.Equal(files, v.files) {
+		v.files = files // not nil, even if it is empty
+		return nil
+	}
+	root, err := os.OpenRoot(v.dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
 	for name, old := range v.files {
 		if now, isKept := files[name]; !isKept || now != old {
-			os.Remove(filepath.Join(v.dir, name))
+			root.Remove(name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if old, existed := v.files[name]; existed && old == files[name] {
 			continue
 		}
-		path, file := filepath.Join(v.dir, name), files[name]
-		err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(file.Data), 0o600), os.Chmod(path, apparentMode(file.Mode)))
+		path, file := filepath.Clean(name), files[name]
+		err = errors.Join(err, root.MkdirAll(filepath.Dir(path), 0o755), root.WriteFile(path, []byte(file.Data), 0o600), root.Chmod(path, apparentMode(file.Mode)))
 	}
 	v.files = files
 	return err

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -53,12 +52,20 @@ func (c *Container) Prepare(objects []*unstructured.Unstructured, root string) (
 // mounts with a subPath.
 func (c *Container) Update(before, objects []*unstructured.Unstructured, root string) error {
 	mounts := slices.DeleteFunc(slices.Clone(c.Spec.VolumeMounts), func(m core.VolumeMount) bool { return m.SubPath != "" })
+	if len(mounts) == 0 {
+		return nil
+	}
+	dir, err := openRoot(root)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
 	old, s := c.withCertificates(before), c.withCertificates(objects)
 	for _, mount := range mounts {
 		files := s.files(c.Pod.Spec.Volumes, mount.Name)
 		for name := range old.files(c.Pod.Spec.Volumes, mount.Name) {
 			if _, isKept := files[name]; !isKept && filepath.IsLocal(name) {
-				os.Remove(root + filepath.Join("/", mount.MountPath, name))
+				dir.Remove(pathIn(mount, name))
 			}
 		}
 	}
@@ -104,15 +111,23 @@ func (c *Container) withCertificates(objects []*unstructured.Unstructured) sourc
 }
 
 func (c *Container) write(mounts []core.VolumeMount, objects []*unstructured.Unstructured, root string) error {
+	if len(mounts) == 0 {
+		return nil
+	}
+	dir, err := openRoot(root)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
 	s := c.withCertificates(objects)
 	for _, mount := range mounts {
 		files := s.files(c.Pod.Spec.Volumes, mount.Name)
 		if _, isFile := files[mount.SubPath]; !isFile {
-			if err := os.MkdirAll(root+filepath.Join("/", mount.MountPath), 0o700); err != nil {
+			if err := dir.MkdirAll(pathIn(mount, ""), 0o700); err != nil {
 				return err
 			}
 		}
-		if err := writeMount(mount, files, root); err != nil {
+		if err := writeMount(mount, files, dir); err != nil {
 			return err
 		}
 	}

@@ -38,19 +38,37 @@ func (c *Container) WriteForStub(objects []*unstructured.Unstructured, envFile, 
 			script += fmt.Sprintf("export %s='%s'\n", name, strings.ReplaceAll(variables[name], "'", `'\''`))
 		}
 	}
-	err = errors.Join(err, os.WriteFile(envFile, []byte(script), 0o600), os.Mkdir(root, 0o700))
+	dir, openErr := openRoot(root)
+	if openErr != nil {
+		return openErr
+	}
+	defer dir.Close()
+	err = errors.Join(err, os.WriteFile(envFile, []byte(script), 0o600))
 	for _, mount := range c.Spec.VolumeMounts {
-		err = errors.Join(err, writeMount(mount, s.files(c.Pod.Spec.Volumes, mount.Name), root))
+		err = errors.Join(err, writeMount(mount, s.files(c.Pod.Spec.Volumes, mount.Name), dir))
 	}
 	return err
 }
 
-func writeMount(mount core.VolumeMount, files map[string]string, root string) (err error) {
+// openRoot creates a directory if necessary, and opens it so that no name or link leads out of it.
+func openRoot(path string) (*os.Root, error) {
+	if err := os.MkdirAll(path, 0o700); err != nil {
+		return nil, err
+	}
+	return os.OpenRoot(path)
+}
+
+// pathIn returns the path of a mount's file, relative to the container's root.
+func pathIn(mount core.VolumeMount, name string) string {
+	return filepath.Join(".", filepath.Join("/", mount.MountPath, name))
+}
+
+func writeMount(mount core.VolumeMount, files map[string]string, root *os.Root) (err error) {
 	for name, content := range files {
 		if relative, _ := filepath.Rel(mount.SubPath, name); filepath.IsLocal(relative) {
-			path := root + filepath.Join("/", mount.MountPath, relative)
-			if old, missing := os.ReadFile(path); missing != nil || string(old) != content { // a write wakes file watchers
-				err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o700))
+			path := pathIn(mount, relative)
+			if old, missing := root.ReadFile(path); missing != nil || string(old) != content { // a write wakes file watchers
+				err = errors.Join(err, root.MkdirAll(filepath.Dir(path), 0o700), root.WriteFile(path, []byte(content), 0o700))
 			}
 		}
 	}

@@ -1,9 +1,13 @@
 package podfiles
 
 import (
+	"errors"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 
+	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/yaml"
@@ -25,6 +29,35 @@ const manifests = `
 - {apiVersion: v1, kind: Secret, metadata: {name: s, namespace: other}, data: {k: OQ==}}
 - {apiVersion: v1, kind: ConfigMap, metadata: {name: c}, data: {k: "3"}, binaryData: {b: Mg==}}
 `
+
+func FuzzNoNameLeadsAFileOutside(f *testing.F) {
+	for _, name := range []string{"", "..", "../victim", "link", "link/victim", "link/new/file"} {
+		f.Add(name, "", "victim")
+		f.Add("/", name, name)
+		f.Add("/", "", name)
+	}
+	objects := []*unstructured.Unstructured{{Object: map[string]any{
+		"apiVersion": "v1", "kind": "ConfigMap", "data": map[string]any{"key": "bad"},
+	}}}
+	f.Fuzz(func(t *testing.T, mountPath, subPath, itemPath string) {
+		parent := t.TempDir()
+		root, victim := filepath.Join(parent, "root"), filepath.Join(parent, "victim")
+		if err := errors.Join(os.Mkdir(root, 0o700), os.Symlink(parent, root+"/link"), os.WriteFile(victim, []byte("good"), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		source := &core.ConfigMapVolumeSource{Items: []core.KeyToPath{{Key: "key", Path: itemPath}}}
+		var c Container
+		c.Pod.Spec.Volumes = []core.Volume{{VolumeSource: core.VolumeSource{ConfigMap: source}}}
+		c.Spec.VolumeMounts = []core.VolumeMount{{MountPath: mountPath, SubPath: subPath}}
+		// Both may refuse the names.
+		c.Prepare(objects, root)
+		c.Update(objects, nil, root)
+		entries, _ := os.ReadDir(parent)
+		if text, _ := os.ReadFile(victim); string(text) != "good" || len(entries) != 2 {
+			t.Errorf("the parent directory has %v, and the victim %q", entries, text)
+		}
+	})
+}
 
 func TestAStubGetsVariablesAndMountedFiles(t *testing.T) {
 	var parsed []map[string]any
