@@ -67,6 +67,18 @@ class DesignFlagTest(unittest.TestCase):
             rules = {rule["name"] for rule in report["scenarios"][0]["rules"]}
             self.assertEqual("fall-back-to-the-summary" in rules, design != "older")
 
+    def test_stop_at_ends_the_search_only_at_its_property(self):
+        def states(*flags):
+            self.stopgap(["gate", "schema-always", "--exchange", "mark,create", "--faults-max", "1",
+                          "--json", "gate.json", *flags], code=1)
+            report = json.loads((self.directory / "gate.json").read_text())
+            return int(report["gate"]["scenarios"][0]["states"])
+
+        complete = states()
+        self.assertLess(states("--stop-at", "unmarked-apply-has-no-job"), complete)
+        self.assertEqual(states("--stop-at", "settlement-names-its-proof"), complete)
+        self.assertIn("unknown property", self.stopgap(["gate", "--stop-at", "nothing"], code=2))
+
     def rules_of(self, design, scenario):
         return {rule["name"] for rule in self.gate(design, scenario)["scenarios"][0]["rules"]}
 

@@ -70,6 +70,7 @@ std::string SearchFlags(const GateOptions& options) {
   if (options.no_memo) flags.push_back("--no-memo");
   if (options.all_probes) flags.push_back("--all-probes");
   if (options.no_journal) flags.push_back("--no-journal");
+  if (!options.stop_at.empty()) flags.push_back("--stop-at=" + options.stop_at);
   if (options.exhaustive) flags.push_back("--exhaustive");
   if (options.random_pairs) {
     flags.push_back(
@@ -91,6 +92,10 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   ASSIGN_OR_RETURN(check.design, model::DesignByName(options.explore.design));
   if (!options.exchange.empty()) {
     ASSIGN_OR_RETURN(check.design, model::DesignWithExchange(options.exchange));
+  }
+  if (!options.stop_at.empty()) {
+    check.stop_at = model::PropertyByName(options.stop_at);
+    if (!check.stop_at) return base::UsageError("--stop-at: unknown property ", options.stop_at);
   }
   check.exact = options.exact;
   check.memo = !options.no_memo;
@@ -214,6 +219,7 @@ reports::CanaryReport RunCanary() {
   explore.options.design = *design;
   explore.options.faults_max = 1;
   explore.options.states_max = kCanaryStatesMax;
+  explore.options.stop_at = model::PropertyByName(kCanaryProperty);
   explore.quiet = true;
   for (const reports::ScenarioReport& report : ExploreAll(explore)) {
     for (const reports::ViolationReport& violation : report.violations()) {

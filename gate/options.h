@@ -42,6 +42,7 @@ struct GateOptions {
   bool no_memo = false;
   bool all_probes = false;
   bool no_journal = false;
+  std::string stop_at;  // The name of a property.
 };
 
 struct ReplayOptions {

@@ -450,7 +450,7 @@ class Collector {
   }
 
   bool StopsAt(Property property) const {
-    if (property == Property::kMemoryIsLostInACrash) return true;
+    if (property == Property::kMemoryIsLostInACrash || property == options_.stop_at) return true;
     return options_.stop_at_first &&
            (!options_.stop_only_if_data_is_endangered || EndangersData(property));
   }

@@ -53,6 +53,7 @@ struct CheckOptions {
   bool journal = true;              // Record the rules that passes log.
   // Also check that the controller and the webhook agree on Jobs with one field changed.
   bool vary_jobs = true;
+  std::optional<Property> stop_at;  // The search ends at the first violation of this property.
   bool stop_at_first = false;
   bool stop_only_if_data_is_endangered = false;  // Restricts `stop_at_first`; see EndangersData().
   bool follow_replanning = false;                // See model/replanning.h.

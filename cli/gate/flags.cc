@@ -85,6 +85,8 @@ void AddGate(const Parser& parser, Invocation& parsed) {
   command.AddSwitch("--all-probes", options.all_probes, "Also run the probes that repeat a step");
   command.AddSwitch("--no-journal", options.no_journal,
                     "Do not record which rules each pass follows");
+  command.AddText("--stop-at", "PROPERTY", options.stop_at,
+                  "End the search of each scenario at its first violation of this invariant");
 }
 
 void AddWitness(const Parser& parser, Invocation& parsed) {
