@@ -1,13 +1,12 @@
-"""Builds a program with some sources replaced, in seconds, from the objects of Bazel's own build.
+"""Builds a program with many mutants in it, each behind a run-time switch.
 
-Bazel compiles the sources of a target as one optimized unit (tools/bazel/units.bzl), which takes
-up to a minute. This module instead compiles only the replaced source, with little optimization,
-and links it before everything else, so that its definitions win. That requires a unit whose
-functions call each other by name, without inlining. Such a copy of each unit is compiled once.
-
-The tree and Bazel's outputs are only read. STOPGAP_CONFIG selects the build, as for ./stopgap.
+Compiles again the units that read an instrumented file, with the commands of Bazel's own build,
+and links them with its other objects. The tree and Bazel's outputs are only read, so no program
+of the product has a switch. STOPGAP_CONFIG selects the build, as for ./stopgap.
 """
 
+import concurrent.futures
+import hashlib
 import json
 import os
 import pathlib
@@ -15,13 +14,14 @@ import re
 import shutil
 import subprocess
 
-# The headers that tests precompile at -Og serve every source (tools/bazel/BUILD.bazel).
-HEADERS = ("//tools/bazel:common_test", "//tools/bazel:lifecycle_test")
-PRECOMPILED = re.compile(r"^(tools/bazel/(?:common|lifecycle))_(?:hot|cold)")
-# GCC loads their precompiled form only if this macro is defined, as it was for GoogleTest.
-FAST = ("-Og", "-w", "-DGTEST_HAS_PTHREAD=1")
-# That form would turn interposition off again, so the copy of a unit parses the headers.
-OVERRIDABLE = ("-Og", "-w", "-fsemantic-interposition")
+SWITCHES = pathlib.Path(__file__).resolve().parent.parent / "model/mutation/switches.h"
+# Hot code is compiled like cold code, which takes less time (tools/bazel/units.bzl).
+HEADERS = ("//tools/bazel:common_cold", "//tools/bazel:lifecycle_cold")
+HOT_HEADER = re.compile(r"^(tools/bazel/(?:common|lifecycle))_hot")
+# A line that the compiler rejects, or through which it reached an error.
+REJECTED_LINE = re.compile(
+    r"^(\S+):(\d+):\d+: +(?:error|required from here|in .constexpr. expansion"
+    r"|note: in expansion of macro)", re.MULTILINE)
 
 
 class BuildError(Exception):
@@ -50,79 +50,100 @@ def with_values(command, values):
     return [str(values.get(before, word)) for before, word in zip([None, *command], command)]
 
 
+def rejected_by(output, lines):
+    """Returns the numbers of the mutants on the lines that the compiler's `output` rejects.
+
+    `lines` has a list of (file, first line, last line) for each number.
+    """
+    return {number for path, line in REJECTED_LINE.findall(output)
+            for number, spans in lines.items() for file, first, last in spans
+            if f"/{path}".endswith(f"/{file}") and first <= int(line) <= last}
+
+
 class Builder:
     """Links variants of the programs whose build `actions` describes.
 
     `actions` are the commands of the compiler and linker, which have run in `execution_root`. All
-    new files go into the directory `scratch`.
+    new files go into the directory `scratch`. Up to `jobs` compilers run at once.
     """
 
-    def __init__(self, actions, execution_root, scratch):
+    def __init__(self, actions, execution_root, scratch, jobs):
         self.root = execution_root
         self.scratch = scratch
+        self.overlay = scratch / "overlay"
+        self.jobs = jobs
         self.commands = {value_of(command, "-o"): command for command in actions}
-        self.overridable = {}  # The copy of each unit, by its object.
+        self.variants = 0
 
-    def inputs_of(self, object_file):
-        rule = (self.root / value_of(self.commands[object_file], "-MF")).read_text()
-        return {os.path.normpath(word) for word in rule.split()}
+    def link_of(self, target):
+        return next(command for output, command in self.commands.items()
+                    if output.endswith(target[1:].replace(":", "/")))
 
-    def compile(self, object_file, source, name, extra, overlay=None):
-        """Compiles `source` with the options of `object_file`, and returns the new object."""
-        output = self.scratch / f"{name}.o"
-        compiler, *options = with_values(self.commands[object_file], {
-            "-c": source, "-o": output, "-MF": output.with_suffix(".d")})
-        first = ["-iquote", str(overlay)] if overlay else []
-        options = [PRECOMPILED.sub(r"\1_test", option) for option in options]
-        run([compiler, *first, *options, *extra], self.root)
-        return str(output)
-
-    def overridable_copy(self, object_file):
-        if object_file not in self.overridable:
-            source = value_of(self.commands[object_file], "-c")
-            name = f"unit{len(self.overridable)}"
-            self.overridable[object_file] = self.compile(object_file, source, name, OVERRIDABLE)
-        return self.overridable[object_file]
-
-    def build(self, program, texts):
-        """Returns the path of `program`, a file name, built with `texts` by path in the tree.
-
-        Raises BuildError, also if the program uses none of the files.
-        """
-        overlay = self.scratch / "overlay"
-        shutil.rmtree(overlay, ignore_errors=True)
-        for path, text in texts.items():
-            (overlay / path).parent.mkdir(parents=True, exist_ok=True)
-            (overlay / path).write_text(text)
-
-        linker, *link = next(command for output, command in self.commands.items()
-                             if pathlib.PurePath(output).name == program)
-        overrides, replaced = [], {}
+    def inputs_of(self, target):
+        """Returns the paths that the compiler read for each object of `target`, a Bazel label."""
         # The objects of generated protos have no command here, and no source to replace.
-        for object_file in (word for word in link if word.endswith(".o") and word in self.commands):
-            edited = sorted(texts.keys() & self.inputs_of(object_file))
-            if not edited:
-                continue
-            source = value_of(self.commands[object_file], "-c")
-            if source in edited or any(path.endswith(".h") for path in edited):
-                name = f"replaced{len(replaced)}"
-                source = overlay / source if source in edited else source
-                replaced[object_file] = self.compile(object_file, source, name, FAST, overlay)
-                continue
-            replaced[object_file] = self.overridable_copy(object_file)
-            for path in edited:
-                name = f"override{len(overrides)}"
-                overrides.append(self.compile(object_file, overlay / path, name, FAST, overlay))
-        if not replaced:
-            raise BuildError(f"{program} uses none of {', '.join(texts)}\n")
+        rules = {word: self.root / value_of(self.commands[word], "-MF")
+                 for word in self.link_of(target) if word.endswith(".o") and word in self.commands}
+        return {object_file: set(map(os.path.normpath, rule.read_text().split()))
+                for object_file, rule in rules.items()}
 
-        output = self.scratch / program
-        link = [replaced.get(word, word) for word in with_values(link, {"-o": output})]
-        run([linker, "-Wl,--allow-multiple-definition", *overrides, *link], self.root)
+    def compile(self, object_file, texts):
+        """Returns the variant of `object_file` whose inputs in the overlay have these `texts`."""
+        digest = hashlib.sha256(repr((object_file, texts)).encode()).hexdigest()
+        output = self.scratch / f"{digest}.o"
+        if not output.exists():
+            source = value_of(self.commands[object_file], "-c")
+            compiler, *options = with_values(self.commands[object_file], {
+                "-c": self.overlay / source if source in texts else source,
+                "-o": output, "-MF": output.with_suffix(".d")})
+            if any(map(HOT_HEADER.match, options)):
+                options = [*(HOT_HEADER.sub(r"\1_cold", option) for option in options), "-O1"]
+            # Traces name source files, which must not appear to be in the overlay.
+            run([compiler, "-iquote", self.overlay, *options, "-w", "-Wno-narrowing",
+                 f"-fmacro-prefix-map={self.overlay}=."], self.root)
         return output
 
+    def build(self, target, texts):
+        """Returns the path of a new variant of `target`, built with `texts` by path in the tree.
 
-def builder_of(root, targets, scratch):
+        Raises BuildError with the errors of all units.
+        """
+        shutil.rmtree(self.overlay, ignore_errors=True)
+        for path, text in texts.items():
+            (self.overlay / path).parent.mkdir(parents=True, exist_ok=True)
+            (self.overlay / path).write_text(text)
+        with concurrent.futures.ThreadPoolExecutor(self.jobs) as pool:
+            objects = {object_file: pool.submit(self.compile, object_file, edited)
+                       for object_file, inputs in self.inputs_of(target).items()
+                       if (edited := {path: texts[path] for path in sorted(inputs & texts.keys())})}
+        if errors := [str(one.exception()) for one in objects.values() if one.exception()]:
+            raise BuildError("".join(errors))
+        self.variants += 1
+        output = self.scratch / f"{target.partition(':')[2]}.{self.variants}"
+        run([objects[word].result() if word in objects else word
+             for word in with_values(self.link_of(target), {"-o": output})], self.root)
+        return output
+
+    def build_switched(self, target, lines, instrument):
+        """Returns (program, numbers of its mutants), which omits those that the compiler rejects.
+
+        `lines` is as for rejected_by. `instrument` takes a list of numbers, and returns the texts
+        that have switches for them, with their original line numbers. Raises BuildError for an
+        error on no mutant's lines.
+        """
+        prelude = f"{SWITCHES.read_text()}#line 1\n"
+        while True:
+            texts = {path: prelude + text for path, text in instrument(list(lines)).items()}
+            try:
+                return self.build(target, texts), list(lines)
+            except BuildError as error:
+                rejected = rejected_by(str(error), lines)
+                if not rejected:
+                    raise
+                lines = {number: spans for number, spans in lines.items() if number not in rejected}
+
+
+def builder_of(root, targets, scratch, jobs):
     """Builds `targets` with Bazel, and returns a Builder of their variants."""
     bazel(root, "build", *HEADERS, *targets)
     query = f'mnemonic("CppCompile|CppLink", deps({" + ".join(targets)}))'
@@ -130,4 +151,5 @@ def builder_of(root, targets, scratch):
     # The command of a link lists the contents of its parameter file, and then that file.
     commands = [[word for word in action["arguments"] if not word.startswith("@")]
                 for action in graph["actions"] if "-o" in action.get("arguments", [])]
-    return Builder(commands, pathlib.Path(bazel(root, "info", "execution_root").strip()), scratch)
+    execution_root = pathlib.Path(bazel(root, "info", "execution_root").strip())
+    return Builder(commands, execution_root, scratch, jobs)

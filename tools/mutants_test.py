@@ -5,6 +5,7 @@ import contextlib
 import io
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -53,10 +54,10 @@ class EntryTest(unittest.TestCase):
         (self.root / "scenarios").mkdir()
         (self.root / "scenarios" / "one-first.textproto").write_text("")
 
-    def problems(self, text):
+    def problems(self, text, **options):
         path = self.root / "mutants.toml"
         path.write_text(text)
-        return mutants.read_entries(path, self.root)[1]
+        return mutants.read_entries(path, self.root, **options)[1]
 
     def test_accepts_a_valid_entry(self):
         self.assertEqual(self.problems(ENTRY.format(name="a", old="once")), [])
@@ -74,6 +75,17 @@ class EntryTest(unittest.TestCase):
         text = ENTRY.format(name="a", old="once").replace("one-*", "two-*")
         self.assertEqual(self.problems(text), ["a: no scenario matches two-*"])
 
+    def test_a_schedule_must_exist(self):
+        text = ENTRY.format(name="a", old="once").replace('scenarios = ["one-*', 'schedules = ["b')
+        self.assertEqual(self.problems(text), ["a: scenarios/regressions/ has no b.schedule"])
+        (self.root / "scenarios/regressions").mkdir()
+        (self.root / "scenarios/regressions/b.schedule").touch()
+        self.assertEqual(self.problems(text), [])
+
+    def test_rejects_a_name_that_cannot_be_kept(self):
+        for name in (mutants.CONTROL, "../a"):
+            self.assertEqual(len(self.problems(ENTRY.format(name=name, old="once"))), 1)
+
     def test_rejects_a_duplicate_name(self):
         text = ENTRY.format(name="a", old="once")
         self.assertEqual(self.problems(text + text), ["a: duplicate name"])
@@ -85,9 +97,10 @@ class EntryTest(unittest.TestCase):
                       "not file, new, old",
                       self.problems(text + headless))
 
-    def test_requires_scenarios_or_tests(self):
+    def test_requires_checks_only_to_run_them(self):
         text = ENTRY.format(name="a", old="once").replace('scenarios = ["one-*"]\n', "")
         self.assertEqual(len(self.problems(text)), 1)
+        self.assertEqual(self.problems(text, needs_checks=False), [])
 
     def test_applies_the_edits_of_one_file_in_turn(self):
         edits = [{"file": "a.cc", "old": "once", "new": "false"},
@@ -97,82 +110,113 @@ class EntryTest(unittest.TestCase):
 
 
 class VerdictTest(unittest.TestCase):
-    def caught_by_test(self, script):
+    CAUGHT, MISSED, ERROR = range(3)
+
+    def exit_code(self, program, **checks):
+        variants = {"m": mutants.Variant(program, 1), mutants.CONTROL: mutants.Variant(program, 0)}
+        with contextlib.redirect_stderr(io.StringIO()), contextlib.redirect_stdout(io.StringIO()):
+            return mutants.try_all({mutants.GATE: variants, "//a:test": variants},
+                                   [{"name": "m", "fails": ["a", "b"], **checks}], jobs=1)
+
+    def by_test(self, script):
         program = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "a_test")
         program.write_text(f"#!/bin/sh\n{script}\n")
         program.chmod(0o755)
-        return mutants.try_test(program)[0]
+        return self.exit_code(program, tests=["//a:test"])
 
     def test_a_failed_test_is_a_catch(self):
-        self.assertTrue(self.caught_by_test("exit 1"))
+        self.assertEqual(self.by_test("exit $STOPGAP_MUTANT"), self.CAUGHT)
 
     def test_a_passed_test_is_no_catch(self):
-        self.assertFalse(self.caught_by_test("exit 0"))
+        self.assertEqual(self.by_test("exit 0"), self.MISSED)
 
-    @mock.patch.object(mutants, "TEST_SECONDS_MAX", 0.1)
+    @mock.patch.object(mutants, "PROCESS_SECONDS_MAX", 0.1)
     def test_a_time_out_is_no_catch(self):
-        self.assertFalse(self.caught_by_test("exec sleep 60"))
+        self.assertEqual(self.by_test("exec sleep 60"), self.MISSED)
 
-    def caught_by_gate(self, *runs):
-        """Returns the verdict if the gate's runs violate `runs`, which must all be needed."""
-        with mock.patch.object(mutants, "run_gate", side_effect=runs) as run_gate:
-            caught, _ = mutants.try_scenarios("gate", {"scenarios": ["one"], "fails": ["a", "b"]})
-        self.assertEqual(run_gate.call_count, len(runs))
-        return caught
+    def test_a_test_that_already_fails_catches_no_mutant(self):
+        self.assertEqual(self.by_test("exit 1"), self.ERROR)
+
+    def by_search(self, *runs):
+        """Returns the exit code and the limits of each search. A letter in `runs` is violated."""
+        outcomes = [mutants.Outcome(set(violated), set(), 10 * len(violated)) for violated in runs]
+        with mock.patch.object(mutants, "search", side_effect=outcomes) as search:
+            code = self.exit_code("gate", scenarios=["one"])
+        return code, [call.args[2:] for call in search.call_args_list]
 
     def test_the_search_ends_once_all_listed_properties_are_violated(self):
-        self.assertTrue(self.caught_by_gate({"a", "b", "undecided"}))
-        self.assertTrue(self.caught_by_gate({"a", "undecided"}, {"a", "b"}))
+        self.assertEqual(self.by_search("ab", ""), (self.CAUGHT, [(300, "a"), (20, None)]))
+        self.assertEqual(self.by_search("a", "a", "ab", ""),
+                         (self.CAUGHT, [(300, "a"), (300, "b"), (0, "b"), (20, None)]))
 
     def test_some_of_the_listed_properties_are_no_catch(self):
-        self.assertFalse(self.caught_by_gate({"a"}, {"a", "c", "undecided"}))
+        self.assertEqual(self.by_search("b", "bc")[0], self.MISSED)
 
-    @mock.patch.object(mutant_build, "builder_of")
-    @mock.patch.object(mutant_build, "bazel", side_effect=mutant_build.BuildError("FAILED"))
-    def test_a_test_that_already_fails_catches_no_mutant(self, *_):
-        with contextlib.redirect_stderr(io.StringIO()):
-            entry = {"name": "a", "tests": ["//a:a_test"], "edit": []}
-            self.assertEqual(mutants.try_all([entry], pathlib.Path()), 2)
+    def test_a_scenario_that_already_fails_catches_no_mutant(self):
+        self.assertEqual(self.by_search("ab", "a")[0], self.ERROR)
+
+    def test_a_replay_catches_only_with_the_verdict_violated(self):
+        control = {"verdict": "holds", "replay": {"violated": []}}
+        for verdict, code in (("violated", self.CAUGHT), ("diverged", self.MISSED)):
+            report = {"verdict": verdict, "replay": {"violated": ["a", "b"]}}
+            with mock.patch.object(mutants, "report_of", side_effect=[report, control]):
+                self.assertEqual(self.exit_code("gate", schedules=["one"]), code)
 
 
 class BuilderTest(unittest.TestCase):
-    """Builds a program whose optimized unit has inlined the function that a mutant replaces."""
+    """Builds mutants of a program that exits with 12, and runs them through the kept scripts."""
 
     SOURCES = {
-        "step.h": "constexpr int kStep = 1;\nint Inner();\nint Outer();\n",
-        "inner.cc": '#include "a/step.h"\nint Inner() { return kStep; }\n',
-        "outer.cc": '#include "a/step.h"\nint Outer() { return Inner() + 10; }\n',
+        "step.h": "constexpr int kStep = 1;\nconstexpr int Step() { return kStep; }\n",
+        "inner.cc": '#include "a/step.h"\nint Inner() {\n  return Step();\n}\n'
+                    "int Line() { return __LINE__; }\n",
+        "outer.cc": "constexpr int Six() { return 6; }\nconstexpr int kSix = Six();\n"
+                    "int Outer() { return Inner() + Line() + kSix; }\n",
         "main.cc": "int Outer();\nint main() { return Outer(); }\n",
+        "unused.cc": "int Unused() { return 0; }\n",
     }
 
-    def setUp(self):
+    def build(self, **edits):
+        """Returns (exit code by name, number built alone) for lists of (file, old, new)."""
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in ("a", "out", "scratch"):
-            (root / name).mkdir()
+        for name in ("a", "out/a", "scratch"):
+            (root / name).mkdir(parents=True)
         for name, text in self.SOURCES.items():
-            (root / "a" / name).write_text(f"#pragma once\n{text}")
+            (root / "a" / name).write_text(text)
         (root / "out/unit.cc").write_text('#include "a/inner.cc"\n#include "a/outer.cc"\n')
-        actions = [f"g++ -O2 -fPIC -fno-semantic-interposition -iquote . -MD -MF {name}.d "
-                   f"-c {name}.cc -o {name}.o".split() for name in ("out/unit", "a/main")]
-        actions.append("g++ -o out/program a/main.o out/unit.o".split())
+        actions = [f"g++ -std=c++20 -O2 -iquote . -MD -MF {name}.d -c {name}.cc -o {name}.o".split()
+                   for name in ("out/unit", "a/main")]
+        actions.append("g++ -o out/a/program a/main.o out/unit.o".split())
         for command in actions:
             mutant_build.run(command, root)
-        self.builder = mutant_build.Builder(actions, root, root / "scratch")
+        builder = mutant_build.Builder(actions, root, root / "scratch", jobs=2)
+        entries = [{"name": name, "edit": [{"file": f"a/{file}", "old": old, "new": new}
+                                           for file, old, new in own]}
+                   for name, own in edits.items()]
+        with contextlib.redirect_stderr(io.StringIO()):
+            variants = mutants.build_variants(builder, "//a:program", entries, root)
+        mutants.keep(variants, root / "kept")
+        shutil.rmtree(root / "scratch")
+        codes = {name: subprocess.run([root / "kept" / name]).returncode for name in variants}
+        return codes, mutants.count_alone(variants)
 
-    def exit_code_with(self, name, old, new):
-        text = "#pragma once\n" + self.SOURCES[name].replace(old, new)
-        return subprocess.run([self.builder.build("program", {f"a/{name}": text})]).returncode
+    def test_each_switch_turns_on_only_its_own_edits(self):
+        self.assertEqual(
+            self.build(one=[("inner.cc", "Step()", "2")],
+                       two=[("inner.cc", "Step()", "3"), ("main.cc", "return ", "return 10 + ")],
+                       header=[("step.h", "return kStep", "return 4")]),
+            ({"none": 12, "one": 13, "two": 24, "header": 15}, 0))
 
-    def test_each_variant_has_only_its_own_edit(self):
-        self.assertEqual(self.exit_code_with("inner.cc", "return kStep", "return 2"), 12)
-        self.assertEqual(self.exit_code_with("outer.cc", "10", "20"), 21)
-        self.assertEqual(self.exit_code_with("step.h", "1", "3"), 13)
-        self.assertEqual(self.exit_code_with("main.cc", "return ", "return 5 + "), 16)
+    def test_an_edit_that_takes_effect_at_compile_time_is_built_alone(self):
+        self.assertEqual(
+            self.build(constant=[("step.h", "1", "3")], evaluated=[("outer.cc", "6", "7")]),
+            ({"none": 12, "constant": 14, "evaluated": 13}, 2))
 
-    def test_rejects_an_edit_that_cannot_matter_or_compile(self):
-        for texts in ({"a/unused.cc": ""}, {"a/inner.cc": "no C++"}):
-            with self.assertRaises(mutant_build.BuildError):
-                self.builder.build("program", texts)
+    def test_rejects_only_an_edit_that_cannot_matter_or_compile(self):
+        self.assertEqual(
+            self.build(unused=[("unused.cc", "0", "1")], wrong=[("inner.cc", "Step()", "no C++")],
+                       beside=[("inner.cc", "Step()", "2")], apart=[("outer.cc", " + kSix", "")]),
+            ({"none": 12, "beside": 13, "apart": 6}, 1))
 
 
 if __name__ == "__main__":

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Measures the share of mechanically generated lifecycle bugs that violate a property.
 
-Draws a random sample of the mutants of tools/mutation_sites.py, and builds them all into one copy
-of the tree, each behind a run-time switch. Each scenario runs once without a mutant, to find the
+Draws a random sample of the mutants of tools/mutation_sites.py, and builds them all into one
+program, each behind a run-time switch. Each scenario runs once without a mutant, to find the
 mutants that would affect it. Each mutant then runs in those scenarios, up to its first violation.
-Only `--effort 0` adds the gate's extra crash to their fault bounds.
+Only `--effort 0` adds the gate's extra crash to their fault bounds. The tree is not changed.
+During a run, do not edit it or use Bazel in it.
 
 Prints the score with and without the what-if scripts, and the mutants that violate no property:
 
@@ -22,26 +23,23 @@ unmutated run failed.
 import argparse
 import collections
 import concurrent.futures
-import contextlib
 import dataclasses
-import fcntl
 import fnmatch
 import math
 import os
 import pathlib
-import re
-import shutil
 import subprocess
 import sys
+import tempfile
 import tomllib
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
+import mutant_build  # noqa: E402
 import mutants  # noqa: E402
 import mutation_sites  # noqa: E402
 
-# Generated paths that are not copied. Keep in sync with .gitignore.
-GENERATED = (".git", ".stopgap", "schedules", "bazel-*", "__pycache__")
+RUNNER = "//model/mutation:run_mutant"
 EQUIVALENT = mutants.ROOT / "tools" / "equivalent_mutants.toml"
 # These small scenarios kill many mutants, which then need not be observed in the others.
 FIRST_SCENARIOS = "*-from-start"
@@ -53,44 +51,6 @@ OTHER_FAILURES = {"crash": "crash", "setup": "set-up failure", "unreached": "mis
 WHAT_IF_PROPERTY = "edited-states-follow-the-rules"
 
 Reference = collections.namedtuple("Reference", "states passes")
-
-
-@contextlib.contextmanager
-def lock_copy(copy):
-    """Locks `copy`, which all checkouts share, waiting for any other run to finish.
-
-    The lock is released when the process exits; the Bazel server does not inherit it.
-    """
-    copy.mkdir(parents=True, exist_ok=True)
-    with open(copy / "lock", "a") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            mutants.log(f"waiting for another run to release {copy}; use --copy for another one")
-            fcntl.flock(lock, fcntl.LOCK_EX)
-        yield
-
-
-def copy_tree(copy, root=mutants.ROOT):
-    """Copies the source tree to `copy`, preserving timestamps."""
-    ignored = shutil.ignore_patterns(*GENERATED)
-    names = sorted(path.name for path in root.iterdir())
-    for name in names:
-        source, target = root / name, copy / name
-        if ignored(root, [name]):
-            continue
-        if source.is_file():
-            shutil.copy2(source, target)
-            continue
-        shutil.rmtree(target, ignore_errors=True)
-        shutil.copytree(source, target, ignore=ignored)
-
-
-def bazel(copy, *arguments):
-    """Runs Bazel in `copy` and returns (exit code, output)."""
-    done = subprocess.run(["bazel", *arguments], cwd=copy, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True)
-    return done.returncode, done.stdout
 
 
 class Failure(Exception):
@@ -129,39 +89,29 @@ def is_first(scenario):
     return fnmatch.fnmatch(scenario.stem, FIRST_SCENARIOS)
 
 
-def rejected_by(output, numbered):
-    """Returns the numbers of the mutants on the lines that the compiler's `output` rejects."""
-    places = re.findall(r"(lifecycle/[\w/.]+):(\d+):\d+: +(?:error|required from here)", output)
-    return {number for number, mutant in numbered.items() for file, line in places
-            if file == mutant.file and mutant.line <= int(line) <= mutant.last_line}
-
-
-def build(copy, candidates, count):
-    """Builds the first `count` candidates that compile, and returns {number: mutant}."""
+def build(builder, candidates, count):
+    """Builds the first `count` candidates that compile, and returns (program, their cases)."""
     # Spares replace ill-formed mutants without changing, and so rebuilding, other files.
     numbered = dict(enumerate(candidates[:count + count // 20 + 2], start=1))
-    switches = (copy / "model/mutation/switches.h").read_text()
-    originals = {one.file: (copy / one.file).read_text() for one in numbered.values()}
-    while True:
-        for file, text in originals.items():
-            own = {number: one for number, one in numbered.items() if one.file == file}
-            (copy / file).write_text(mutation_sites.instrument(text, own, switches))
-        code, output = bazel(copy, "build", "--config=mutation", "--keep_going",
-                             "//model/mutation:run_mutant")
-        if code == 0:
-            return dict(list(numbered.items())[:count])
-        rejected = rejected_by(output, numbered)
-        if not rejected:
-            raise Failure(f"the build failed:\n{output}")
-        for number in sorted(rejected):
-            mutants.log(f"does not compile: {describe(numbered.pop(number))}")
+
+    def instrument(numbers):
+        by_file = collections.defaultdict(dict)
+        for number in numbers:
+            by_file[numbered[number].file][number] = numbered[number]
+        return {file: mutation_sites.instrument((mutants.ROOT / file).read_text(), own)
+                for file, own in by_file.items()}
+
+    lines = {number: [(one.file, one.line, one.last_line)] for number, one in numbered.items()}
+    program, built = builder.build_switched(RUNNER, lines, instrument)
+    for number in sorted(numbered.keys() - built):
+        mutants.log(f"does not compile: {describe(numbered[number])}")
+    return program, [Case(number, numbered[number]) for number in built[:count]]
 
 
-def run_scenario(copy, scenario, *arguments):
+def run_scenario(program, scenario, *arguments):
     """Returns the output of run_mutant as {first word: [rest of each line]}."""
-    done = subprocess.run(
-        [copy / "bazel-bin/model/mutation/run_mutant", scenario, *map(str, arguments)],
-        capture_output=True, text=True, errors="replace")
+    done = subprocess.run([program, scenario, *map(str, arguments)],
+                          capture_output=True, text=True, errors="replace")
     facts = {"crash": [done.stderr]} if done.returncode else {}
     for line in done.stdout.splitlines():
         word, _, rest = line.partition(" ")
@@ -264,17 +214,17 @@ def select(root, arguments):
     return mutation_sites.shuffled(found, arguments.seed)
 
 
-def score_sample(arguments):
-    copy = arguments.copy
-    copy_tree(copy)
-    candidates = select(copy, arguments)
-    scenarios = sorted((copy / "scenarios").rglob(f"{arguments.scenario}.textproto"))
+def score_sample(arguments, scratch):
+    candidates = select(mutants.ROOT, arguments)
+    scenarios = sorted((mutants.ROOT / "scenarios").rglob(f"{arguments.scenario}.textproto"))
     if not scenarios:
         raise Failure(f"no scenario matches {arguments.scenario}")
-    mutants.log(f"building the copy in {copy}")
-    cases = [Case(*one) for one in build(copy, candidates, arguments.sample).items()]
+    mutants.log("building, which takes minutes the first time")
+    builder = mutant_build.builder_of(mutants.ROOT, [RUNNER], scratch, arguments.jobs)
+    program, cases = build(builder, candidates, arguments.sample)
     bound = [] if arguments.effort else ["--extra-crash"]
-    campaign = Campaign(lambda *run: run_scenario(copy, *run, *bound), arguments.effort or math.inf)
+    campaign = Campaign(lambda *run: run_scenario(program, *run, *bound),
+                        arguments.effort or math.inf)
     campaign.measure(scenarios, cases, arguments.jobs)
     score, text = report(cases, tomllib.loads(EQUIVALENT.read_text()))
     print(f"Seed {arguments.seed}, {len(cases)} of {len(candidates)} mutants, "
@@ -297,9 +247,6 @@ def main():
                             help=f"{text} (default: %(default)s)")
     parser.add_argument("--scenario", default="*", help="only these scenarios (default: all)")
     parser.add_argument("--list", action="store_true", help="print the sample and exit")
-    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache")
-    parser.add_argument("--copy", type=pathlib.Path, default=cache / "stopgap" / "mutation",
-                        help="directory for the instrumented copy (default: %(default)s)")
     arguments = parser.parse_args()
     if min(arguments.sample, arguments.jobs) < 1 or arguments.effort < 0:
         parser.error("--sample and --jobs must be positive, and --effort not negative")
@@ -307,9 +254,9 @@ def main():
         if arguments.list:
             print(*map(describe, select(mutants.ROOT, arguments)[:arguments.sample]), sep="\n")
             return 0
-        with lock_copy(arguments.copy):
-            return score_sample(arguments)
-    except Failure as failure:
+        with tempfile.TemporaryDirectory() as scratch:
+            return score_sample(arguments, pathlib.Path(scratch))
+    except (Failure, mutant_build.BuildError) as failure:
         mutants.log(str(failure))
         return 2
 

@@ -1,22 +1,19 @@
 #!/usr/bin/env python3
 """Tests for mutation_sites.py and mutation_score.py."""
 
-import contextlib
-import io
 import math
 import os
 import pathlib
 import subprocess
 import sys
 import tempfile
-import threading
-import time
 import tomllib
 import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import cases  # noqa: E402
+import mutant_build  # noqa: E402
 import mutants  # noqa: E402
 import mutation_score  # noqa: E402
 import mutation_sites  # noqa: E402
@@ -58,8 +55,8 @@ def found_in(text):
 class SitesTest(unittest.TestCase):
     def test_each_operator_changes_the_program_only_when_enabled(self):
         found = found_in(SOURCE)
-        switches = (mutants.ROOT / "model/mutation/switches.h").read_text()
-        text = mutation_sites.instrument(SOURCE, dict(enumerate(found, start=1)), switches)
+        text = mutant_build.SWITCHES.read_text()
+        text += mutation_sites.instrument(SOURCE, dict(enumerate(found, start=1)))
         with tempfile.TemporaryDirectory() as directory:
             subprocess.run(["g++", "-std=c++20", "-xc++", "-", "-o", f"{directory}/a"],
                            input=text + MAIN, text=True, check=True)
@@ -96,7 +93,8 @@ class SitesTest(unittest.TestCase):
 
     def test_a_compiler_error_rejects_only_the_mutants_on_its_line(self):
         numbered = dict(enumerate(found_in(SOURCE)))
-        rejected = mutation_score.rejected_by("./lifecycle/rules/a.cc:10:3: error: x", numbered)
+        lines = {number: [(one.file, one.line, one.last_line)] for number, one in numbered.items()}
+        rejected = mutant_build.rejected_by("./lifecycle/rules/a.cc:10:3: error: x", lines)
         self.assertEqual([numbered[number].text for number in rejected], ["Size::kSmall"])
 
 
@@ -157,43 +155,6 @@ class CampaignTest(unittest.TestCase):
         score, text = mutation_score.report(sample, {case.mutant.id for case in sample[:2]})
         self.assertEqual(score, 50)
         self.assertIn(sample[2].mutant.id, text)
-
-
-class CopyTest(unittest.TestCase):
-    def setUp(self):
-        directory = tempfile.TemporaryDirectory()
-        self.addCleanup(directory.cleanup)
-        self.copy = pathlib.Path(directory.name) / "made" / "copy"
-
-    def test_concurrent_run_waits_for_the_lock(self):
-        err = io.StringIO()
-        order = []
-
-        def second():
-            with mutation_score.lock_copy(self.copy):
-                order.append("second")
-
-        with contextlib.redirect_stderr(err):
-            thread = threading.Thread(target=second)
-            with mutation_score.lock_copy(self.copy):
-                self.assertEqual(err.getvalue(), "")
-                thread.start()
-                while "waiting for another run" not in err.getvalue() and thread.is_alive():
-                    time.sleep(0.01)
-                order.append("first")
-            thread.join()
-        self.assertEqual(order, ["first", "second"])
-
-    def test_copy_skips_generated_files(self):
-        with tempfile.TemporaryDirectory() as directory:
-            root = pathlib.Path(directory)
-            for name in ("try/sandbox", "bazel-out", ".stopgap", "tools/__pycache__"):
-                (root / name).mkdir(parents=True)
-            (root / ".bazelignore").write_text("")
-            self.copy.mkdir(parents=True)
-            mutation_score.copy_tree(self.copy, root)
-        self.assertEqual(sorted(str(path.relative_to(self.copy)) for path in self.copy.rglob("*")),
-                         [".bazelignore", "tools", "try", "try/sandbox"])
 
 
 if __name__ == "__main__":

@@ -233,7 +233,7 @@ def shuffled(mutants, seed):
     return sorted(mutants, key=lambda one: hashlib.sha256(f"{seed} {one.id}".encode()).digest())
 
 
-def instrument(text, numbered, switches):
+def instrument(text, numbered):
     """Returns a source with a switch for each of {number: mutant}. Line numbers are preserved."""
     inserts = []
     for number, mutant in numbered.items():
@@ -245,6 +245,4 @@ def instrument(text, numbered, switches):
         inserts.append((edit.end, 0, list(size), edit.after.replace("@", name)))
     for at, _, _, insert in sorted(inserts, reverse=True):
         text = text[:at] + insert + text[at:]
-    quiet = "".join(f'#pragma GCC diagnostic ignored "-W{warning}"\n'
-                    for warning in ("narrowing", "dangling-else", "sign-compare"))
-    return f"{switches}{quiet}#line 1\n{text}"
+    return text

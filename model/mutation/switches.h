@@ -1,15 +1,28 @@
-// Run-time switches for mutants. tools/mutation_sites.py pastes this file into each source that it
-// instruments, so that the lifecycle's targets need no new dependency.
+// Run-time switches for mutants. tools/mutant_build.py pastes this file into each instrumented
+// source, so that the lifecycle's targets need no new dependency.
 //
 // See: Untch, Offutt and Harrold, "Mutation analysis using mutant schemata" (1993).
 
 #ifndef MODEL_MUTATION_SWITCHES_H_
 #define MODEL_MUTATION_SWITCHES_H_
 
+#include <cstdlib>
 #include <memory>
 #include <type_traits>
 
 namespace mutation {
+
+// Returns the number in $STOPGAP_MUTANT, or 0.
+inline int SelectedNumber() {
+  // NOLINT(environment): the gate and the tests must not have a flag for this.
+  static const char* const text = std::getenv("STOPGAP_MUTANT");
+  static const int number = text == nullptr ? 0 : std::atoi(text);
+  return number;
+}
+
+// Returns whether the hand-written mutant `number`, from 1, is on. A constexpr function may call
+// this, but evaluating it at compile time is an error, because the switch would have no effect.
+constexpr bool Selected(int number) { return number > 0 && number == SelectedNumber(); }
 
 // Records that mutant `number` would change a value here, and returns whether it is enabled. A
 // negative number marks code shared with the simulator, which is mutated only for the operator.
