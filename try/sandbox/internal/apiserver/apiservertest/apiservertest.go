@@ -8,7 +8,10 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 
 	"k8s.io/client-go/transport"
@@ -53,6 +56,30 @@ func Start(t testing.TB) *apiserver.Server {
 	}
 	t.Cleanup(stop)
 	return server
+}
+
+// StartControllers runs the named controllers of kube-controller-manager until the end of the test.
+func StartControllers(t testing.TB, server *apiserver.Server, names ...string) {
+	t.Helper()
+	kubeconfig, err := server.Kubeconfig()
+	if err != nil {
+		t.Fatal(err)
+	}
+	manager := exec.Command(filepath.Join(Assets(), "kube-controller-manager"),
+		"--kubeconfig="+kubeconfig, "--secure-port=0", "--leader-elect=false",
+		"--kube-api-qps=1000", "--kube-api-burst=1000", "--pvclaimbinder-sync-period=1s", "--flex-volume-plugin-dir="+t.TempDir(),
+		"--controllers="+strings.Join(names, ","))
+	var output strings.Builder
+	manager.Stderr, manager.SysProcAttr = &output, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if err := manager.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		manager.Process.Kill()
+		if manager.Wait(); manager.ProcessState.Exited() {
+			t.Errorf("kube-controller-manager exited:\n%s", &output)
+		}
+	})
 }
 
 // Handler serves the API with the permissions of a user or, if that is empty, of an administrator.

@@ -11,11 +11,9 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -116,19 +114,7 @@ func (c *cluster) startManager() {
 	// The real ones need a kubelet's heartbeats and the API server's signing key.
 	delete(c.options.Disabled, "node-lifecycle-controller")
 	delete(c.options.Disabled, "serviceaccount-token-controller")
-	manager := exec.Command(filepath.Join(apiservertest.Assets(), "kube-controller-manager"),
-		"--kubeconfig="+must(c.server.Kubeconfig()), "--secure-port=0", "--leader-elect=false",
-		"--kube-api-qps=1000", "--kube-api-burst=1000", "--pvclaimbinder-sync-period=1s", "--flex-volume-plugin-dir="+c.TempDir(),
-		"--controllers="+strings.Join(slices.Sorted(maps.Keys(c.options.Disabled)), ","))
-	var log strings.Builder
-	manager.Stderr, manager.SysProcAttr = &log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	must(0, manager.Start())
-	c.Cleanup(func() {
-		manager.Process.Kill()
-		if manager.Wait(); manager.ProcessState.Exited() {
-			c.Errorf("kube-controller-manager exited:\n%s", &log)
-		}
-	})
+	apiservertest.StartControllers(c.T, c.server, slices.Sorted(maps.Keys(c.options.Disabled))...)
 }
 
 func (c *cluster) apply(step []fields) {
