@@ -159,6 +159,7 @@ func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error
 }
 
 // Control performs a ControlRequest, and returns the logs of the Pods that ended, by UID. Pods take no time.
+// A denied delete does not count as a failure of the garbage collector.
 func (c *Cluster) Control(q *protocol.ControlRequest_Cluster) (logs map[string][]byte, err error) {
 	options := c.config.Options
 	if options.Disabled, err = controllers.SelectOthers(q.Controllers...); err != nil {
@@ -168,7 +169,7 @@ func (c *Cluster) Control(q *protocol.ControlRequest_Cluster) (logs map[string][
 	if q.PodStub != "" {
 		options.Programs, options.StartsPrograms = stubForJobs{c.config.Kubelet}, true
 	}
-	logs = map[string][]byte{}
+	logs, options.Denied = map[string][]byte{}, map[string]bool{}
 	for {
 		act, err := c.nextExceptOn(q.Frozen, options)
 		if err != nil || act == nil {
@@ -180,7 +181,11 @@ func (c *Cluster) Control(q *protocol.ControlRequest_Cluster) (logs map[string][
 				return nil, err
 			}
 		} else if code, _, err := c.perform(act); err != nil || code >= http.StatusBadRequest {
-			return logs, err
+			_, path, _ := act.HTTP()
+			if code != http.StatusForbidden || act.Verb != "delete" || options.Denied[path] {
+				return logs, err
+			}
+			options.Denied[path] = true
 		}
 	}
 }

@@ -19,7 +19,10 @@ func collectGarbage(w *state) *Act {
 		case waitsForDependents(o) && !blocked(w, o):
 			act = w.removeFinalizer(o, metav1.FinalizerDeleteDependents)
 		}
-		if act != nil {
+		if act == nil {
+			continue
+		}
+		if _, path, _ := act.HTTP(); !w.options.Denied[path] {
 			return act
 		}
 	}

@@ -85,6 +85,10 @@ type Options struct {
 	// names, but no controller acts on them.
 	Hidden func() []*unstructured.Unstructured
 
+	// Denied holds the URL paths of the objects that admission keeps the garbage collector from
+	// changing. It goes on to the others, while these still block their owners.
+	Denied map[string]bool
+
 	// Kinds lists the served custom kinds; see KindsOf. Without it, the garbage collector assumes
 	// that every kind is served and namespaced.
 	Kinds map[schema.GroupKind]Kind
