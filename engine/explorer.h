@@ -245,6 +245,7 @@ void Explorer<System>::Expand(const State& state) {
   for (uint32_t position = 0; position < steps_.size(); ++position) TakeStep(state, position);
   graph_.Close();
   if (options_.check_after_steps) Check(state);
+  if (steps_.empty() && nodes_.StatusOf(here_.node) == StateStatus::kCut) ++statistics.cut_states;
 }
 
 template <Explorable System>

@@ -201,7 +201,8 @@ class StepRun final : public Run {
 enum class StateStatus : uint8_t {
   kOpen,     // Work remains.
   kWaiting,  // Waits for a user action, reports which, and would continue after it.
-  kSettled,  // No work remains, or the scenario has ended.
+  kSettled,  // No work remains.
+  kCut,      // Work remains, but the search need not follow the run any further.
 };
 
 inline constexpr uint32_t kNoNode = 0xffffffff;

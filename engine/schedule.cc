@@ -51,6 +51,7 @@ ScheduleProto ScheduleToProto(const Schedule& schedule) {
   proto.set_scenario(schedule.scenario);
   proto.set_scenario_sha256(schedule.scenario_sha256);
   proto.set_design(schedule.design);
+  for (const std::string& line : schedule.scenario_lines) proto.add_scenario_line(line);
   for (const auto& [name, value] : schedule.options) {
     ScheduleProto::Option& option = *proto.add_option();
     option.set_name(name);
@@ -141,6 +142,7 @@ absl::Status ReadFields(const ScheduleProto& proto, const TextFormat::ParseInfoT
   read.schedule.scenario = proto.scenario();
   read.schedule.scenario_sha256 = proto.scenario_sha256();
   read.schedule.design = proto.design();
+  read.schedule.scenario_lines.assign(proto.scenario_line().begin(), proto.scenario_line().end());
   read.schedule.violates = proto.violates();
   read.schedule.path.initial = proto.initial();
   read.scenario_line = FieldLine(locations, "scenario");

@@ -28,6 +28,8 @@ struct Schedule {
   Path path;
   // Component hashes of the state after each entry. May be empty.
   std::vector<PartDigests> parts = {};
+  // The text of the scenario, if it has no file.
+  std::vector<std::string> scenario_lines = {};
   friend bool operator==(const Schedule&, const Schedule&) = default;
 };
 

@@ -17,13 +17,14 @@ VIOLATES = {
     "executor-stops-on-time": {"proof-waits-for-the-executor", "one-executor-per-realm"},
     "statement-ends-with-client": {"proof-waits-for-the-executor", "release-only-when-owed"},
     "lost-commit-is-reported": {"every-verdict-is-sound"},
-    "restore-revives-no-plan": {"sql-runs-once"},
-    "status-is-not-lost": {"deletion-waits-for-executors"},
+    "namespace-outlives-its-runs": {"operator-stops-no-executor"},
+    "status-is-not-lost": {"no-run-is-forgotten"},
     "lease-is-not-removed": {"one-executor-per-realm"},
     "job-runs-once": {"sql-runs-once"},
-    "misrouting-ends": {"sql-runs-once"},
+    "one-realm-per-database": {"one-executor-per-realm"},
     "clocks-agree": {"proof-waits-for-the-executor"},
     "rejections-end": {"every-claim-ends", "recovery-ends"},
+    "crds-keep-the-records": {"claim-or-record"},
 }
 
 
@@ -72,14 +73,13 @@ class AssumptionsTest(unittest.TestCase):
         self.assertLessEqual(violated, VIOLATES["rejections-end"])
 
     def test_a_migration_also_needs_its_status(self):
-        self.assertIn("the finalizer was removed", self.stopgap(
+        self.assertIn("was lost with the status", self.stopgap(
             1, "gate", "migration-always", "--drop-assumption=status-is-not-lost",
             "--faults-max=1"))
 
     def test_the_other_family_does_not_need_them(self):
         for scenario, name in (("schema-commit-lost", "lost-commit-is-reported"),
-                               ("migration-cluster-restored", "restore-revives-no-plan"),
-                               ("migration-container-restarted", "job-runs-once")):
+                               ("migration-second-pod", "job-runs-once")):
             self.stopgap(0, "gate", scenario, "--drop-assumption", name, "--faults-max=1")
 
     def test_an_unknown_name_lists_the_valid_ones(self):

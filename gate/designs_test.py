@@ -44,6 +44,14 @@ class DesignFlagTest(unittest.TestCase):
                       "--json", "gate.json", *scenarios], code)
         return json.loads((self.directory / "gate.json").read_text())["gate"]
 
+    def test_the_holes_of_the_pages_stay_in_their_designs(self):
+        for name, window in [("foreground-deletion", "foreground-deletion-stops-the-executor"),
+                             ("status-lost-then-deleted", "lost-status-does-not-hold-deletion"),
+                             ("lease-for-a-retired-claim", "lease-is-taken-for-a-retired-claim")]:
+            schedule = f"{TREE}/scenarios/regressions/{name}.schedule"
+            self.assertIn(window, self.stopgap(["replay", "--design", "newer", schedule]))
+            self.assertIn("holds now", self.stopgap(["replay", schedule]))
+
     def test_each_design_shows_exactly_its_windows(self):
         for design, windows in [("newer", NEWER), ("guarantees", GUARANTEES), ("older", OLDER)]:
             report = self.gate(design, "schema-always", "migration-always", "migration-pod-killed")

@@ -36,9 +36,6 @@ using Instant = std::chrono::steady_clock::time_point;
 
 constexpr std::chrono::seconds kShowEvery(1);
 
-// A worker keeps its caches for the next scenario until it has used this much memory.
-constexpr size_t kWorkerBytes = size_t{640} << 20;
-
 constexpr char kNotExplored[] = "not explored: the run was interrupted";
 
 std::string FamilyOf(const model::LoadedScenario& scenario) {
@@ -53,12 +50,6 @@ reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std:
   report.set_verdict(reports::kUndecided);
   report.set_error(why);
   return report;
-}
-
-// Replaces the progress line, which only a terminal shows. An empty `text` erases it.
-void ShowProgress(const ExploreRequest& request, const std::string& text) {
-  if (!request.quiet && isatty(STDERR_FILENO) == 1)
-    std::fprintf(stderr, "\r\033[K%s", text.c_str());
 }
 
 // Prints the scenario's violations, except those of the properties in `announced`.
@@ -140,6 +131,14 @@ absl::Status LoadPairs(const std::string& directory, const std::vector<std::stri
   return any ? absl::OkStatus() : first;
 }
 
+absl::StatusOr<model::LoadedScenario> LoadScenarioOf(const engine::Schedule& schedule) {
+  if (!schedule.scenario_lines.empty())
+    return model::ScenarioFromLines(schedule.scenario, schedule.scenario_lines);
+  const std::filesystem::path path = schedule.scenario;
+  if (path.is_absolute()) return model::LoadScenario(schedule.scenario);
+  return model::LoadNamedScenario(base::Root() + "/scenarios", path.stem().string());
+}
+
 // Loads a scenario file. Its schedules name it by its absolute path, unless it is in scenarios/.
 absl::StatusOr<model::LoadedScenario> ScenarioAt(const std::string& file) {
   const std::string name = std::filesystem::path(file).stem();
@@ -155,6 +154,11 @@ absl::StatusOr<model::LoadedScenario> ScenarioAt(const std::string& file) {
 }
 
 }  // namespace
+
+void ShowProgress(const ExploreRequest& request, const std::string& text) {
+  if (!request.quiet && isatty(STDERR_FILENO) == 1)
+    std::fprintf(stderr, "\r\033[K%s", text.c_str());
+}
 
 std::string Progress(const std::string& scenario, Position position,
                      const engine::Statistics& statistics) {
@@ -267,10 +271,7 @@ absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
 }
 
 absl::StatusOr<model::LoadedScenario> ScenarioOf(const engine::ScheduleFile& file) {
-  const std::string name = std::filesystem::path(file.schedule.scenario).stem();
-  const bool is_outside = std::filesystem::path(file.schedule.scenario).is_absolute();
-  auto scenario = is_outside ? model::LoadScenario(file.schedule.scenario)
-                             : model::LoadNamedScenario(base::Root() + "/scenarios", name);
+  auto scenario = LoadScenarioOf(file.schedule);
   if (scenario.ok()) return scenario;
   return file.Expected(file.scenario_line,
                        absl::StrCat("a scenario that can be read: ", scenario.status().message()));

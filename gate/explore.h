@@ -36,6 +36,12 @@ struct ExploreRequest {
   bool observe_table = false;  // Fill ScenarioReport::table_observations.
 };
 
+// A worker keeps its caches for its next task until it has used this much memory.
+inline constexpr size_t kWorkerBytes = size_t{640} << 20;
+
+// Replaces the progress line, which only a terminal shows. An empty `text` erases it.
+void ShowProgress(const ExploreRequest& request, const std::string& text);
+
 // A scenario's position in the run, for progress messages.
 struct Position {
   size_t number = 1;  // From 1.

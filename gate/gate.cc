@@ -15,8 +15,8 @@
 #include "gate/explore.h"
 #include "gate/finish.h"
 #include "gate/follow_up.h"
-#include "gate/random_pairs.h"
 #include "gate/regressions.h"
+#include "gate/swarm.h"
 #include "model/scenarios/assumptions.h"
 #include "reports/gate/summarize.h"
 #include "reports/merge.h"
@@ -34,9 +34,6 @@ constexpr char kCanaryScenario[] = "schema-always";
 constexpr char kCanaryProperty[] = "unmarked-apply-has-no-job";
 // Far more than it needs; bounds the search if the lifecycle never converges.
 constexpr uint64_t kCanaryStatesMax = 20'000;
-
-// Low, to check many pairs briefly instead of a few in depth.
-constexpr uint64_t kRandomPairStates = 1500;
 
 // See docs/gate/exhaustive.md for the scenarios that exceed it.
 constexpr uint64_t kExhaustiveStates = 40'000;
@@ -72,10 +69,8 @@ std::string SearchFlags(const GateOptions& options) {
   if (options.no_journal) flags.push_back("--no-journal");
   if (!options.stop_at.empty()) flags.push_back("--stop-at=" + options.stop_at);
   if (options.exhaustive) flags.push_back("--exhaustive");
-  if (options.random_pairs) {
-    flags.push_back(
-        absl::StrCat("--random-pairs=", *options.random_pairs, " --seed=", options.seed));
-  }
+  if (options.swarm)
+    flags.push_back(absl::StrCat("--swarm=", *options.swarm, " --seed=", options.seed));
   if (HasOtherDesign(options)) flags.push_back("--design=" + options.explore.design);
   if (!options.exchange.empty()) flags.push_back("--exchange=" + options.exchange);
   if (!options.drop_assumption.empty()) {
@@ -102,8 +97,7 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   check.all_probes = options.all_probes;
   check.journal = !options.no_journal;
   check.faults_max = options.faults_max;
-  // A random pair needs its few states to combine the disturbances of its two scenarios.
-  check.extra_crash = !options.no_extra_crash && !options.random_pairs;
+  check.extra_crash = !options.no_extra_crash;
   check.stop_at_first = options.fail_fast;
   check.follow_replanning = true;
   check.merge_checks_max = kMergeChecks;
@@ -113,20 +107,25 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
     check.merge_checks_max = kExhaustiveMergeChecks;
     check.watch_growth = true;
   }
-  if (options.random_pairs) check.states_max = kRandomPairStates;
+
   if (options.states_max) check.states_max = options.states_max;
   return check;
 }
 
 bool IsFiltered(const GateOptions& options) {
   if (HasOtherDesign(options)) return true;
-  return !options.explore.scenarios.empty() || !options.exchange.empty() || options.random_pairs ||
+  return !options.explore.scenarios.empty() || !options.exchange.empty() || options.swarm ||
          !options.drop_assumption.empty();
 }
 
 // Loads the named scenarios and applies --drop-assumption.
 absl::StatusOr<std::vector<model::LoadedScenario>> SelectScenarios(const GateOptions& options) {
   std::vector<std::string> names = options.explore.scenarios;
+  if (options.swarm) {
+    if (names.empty()) return std::vector<model::LoadedScenario>();
+    return base::UsageError("--swarm draws its own scenarios, so it takes no scenario names; got ",
+                            names.front());
+  }
   if (options.drop_assumption.empty()) return ScenariosNamed(names);
   const auto dropped = model::AssumptionByName(options.drop_assumption);
   if (!dropped.ok()) return base::UsageError("--drop-assumption: ", dropped.status().message());
@@ -149,15 +148,10 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   request.quiet = options.explore.quiet;
   request.timeout = options.timeout;
   request.first = LastFailedScenarios(options.schedule_dir);
-  if (options.random_pairs) {
-    request.scenarios = DrawRandomPairs(request.scenarios, *options.random_pairs, options.seed);
-    if (request.scenarios.empty())
-      return base::UsageError("no two of these scenarios can be combined");
-    report.set_random_pairs(static_cast<uint32_t>(request.scenarios.size()));
-  }
+
   const std::string flags = SearchFlags(options);
   report.set_exhaustive(options.exhaustive);
-  report.set_no_journal(options.no_journal);
+  report.set_no_journal(options.no_journal || options.swarm);
   report.set_filtered(IsFiltered(options));
   report.set_whole(names.empty() && options.timeout == absl::InfiniteDuration() &&
                    (flags.empty() || flags == "--no-memo" || flags == "--no-journal"));
@@ -175,6 +169,17 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
     report.set_whole(false);
   }
   return request;
+}
+
+// Returns the walks of this run, and records the parts of all shards in `shard`.
+SwarmPart PlanSwarm(const GateOptions& options, std::optional<reports::Shard>& shard) {
+  SwarmPart part{.walks = options.swarm.value(), .seed = options.seed};
+  if (!shard) return part;
+  part.shards = shard->count();
+  for (part.shard = 1; part.shard <= part.shards; ++part.shard) shard->add_planned(part.Name());
+  part.shard = shard->number();
+  shard->add_taken(part.Name());
+  return part;
 }
 
 // Checks up front the files that are needed only after the search.
@@ -229,16 +234,8 @@ reports::CanaryReport RunCanary() {
   return canary;
 }
 
-}  // namespace
-
-absl::StatusOr<int> RunGate(const GateOptions& options) {
-  reports::GateReport report;
-  std::optional<reports::Shard> shard;
-  ASSIGN_OR_RETURN(ExploreRequest request, PlanSearch(options, report, shard));
-  RETURN_IF_ERROR(CheckGateFiles(options));
-
-  request.interrupted = base::InstallInterruptHandler();
-  if (!shard && !report.filtered()) ReplayRegressionsFirst(report, request);
+void ExploreScenarios(const GateOptions& options, ExploreRequest& request,
+                      reports::GateReport& report) {
   if (options.verbose) reports::Print(reports::TerminalHeading());
   request.on_report = [&](reports::ScenarioReport& scenario) {
     // No other part of the output names the scenarios that make the run incomplete.
@@ -253,6 +250,22 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   if (options.fail_fast && *request.interrupted == 0) SearchForEndangeredData(request, report);
   report.set_skipped(static_cast<uint32_t>(request.scenarios.size()) - report.scenarios_size());
   if (report.skipped() > 0) report.set_whole(false);
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunGate(const GateOptions& options) {
+  reports::GateReport report;
+  std::optional<reports::Shard> shard;
+  ASSIGN_OR_RETURN(ExploreRequest request, PlanSearch(options, report, shard));
+  RETURN_IF_ERROR(CheckGateFiles(options));
+  request.interrupted = base::InstallInterruptHandler();
+  if (!shard && !report.filtered()) ReplayRegressionsFirst(report, request);
+  if (options.swarm) {
+    *report.add_scenarios() = RunSwarm(PlanSwarm(options, shard), request);
+  } else {
+    ExploreScenarios(options, request, report);
+  }
   report.set_interrupted(*request.interrupted != 0);
   if (report.interrupted()) {
     report.set_whole(false);

@@ -27,7 +27,7 @@ struct GateOptions {
   bool verbose = false;
   bool fail_fast = false;
   bool exhaustive = false;
-  std::optional<uint32_t> random_pairs;
+  std::optional<uint32_t> swarm;  // The number of random walks, which replace the scenarios.
   uint64_t seed = 1;
   std::optional<uint32_t> faults_max;
   bool no_extra_crash = false;

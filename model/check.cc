@@ -27,6 +27,7 @@
 #include "model/scenarios/scenario.pb.h"
 #include "model/scenarios/setup.h"
 #include "model/timeline.h"
+#include "model/walk.h"
 #include "sim/state/names.h"
 #include "sim/state/world_hooks.h"
 #include "sim/users/administrator.h"
@@ -38,6 +39,21 @@ namespace {
 namespace api = lifecycle::api;
 
 constexpr uint64_t kDefaultStatesMax = 2'000'000;
+
+// The operator's webhook in a design that does not register it for deletions.
+class WithoutDeletions final : public api::Admission {
+ public:
+  explicit WithoutDeletions(const api::Admission& webhook) : webhook_(webhook) {}
+
+  api::AdmissionResponse Review(const api::AdmissionRequest& request,
+                                const api::DirectReader& reader) const override {
+    return request.verb == api::Verb::kDelete ? api::AdmissionResponse()
+                                              : webhook_.Review(request, reader);
+  }
+
+ private:
+  const api::Admission& webhook_;
+};
 
 std::vector<std::string> AskedGoals(const LoadedScenario& loaded) {
   const Scenario& scenario = *loaded.scenario;
@@ -69,8 +85,9 @@ struct Workbench::Tools {
         timing(options.timing),
         digest{.exact = options.exact},
         caches(options.caches != nullptr && options.memo ? options.caches : MakeCaches()),
-        server(interner, {options.memo ? &caches->remembered : &webhook}, sim::WorldHooks(),
-               options.write_log),
+        reviewer(options.memo ? caches->remembered : webhook),
+        server(interner, {design.policy.reviews_deletions ? &reviewer : &without_deletions},
+               sim::WorldHooks(), options.write_log),
         runner(server, design, timing, digest),
         varied(server, design, timing, digest),
         comparer(
@@ -90,6 +107,8 @@ struct Workbench::Tools {
   const std::shared_ptr<Caches> caches;
   sim::Interner& interner = caches->interner;
   const api::Admission& webhook = caches->webhook;
+  const api::Admission& reviewer;
+  const WithoutDeletions without_deletions{reviewer};
   const sim::ApiServer server;
   PassRunner runner;
   PassRunner varied;  // Runs passes on modified states for comparisons.
@@ -129,6 +148,7 @@ std::set<lifecycle::api::Kind> KindsAltered(const Scenario& scenario) {
 }
 
 Readings ReadingsOf(const Scenario& scenario) {
+  if (scenario.endless()) return Readings::kEndless;
   if (scenario.from_start()) return Readings::kAll;
   return scenario.from_last_reading() ? Readings::kOfChain : Readings::kOfRuns;
 }
@@ -156,16 +176,18 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   parts->initial = *std::move(initial);
   AdaptWorld(parts->runner.contract(), parts->initial);
   if (const std::set<lifecycle::api::Kind> kinds = KindsAltered(*parts->scenario); !kinds.empty()) {
-    parts->actors.OfferFieldMutations(
-        RelevantFieldMutations(parts->initial, kinds, OperationsOf(*parts->scenario), parts->server,
-                               setup_runner, parts->actors, parts->digest));
+    parts->actors.OfferFieldMutations(RelevantFieldMutations(
+        parts->initial, kinds, OperationsOf(*parts->scenario), parts->server, setup_runner,
+        parts->actors, parts->digest, parts->scenario->mutation_seed()));
   }
   if (!options.journal) {
     parts->runner.SilenceJournal();
     parts->varied.SilenceJournal();
   }
   if (parts->scenario->world().failing_reads()) parts->runner.OfferFailingReads();
-  if (parts->scenario->world().long_pauses()) parts->runner.CountPauses();
+  if (parts->scenario->world().long_pauses() || parts->scenario->endless())
+    parts->runner.CountPauses();
+  if (parts->scenario->world().pauses_anywhere()) parts->runner.OfferPausesAnywhere();
   if (parts->scenario->world().late_creates()) parts->runner.OfferLateCreates();
   if (parts->scenario->world().persistent_rejections()) parts->runner.OfferRejections();
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
@@ -240,13 +262,44 @@ class FromHere {
   const State start_;
 };
 
+// Returns the start of the quiet phase from `last` as a lasso, if that phase hangs, and sets
+// `hang`. The loop is the first cycle of states, or else the steps after the stem.
+std::optional<engine::Lasso<sim::World>> LassoOfQuietPhase(OperatorSystem& system,
+                                                           const sim::World& last, Hang& hang) {
+  constexpr size_t kStepsShown = 80;
+  WalkCounts counts;
+  Walk walk(system, last, counts, /*faults=*/1);
+  walk.RunQuietPhase();
+  if (!walk.failure() || !walk.failure()->is_hang) return std::nullopt;
+  hang = {walk.failure()->property, walk.failure()->text};
+  std::vector<Move> moves = walk.moves();
+  const bool goes_on = moves.size() > kStepsShown;
+  if (goes_on) moves.resize(kStepsShown);
+  const std::vector<engine::PathEntry> entries = PathOf(system, last, moves).entries;
+  for (auto end = entries.begin(); end != entries.end(); ++end) {
+    const auto begin = std::find_if(entries.begin(), end, [&](const engine::PathEntry& entry) {
+      return entry.key == end->key;
+    });
+    if (begin != end)
+      return engine::Lasso<sim::World>{
+          {entries.begin(), begin + 1}, {begin + 1, end + 1}, last, last};
+  }
+  const auto loop = goes_on ? entries.begin() + kStepsShown / 2 : entries.end();
+  return engine::Lasso<sim::World>{{entries.begin(), loop}, {loop, entries.end()}, last, last};
+}
+
 // Adds the lasso reachable from `last`, if any. `began_ms` is the time of the initial state.
 void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, int64_t began_ms,
                    ReplayDescription& description) {
+  Hang hang = system.EndStateOf(last).DescribeHang();
+  // The future of an endless scenario is too large to search.
   const std::optional<engine::Lasso<sim::World>> lasso =
-      engine::FindLasso(system, last, spin ? engine::LassoKind::kSpin : engine::LassoKind::kStuck);
+      system.IsEndless() && !spin
+          ? LassoOfQuietPhase(system, last, hang)
+          : engine::FindLasso(system, last,
+                              spin ? engine::LassoKind::kSpin : engine::LassoKind::kStuck);
   if (!lasso) return;
-  const Property property = spin ? Property::kNoSpin : RecoveryPropertyOf(last);
+  const Property property = spin ? Property::kNoSpin : hang.property;
   engine::Cycle& cycle = *description.timeline.mutable_cycle();
   cycle.set_property(std::string(InfoOf(property).name));
   engine::Path on;
@@ -258,6 +311,7 @@ void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, in
     const bool in_stem = static_cast<size_t>(at) < lasso->stem.size();
     engine::TimelineStep& step = *(in_stem ? cycle.add_stem() : cycle.add_loop());
     step = continuation.steps(at);
+    step.clear_violations();  // The continuation does not know the faults before it.
     step.set_at_ms(step.at_ms() + last.now_ms - began_ms);
   }
   for (const std::string& line : NewIn(lasso->ends, lasso->begins)) cycle.add_leaves(line);
@@ -374,12 +428,21 @@ engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& op
   engine::Schedule schedule;
   schedule.scenario = scenario.path;
   schedule.scenario_sha256 = scenario.sha256;
+  schedule.scenario_lines = scenario.lines;
   schedule.design = options.design.name;
   if (options.exact) schedule.options.emplace_back("exact", "true");
   schedule.violates = std::move(violates);
   schedule.path = path;
   for (const auto& step : replayed.steps) schedule.parts.push_back(step.parts);
   return schedule;
+}
+
+void AddSchedule(const LoadedScenario& scenario, const CheckOptions& options,
+                 OperatorSystem& system, const engine::Path& path, Violation& violation) {
+  const std::string violates = absl::StrCat(InfoOf(violation.property).name, ": ", violation.text);
+  const engine::Replayed<sim::World> replayed = engine::Replay(system, path);
+  violation.timeline = DescribeReplay(system, replayed, violates).timeline;
+  violation.schedule = Recorded(scenario, options, path, replayed, violates);
 }
 
 namespace {
@@ -481,7 +544,7 @@ class Collector {
       if (property == Property::kRecoveryEnds) property = Refine(path, violation.text);
       result_.properties[static_cast<uint32_t>(property)].violations += record.violations;
       violation.property = property;
-      AddSchedule(path, violation);
+      AddSchedule(scenario_, options_, bench_.system(), path, violation);
       result_.violations.push_back(std::move(violation));
     }
     std::stable_sort(result_.violations.begin(), result_.violations.end(),
@@ -498,23 +561,11 @@ class Collector {
   Property Refine(const engine::Path& path, std::string& text) {
     const engine::Replayed<sim::World> replayed = engine::Replay(bench_.system(), path);
     if (replayed.last() == nullptr) return Property::kRecoveryEnds;
-    const Property property = RecoveryPropertyOf(*replayed.last());
-    text = absl::StrCat("after the last step ", text);
-    const std::string help = HelpFor(*replayed.last());
-    if (!help.empty()) {
-      absl::StrAppend(&text, "; a user action would help (", help,
-                      "), but none remains under `person`");
-    }
-    return property;
-  }
-
-  // Replays the path on the real controller code to build the schedule and timeline.
-  void AddSchedule(const engine::Path& path, Violation& violation) {
-    const std::string violates =
-        absl::StrCat(InfoOf(violation.property).name, ": ", violation.text);
-    const engine::Replayed<sim::World> replayed = engine::Replay(bench_.system(), path);
-    violation.timeline = DescribeReplay(bench_.system(), replayed, violates).timeline;
-    violation.schedule = Recorded(scenario_, options_, path, replayed, violates);
+    if (replayed.Breaks(static_cast<uint32_t>(Property::kRecoveryEnds)))
+      return Property::kRecoveryEnds;
+    const Hang hang = bench_.system().EndStateOf(*replayed.last()).DescribeHang();
+    text = absl::StrCat(hang.text, "; ", text);
+    return hang.property;
   }
 
   // A scenario's goals describe the current design. Another design's goals are its windows.

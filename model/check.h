@@ -176,6 +176,10 @@ engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& op
                           const engine::Path& path, const engine::Replayed<sim::World>& replayed,
                           std::string violates);
 
+// Replays `path`, which leads to `violation`, and fills in its schedule and timeline.
+void AddSchedule(const LoadedScenario& scenario, const CheckOptions& options,
+                 OperatorSystem& system, const engine::Path& path, Violation& violation);
+
 // Explores the scenario. Violations are part of the result. Errors: FailedPrecondition if the
 // scenario cannot be set up.
 absl::StatusOr<CheckResult> Check(const LoadedScenario& scenario, const CheckOptions& options);

@@ -18,6 +18,7 @@
 #include "model/properties/findings.h"
 #include "model/properties/properties.h"
 #include "model/replanning.h"
+#include "model/scenarios/setup.h"
 #include "model/timeline.h"
 #include "sim/apiserver/cluster_reader.h"
 #include "sim/ptah/executor_rules.h"
@@ -45,9 +46,12 @@ bool WaitsForWorker(const sim::Process& process, const sim::Work& work) {
 // Whether Stopped() would leave the process's passes unchanged. It would still make them due and
 // reset the monotonic clock, whose origin only matters to times in memory.
 bool HasNothingToLose(const sim::World& world, const sim::Process& process) {
-  [[maybe_unused]] const auto& [name, running, configuration, memory, started_ms, wall_offset_ms,
+  [[maybe_unused]] const auto& [name, running, configuration, memories, started_ms, wall_offset_ms,
                                 works, cache] = process;
-  if (cache != nullptr || !(*memory == api::Memory{})) return false;
+  if (cache != nullptr) return false;
+  for (const auto& memory : memories) {
+    if (!(*memory == api::Memory{})) return false;
+  }
   for (const auto& [id, operation] : world.truth.operations) {
     if (operation.refused_to == name) return false;
   }
@@ -228,7 +232,15 @@ void OperatorSystem::AddSteps(const State& state, std::vector<Step>& steps) {
 }
 
 std::string OperatorSystem::Label(const State& state, const Step& step) {
-  if (!step.pass) return step.world->label;
+  if (!step.pass) {
+    // Objects that users create have the same names in each namespace.
+    const api::Key& target = step.world->target;
+    const bool is_elsewhere = !target.namespace_.empty() &&
+                              target.namespace_ != kScenarioNamespace &&
+                              target.kind != api::Kind::kLease;
+    return is_elsewhere ? absl::StrCat(step.world->label, " in ", target.namespace_)
+                        : step.world->label;
+  }
   const sim::Process& process = state.processes[step.id.process];
   const sim::Work& work = process.work[step.id.work];
   return absl::StrCat(work.paused != nullptr ? "resume pass " : "pass ",
@@ -280,6 +292,7 @@ sim::World OperatorSystem::TakeWorldStep(const State& state, const Step& step,
   sim::World next = state;
   actors_.Take(next, *step.world);
   Findings findings(run);
+  CheckGuaranteesOfStep(state, next, *step.world, runner_.contract(), findings);
   if (step.world->kind() == sim::StepKind::kStartPod) CheckPods(state, next, findings);
   if (step.world->kind() == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
   if (next.now_ms != state.now_ms) CheckSkippedPolls(runner_, state, next.now_ms, findings);
@@ -364,13 +377,8 @@ engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& vis
   }
   CheckDeterminism(findings);
   if (observer_ != nullptr) observer_->OnState(state, visit);
-  if (ended) return engine::StateStatus::kSettled;
-  const bool is_followed = state.truth.replanning != sim::Replanning::kNotFollowed;
-  if (!is_followed && state.truth.apply_claims > 0 && !AccountOpen(state) && !DecisionOpen(state)) {
-    return engine::StateStatus::kSettled;
-  }
-  return WaitsForPeople(state, actors_, runner_.contract()) ? engine::StateStatus::kWaiting
-                                                            : engine::StateStatus::kOpen;
+  const engine::StateStatus status = EndStateOf(state).Status();
+  return ended && status == engine::StateStatus::kOpen ? engine::StateStatus::kCut : status;
 }
 
 void OperatorSystem::CheckDeterminism(Findings& findings) {

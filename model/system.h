@@ -27,6 +27,7 @@
 #include "model/passes/windows.h"
 #include "model/properties/checker.h"
 #include "model/properties/compare.h"
+#include "model/properties/end_state.h"
 #include "model/scenarios/goals.h"
 #include "model/search_observer.h"
 #include "sim/actors.h"
@@ -123,6 +124,8 @@ class OperatorSystem {
   std::string About(const State& state, const Step& step) const;
   std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run);
   engine::StateStatus Check(const State& state, engine::Visit& visit);
+  EndState EndStateOf(const State& state) const { return {state, actors_, runner_}; }
+  bool IsEndless() const { return options_.readings == Readings::kEndless; }
   size_t PropertyCount() const { return kPropertyCount; }
   size_t GoalCount() const { return goals_.size(); }
 

@@ -122,4 +122,18 @@ std::string CoverageSummary(const CoverageReport& coverage) {
                       " rules, each counted for its family; ", exempt, " are exempt");
 }
 
+void AddWalks(const WalksReport& part, WalksReport& sum) {
+  sum.set_planned(sum.planned() + part.planned());
+  sum.set_walks(sum.walks() + part.walks());
+  sum.set_waiting(sum.waiting() + part.waiting());
+  sum.mutable_failures()->MergeFrom(part.failures());
+  sum.set_steps(sum.steps() + part.steps());
+  sum.set_passes(sum.passes() + part.passes());
+  sum.set_faults(sum.faults() + part.faults());
+  sum.set_stops(sum.stops() + part.stops());
+  sum.mutable_premises()->Resize(std::max(sum.premises_size(), part.premises_size()), 0);
+  for (int at = 0; at < part.premises_size(); ++at)
+    sum.set_premises(at, sum.premises(at) + part.premises(at));
+}
+
 }  // namespace reports

@@ -75,6 +75,9 @@ PlaceReport FirstPlaceOf(const CauseReport& cause);
 // Returns a one-line summary such as "58 of 61 writes and 190 of 206 rules, ...".
 std::string CoverageSummary(const CoverageReport& coverage);
 
+// Adds the counts and failures of `part` to `sum`.
+void AddWalks(const WalksReport& part, WalksReport& sum);
+
 }  // namespace reports
 
 #endif  // REPORTS_RESULT_H_

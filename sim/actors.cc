@@ -92,6 +92,10 @@ bool Actors::AwaitsApproval(const World& world, const api::Key& resource) const 
   return sim::AwaitsApproval(server_, world, resource);
 }
 
+bool Actors::AwaitsAcknowledgment(const World& world, const api::Key& resource) const {
+  return sim::AwaitsAcknowledgment(server_, world, resource);
+}
+
 void Actors::Take(World& world, const WorldStep& step) const {
   const KubeContext context{{server_, rules_}, RunnerProcess()};
   switch (step.kind()) {

@@ -46,6 +46,8 @@ class Actors {
   // Returns true if the resource is waiting for an approval that admission would accept from some
   // user.
   bool AwaitsApproval(const World& world, const lifecycle::api::Key& resource) const;
+  // Likewise for the acknowledgment of an unresolved run. The resource must exist.
+  bool AwaitsAcknowledgment(const World& world, const lifecycle::api::Key& resource) const;
 
   const WorldRules& rules() const { return rules_; }
 

@@ -592,11 +592,11 @@ class NightlyTest(ScriptTestCase):
                          re.findall(r"^  (\w+)", described, re.MULTILINE))
 
     def test_only_the_named_stages_run(self):
-        self.assertEqual(self.run_script("tools/nightly", "pairs").returncode, 0)
+        self.assertEqual(self.run_script("tools/nightly", "swarm").returncode, 0)
         self.assertEqual(len(self.calls("stages")), 1)
 
     def test_bad_input_runs_nothing(self):
-        for arguments in (["pairs", "unknown"], ["--seed"], ["--mutants", "0"]):
+        for arguments in (["swarm", "unknown"], ["--seed"], ["--mutants", "0"]):
             self.assertEqual(self.run_script("tools/nightly", *arguments).returncode, 2)
         self.assertEqual(self.calls("stages"), [])
 

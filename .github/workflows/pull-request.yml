@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [gate, test, cases, try, other]  # See .ci/run.
+        part: [gate, swarm, test, cases, try, other]  # See .ci/run.
     runs-on: ubuntu-latest
     container:
       image: debian:12

@@ -150,23 +150,6 @@ TEST(GateTest, StartsWithTheLastFailureWithoutChangingTheReport) {
   EXPECT_EQ(later_report, report);
 }
 
-TEST(GateTest, RandomPairsDependOnTheSeedAndTolerateLimits) {
-  const auto printed_of = [](const std::string& seed) {
-    return Printed([&] {
-      EXPECT_EQ(Gate({"schema-*", "--random-pairs", "2", "--seed", seed, "--states-max", "20",
-                      "--verbose"}),
-                base::kExitOk);
-    });
-  };
-  const std::string printed = printed_of("1");
-  EXPECT_TRUE(absl::StrContains(printed, "+schema-")) << printed;
-  EXPECT_TRUE(absl::StrContains(printed, "\n2 scenarios: ")) << printed;
-  EXPECT_EQ(printed_of("1"), printed);
-  EXPECT_NE(printed_of("2"), printed);
-  EXPECT_TRUE(
-      absl::StrContains(ErrorOf([] { return Gate({"--seed", "3"}); }), "requires --random-pairs"));
-}
-
 TEST(GateTest, ExhaustiveListsGrowingScenarios) {
   const std::string exhaustive = Printed(
       [] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--exhaustive"}), base::kExitOk); });

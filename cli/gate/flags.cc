@@ -30,7 +30,7 @@ void AddGate(const Parser& parser, Invocation& parsed) {
                   "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
                   "incomplete (a limit was reached or a scenario could not run); 4 a checked-in "
                   "document or regression schedule is out of date. With --exhaustive or "
-                  "--random-pairs, reaching a limit is not an error."});
+                  "--swarm, reaching a limit is not an error."});
   auto& options = command.Bind<gate::GateOptions>(parsed);
   command.AddOptionalArguments("SCENARIO", options.explore.scenarios,
                                "Names or globs of scenarios in scenarios/ (default: all)");
@@ -55,19 +55,23 @@ void AddGate(const Parser& parser, Invocation& parsed) {
                     "Explore at most N states per scenario (default: set by the scenario)");
   command.AddDuration("--timeout", options.timeout, absl::ZeroDuration(), absl::Hours(300),
                       "Time limit for the whole search, such as 10m");
-  command.AddNumber(
-      "--random-pairs", options.random_pairs, 1, 100'000,
-      "Check N random scenarios, each combined with the faults and user actions of another");
   command
-      .AddNumber("--seed", options.seed, 0, std::numeric_limits<int64_t>::max(),
-                 "Seed for --random-pairs")
-      .Needs("--random-pairs");
+      .AddNumber("--swarm", options.swarm, 1, 100'000'000,
+                 "Instead of the scenarios, make N random walks with many faults, each through its "
+                 "own random scenario")
+      .Excludes("--exhaustive")
+      .Excludes("--faults-max")
+      .Excludes("--no-extra-crash")
+      .Excludes("--states-max");
+  command
+      .AddNumber("--seed", options.seed, 0, std::numeric_limits<int64_t>::max(), "Seed for --swarm")
+      .Needs("--swarm");
   command
       .AddText(
           "--drop-assumption", "NAME", options.drop_assumption,
           "Show a counterexample without one of the assumptions listed with the verdict, such as "
           "lease-is-not-removed. Checks the scenarios that depend on it, unless others are named")
-      .Excludes("--random-pairs");
+      .Excludes("--swarm");
   command.AddText(
       "--exchange", "A,B", options.exchange,
       "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "

@@ -13,8 +13,10 @@
 #include "lifecycle/api/patch.h"
 #include "lifecycle/api/retirement.h"
 #include "lifecycle/api/schema.pb.h"
+#include "lifecycle/dispatch/finalizer.h"
 #include "lifecycle/dispatch/job_match.h"
 #include "lifecycle/dispatch/workload.h"
+#include "lifecycle/rules/names_rule.h"
 #include "lifecycle/rules/operation.h"
 
 namespace lifecycle::admission {
@@ -185,6 +187,32 @@ absl::Status ReviewJobUpdate(const Job& before, const Job& after, const api::Dir
                             migration->status().has_active_operation());
   }
   return Refused("the Job must be owned by exactly one PtahSchema or PtahMigration");
+}
+
+absl::Status ReviewJobDelete(const api::Job& job, const api::DirectReader& reader) {
+  const auto& labels = job.metadata().labels();
+  const auto operation = labels.find(api::label::kOperation);
+  const bool is_apply = operation != labels.end() &&
+                        operation->second == rules::OperationLabel(api::operation::kApply);
+  if (!is_apply) return absl::OkStatus();
+  for (const api::OwnerReference& reference : job.metadata().owner_references()) {
+    const std::optional<api::Kind> kind = api::KindByName(reference.kind());
+    if (kind != api::Kind::kPtahSchema && kind != api::Kind::kPtahMigration) continue;
+    const api::AnyStored stored =
+        reader.Read({*kind, job.metadata().namespace_(), reference.name()});
+    if (stored.object == nullptr) continue;
+    const api::ObjectMeta& owner = api::MetaOf(*stored.object);
+    const bool is_in_foreground =
+        IsDeleting(owner) && dispatch::HasFinalizer(owner, api::kForegroundFinalizer);
+    const bool has_work = dispatch::HasFinalizer(owner, api::kSchemaFinalizer) ||
+                          dispatch::HasFinalizer(owner, api::kMigrationFinalizer);
+    if (owner.uid() == reference.uid() && is_in_foreground && has_work) {
+      return Refused(
+          "the Job may be running SQL; it can be deleted once its owner has lost the operator's "
+          "finalizer");
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace lifecycle::admission

@@ -1,5 +1,5 @@
-// Validates the manager's two writes to a Job: creating it and setting its cleanup TTL. A non-OK
-// status rejects the write and explains why.
+// Validates the manager's two writes to a Job, creating it and setting its cleanup TTL, and the
+// deletion of a Job. A non-OK status rejects the write and explains why.
 //
 // See: cleanup-of-own-jobs-only, controller-and-webhook-agree,
 // docs/lifecycle/objects.md#controller-write-webhook, lifecycle/rules/job_match_policy.h.
@@ -24,6 +24,11 @@ absl::Status ReviewJobCreate(const api::Job& job, const api::DirectReader& reade
 // active PtahSchema Apply.
 absl::Status ReviewJobUpdate(const api::Job& before, const api::Job& after,
                              const api::DirectReader& reader);
+
+// Rejects the deletion of an Apply's Job while its owner is being deleted in the foreground and
+// still has the operator's finalizer. The garbage collector ignores that finalizer, but it retries.
+// Applies to every sender, because the collector's user name depends on the cluster.
+absl::Status ReviewJobDelete(const api::Job& job, const api::DirectReader& reader);
 
 }  // namespace lifecycle::admission
 

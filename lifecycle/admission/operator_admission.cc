@@ -116,7 +116,10 @@ absl::Status ReviewManager(const AdmissionRequest& request, const DirectReader& 
 
 AdmissionResponse ReviewWrite(const AdmissionRequest& request, const DirectReader& reader,
                               const api::Configuration& configuration) {
-  if (request.verb == Verb::kDelete) return {};
+  if (request.verb == Verb::kDelete) {
+    if (request.key.kind != Kind::kJob) return {};
+    return {ReviewJobDelete(As<api::Job>(request.before), reader), nullptr};
+  }
   const bool manager = request.sender == configuration.user;
   if (request.subresource == api::Subresource::kStatus) {
     if (!manager && IsManagersStatus(request.key.kind)) {

@@ -74,6 +74,9 @@ struct ListCall {
 
 enum class Verb { kCreate, kUpdate, kPatch, kDelete };
 enum class Subresource { kMain, kStatus };
+// What the garbage collector does with the dependents of a deleted object: it deletes them after
+// the object, deletes them before it, or removes their owner references.
+enum class Propagation { kBackground, kForeground, kOrphan };
 
 // A write request from any client. It is self-contained because the API server admits and stores it
 // in two separate steps (sim/apiserver/api_server.h).
@@ -90,6 +93,7 @@ struct Request {
   std::string uid;
   // The authenticated user name, such as the manager's service account.
   std::string sender;
+  Propagation propagation = Propagation::kBackground;  // Delete only.
 };
 
 struct LogCall {

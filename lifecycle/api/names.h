@@ -17,6 +17,9 @@ inline constexpr char kGroupVersion[] = "operator.ptah.run/v1alpha1";
 // Added before the first claim, and removed once no status record needs the resource to exist.
 inline constexpr char kSchemaFinalizer[] = "operator.ptah.run/active-operation";
 inline constexpr char kMigrationFinalizer[] = "operator.ptah.run/migration-operation";
+// The API server adds these for a deletion's propagation policy.
+inline constexpr char kForegroundFinalizer[] = "foregroundDeletion";
+inline constexpr char kOrphanFinalizer[] = "orphan";
 
 namespace phase {
 inline constexpr char kPending[] = "Pending";

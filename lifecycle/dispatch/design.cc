@@ -57,6 +57,9 @@ std::vector<Design> NamedDesigns() {
   newer.policy.refreshes_snapshot = false;
   newer.policy.keeps_plan_of_invalid_approval = false;
   newer.policy.waits_for_unresolved_executor = false;
+  newer.policy.lists_owned_jobs = false;
+  newer.policy.reviews_deletions = false;
+  newer.policy.fences_lease = false;
 
   Design guarantees{.name = "guarantees", .policy = newer.policy};
   guarantees.policy.stages_uncertain_release = false;

@@ -76,6 +76,13 @@ struct Policy {
   // A user can settle a migration's unresolved run, or a schema's proof.
   bool user_settles_run = true;
   bool user_settles_proof = true;
+  // The finalizer stays while an owned Job may run SQL. Otherwise only the status is consulted.
+  bool lists_owned_jobs = true;
+  // The webhook is registered for deletions, so that it protects the Job of an Apply from a
+  // foreground deletion of its owner.
+  bool reviews_deletions = true;
+  // A manager cannot take the Lease for a claim that another has retired (fence-the-lease).
+  bool fences_lease = true;
   friend bool operator==(const Policy&, const Policy&) = default;
 };
 

@@ -163,6 +163,11 @@ class DriverTest : public ::testing::Test {
   }
 
   PassResult Pass() {
+    // The claim is confirmed against the stored resource before the Lease is taken.
+    api::PtahMigration stored;
+    *stored.mutable_metadata() = family_.metadata();
+    *stored.mutable_status()->mutable_active_operation() = family_.claim();
+    env_.Put(stored);
     const Context context = {client_, memory_, configuration_, timing_, design_};
     return Dispatch(family_, context);
   }

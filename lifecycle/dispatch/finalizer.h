@@ -7,8 +7,10 @@
 
 #include <algorithm>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/meta.pb.h"
+#include "lifecycle/dispatch/context.h"
 
 namespace lifecycle::dispatch {
 
@@ -17,6 +19,11 @@ inline bool HasFinalizer(const api::ObjectMeta& metadata, absl::string_view fina
   const auto& held = metadata.finalizers();
   return std::find(held.begin(), held.end(), finalizer) != held.end();
 }
+
+// Lists the Jobs of `resource` before its finalizer is removed, because a status can be lost
+// (wait-for-an-unrecorded-run). Errors: FailedPrecondition if it owns the unfinished Job of an
+// Apply whose deadline has not passed; the error of the list.
+absl::Status CheckNoOwnedApply(const api::ObjectMeta& resource, const Context& context);
 
 // Removes `finalizer` from `metadata`, if present. The caller writes the object.
 inline void DropFinalizer(absl::string_view finalizer, api::ObjectMeta& metadata) {

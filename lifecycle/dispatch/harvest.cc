@@ -105,8 +105,11 @@ PassResult Harvest::EvaluateUnread(const api::FrameResult& frame, const std::str
     if (StepResult ended = StandIn(frame, log)) return *std::move(ended);
     context_.client.Journal("unknown-if-frame-is-missing");
   }
+  const std::string why = evidence_->pod_count == 0
+                              ? "its Job has no Pod; the Job's Events show whether one was rejected"
+                              : frame.why;
   return HandleFault(rules::HarvestFault::kUnreadableResult,
-                     absl::StrCat("no result of this attempt could be read: ", frame.why));
+                     absl::StrCat("no result of this attempt could be read: ", why));
 }
 
 StepResult Harvest::StandIn(const api::FrameResult&, const std::string&) { return std::nullopt; }

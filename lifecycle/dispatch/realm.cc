@@ -35,6 +35,19 @@ rules::LeaseUse UseOf(const lease::Acquisition& acquisition, const ClaimHolder& 
                             .proof_epoch_differs = proof_epoch_differs});
 }
 
+absl::StatusOr<bool> IsStillRecorded(const api::Key& resource, const std::string& operation_id,
+                                     api::Client& client) {
+  if (resource.kind == api::Kind::kPtahMigration) {
+    ASSIGN_OR_RETURN(const auto migration,
+                     client.Get<api::PtahMigration>(resource.namespace_, resource.name));
+    return migration->status().active_operation().id() == operation_id;
+  }
+  ASSIGN_OR_RETURN(const auto schema,
+                   client.Get<api::PtahSchema>(resource.namespace_, resource.name));
+  return schema->status().active_operation().id() == operation_id ||
+         schema->status().pending_observation().apply_operation_id() == operation_id;
+}
+
 // report-a-wait-for-the-lease.
 absl::Status ShowContention(const lease::Acquisition& acquisition, ClaimHolder& holder,
                             const Context& context) {
@@ -52,12 +65,14 @@ StepResult TakeRealm(ClaimHolder& holder, const Context& context) {
   const api::ActiveOperation& claim = holder.claim();
   ASSIGN_OR_RETURN(
       const lease::Acquisition acquisition,
-      lease::Acquire(context.client, context.memory, context.configuration.coordination_namespace,
-                     {.coordination_digest = claim.coordination_digest(),
-                      .resource_uid = holder.metadata().uid(),
-                      .operation_id = HolderOperationId(holder),
-                      .duration_seconds = claim.lease_duration_seconds(),
-                      .expected_epoch = claim.lease_epoch()}));
+      lease::Acquire(
+          context.client, context.memory, context.configuration.coordination_namespace,
+          {.coordination_digest = claim.coordination_digest(),
+           .resource_uid = holder.metadata().uid(),
+           .operation_id = HolderOperationId(holder),
+           .duration_seconds = claim.lease_duration_seconds(),
+           .expected_epoch = claim.lease_epoch(),
+           .confirm = ConfirmationOf(holder.ResourceKey(), HolderOperationId(holder), context)}));
   // A dispatched run ends before the Lease can expire even without renewal, so a rejected renewal
   // must not block recording its outcome.
   if (!acquisition.refused.ok()) {
@@ -81,6 +96,17 @@ StepResult TakeRealm(ClaimHolder& holder, const Context& context) {
       break;
   }
   return api::PassResult::After(ContentionWaitMs(acquisition.wait_ms, context.timing));
+}
+
+std::function<absl::Status()> ConfirmationOf(const api::Key& resource,
+                                             const std::string& operation_id,
+                                             const Context& context) {
+  if (!context.design.policy.fences_lease) return nullptr;
+  return [resource, operation_id, &client = context.client]() -> absl::Status {
+    ASSIGN_OR_RETURN(const bool is_recorded, IsStillRecorded(resource, operation_id, client));
+    if (is_recorded) return absl::OkStatus();
+    return absl::AbortedError("the operation was retired before it took the Lease");
+  };
 }
 
 void SetLeaseWait(const LeaseWait& wait, Conditions& conditions) {

@@ -10,6 +10,7 @@
 #define LIFECYCLE_DISPATCH_REALM_H_
 
 #include <cstdint>
+#include <functional>
 
 #include "lifecycle/api/timing.h"
 #include "lifecycle/dispatch/claim_holder.h"
@@ -22,6 +23,13 @@ namespace lifecycle::dispatch {
 // ends the pass: a delayed requeue if the Lease is contended, an immediate requeue after recording
 // a new epoch, or an error.
 StepResult TakeRealm(ClaimHolder& holder, const Context& context);
+
+// Returns the lease::Request::confirm for an operation of `resource`, or null if the design has no
+// fence. It reads the resource again, and fails with Aborted unless its claim or proof still names
+// the operation. `context` must outlive the function.
+std::function<absl::Status()> ConfirmationOf(const api::Key& resource,
+                                             const std::string& operation_id,
+                                             const Context& context);
 
 struct LeaseWait {
   bool waiting = false;

@@ -70,7 +70,8 @@ absl::Status ReleaseRealm(const Context& context, const api::Key& resource,
   ASSIGN_OR_RETURN(
       const lease::Released released,
       lease::Release(context.client, context.memory, context.configuration.coordination_namespace,
-                     resource_uid, release));
+                     resource_uid, release,
+                     context.design.policy.fences_lease ? lease::Fence::kYes : lease::Fence::kNo));
   if (released == lease::Released::kLeftToExpire) {
     ReportLeaseLeftToExpire(release.coordination_digest(), resource, context.client);
   }

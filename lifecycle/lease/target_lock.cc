@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
@@ -94,13 +95,7 @@ class Lock {
   void Forget() { memory_.leases.erase(name_); }
 
   absl::Status Create(const rules::LeaseRequest& request, const std::string& epoch) {
-    api::Lease lease;
-    api::ObjectMeta& meta = *lease.mutable_metadata();
-    meta.set_namespace_(namespace_);
-    meta.set_name(name_);
-    (*meta.mutable_labels())[api::label::kManagedBy] = api::label::kManagedByValue;
-    (*meta.mutable_labels())[api::label::kCoordination] = api::label::kDatabaseTarget;
-    (*meta.mutable_annotations())[api::annotation::kLeaseEpoch] = epoch;
+    api::Lease lease = NewLease(epoch);
     api::LeaseSpec& spec = *lease.mutable_spec();
     const int64_t now_ms = client_.WallMs();
     spec.set_holder_identity(std::string(request.holder));
@@ -139,7 +134,35 @@ class Lock {
     return Update(stored, std::move(next));
   }
 
+  // Frees another holder's lapsed Lease. The transition distinguishes this from a release.
+  absl::StatusOr<api::Stored<api::Lease>> Evict(const api::Stored<api::Lease>& stored) {
+    api::Lease next = *stored;
+    next.mutable_spec()->set_holder_identity("");
+    next.mutable_spec()->set_lease_transitions(NextTransition(next.spec().lease_transitions()));
+    return client_.Update(stored, std::move(next), api::Subresource::kMain);
+  }
+
+  // Leaves a free or missing Lease as if the acquisition with this epoch had been released.
+  absl::Status WriteFence(const StoredLease& stored, const std::string& epoch) {
+    client_.Journal("fence-the-lease");
+    if (!stored) return client_.Create(NewLease(epoch)).status();
+    api::Lease next = **stored;
+    (*next.mutable_metadata()->mutable_annotations())[api::annotation::kLeaseEpoch] = epoch;
+    return Update(*stored, std::move(next));
+  }
+
  private:
+  api::Lease NewLease(const std::string& epoch) const {
+    api::Lease lease;
+    api::ObjectMeta& meta = *lease.mutable_metadata();
+    meta.set_namespace_(namespace_);
+    meta.set_name(name_);
+    (*meta.mutable_labels())[api::label::kManagedBy] = api::label::kManagedByValue;
+    (*meta.mutable_labels())[api::label::kCoordination] = api::label::kDatabaseTarget;
+    (*meta.mutable_annotations())[api::annotation::kLeaseEpoch] = epoch;
+    return lease;
+  }
+
   absl::Status Update(const api::Stored<api::Lease>& stored, api::Lease next,
                       api::Site site = api::Site::Here()) {
     return client_.Update(stored, std::move(next), api::Subresource::kMain, site).status();
@@ -168,11 +191,11 @@ struct Attempt {
 
 class Acquiring {
  public:
-  Acquiring(api::Client& client, Lock& lock, absl::string_view resource_uid,
+  Acquiring(api::Client& client, Lock& lock, const Request& request,
             const rules::LeaseRequest& wanted)
-      : client_(client), lock_(lock), resource_uid_(resource_uid), wanted_(wanted) {}
+      : client_(client), lock_(lock), request_(request), wanted_(wanted) {}
 
-  // Errors: the Lease could not be read.
+  // Errors: the Lease could not be read, or the operation was not confirmed.
   absl::StatusOr<Attempt> TryOnce() {
     ASSIGN_OR_RETURN(const StoredLease stored, lock_.Read());
     std::optional<rules::StoredLease> facts;
@@ -193,17 +216,35 @@ class Acquiring {
         break;
       case rules::LeaseStep::kCreate:
         attempt.epoch = NewEpoch();
+        RETURN_IF_ERROR(Confirm());
         attempt.written = lock_.Create(wanted_, attempt.epoch);
         break;
-      case rules::LeaseStep::kTake:
+      case rules::LeaseStep::kTake: {
         attempt.epoch = NewEpoch();
-        attempt.written = lock_.Take(*stored, wanted_, attempt.epoch);
+        const absl::StatusOr<api::Stored<api::Lease>> freed = WithoutLapsedHolder(*stored);
+        attempt.written = freed.status();
+        if (!freed.ok()) break;
+        RETURN_IF_ERROR(Confirm());
+        attempt.written = lock_.Take(*freed, wanted_, attempt.epoch);
         break;
+      }
     }
     return attempt;
   }
 
  private:
+  absl::Status Confirm() const { return request_.confirm ? request_.confirm() : absl::OkStatus(); }
+
+  // A release fences only a free Lease, because a write to a held one would delay its expiry. So a
+  // takeover that relies on the fence frees the Lease first.
+  absl::StatusOr<api::Stored<api::Lease>> WithoutLapsedHolder(
+      const api::Stored<api::Lease>& stored) {
+    const std::string& holder = stored->spec().holder_identity();
+    const bool is_foreign = !holder.empty() && holder != wanted_.holder;
+    if (!request_.confirm || !is_foreign) return stored;
+    return lock_.Evict(stored);
+  }
+
   // Returns the time left on another holder's Lease. Otherwise drops the observation and returns 0.
   int64_t RemainingMs(const StoredLease& stored, const std::optional<rules::StoredLease>& facts) {
     const bool foreign = facts && !facts->holder.empty() && facts->holder != wanted_.holder;
@@ -215,14 +256,14 @@ class Acquiring {
   // Generated once per Acquire call and reused across retries.
   const std::string& NewEpoch() {
     if (new_epoch_.empty()) {
-      new_epoch_ = rules::EpochFromRandom(client_.Random16(resource_uid_, "lease epoch"));
+      new_epoch_ = rules::EpochFromRandom(client_.Random16(request_.resource_uid, "lease epoch"));
     }
     return new_epoch_;
   }
 
   api::Client& client_;
   Lock& lock_;
-  const absl::string_view resource_uid_;
+  const Request& request_;
   const rules::LeaseRequest& wanted_;
   std::string new_epoch_;
 };
@@ -240,7 +281,7 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
                                       .expected_epoch = request.expected_epoch};
   RETURN_IF_ERROR(rules::ValidateLeaseRequest(wanted));
   Lock lock(client, memory, coordination_namespace, rules::LeaseName(request.coordination_digest));
-  Acquiring acquiring(client, lock, request.resource_uid, wanted);
+  Acquiring acquiring(client, lock, request, wanted);
   for (int number = 1;; ++number) {
     ASSIGN_OR_RETURN(Attempt attempt, acquiring.TryOnce());
     const rules::LeaseDecision& decision = attempt.decision;
@@ -250,7 +291,9 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
     }
     if (decision.step == rules::LeaseStep::kMalformed) {
       return absl::FailedPreconditionError(
-          "the realm's Lease has a holder without a valid duration or time");
+          absl::StrCat("the Lease ", rules::LeaseName(request.coordination_digest),
+                       " has a holder without a valid duration or time; delete the Lease once that "
+                       "holder has stopped"));
     }
     switch (rules::AfterLeaseWrite(Outcome(attempt.written), number)) {
       case rules::AttemptResult::kDone:
@@ -276,7 +319,7 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
 absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,
                                  absl::string_view coordination_namespace,
                                  absl::string_view resource_uid,
-                                 const api::PendingLockRelease& release) {
+                                 const api::PendingLockRelease& release, Fence fence) {
   if (!api::IsDigest(release.coordination_digest()) || release.operation_id().empty()) {
     return absl::InvalidArgumentError(
         "the release needs a coordination digest and an operation ID");
@@ -294,11 +337,15 @@ absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,
     if (step == rules::ReleaseStep::kError) {
       return absl::InvalidArgumentError("the release has no Lease epoch");
     }
-    if (step == rules::ReleaseStep::kNothingToDo) {
+    const bool is_free = !stored || (*stored)->spec().holder_identity().empty();
+    const bool has_epoch = stored && EpochOf(**stored) == release.lease_epoch();
+    const bool needs_fence = fence == Fence::kYes && is_free && !has_epoch;
+    if (step == rules::ReleaseStep::kNothingToDo && !needs_fence) {
       const bool holds = stored && (*stored)->spec().holder_identity() == holder;
       return holds ? Released::kLeftToExpire : Released::kNotHeld;
     }
-    const absl::Status written = lock.Empty(*stored);
+    const absl::Status written =
+        needs_fence ? lock.WriteFence(stored, release.lease_epoch()) : lock.Empty(*stored);
     switch (rules::AfterLeaseWrite(Outcome(written), attempt)) {
       case rules::AttemptResult::kDone:
         return Released::kNotHeld;

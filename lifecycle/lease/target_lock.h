@@ -12,6 +12,7 @@
 #define LIFECYCLE_LEASE_TARGET_LOCK_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -30,6 +31,9 @@ struct Request {
   absl::string_view operation_id;
   int64_t duration_seconds = 0;           // For bounds, see docs/lifecycle/objects.md#constants.
   absl::string_view expected_epoch = "";  // The epoch recorded by the caller; empty if none.
+  // If set, it is called between reading a free Lease and taking it, and must fail unless the
+  // operation is still recorded. See Fence.
+  std::function<absl::Status()> confirm = nullptr;
 };
 
 struct Acquisition {
@@ -53,6 +57,13 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
                                     absl::string_view coordination_namespace,
                                     const Request& request);
 
+// Whether a release also writes a free or missing Lease that the operation has not taken.
+//
+// A deposed manager may be about to take the Lease for that operation. It has called
+// Request::confirm before the operation was retired, and so has read the Lease before the release.
+// The release's write makes its write conflict (fence-the-lease).
+enum class Fence { kNo, kYes };
+
 enum class Released {
   kNotHeld,       // The operation does not hold the Lease, or no longer does.
   kLeftToExpire,  // It holds the Lease under another epoch than the release names.
@@ -65,7 +76,7 @@ enum class Released {
 absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,
                                  absl::string_view coordination_namespace,
                                  absl::string_view resource_uid,
-                                 const api::PendingLockRelease& release);
+                                 const api::PendingLockRelease& release, Fence fence = Fence::kNo);
 
 }  // namespace lifecycle::lease
 

@@ -62,6 +62,30 @@ class TargetLockTest : public ::testing::Test {
   api::Client client_;
 };
 
+// Another manager retires the operation just after this one has confirmed it.
+TEST_F(TargetLockTest, AFencingReleaseDefeatsAnAcquisitionThatIsUnderWay) {
+  for (const std::string state : {"missing", "free", "lapsed"}) {
+    if (state != "missing") StoreForeign(state == "free" ? "" : "another");
+    if (state == "lapsed") {
+      ASSERT_FALSE(Take("op")->acquired);
+      memory_.leases.begin()->second.first_seen_ms -= kDurationSeconds * 1000;
+    }
+    bool is_retired = false;
+    Request request = RequestOf("op");
+    request.confirm = [&] {
+      if (std::exchange(is_retired, true)) return absl::CancelledError("retired");
+      api::PendingLockRelease release;
+      release.set_coordination_digest(digest_);
+      release.set_operation_id("op");
+      release.set_lease_epoch(api::EpochOf(std::string(16, 'r')));
+      return Release(client_, memory_, kNamespace, "uid-schema", release, Fence::kYes).status();
+    };
+    EXPECT_TRUE(absl::IsCancelled(Acquire(client_, memory_, kNamespace, request).status()))
+        << state;
+    EXPECT_EQ(Lease().spec().holder_identity(), "") << state;
+  }
+}
+
 TEST_F(TargetLockTest, FirstAcquisitionGetsNewEpoch) {
   const auto taken = Take("op");
   ASSERT_TRUE(taken.ok()) << taken.status();
@@ -132,6 +156,22 @@ TEST_F(TargetLockTest, OneRenewalOfTheHolderStartsTheWaitAgain) {
   env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_),
                         [](api::Lease& lease) { lease.mutable_spec()->set_renew_time_ms(6); });
   EXPECT_EQ(Take("op")->wait_ms, kDurationSeconds * 1000);
+}
+
+TEST_F(TargetLockTest, ARenewalJustBeforeTheEvictionKeepsTheLease) {
+  StoreForeign("other");
+  ASSERT_FALSE(Take("op")->acquired);
+  env_.monotonic_ms += kDurationSeconds * 1000;
+  env_.refuse = [&](const api::Request&) {
+    env_.Edit<api::Lease>(kNamespace, rules::LeaseName(digest_),
+                          [](api::Lease& lease) { lease.mutable_spec()->set_renew_time_ms(6); });
+    env_.refuse = nullptr;
+    return api::ToStatus(api::ApiError{409, api::kConflict, "changed"});
+  };
+  Request request = RequestOf("op");
+  request.confirm = [] { return absl::OkStatus(); };
+  EXPECT_FALSE(Acquire(client_, memory_, kNamespace, request)->acquired);
+  EXPECT_EQ(Lease().spec().holder_identity(), "other");
 }
 
 TEST_F(TargetLockTest, ARestartedProcessWaitsAgain) {

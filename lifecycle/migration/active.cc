@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/errors.h"
@@ -141,8 +142,9 @@ PassResult ReconcileActive(Pass& pass) {
   pass.client().Journal("work-on-a-claim");
   if (!pass.operation().known) {  // An unknown operation may be mutating.
     pass.client().Journal("leave-unknown-operations-alone");
-    return PassResult::Error(
-        absl::FailedPreconditionError("this manager does not support the claim's operation type"));
+    return PassResult::Error(absl::FailedPreconditionError(
+        absl::StrCat("this manager does not support the claim's operation type ",
+                     pass.claim().type(), "; install one that does")));
   }
   if (pass.claim().lease_continuity_lost()) {
     pass.client().Journal("account-first-for-a-lost-lease");

@@ -52,6 +52,7 @@ PassResult WaitForDecision(bool approval_required, Pass& pass) {
     const Moment moment{pass.NowMs(), pass.metadata().generation()};
     RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
       ShowPlan(approval_required, moment, status);
+      ShowWithheldPlan(pass.spec().policy().apply(), moment, status);
       if (status.next_reconciliation_time_ms() == 0) {
         status.set_next_reconciliation_time_ms(moment.now_ms + pass.IntervalMs());
       }

@@ -178,6 +178,7 @@ PassResult Publish(const Pending& pending, Pass& pass) {
     status.mutable_plan()->set_name(published->metadata().name());
     status.mutable_plan()->set_uid(uid);
     ShowPlan(approval_required, moment, status);
+    ShowWithheldPlan(pass.spec().policy().apply(), moment, status);
   }));
   return PassResult::Now();
 }

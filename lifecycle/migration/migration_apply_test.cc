@@ -380,8 +380,8 @@ TEST_F(MigrationApplyTest, AnApprovalThatIsGoneRetiresTheClaimAndThePlanWaits) {
   EXPECT_FALSE(fixture.status().has_active_operation());
   EXPECT_TRUE(fixture.status().has_plan());
   EXPECT_EQ(fixture.status().phase(), kAwaitingApproval);
-  EXPECT_EQ(Wrote(" lease/"),
-            -1);  // authorization-needs-no-realm: the realm was not touched for it.
+  // authorization-needs-no-realm: the Lease was only fenced, and never taken.
+  EXPECT_EQ(Lease().spec().acquire_time_ms(), 0);
 }
 
 TEST_F(MigrationApplyTest, APlanRepublishedUnderItsNameDropsTheClaimAndThePlan) {

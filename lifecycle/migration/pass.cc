@@ -75,6 +75,7 @@ absl::Status Pass::RemoveFinalizer(api::Site site) {
     return absl::FailedPreconditionError(
         "cannot remove the finalizer while a claim or release is pending");
   }
+  RETURN_IF_ERROR(dispatch::CheckNoOwnedApply(metadata(), context()));
   return WriteMetadata(
       [](api::ObjectMeta& next) { dispatch::DropFinalizer(api::kMigrationFinalizer, next); }, site);
 }

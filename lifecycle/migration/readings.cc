@@ -6,6 +6,7 @@
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
+#include "lifecycle/migration/approvals.h"
 #include "lifecycle/migration/history.h"
 #include "lifecycle/migration/retire.h"
 #include "lifecycle/migration/status.h"
@@ -70,6 +71,8 @@ PassResult AccountVerify(const StoredJob& job, const api::FramePayload& payload,
   const Moment moment = MomentOf(pass);
   if (IsRefusal(payload)) {
     pass.client().Journal("record-a-refused-artifact");
+    RETURN_IF_ERROR(MarkPlanApprovalsStale(pass.status().plan().uid(),
+                                           api::reason::kPlanNoLongerCurrent, pass));
     return Account(
         job,
         [&](api::PtahMigrationStatus& status) {

@@ -4,6 +4,7 @@
 
 #include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
+#include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/absent_job.h"
 #include "lifecycle/dispatch/fence.h"
 #include "lifecycle/dispatch/refusal.h"
@@ -47,9 +48,13 @@ StepResult RemoveFinalizer(Pass& pass) {
   if (!pass.HasFinalizer() || pass.status().has_unresolved_run()) return std::nullopt;
   pass.client().Journal("drop-a-spare-finalizer");
   RETURN_IF_ERROR(pass.RemoveFinalizer());
+  const api::PtahMigration written = pass.resource();
   const absl::Status read = pass.ReadAgain();
   if (!read.ok()) return api::IsNotFound(read) ? PassResult::Done() : PassResult::Error(read);
-  return Fence(pass);
+  if (StepResult ended = Fence(pass)) return ended;
+  // The earlier steps of this pass have not seen a change that the read brought in.
+  if (!api::Equal(written, pass.resource())) return PassResult::Now();
+  return std::nullopt;
 }
 
 // keep-the-finalizer: adds the finalizer again if it was removed while still needed.

@@ -121,7 +121,11 @@ PassResult RetryReadOnly(const api::Stored<api::Job>* job, absl::string_view why
     RETURN_IF_ERROR(SetCleanupTtl(*job, pass));
   }
   const int64_t now_ms = pass.NowMs();
-  RETURN_IF_ERROR(pass.WriteClaim([&](api::ActiveOperation& claim) {
+  RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
+    // A reading may fail forever, and Events expire.
+    SetCondition(api::condition::kProgressing, true, kOperationRetried, why,
+                 {now_ms, pass.metadata().generation()}, status);
+    api::ActiveOperation& claim = *status.mutable_active_operation();
     dispatch::MakeNextAttempt(rules::Family::kMigration, pass.metadata(), claim);
     claim.set_started_at_ms(now_ms);
     claim.set_retry_not_before_ms(now_ms + pass.FailureRetryMs());

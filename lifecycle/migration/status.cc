@@ -156,4 +156,11 @@ void ShowPlan(bool approval_required, const Moment& moment, api::PtahMigrationSt
   ClearBlocked(moment, status);
 }
 
+void ShowWithheldPlan(absl::string_view policy, const Moment& moment,
+                      api::PtahMigrationStatus& status) {
+  if (policy != api::apply_policy::kNever) return;
+  SetCondition(api::condition::kReady, false, kPlanPublished,
+               "spec.policy.apply is Never; change it to run the plan", moment, status);
+}
+
 }  // namespace lifecycle::migration

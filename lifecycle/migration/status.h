@@ -53,6 +53,10 @@ void ShowInSync(const Moment& moment, api::PtahMigrationStatus& status);
 // Sets the phase for a published plan: AwaitingApproval if `approval_required`, otherwise Planning.
 void ShowPlan(bool approval_required, const Moment& moment, api::PtahMigrationStatus& status);
 
+// Follows ShowPlan. If `policy` is Never, says in the Ready condition that this withholds the plan.
+void ShowWithheldPlan(absl::string_view policy, const Moment& moment,
+                      api::PtahMigrationStatus& status);
+
 // Set and test the message of Ready that says that a deletion waits for the executor of an
 // unresolved run.
 void ShowDelayedDeletion(const Moment& moment, api::PtahMigrationStatus& status);

@@ -80,11 +80,14 @@ bool SameBlock(const api::PtahMigrationStatus& status, absl::string_view message
 PassResult BlockOnUnreadable(const absl::Status& why, Pass& pass) {
   pass.client().Journal("block-on-an-unreadable-copy");
   pass.client().Journal("block-on-a-newer-copy");
-  if (SameBlock(pass.status(), why.message())) return PassResult::After(pass.IntervalMs());
+  const std::string message = absl::StrCat(
+      "the annotation ", api::annotation::kUnresolvedRun, " cannot be read: ", why.message(),
+      "; inspect the database, then correct or remove the annotation");
+  if (SameBlock(pass.status(), message)) return PassResult::After(pass.IntervalMs());
   const int64_t now_ms = pass.NowMs();
   RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
-    ShowBlocked(api::reason::kApplyOutcomeUnknown, why.message(),
-                {now_ms, pass.metadata().generation()}, status);
+    ShowBlocked(api::reason::kApplyOutcomeUnknown, message, {now_ms, pass.metadata().generation()},
+                status);
     status.set_next_reconciliation_time_ms(now_ms + pass.IntervalMs());
   }));
   return PassResult::After(pass.IntervalMs());

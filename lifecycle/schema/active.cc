@@ -62,6 +62,8 @@ StepResult WaitForRetry(Pass& pass, ClaimWork& work) {
     return std::nullopt;
   const int64_t left_ms = pass.status().next_reconciliation_time_ms() - pass.NowMs();
   if (left_ms <= 0) return std::nullopt;
+  // A manager with a faster clock has already started the retry.
+  if (!work.claim().job_uid().empty()) return std::nullopt;
   if (work.operation().mutating && !dispatch::MayHaveDispatched(work.claim())) {
     if (StepResult ended = work.Authorize()) return ended;
   }
@@ -244,9 +246,9 @@ PassResult WorkOnClaim(Pass& pass) {
                          "the claim's Job is missing, was replaced or has a different owner");
     case rules::JobVerdict::kRetry:
       dispatch::JournalJobMismatch(evaluation.cause, pass.operation().mutating, pass.client());
-      // Without a recorded UID, there is no known Job to wait for.
-      return work.claim().job_uid().empty() ? RetryReading(pass, nullptr, kNotItsJob)
-                                            : GiveUpReading(pass, work, **read, kNotItsJob);
+      return read.ok() && work.MayHaveCreated(**read)
+                 ? GiveUpReading(pass, work, **read, kNotItsJob)
+                 : RetryReading(pass, nullptr, kNotItsJob);
     case rules::JobVerdict::kAdopt:
       return Supervise(pass, work, *read, true);
     case rules::JobVerdict::kSupervise:

@@ -13,6 +13,7 @@
 #include "lifecycle/dispatch/realm.h"
 #include "lifecycle/dispatch/workload.h"
 #include "lifecycle/rules/dispatch_failure.h"
+#include "lifecycle/rules/job_claim.h"
 #include "lifecycle/schema/approvals.h"
 #include "lifecycle/schema/discard.h"
 #include "lifecycle/schema/inputs.h"
@@ -169,6 +170,15 @@ absl::StatusOr<bool> ClaimWork::MayStillRead(const api::Job* existing) {
   return std::any_of(pods.begin(), pods.end(), [this](const api::Stored<api::Pod>& pod) {
     return dispatch::MayStillRead(*pod, pass_.timing(), pass_.NowMs());
   });
+}
+
+bool ClaimWork::MayHaveCreated(const api::Job& job) const {
+  if (rules::MayBeClaimedJob(rules::Family::kSchema, metadata(), claim().job_uid(), job))
+    return true;
+  const auto& annotations = job.metadata().annotations();
+  const auto operation = annotations.find(api::annotation::kOperationId);
+  return claim().job_uid().empty() && operation != annotations.end() &&
+         operation->second == claim().id();
 }
 
 // build-the-job: if a read-only claim's recorded Job was deleted, waits for its Pods to stop and

@@ -59,6 +59,10 @@ class ClaimWork final : public dispatch::FamilyDispatch {
   // the Pods cannot be listed.
   absl::StatusOr<bool> MayStillRead(const api::Job* existing = nullptr);
 
+  // Returns whether `job`, which has the claim's Job name, may be the one created for the claim. A
+  // Job that lost its owner before its UID was recorded is known by its operation ID.
+  bool MayHaveCreated(const api::Job& job) const;
+
  private:
   dispatch::StepResult AuthorizeVerify();
   dispatch::StepResult AuthorizeApply();

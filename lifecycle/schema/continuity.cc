@@ -19,6 +19,7 @@ namespace {
 using StoredJob = api::Stored<api::Job>;
 
 bool MayBelongToClaim(const ClaimWork& work, const api::Job& job) {
+  if (!work.operation().mutating) return work.MayHaveCreated(job);
   return rules::MayBeClaimedJob(rules::Family::kSchema, work.metadata(), work.claim().job_uid(),
                                 job);
 }

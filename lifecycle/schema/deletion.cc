@@ -32,8 +32,7 @@ bool BelongsToClaim(const ClaimWork& work, const api::Job& job) {
   constexpr rules::Family kFamily = rules::Family::kSchema;
   const bool counts_as_missing =
       work.operation().mutating && !rules::OwnedExactly(kFamily, work.metadata(), job);
-  return !counts_as_missing &&
-         rules::MayBeClaimedJob(kFamily, work.metadata(), work.claim().job_uid(), job);
+  return !counts_as_missing && work.MayHaveCreated(job);
 }
 
 // Records an unknown outcome for an Apply whose Job is missing, once the realm is acquired.

@@ -227,6 +227,7 @@ absl::Status Pass::RemoveFinalizer() {
     return absl::FailedPreconditionError(
         "cannot remove the finalizer while a claim, proof or release is pending");
   }
+  RETURN_IF_ERROR(dispatch::CheckNoOwnedApply(metadata(), context()));
   return WriteMetadata(
       [](api::ObjectMeta& next) { dispatch::DropFinalizer(api::kSchemaFinalizer, next); });
 }

@@ -35,7 +35,9 @@ StepResult RenewProof(Pass& pass) {
                                    .resource_uid = pass.metadata().uid(),
                                    .operation_id = proof.apply_operation_id(),
                                    .duration_seconds = proof.lease_duration_seconds(),
-                                   .expected_epoch = proof.lease_epoch()}));
+                                   .expected_epoch = proof.lease_epoch(),
+                                   .confirm = dispatch::ConfirmationOf(
+                                       pass.key(), proof.apply_operation_id(), pass.context())}));
   RETURN_IF_ERROR(acquisition.refused);
   const rules::LeaseUse use =
       rules::UseOfProofLease({.contended = !acquisition.acquired,

@@ -72,11 +72,6 @@ absl::StatusOr<bool> PodsMayStillRead(Pass& pass) {
   });
 }
 
-bool MayBeRetiredJob(const Pass& pass, const api::Job& job) {
-  const std::string recorded = OpenRetirement(pass).job().uid();
-  return rules::MayBeClaimedJob(rules::Family::kSchema, pass.metadata(), recorded, job);
-}
-
 // find-the-retired-reading, retired-reading-found
 PassResult RecordUidOfReading(Pass& pass, const std::string& uid) {
   pass.client().Journal("find-the-retired-reading");
@@ -116,7 +111,7 @@ PassResult WorkOffReading(Pass& pass) {
         dispatch::MatchRetiredReading(rules::JobMatchCaller::kRotationCleanup, pass.schema(), **job)
             .ok();
   }
-  if (job && MayBeRetiredJob(pass, **job)) {
+  if (job && ClaimWork(pass).MayHaveCreated(**job)) {
     ASSIGN_OR_RETURN(const bool over,
                      dispatch::ReadingIsOver(pass.client(), **job, pass.timing(), pass.NowMs()));
     facts.not_stopped = !over;
@@ -222,8 +217,7 @@ PassResult EndReadingBeforeRotation(Pass& pass) {
   ClaimWork work(pass);
   ASSIGN_OR_RETURN(std::optional<StoredJob> job, ReadJob(pass, work.claim().job_name()));
   const std::string& recorded = work.claim().job_uid();
-  const bool own =
-      job && rules::MayBeClaimedJob(rules::Family::kSchema, pass.metadata(), recorded, **job);
+  const bool own = job && work.MayHaveCreated(**job);
   bool over = true;
   if (own) {
     ASSIGN_OR_RETURN(over,

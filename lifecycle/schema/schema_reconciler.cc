@@ -6,6 +6,7 @@
 #include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/patch.h"
 #include "lifecycle/dispatch/absent_job.h"
 #include "lifecycle/dispatch/fence.h"
 #include "lifecycle/dispatch/refusal.h"
@@ -55,11 +56,19 @@ PassResult ContinueByPhase(Pass& pass) {
 }
 
 // drop-a-spare-finalizer: removes a finalizer left behind by an interrupted claim write.
-absl::Status RemoveLoneFinalizer(Pass& pass) {
-  if (!pass.HasFinalizer() || pass.proof() != nullptr) return absl::OkStatus();
+dispatch::StepResult RemoveLoneFinalizer(Pass& pass) {
+  if (!pass.HasFinalizer() || pass.proof() != nullptr) return std::nullopt;
   pass.client().Journal("drop-a-spare-finalizer");
-  RETURN_IF_ERROR(pass.RemoveFinalizer());
-  return pass.Reread();
+  const api::PtahSchemaStatus seen = pass.status();
+  absl::Status removed = pass.RemoveFinalizer();
+  if (removed.ok()) removed = pass.Reread();
+  if (api::IsNotFound(removed)) return PassResult::Done();
+  RETURN_IF_ERROR(removed);
+  // The earlier steps of this pass have not seen a change that the reads brought in.
+  const bool has_changed =
+      pass.metadata().deletion_timestamp_ms() != 0 || !api::Equal(seen, pass.status());
+  if (has_changed) return PassResult::Now();
+  return std::nullopt;
 }
 
 // keep-the-finalizer: adds the finalizer again if it was removed during a claim or proof.
@@ -110,9 +119,7 @@ PassResult RunPass(Pass& pass) {
     pass.client().Journal("continue-the-claim");
     return WorkOnClaim(pass);
   }
-  const absl::Status removed = RemoveLoneFinalizer(pass);
-  if (api::IsNotFound(removed)) return PassResult::Done();
-  RETURN_IF_ERROR(removed);
+  if (dispatch::StepResult ended = RemoveLoneFinalizer(pass)) return *std::move(ended);
   if (pass.proof() != nullptr) {
     pass.client().Journal("prove-before-ordinary-work");
     return WorkOnProof(pass);

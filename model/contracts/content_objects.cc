@@ -75,14 +75,18 @@ void CheckLease(const CheckContext& context, const api::Lease& lease, Fields& fi
   const bool created = context.write.before == nullptr;
   const api::Lease& was =
       created ? api::Lease::default_instance() : context.write.before->As<api::Lease>();
-  const bool acquired = EpochOf(lease) != EpochOf(was);
+  const bool acquired =
+      context.write.writes.Has(Write::kLeaseHeld) && EpochOf(lease) != EpochOf(was);
+  const bool evicted = context.write.writes.Has(Write::kLeaseEvicted);
+  const bool keeps_times = evicted || context.write.writes.Has(Write::kLeaseFenced);
   const api::LeaseSpec& spec = lease.spec();
-  fields.Expect("renewTime",
-                spec.renew_time_ms() == std::max(context.WallMs(), was.spec().renew_time_ms()));
+  fields.Expect("renewTime", spec.renew_time_ms() == std::max(keeps_times ? 0 : context.WallMs(),
+                                                              was.spec().renew_time_ms()));
   fields.Expect("acquireTime", spec.acquire_time_ms() == std::max(acquired ? context.WallMs() : 0,
                                                                   was.spec().acquire_time_ms()));
-  fields.Expect("leaseTransitions", spec.lease_transitions() ==
-                                        was.spec().lease_transitions() + (acquired && !created));
+  fields.Expect("leaseTransitions",
+                spec.lease_transitions() ==
+                    was.spec().lease_transitions() + (evicted || (acquired && !created)));
   const ResourceView holder = context.Resource();
   if (!spec.holder_identity().empty() && holder.claim != nullptr)
     fields.Copied(spec, *holder.claim, "lease_duration_seconds");

@@ -41,7 +41,8 @@ bool MayContinue(const OriginalPass& pass, const Rerun& rerun, size_t at) {
   const bool new_epoch =
       writes.Has(Write::kLeaseLossRecorded) || writes.Has(Write::kLeaseEpochRecorded);
   const auto of_lease = [&](const Request& one) {
-    return one.kind == api::Kind::kLease || (new_epoch && one.write);
+    const bool confirms_the_claim = one.kind == api::Kind::kPtahMigration && at > 0;
+    return one.kind == api::Kind::kLease || (new_epoch && (one.write || confirms_the_claim));
   };
   // wait-for-a-deleted-migrations-run always ends with a renewal, and ignores its result.
   if (applying && start.migration != nullptr && IsDeleting(start) &&

@@ -87,7 +87,7 @@ bool SameRequest(const api::AdmissionRequest& a, const api::AdmissionRequest& b)
 }  // namespace
 
 struct AdmissionMemo::State {
-  // Keyed by the object to be stored. Never iterated.
+  // Keyed by the object to be stored or deleted. Never iterated.
   absl::flat_hash_map<const void*, std::vector<Remembered>> by_after;
   uint64_t asked = 0;
 };
@@ -100,7 +100,8 @@ uint64_t AdmissionMemo::asked() const { return state_->asked; }
 
 api::AdmissionResponse AdmissionMemo::Review(const api::AdmissionRequest& request,
                                              const api::DirectReader& reader) const {
-  std::vector<Remembered>& known = state_->by_after[request.after.get()];
+  std::vector<Remembered>& known =
+      state_->by_after[request.after != nullptr ? request.after.get() : request.before.get()];
   for (const Remembered& one : known) {
     if (SameRequest(one.request, request) && one.reads.HoldIn(reader)) return one.response;
   }

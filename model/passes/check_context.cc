@@ -9,6 +9,7 @@
 #include "lifecycle/api/runner_contract.h"
 #include "sim/kube/kubelet.h"
 #include "sim/ptah/database.h"
+#include "sim/state/actor.h"
 #include "sim/users/administrator.h"
 
 namespace model {
@@ -225,6 +226,23 @@ bool BuildsDifferentJob(const api::Configuration& configuration, const api::Job&
     }
   }
   return false;
+}
+
+bool NeedsTheFinalizer(const sim::World& world, const OperationTruth& apply) {
+  if (!sim::CanRun(world, apply)) return false;
+  if (!apply.lost) return true;
+  const sim::Entry* resource = world.Find(apply.resource);
+  if (resource == nullptr || apply.job_names.empty()) return false;
+  const auto* job = world.Get<api::Job>(apply.resource.namespace_, apply.job_names.back());
+  return job != nullptr && !IsTerminal(*job) &&
+         sim::ControlledBy(job->metadata(), ViewOf(resource->object).meta->uid());
+}
+
+bool TakesOver(const SentWrite& write) {
+  if (write.writes.Has(Write::kLeaseEvicted)) return true;
+  if (!write.writes.Has(Write::kLeaseHeld) || write.before == nullptr) return false;
+  const std::string& foreign = write.before->As<api::Lease>().spec().holder_identity();
+  return !foreign.empty() && foreign != write.after->As<api::Lease>().spec().holder_identity();
 }
 
 const api::ExecutionBinding& BindingOf(const ResourceView& view) {

@@ -112,6 +112,14 @@ bool BuildsDifferentJob(const lifecycle::api::Configuration& configuration,
 // Whether the approval that a schema has reserved, or that a migration's claim holds, is gone, was
 // replaced, is stale, or was spent by an earlier claim.
 bool HoldsInvalidApproval(const sim::World& world, const ResourceView& view);
+// Whether removing its resource's finalizer would endanger `apply`: it can still run. If its
+// records are lost, only an unfinished Job that the stored resource owns can show that
+// (status-is-not-lost).
+bool NeedsTheFinalizer(const sim::World& world, const sim::OperationTruth& apply);
+
+// Whether the stored write removes another holder from a Lease.
+bool TakesOver(const SentWrite& write);
+
 // Returns status.executionBinding. This and the following accessors require a non-empty view.
 const lifecycle::api::ExecutionBinding& BindingOf(const ResourceView& view);
 // Returns spec.target.

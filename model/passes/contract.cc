@@ -30,6 +30,18 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window) {
        "If a condition's reason is rewritten, the Job of an Apply from before a rotation is not "
        "adopted, and the proof waits for observeAfter.",
        {"schema-upgraded-reason-rewritten"}},
+      {"foreground-deletion-stops-the-executor",
+       "A foreground deletion makes the garbage collector delete a running Apply's Job despite the "
+       "finalizer, which stops its SQL.",
+       {"migration-deleted-foreground", "schema-deleted-foreground"}},
+      {"lost-status-does-not-hold-deletion",
+       "A resource without its status loses its finalizer while its Job runs SQL, so a deletion "
+       "kills the executor.",
+       {"migration-status-lost-deleted", "schema-status-lost-deleted"}},
+      {"lease-is-taken-for-a-retired-claim",
+       "A deposed manager takes the Lease for a claim that its successor has retired, which locks "
+       "the database until the Lease expires.",
+       {}},
       {"unresolved-run-does-not-hold-deletion",
        "A migration whose run was recorded as unknown loses its finalizer while the executor can "
        "still write, so a deletion kills the executor.",
@@ -45,20 +57,22 @@ bool Contract::Admits(AdmittedWindow window) const {
 const Contract& ContractOf(absl::string_view design) {
   using enum AdmittedWindow;
   static const auto& contracts = *new std::map<absl::string_view, Contract>([] {
-    const Contract newer = {.windows = {kMissingJob, kUnclearCreate, kUnresolvedRunDeleted},
-                            .keeps_run_across_rotation = false,
-                            .ends_proof_without_artifact = false,
-                            .refreshes_snapshot = false,
-                            .keeps_plan_of_invalid_approval = false,
-                            .kills_at_deadline = true};
+    const Contract newer = {
+        .windows = {kMissingJob, kUnclearCreate, kUnresolvedRunDeleted, kForegroundDeletion,
+                    kLostStatusDeleted, kLeaseOfRetiredClaim},
+        .keeps_run_across_rotation = false,
+        .ends_proof_without_artifact = false,
+        .refreshes_snapshot = false,
+        .keeps_plan_of_invalid_approval = false,
+        .kills_at_deadline = true};
     Contract guarantees = newer;
     guarantees.windows.push_back(kUncertainRelease);
     guarantees.has_proof_settlement = false;
     guarantees.dispatches_in_refused_realm = false;
 
     Contract patched = guarantees;
-    patched.windows = {kMissingJob,      kUnclearCreate,   kRefusedCreate,       kUncertainRelease,
-                       kOrdinaryRelease, kRewrittenReason, kUnresolvedRunDeleted};
+    patched.windows.insert(patched.windows.end(),
+                           {kRefusedCreate, kOrdinaryRelease, kRewrittenReason});
     patched.has_copy = false;
     patched.has_retirement_record = false;
     patched.dispatches_in_refused_realm = true;

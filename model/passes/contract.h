@@ -24,6 +24,9 @@ enum class AdmittedWindow : uint8_t {
   kUncertainRelease,
   kOrdinaryRelease,
   kRewrittenReason,
+  kForegroundDeletion,
+  kLostStatusDeleted,
+  kLeaseOfRetiredClaim,
   kUnresolvedRunDeleted,
 };
 inline constexpr uint32_t kAdmittedWindowCount =

@@ -165,7 +165,7 @@ api::Response TimeoutResponse() { return ErrorResponse(504, api::kTimeout, kTime
 sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptions& digest) {
   sim::World stopped = world;
   sim::Process& process = stopped.processes[index];
-  process.memory = {};
+  process.memories = {};
   process.cache = nullptr;
   sim::ForgetRefusals(stopped, process.name);
   process.started_ms = stopped.now_ms;
@@ -224,7 +224,7 @@ void FaultInjector::OfferCrashes(const SentWrite& sent) {
 }
 
 PausePoint FaultInjector::ChoosePause(const SentWrite& sent) {
-  if (run_ == nullptr || sent.trace.faulted) return PausePoint::kNone;
+  if (run_ == nullptr || sent.trace.faulted || options_.pauses_anywhere) return PausePoint::kNone;
   const bool before = std::any_of(std::begin(kPauseBefore), std::end(kPauseBefore),
                                   [&](Write write) { return sent.writes.Has(write); });
   if (before && PausesAt(*sent.world_before, sent, "before ")) return PausePoint::kBeforeWrite;
@@ -232,6 +232,29 @@ PausePoint FaultInjector::ChoosePause(const SentWrite& sent) {
     return PausePoint::kAfterWrite;
   }
   return PausePoint::kNone;
+}
+
+bool FaultInjector::ChoosePauseBefore(const api::Call& call) {
+  if (run_ == nullptr || !options_.pauses_anywhere) return false;
+  const auto* request = std::get_if<api::Request>(&call.body);
+  const auto* read = std::get_if<api::ReadCall>(&call.body);
+  const auto* list = std::get_if<api::ListCall>(&call.body);
+  const auto* log = std::get_if<api::LogCall>(&call.body);
+  const bool is_api_call =
+      request != nullptr || read != nullptr || list != nullptr || log != nullptr;
+  if (!is_api_call) return false;
+  const auto label = [&]() -> std::string {
+    if (request != nullptr) return RequestText(*request);
+    if (read != nullptr) return "read " + api::ShortName(read->key);
+    if (list != nullptr) return absl::StrCat("list ", api::KindName(list->kind));
+    return "read the log of " + log->pod;
+  };
+  const uint32_t picked = run_->Choose(2, options_.pause_cost, [&](uint32_t option) {
+    return engine::ChoiceText{"before " + label(),
+                              option == 0 ? "continues" : "is where the process pauses"};
+  });
+  if (picked != 0) run_ = nullptr;
+  return picked != 0;
 }
 
 bool FaultInjector::PausesAt(const sim::World& world, const SentWrite& sent,

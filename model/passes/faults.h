@@ -42,10 +42,11 @@ sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptio
 
 // Faults that a scenario can enable in addition to WriteFaultsOf().
 struct FaultOptions {
-  bool failing_reads = false;  // Direct reads may time out.
-  bool late_creates = false;   // WriteFault::kLate.
-  bool rejections = false;     // WriteFault::kForbidden and kThrottled.
-  uint32_t pause_cost = 0;     // How much a pause counts against the fault bound.
+  bool failing_reads = false;    // Direct reads may time out.
+  bool late_creates = false;     // WriteFault::kLate.
+  bool rejections = false;       // WriteFault::kForbidden and kThrottled.
+  bool pauses_anywhere = false;  // A pass may pause before any API call.
+  uint32_t pause_cost = 0;       // How much a pause counts against the fault bound.
 };
 
 // Maps a crash point to the number under which the engine reports it.
@@ -68,6 +69,9 @@ class FaultInjector {
   void OfferCrashes(const SentWrite& sent);
   // Returns whether the pass pauses at a stored write. After a pause, no more faults are injected.
   PausePoint ChoosePause(const SentWrite& sent);
+
+  // Returns whether the pass pauses before `call`. Only with FaultOptions::pauses_anywhere.
+  bool ChoosePauseBefore(const lifecycle::api::Call& call);
 
   // Whether a fault was injected that a retry might not meet again.
   bool injected_transient_fault() const { return injected_transient_fault_; }

@@ -11,6 +11,7 @@
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
 #include "model/passes/operator_calls.h"
+#include "model/passes/paused.h"
 #include "model/passes/recorder.h"
 #include "sim/actors.h"
 #include "sim/kube/informers.h"
@@ -53,6 +54,8 @@ void TrackKnownRefusal(const SentWrite& sent, const std::string& process, sim::W
   }
 }
 
+using Segments = std::vector<std::shared_ptr<const PassSegment>>;
+
 // The state needed to pause a pass and to resume it.
 struct PauseState {
   bool enabled = false;               // The pass may pause, so its responses must be saved.
@@ -81,18 +84,22 @@ class PassEnv final : public api::Env {
         std::holds_alternative<api::EventCall>(call.body)) {
       return std::visit(handle, call.body);
     }
-    if (pause_.after_calls == calls_) Pause(world_, pause_.history);
+    if (pause_.after_calls == calls_) Pause(world_, pause_.history, recorder_.record().trace);
     if (IsReplaying()) {
       const api::Response& saved = pause_.history.responses[calls_++];
       if (const auto* request = std::get_if<api::Request>(&call.body)) {
         recorder_.AddReplayedWrite(*request, saved);
-      } else if (const auto* read = std::get_if<api::ReadCall>(&call.body)) {
-        recorder_.AddReplayedRead(*read, saved);
       }
       const bool is_clock = std::holds_alternative<api::WallClockCall>(call.body);
       if (is_clock && saved.time_ms != WallMs()) recorder_.AddStaleClockRead();
       return saved;
     }
+    // A pause before the first call of this step would be the same as a later step.
+    if (pause_.enabled && has_called_ && faults_.ChoosePauseBefore(call)) {
+      Pause(world_, pause_.history, recorder_.record().trace);
+      --pause_.world->person.Edit(sim::Act::kPreempt);
+    }
+    has_called_ = true;
     api::Response response = std::visit(handle, call.body);
     ++calls_;
     if (pause_.enabled) pause_.history.responses.push_back(response);
@@ -183,32 +190,49 @@ class PassEnv final : public api::Env {
     ExecuteWrite(server_, world_, write);
     if (pause_.world) return write.response;
 
+    const PassTrace trace_before = pause_.enabled ? recorder_.record().trace : PassTrace();
     SentWrite& sent = recorder_.AddWrite(std::move(write), site);
     TrackKnownRefusal(sent, process().name, world_);
     sent.world_after = snapshot_ = std::make_shared<const sim::World>(world_);
     if (sent.stored && sent.fault == WriteFault::kNone) {
       faults_.OfferCrashes(sent);
-      if (pause_.enabled) OfferPause(sent);
+      if (pause_.enabled) OfferPause(sent, trace_before);
     }
     return sent.response;
   }
 
-  void OfferPause(const SentWrite& sent) {
+  void OfferPause(const SentWrite& sent, const PassTrace& trace_before) {
     const PausePoint point = faults_.ChoosePause(sent);
     if (point == PausePoint::kNone) return;
     const bool after = point == PausePoint::kAfterWrite;
     sim::PausedPass history = pause_.history;
-    if (after) history.responses.push_back(sent.response);
-    Pause(after ? *sent.world_after : *sent.world_before, std::move(history));
+    if (after) {
+      history.responses.push_back(sent.response);
+      Pause(*sent.world_after, std::move(history), sent.trace);
+    } else {
+      Pause(*sent.world_before, std::move(history), trace_before).writes.pop_back();
+    }
     --pause_.world->person.Edit(sim::Act::kPreempt);
   }
 
   // Reconcile cannot be interrupted. It runs to its end, and its remaining effects are discarded.
-  void Pause(const sim::World& world, sim::PausedPass history) {
+  // Returns the record that is kept for the resumed pass.
+  PassRecord& Pause(const sim::World& world, sim::PausedPass history, const PassTrace& trace) {
+    auto segment = std::make_shared<PassSegment>(PassSegment{*trace.start, recorder_.record()});
+    PassRecord& kept = segment->record;
+    kept.end = world;
+    kept.trace = trace;
+    kept.trace.start = &segment->start;
+    for (SentWrite& write : kept.writes) write.trace.start = &segment->start;
+    Segments segments = std::exchange(kept.earlier, {});
+    segments.push_back(segment);
+    history.progress = std::move(segments);
+
     pause_.world = world;
     pause_.world->processes[id_.process].work[id_.work].paused =
         std::make_shared<const sim::PausedPass>(std::move(history));
     recorder_.Detach();
+    return kept;
   }
 
   const sim::ApiServer& server_;
@@ -218,6 +242,7 @@ class PassEnv final : public api::Env {
   PassRecorder& recorder_;
   PauseState& pause_;
   size_t calls_ = 0;
+  bool has_called_ = false;  // Replayed calls do not count.
   // A copy of `world_` shared by consecutive writes. Must be reset whenever `world_` changes.
   std::shared_ptr<const sim::World> snapshot_;
 };
@@ -314,6 +339,10 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
   const bool is_followed = world.truth.replanning != sim::Replanning::kNotFollowed;
   FaultInjector faults(is_followed ? nullptr : run, faults_, tag_of, digest_);
   PassRecorder recorder(record, run);
+  if (trace.resumed) {
+    record.earlier = std::any_cast<const Segments&>(pause.history.progress);
+    recorder.Resume(record.earlier.back()->record.trace);
+  }
   PassEnv env(server_, record.end, id, faults, recorder, pause);
   const PassMemo::Code code = [&](api::Env& target, api::Memory& memory) {
     SilentEnv silent(target);
@@ -324,9 +353,10 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
   const bool describing = run != nullptr && run->Describing();
   PassEnd ended;
   if (memo_ != nullptr && !trace.resumed && !pause_after && !describing) {
-    ended = memo_->Run({trace.resource, *process.configuration, process.memory}, env, code);
+    ended = memo_->Run({trace.resource, *process.configuration, process.MemoryOf(trace.resource)},
+                       env, code);
   } else {
-    api::Memory memory = *process.memory;
+    api::Memory memory = *process.MemoryOf(trace.resource);
     ended.result = code(env, memory);
     ended.memory = sim::Cow<api::Memory>(std::move(memory));
   }
@@ -335,16 +365,17 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
     return record;
   }
 
-  if (!(process.memory == ended.memory)) process.memory = ended.memory;
+  if (!(process.MemoryOf(trace.resource) == ended.memory))
+    process.MemoryOf(trace.resource) = ended.memory;
   // The pass has had its chance to repair a tampered copy, unless it met a fault or only released a
   // Lease (release-what-is-owed-first).
   const sim::Entry* began = world.Find(trace.resource);
-  if (!trace.faulted && (began == nullptr || ViewOf(began->object).release == nullptr)) {
-    record.end.truth.copy_tampered = false;
-  }
-  // A resumed pass may have failed because its reads were stale.
-  const bool retry =
-      faults.injected_transient_fault() || (trace.resumed && !ended.result.status.ok());
+  const bool had_its_chance = !trace.faulted && !trace.resumed && ended.result.status.ok() &&
+                              began != nullptr && ViewOf(began->object).release == nullptr;
+  if (had_its_chance)
+    std::erase(record.end.truth.tampered_copies, ViewOf(began->object).meta->uid());
+  // A resumed pass may have decided on stale reads, so its next poll need not do the same.
+  const bool retry = faults.injected_transient_fault() || trace.resumed;
   work.due = NextDue(world, record.end, work.due, ended.result, retry);
   recorder.SetResult(std::move(ended.result));
   return record;

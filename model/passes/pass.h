@@ -44,6 +44,9 @@ class PassRunner {
 
   // Lets reads from the API server time out in later passes.
   void OfferFailingReads() { faults_.failing_reads = true; }
+  // Lets a pass pause before any API call.
+  void OfferPausesAnywhere() { faults_.pauses_anywhere = true; }
+
   // Counts each pause of a pass as one fault.
   void CountPauses() { faults_.pause_cost = 1; }
   // Lets a Job create that timed out be stored later.

@@ -43,8 +43,7 @@ struct PassId {
   size_t work = 0;     // Index into Process::work.
 };
 
-// Summarizes the calls and responses of a pass up to some point. The reads before a pause are not
-// included.
+// Summarizes the calls and responses of a pass up to some point, including those before a pause.
 struct PassTrace {
   const Contract* contract = &ContractOf();  // Of the design that runs the pass.
 
@@ -56,7 +55,7 @@ struct PassTrace {
   bool marked_before = false;         // It stored the dispatch mark before it was paused.
   bool faulted = false;               // It met an injected fault or a persistent rejection.
 
-  WriteSet writes;                // The durable writes stored so far.
+  WriteSet writes;                // The durable writes stored since `start`.
   bool create_sent = false;       // It sent a Job create.
   bool create_stored = false;     // The Job was stored.
   bool create_refused = false;    // The create was rejected before storage.
@@ -64,6 +63,8 @@ struct PassTrace {
   std::string forbidden;          // The server's message for the last kForbidden rejection, if any.
 
   bool read_job = false;                 // A direct get of a Job returned, possibly with NotFound.
+  bool found_job = false;                // A direct get returned a Job.
+  bool listed_pods = false;              // A direct list of Pods returned.
   bool read_log = false;                 // It read a Pod log.
   bool cached = false;                   // It read from an informer cache.
   bool read_failed = false;              // A get or list timed out. Log reads do not count.
@@ -106,6 +107,8 @@ struct SentCount {
   size_t writes_before = 0;  // The number of write requests that preceded it in the record.
 };
 
+struct PassSegment;
+
 struct PassRecord {
   PassTrace trace;  // For the whole pass. Only `id`, `resource` and `start` apply if it was paused.
   std::vector<SentWrite> writes;
@@ -115,6 +118,8 @@ struct PassRecord {
   std::vector<absl::string_view> rules;
   std::optional<lifecycle::api::PassResult> result;  // nullopt if the pass was paused.
   sim::World end;  // Not yet canonicalized: see PassRunner::NextState.
+  // The parts of a resumed pass before its pauses, oldest first (paused.h).
+  std::vector<std::shared_ptr<const PassSegment>> earlier;
 };
 
 }  // namespace model

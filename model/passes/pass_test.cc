@@ -187,7 +187,11 @@ TEST_P(PassTest, ResumingAfterAnyCallGivesTheSameState) {
       if (!paused) break;
       SCOPED_TRACE(absl::StrCat("paused before call ", calls));
       ASSERT_NE(paused->processes[0].work[0].paused, nullptr);
-      EXPECT_EQ(sim::StateKey(RunWhole(*paused), {}), whole);
+      sim::World resumed = RunWhole(*paused);
+      // A poll that was paused is repeated, instead of being parked.
+      const sim::Due due = RunWhole(world).processes[0].work[0].due;
+      if (due.when == sim::Due::When::kParked) resumed.processes[0].work[0].due = due;
+      EXPECT_EQ(sim::StateKey(resumed, {}), whole);
     }
   }
 }
@@ -206,7 +210,7 @@ TEST_P(PassTest, ACrashDropsMemoryAndPausedPasses) {
   ASSERT_TRUE(paused);
   const sim::World stopped = Stopped(*paused, 0, {});
   EXPECT_EQ(stopped.processes[0].work[0].paused, nullptr);
-  EXPECT_EQ(*stopped.processes[0].memory, api::Memory{});
+  EXPECT_EQ(*stopped.processes[0].memories[0], api::Memory{});
   EXPECT_EQ(stopped.processes[0].work[0].due.when, sim::Due::When::kNow);
 }
 
@@ -265,7 +269,7 @@ TEST_P(PassTest, SeveralProcessesPassOverOneResource) {
     // pass to make.
     EXPECT_EQ(after.objects.size(), RunWhole(world).objects.size());
     EXPECT_TRUE(sim::IsDue(after, after.processes[0], after.processes[0].work[0]));
-    EXPECT_EQ(*after.processes[0].memory, *world.processes[0].memory);
+    EXPECT_EQ(*after.processes[0].memories[0], *world.processes[0].memories[0]);
   }
 }
 

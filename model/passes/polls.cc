@@ -30,12 +30,19 @@ class PollSearch {
   }
 
  private:
-  // Renewing a Lease changes only timestamps, and so is not an action. A rejected write is one.
+  static size_t RejectedWrites(const PassRecord& poll) {
+    return std::count_if(poll.writes.begin(), poll.writes.end(),
+                         [](const SentWrite& write) { return !write.stored; });
+  }
+
+  // Renewing a Lease or a retry time changes only timestamps, and so is not an action. A rejected
+  // write is one.
   bool ActsAt(int64_t at_ms) const {
     sim::World later = world_;
     later.now_ms = at_ms;
     const PassRecord poll = runner_.Record(later, id_);
-    return poll.writes.size() != first_.writes.size() ||
+    return poll.writes.size() < first_.writes.size() ||
+           RejectedWrites(poll) != RejectedWrites(first_) ||
            poll.result->status.ok() != first_.result->status.ok() ||
            sim::ContentDigest(poll.end) != sim::ContentDigest(world_);
   }
@@ -46,10 +53,10 @@ class PollSearch {
     const sim::Process& process = world_.processes[id_.process];
     const int64_t now_ms = world_.now_ms - process.started_ms;
     if (first_.result->status.ok()) return false;
-    for (const auto& [resource, absent] : process.memory->absent_jobs) {
+    for (const auto& [resource, absent] : process.MemoryOf(first_.trace.resource)->absent_jobs) {
       if (absent.first_missed_ms == now_ms) return true;
     }
-    for (const auto& [pod, failure] : process.memory->log_failures) {
+    for (const auto& [pod, failure] : process.MemoryOf(first_.trace.resource)->log_failures) {
       if (failure.first_failed_ms == now_ms) return true;
     }
     return false;

@@ -104,7 +104,7 @@ void PassRecorder::AddRead(const api::ReadCall& call, const api::Response& respo
   }
   trace_.read_job |= kind == api::Kind::kJob;
   if (!response.status.ok()) return;
-  found_job_ |= kind == api::Kind::kJob;
+  trace_.found_job |= kind == api::Kind::kJob;
   AddDecision(kind, response.stored);
 }
 
@@ -112,7 +112,7 @@ void PassRecorder::AddList(const api::ListCall& call, const api::Response& respo
                            api::Site site) {
   if (call.freshness == api::Freshness::kCached)
     return AddCachedRead(call.kind, sim::MayBeCached(call.kind), site);
-  listed_pods_ |= call.kind == api::Kind::kPod;
+  trace_.listed_pods |= call.kind == api::Kind::kPod;
   for (const api::AnyStored& one : response.list) AddDecision(call.kind, one);
 }
 
@@ -122,8 +122,9 @@ void PassRecorder::AddFailedRead(api::Kind kind, api::Site site) {
   trace_.read_failed_at = NoteRead(kind, "fails to read", site);
   trace_.faulted = true;
   trace_.read_failed = true;
-  const bool checks_executor = (kind == api::Kind::kJob && trace_.read_job) ||
-                               (kind == api::Kind::kPod && (listed_pods_ || !found_job_));
+  const bool checks_executor =
+      (kind == api::Kind::kJob && trace_.read_job) ||
+      (kind == api::Kind::kPod && (trace_.listed_pods || !trace_.found_job));
   trace_.evidence_read_failed |= !checks_executor;
 }
 
@@ -162,18 +163,20 @@ SentWrite& PassRecorder::AddWrite(SentWrite sent, api::Site site) {
   return record_.writes.emplace_back(std::move(sent));
 }
 
-// A pass never pauses after a fault, so the response is the server's own.
 void PassRecorder::AddReplayedWrite(const api::Request& request, const api::Response& response) {
-  if (IsJobCreate(request)) {
-    trace_.create_sent = true;
-    trace_.create_stored |= response.status.ok();
-  }
   trace_.marked_before |= response.status.ok() && IsMarked(request);
 }
 
-void PassRecorder::AddReplayedRead(const api::ReadCall& call, const api::Response& response) {
-  if (call.freshness != api::Freshness::kCached && response.status.ok())
-    AddDecision(call.key.kind, response.stored);
+void PassRecorder::Resume(const PassTrace& paused) {
+  const PassTrace fresh = std::exchange(trace_, paused);
+  trace_.contract = fresh.contract;
+  trace_.start = fresh.start;
+  trace_.resumed = true;
+  trace_.writes = {};
+  trace_.warnings.clear();  // The controller emits them again while it is rerun.
+  // The timeline events before the pause belong to another step.
+  trace_.read_failed_at = 0;
+  if (trace_.cached_wrongly_at) trace_.cached_wrongly_at = 0;
 }
 
 void PassRecorder::SetResult(api::PassResult result) {

@@ -30,13 +30,14 @@ class PassRecorder {
   // Records a write that a resumed pass sent before it was paused.
   void AddReplayedWrite(const lifecycle::api::Request& request,
                         const lifecycle::api::Response& response);
-  // Likewise for a read, of which only the approval or acknowledgment is kept.
-  void AddReplayedRead(const lifecycle::api::ReadCall& call,
-                       const lifecycle::api::Response& response);
+  // Continues the trace of a paused pass. Must be called first.
+  void Resume(const PassTrace& paused);
   // Records that a resumed pass relies on a time that has passed since.
   void AddStaleClockRead() { trace_.stale_clock = true; }
   // Records the return value of Reconcile.
   void SetResult(lifecycle::api::PassResult result);
+
+  const PassRecord& record() const { return record_; }
 
   // Ignores later rules and timeline events. Called when the pass pauses.
   void Detach() { run_ = nullptr; }
@@ -51,8 +52,6 @@ class PassRecorder {
   PassRecord& record_;
   PassTrace& trace_;
   engine::Run* run_;
-  bool found_job_ = false;    // A direct get returned a Job.
-  bool listed_pods_ = false;  // A direct list of Pods returned.
 };
 
 }  // namespace model

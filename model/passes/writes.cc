@@ -155,6 +155,17 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
      .does = "releases the Lease",
      .fields = "spec.holderIdentity spec.renewTime",
      .definition = "Releases the Lease that the pending release names."},
+    {.name = "lease-fenced",
+     .title = "Lease fenced",
+     .does = "fences the Lease",
+     .fields = "metadata.annotations[operator.ptah.run/lease-epoch]",
+     .definition = "Writes a free Lease that a retired claim never took, so that no paused pass "
+                   "can still take it for that claim."},
+    {.name = "lease-evicted",
+     .title = "lapsed Lease freed",
+     .does = "frees the lapsed Lease",
+     .fields = "spec.holderIdentity spec.leaseTransitions",
+     .definition = "Removes another holder from a Lease that has expired, before taking it."},
     {.name = "release-cleared",
      .title = "release done",
      .does = "clears the pending Lease release",
@@ -666,9 +677,10 @@ WriteSet OfCopy(const PtahMigration& before, const PtahMigration& after) {
 }
 
 WriteSet OfLease(const Lease* before, const Lease& after) {
-  const bool released = before != nullptr && !before->spec().holder_identity().empty() &&
-                        after.spec().holder_identity().empty();
-  return released ? Write::kLeaseReleased : Write::kLeaseHeld;
+  if (!after.spec().holder_identity().empty()) return Write::kLeaseHeld;
+  if (before == nullptr || before->spec().holder_identity().empty()) return Write::kLeaseFenced;
+  const bool is_transition = before->spec().lease_transitions() != after.spec().lease_transitions();
+  return is_transition ? Write::kLeaseEvicted : Write::kLeaseReleased;
 }
 
 WriteSet OfDecision(const DecisionStatus& before, const DecisionStatus& after) {

@@ -47,6 +47,8 @@ enum class Write : uint8_t {
   kCopyWritten,
   kRunAccounted,
   kLeaseReleased,
+  kLeaseFenced,
+  kLeaseEvicted,
   kReleaseCleared,
   kFailedReleaseRecorded,
   kClaimDiscarded,

@@ -405,7 +405,10 @@ TEST_F(WritesTest, AWriteMayChangeOnlyItsOwnFields) {
 }
 
 TEST_F(WritesTest, ObjectsThatAreMade) {
-  EXPECT_EQ(Created(Lease()), "lease-held");
+  Lease held;
+  held.mutable_spec()->set_holder_identity("holder");
+  EXPECT_EQ(Created(held), "lease-held");
+  EXPECT_EQ(Created(Lease()), "lease-fenced");
   EXPECT_EQ(Created(ConfigMap()), "plan-projected");
   EXPECT_EQ(Created(Job()), "job-created");
   EXPECT_EQ(Created(PtahSchemaPlan()), "schema-plan-created");

@@ -37,7 +37,9 @@ std::optional<AdmittedWindow> ReleaseWindowOf(const ResourceView& before,
   return uncertain ? AdmittedWindow::kUncertainRelease : AdmittedWindow::kOrdinaryRelease;
 }
 
-std::optional<AdmittedWindow> FinalizerWindowOf(const ResourceView& resource) {
+std::optional<AdmittedWindow> FinalizerWindowOf(const ResourceView& resource,
+                                                const sim::OperationTruth& apply) {
+  if (apply.lost) return AdmittedWindow::kLostStatusDeleted;
   if (resource.migration == nullptr || resource.claim != nullptr) return std::nullopt;
   const bool is_unknown =
       IsUnknownOutcome(resource.migration->status().last_run().outcome()) ||

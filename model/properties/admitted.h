@@ -31,9 +31,10 @@ std::optional<AdmittedWindow> CreateWindowOf(const CheckContext& context);
 std::optional<AdmittedWindow> ReleaseWindowOf(const ResourceView& before,
                                               const ResourceView& after);
 
-// Returns the window that opens if `resource` loses its finalizer while an Apply can run, or
-// nullopt unless it is a migration that has retired that Apply's claim with an unknown outcome.
-std::optional<AdmittedWindow> FinalizerWindowOf(const ResourceView& resource);
+// Returns the window that opens if `resource` loses its finalizer while `apply` can run, or nullopt
+// unless its status was lost, or it is a migration that retired the claim with an unknown outcome.
+std::optional<AdmittedWindow> FinalizerWindowOf(const ResourceView& resource,
+                                                const sim::OperationTruth& apply);
 
 // Whether the design allows this Lease release without a pendingLockRelease: the same pass has
 // already retired the migration claim that held the Lease.

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/digest.h"
@@ -77,7 +78,7 @@ std::string NotPermitted(const sim::World& world, const ResourceView& resource, 
     if (kind.destructive && !spec.allow_destructive())
       return "its plan is destructive and allowDestructive is not set";
     const auto& tables = spec.protected_tables();
-    if (kind.audit && std::find(tables.begin(), tables.end(), "audit") != tables.end()) {
+    if (kind.audit && std::find(tables.begin(), tables.end(), sim::kAuditTable) != tables.end()) {
       return "its plan changes a protected table";
     }
     needs_approval |= kind.destructive || kind.privileges;
@@ -183,26 +184,18 @@ void ApplyIsClaimedWhenPermitted(const CheckContext& context, Findings& findings
                   [&] { return absl::StrCat(context.Name(), ": claimed although ", refused); });
 }
 
-// Why the policy object is not the one of this UID and digest; empty when it is.
-std::string PolicyMoved(const sim::World& world, const std::string& space,
-                        const api::ConfigMapKeySelector& selector, const std::string& uid,
-                        const std::string& digest) {
-  const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
-  if (policy == nullptr) return "its policy is gone";
-  if (policy->metadata().uid() != uid) return "its verification policy was replaced";
-  const auto text = policy->data().find(selector.key());
-  const auto bytes = policy->binary_data().find(selector.key());
-  const bool equal = text != policy->data().end() ? api::DigestOf(text->second) == digest
-                                                  : bytes != policy->binary_data().end() &&
-                                                        api::DigestOf(bytes->second) == digest;
-  return equal ? "" : "its verification policy changed";
-}
-
 // Whether the artifact passed its latest verification under the plan's verification policy.
 template <class Plan>
 bool IsVerified(const sim::World& world, const Plan& plan) {
+  std::string resource_uid;
+  if constexpr (requires { plan.schema_ref(); }) {
+    resource_uid = plan.schema_ref().uid();
+  } else {
+    resource_uid = plan.migration_ref().uid();
+  }
   const std::vector<std::string>& known = world.truth.verified_under;
-  return std::binary_search(known.begin(), known.end(), plan.verification_policy_digest());
+  return std::binary_search(known.begin(), known.end(),
+                            absl::StrCat(resource_uid, " ", plan.verification_policy_digest()));
 }
 
 // Whether the claim, if any, has the plan's realm and database.
@@ -290,6 +283,29 @@ std::string MigrationPlanMoved(const sim::World& world, const ResourceView& view
 }
 
 }  // namespace
+
+std::string PolicyMoved(const sim::World& world, const std::string& space,
+                        const api::ConfigMapKeySelector& selector, const std::string& uid,
+                        const std::string& digest) {
+  const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
+  if (policy == nullptr) return "its policy is gone";
+  if (policy->metadata().uid() != uid) return "its verification policy was replaced";
+  const auto text = policy->data().find(selector.key());
+  const auto bytes = policy->binary_data().find(selector.key());
+  const bool equal = text != policy->data().end() ? api::DigestOf(text->second) == digest
+                                                  : bytes != policy->binary_data().end() &&
+                                                        api::DigestOf(bytes->second) == digest;
+  return equal ? "" : "its verification policy changed";
+}
+
+bool HasAllChunks(const sim::World& world, const ResourceView& view) {
+  if (view.schema == nullptr) return true;
+  const std::string& space = view.key->namespace_;
+  const auto* plan = world.Get<api::PtahSchemaPlan>(space, view.schema->status().plan().name());
+  return plan != nullptr && absl::c_all_of(plan->spec().chunks(), [&](const auto& chunk) {
+           return world.Get<api::PtahSchemaPlanChunk>(space, chunk.name()) != nullptr;
+         });
+}
 
 std::string PlanMoved(const sim::World& world, const ResourceView& view) {
   return view.schema != nullptr ? SchemaPlanMoved(world, view) : MigrationPlanMoved(world, view);
@@ -532,8 +548,8 @@ void RefusedCreateIsNotLost(const PassContext& context, Findings& findings) {
       start.meta->generation() != ObservedGenerationOf(start) ||
       !SameComponents(BindingOf(start), *context.process().configuration) ||
       !NoLongerAuthorized(context).empty() || !CanBeProjected(context.begin(), start) ||
-      JobNameIsTaken(context) || AnotherRunIsOpen(context) || StartsNewer(context.trace) ||
-      RefusesChangedTemplate(context)) {
+      !HasAllChunks(context.begin(), start) || JobNameIsTaken(context) ||
+      AnotherRunIsOpen(context) || StartsNewer(context.trace) || RefusesChangedTemplate(context)) {
     return;
   }
   if (!context.trace.contract->dispatches_in_refused_realm && CensusRefuses(context)) return;
@@ -621,7 +637,8 @@ void OneDecisionOneDispatch(const sim::World& world, Findings& findings) {
 bool IsDueNow(const sim::World& world, const api::Key& resource) {
   for (const sim::Process& process : world.processes) {
     for (const sim::Work& work : process.work) {
-      if (process.running && work.resource == resource && work.due.when == sim::Due::When::kNow) {
+      const bool is_due = work.due.when == sim::Due::When::kNow || work.paused != nullptr;
+      if (process.running && work.resource == resource && is_due) {
         return true;
       }
     }

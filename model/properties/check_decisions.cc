@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
@@ -111,6 +112,9 @@ void ApprovalsOfOthersGoStale(const CheckContext& context, Findings& findings) {
       *context.after.phase == api::phase::kObserving) {
     return;
   }
+  const bool is_dropped =
+      context.write.writes.Has(Write::kClaimDiscarded) || IsDeleting(context.before);
+  if (is_dropped) return;
   for (const sim::Entry& entry : context.world.objects) {
     if (entry.object->key.kind != api::Kind::kPtahSchemaApproval) continue;
     const auto& approval = entry.object->As<api::PtahSchemaApproval>();
@@ -237,7 +241,8 @@ bool WaitsForADecisionAlone(const CheckContext& context, const ResourceView& vie
   return view.key != nullptr && !PlanUidOf(view).empty() && !IsDeleting(view) &&
          SameComponents(BindingOf(view), *context.process().configuration) && !IsSuspended(view) &&
          !NotPermitted(world, view, false).empty() && NotPermitted(world, view, true).empty() &&
-         PlanMoved(world, view).empty() && IsAsPlanned(world, view) && CanBeProjected(world, view);
+         PlanMoved(world, view).empty() && IsAsPlanned(world, view) && HasAllChunks(world, view) &&
+         CanBeProjected(world, view);
 }
 
 // Whether an Apply may have run since the approval was given, which requires a new approval.

@@ -124,6 +124,14 @@ bool RebuiltAsAnother(const CheckContext& context) {
       view.claim->execution_binding_id() != BindingOf(view).epoch()) {
     return false;  // The inputs changed.
   }
+  // The verification policy is an input of a migration's Verify.
+  if (view.migration != nullptr && view.claim->type() == api::operation::kVerify) {
+    const std::string moved = PolicyMoved(
+        context.world, view.key->namespace_,
+        view.migration->spec().artifact().verification_policy_from(),
+        view.claim->verification_policy_uid(), view.claim->verification_policy_digest());
+    if (!moved.empty()) return false;
+  }
   const auto* job = context.world.Get<api::Job>(view.key->namespace_, view.claim->job_name());
   return job != nullptr && BuildsDifferentJob(*context.process().configuration, *job);
 }
@@ -137,11 +145,8 @@ void RecordedJobWasReadBack(const CheckContext& context, Findings& findings) {
   const std::string& uid = context.after.claim->job_uid();
   const bool read =
       context.operation != nullptr && sim::Contains(context.operation->read_back, uid);
-  // The Job can change during a pause that follows its read-back.
-  const bool read_before_pause = context.trace.resumed && !context.trace.read_job;
-  const bool matches =
-      read_before_pause || (WhyNotJobOfClaim(context.world, context.trace.resource, uid).empty() &&
-                            !RebuiltAsAnother(context));
+  const bool matches = WhyNotJobOfClaim(context.world, context.trace.resource, uid).empty() &&
+                       !RebuiltAsAnother(context);
   findings.Expect(Property::kRecordedJobWasReadBack, read && matches, [&] {
     return absl::StrCat(context.Name(), ": recorded the UID of a Job that ",
                         read ? "does not match its claim" : "was never read back");

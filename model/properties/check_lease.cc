@@ -71,19 +71,12 @@ void ProofNeedsItsLease(const CheckContext& context, Findings& findings) {
 }
 
 void TakeoverWaitsForExpiry(const CheckContext& context, Findings& findings) {
-  if (context.write.request.key.kind != api::Kind::kLease || context.write.before == nullptr ||
-      context.write.after == nullptr) {
-    return;
-  }
+  if (!TakesOver(context.write)) return;
   const api::Lease& before = context.write.before->As<api::Lease>();
-  const api::Lease& after = context.write.after->As<api::Lease>();
   const std::string& foreign = before.spec().holder_identity();
-  if (foreign.empty() || after.spec().holder_identity().empty() ||
-      foreign == after.spec().holder_identity()) {
-    return;
-  }
   const sim::Process& process = context.trace.start->processes[context.trace.id.process];
-  const bool watched = HasWatchedLapse(process, before, context.world.now_ms);
+  const bool watched =
+      HasWatchedLapse(process, context.trace.resource, before, context.world.now_ms);
   findings.Expect(Property::kTakeoverWaitsForExpiry, watched, [&] {
     return absl::StrCat(context.Name(), ": took the Lease from ", foreign,
                         " without having watched it lapse");
@@ -312,15 +305,6 @@ bool MayStart(const api::Job& job) {
 // The limit on compared takeovers per scenario. They differ little from each other.
 constexpr size_t kTakeoversMax = 200;
 
-bool TakesOver(const SentWrite& write) {
-  if (!write.stored || write.request.key.kind != api::Kind::kLease || write.before == nullptr) {
-    return false;
-  }
-  const std::string& foreign = write.before->As<api::Lease>().spec().holder_identity();
-  const std::string& holder = write.after->As<api::Lease>().spec().holder_identity();
-  return !foreign.empty() && !holder.empty() && foreign != holder;
-}
-
 // Returns `world` with the Lease renewed. Only the version changes, as if the holder's clock
 // lagged.
 sim::World Renewed(const sim::World& world, const api::Key& key) {
@@ -357,11 +341,15 @@ void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findin
 
 bool MayStillRead(const CheckContext& context, const std::string& job_name,
                   const std::string& job_uid) {
-  // Only without a recorded UID does the owner identify the Job.
-  const api::Job* job =
-      job_uid.empty() ? OwnJob(context, job_name, job_uid)
-                      : context.world.Get<api::Job>(context.trace.resource.namespace_, job_name);
-  if (job != nullptr && !job_uid.empty() && job->metadata().uid() != job_uid) job = nullptr;
+  const auto* job = context.world.Get<api::Job>(context.trace.resource.namespace_, job_name);
+  const OperationTruth* reading = OperationOfJob(context.world, job_name);
+  if (job != nullptr) {
+    const std::string& uid = job->metadata().uid();
+    const bool is_its_job = job_uid.empty()
+                                ? reading != nullptr && sim::Contains(reading->job_uids, uid)
+                                : uid == job_uid;
+    if (!is_its_job) job = nullptr;
+  }
   if (job != nullptr && MayStart(*job)) return true;
   const auto pods = PodsOf(context.world, job == nullptr ? job_uid : job->metadata().uid());
   return std::any_of(pods.begin(), pods.end(), [&](const api::Pod* pod) {
@@ -448,9 +436,10 @@ void Comparer::Takeover(const SentWrite& write, Findings& findings) {
   });
 }
 
-bool HasWatchedLapse(const sim::Process& process, const api::Lease& lease, int64_t now_ms) {
-  const auto seen = process.memory->leases.find(lease.metadata().name());
-  return seen != process.memory->leases.end() &&
+bool HasWatchedLapse(const sim::Process& process, const lifecycle::api::Key& resource,
+                     const api::Lease& lease, int64_t now_ms) {
+  const auto seen = process.MemoryOf(resource)->leases.find(lease.metadata().name());
+  return seen != process.MemoryOf(resource)->leases.end() &&
          seen->second.holder == lease.spec().holder_identity() &&
          seen->second.renew_time_ms == lease.spec().renew_time_ms() &&
          now_ms - process.started_ms - seen->second.first_seen_ms >=

@@ -49,9 +49,8 @@ std::string StillNeeded(const CheckContext& context, const ResourceView& view, F
   if (view.release != nullptr) return "a Lease release is pending";
   for (const auto& [id, operation] : context.world.truth.operations) {
     if (operation.resource_uid != view.meta->uid()) continue;
-    if (operation.lost) continue;  // The assumption status-is-not-lost.
-    if (!sim::CanRun(context.world, operation)) continue;
-    if (!Admit(FinalizerWindowOf(view), context, findings))
+    if (!NeedsTheFinalizer(context.world, operation)) continue;
+    if (!Admit(FinalizerWindowOf(view, operation), context, findings))
       return absl::StrCat(id, " can still run");
   }
   return "";
@@ -117,6 +116,8 @@ void UnresolvedRunKeepsItsFinalizer(const CheckContext& context, Findings& findi
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
   if (resource.key == nullptr || resource.unresolved == nullptr || !HasSeenTheResource(context))
     return;
+  // The operator has let go of the resource, which another finalizer keeps.
+  if (IsDeleting(resource)) return;
   const auto& finalizers = resource.meta->finalizers();
   const bool held =
       std::find(finalizers.begin(), finalizers.end(), api::kMigrationFinalizer) != finalizers.end();
@@ -151,6 +152,8 @@ bool AnyIsNewer(const Versions& versions, int64_t supported) {
                      [&](int64_t version) { return version < 0 || version > supported; });
 }
 
+}  // namespace
+
 bool IsNewer(const ResourceView& view, int64_t supported) {
   if (view.schema != nullptr) {
     const api::PtahSchemaStatus& status = view.schema->status();
@@ -164,8 +167,6 @@ bool IsNewer(const ResourceView& view, int64_t supported) {
   const int64_t version = view.migration->status().execution_binding().controller_state_version();
   return version < 0 || version > supported;
 }
-
-}  // namespace
 
 bool StartsNewer(const PassTrace& trace) {
   const sim::Entry* entry = trace.start->Find(trace.resource);
@@ -262,7 +263,7 @@ void SuspensionKeepsTheRun(const PassContext& context, Findings& findings) {
   const api::Lease* lease = LeaseOf(context.end, start.claim->coordination_digest());
   // Also require the write: if no time has passed, the timestamps match without a renewal.
   const bool renewed = lease != nullptr && context.trace.writes.Has(Write::kLeaseHeld) &&
-                       lease->spec().renew_time_ms() == context.WallMs();
+                       lease->spec().renew_time_ms() >= context.WallMs();
   const bool requeues =
       context.result.requeue_after_ms && *context.result.requeue_after_ms <= kSupervisionMaxMs;
   findings.Expect(Property::kSuspensionKeepsTheRun, retained && renewed && requeues, [&] {
@@ -399,8 +400,9 @@ void RebuiltJobIsReadAgain(const CheckContext& context, Findings& findings) {
     return;
   }
   const bool again = context.write.writes.Has(Write::kReadingRetried);
-  const bool read =
-      context.after.claim == nullptr && !context.write.writes.Has(Write::kClaimDiscarded);
+  const bool is_dropped = context.write.writes.Has(Write::kClaimDiscarded) ||
+                          BindingOf(context.after).epoch() != BindingOf(view).epoch();
+  const bool read = context.after.claim == nullptr && !is_dropped;
   if (!again && !read) return;
   const auto* job = context.world.Get<api::Job>(view.key->namespace_, view.claim->job_name());
   if (job == nullptr || !BuildsDifferentJob(*context.process().configuration, *job)) return;

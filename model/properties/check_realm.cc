@@ -191,8 +191,10 @@ std::string RefusalError(const PassContext& context, Census census) {
     return "it does not requeue within a minute";
   }
   const char* reason = ReasonOf(census);
-  const bool unchanged = IsRefused(context.start, reason) &&
-                         NextTimeOf(context.start) > context.WallMs() &&
+  // A manager with a faster clock may have set a later time than this one may wait for.
+  const int64_t left_ms = NextTimeOf(context.start) - context.WallMs();
+  const bool unchanged = IsRefused(context.start, reason) && left_ms > 0 &&
+                         left_ms <= kRecheckMaxMs &&
                          ObservedGenerationOf(context.start) == context.start.meta->generation();
   if (unchanged && IsRefused(context.now, reason) && !context.trace.writes.empty() &&
       RefusalText(context.start, reason) == RefusalText(context.now, reason)) {
@@ -202,7 +204,7 @@ std::string RefusalError(const PassContext& context, Census census) {
 }
 
 void GrantIsNoticed(const PassContext& context, Census census, Findings& findings) {
-  if (context.trace.faulted || !ComesToCensus(context)) return;
+  if (context.trace.faulted || !ComesToCensus(context) || StartsNewer(context.trace)) return;
   if (census != Census::kAdmitted) {
     const std::string wrong = RefusalError(context, census);
     findings.Expect(Property::kGrantIsNoticed, wrong.empty(), [&] {

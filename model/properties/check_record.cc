@@ -195,7 +195,8 @@ base::Hash128 HashOfCopy(const api::PtahMigration& migration) {
 // The record and its copy must be equal, with two exceptions: a crash can leave the copy of the
 // current claim, and an external edit lasts until the next pass.
 void CopyEqualsTheRecord(const sim::World& world, const ResourceView& view, Findings& findings) {
-  if (view.unresolved == nullptr || world.truth.copy_tampered) return;
+  if (view.unresolved == nullptr || sim::Contains(world.truth.tampered_copies, view.meta->uid()))
+    return;
   // Many states share the object, which keeps these hashes, so its copy is parsed once.
   const sim::Handle object = world.Find(*view.key)->object;
   const bool equal = object->Digest<api::PtahMigration, HashOfCopy>() ==

@@ -1,5 +1,5 @@
-// Liveness: classifies states as settled, waiting for a user or unfinished, and checks that passes
-// make progress.
+// Liveness: checks that passes make progress, and determines where a scenario ends. end_state.h
+// defines the state that recovery must reach.
 //
 // See: rotation-finishes, deletion-finishes, publication-resumes, docs/gate/properties.md.
 
@@ -86,7 +86,8 @@ void UnusedLeaseBecomesFree(const CheckContext& context, Findings& findings) {
 
 // A process that has watched a Lease expire must take it over.
 void LapsedRealmIsTaken(const PassContext& context, const api::Lease& awaited, Findings& findings) {
-  const bool lapsed = HasWatchedLapse(context.process(), awaited, context.begin().now_ms);
+  const bool lapsed =
+      HasWatchedLapse(context.process(), context.trace.resource, awaited, context.begin().now_ms);
   findings.Expect(Property::kUnusedLeaseBecomesFree, !lapsed, [&] {
     return absl::StrCat(context.Name(), ": still waits for a Lease that it has watched expire");
   });
@@ -222,43 +223,26 @@ void PremisesOfRecovery(const sim::World& world, const ResourceView& view, Findi
   if (PublicationOpen(world, view)) findings.Premise(Property::kPublicationResumes);
 }
 
-std::string HelpFor(const sim::World& world) {
-  for (const sim::Entry& entry : world.objects) {
-    const ResourceView view = ViewOf(entry.object);
-    if (view.key == nullptr || view.unresolved == nullptr) continue;
-    return IsSuspended(view) ? "resume, then repair or acknowledge" : "repair or acknowledge";
+Property RecoveryPropertyOf(const sim::World& world, const ResourceView& view) {
+  if (view.key == nullptr) return Property::kRecoveryEnds;
+  if (DeletionOpen(view)) return Property::kDeletionFinishes;
+  if (RotationOpen(view)) return Property::kRotationFinishes;
+  if (PublicationOpen(world, view)) return Property::kPublicationResumes;
+  if (view.proof != nullptr) return Property::kEveryProofCompletes;
+  if (view.claim != nullptr) {
+    return IsApply(*view.claim) && MayHaveDispatched(*view.claim)
+               ? Property::kEveryOutcomeIsRecorded
+               : Property::kEveryClaimEnds;
   }
-  return "";
-}
-
-Property RecoveryPropertyOf(const sim::World& world) {
-  for (const sim::Entry& entry : world.objects) {
-    const ResourceView view = ViewOf(entry.object);
-    if (view.key == nullptr) continue;
-    if (DeletionOpen(view)) return Property::kDeletionFinishes;
-    if (RotationOpen(view)) return Property::kRotationFinishes;
-    if (PublicationOpen(world, view)) return Property::kPublicationResumes;
-    if (view.proof != nullptr) return Property::kEveryProofCompletes;
-    if (view.claim != nullptr) {
-      return IsApply(*view.claim) && MayHaveDispatched(*view.claim)
-                 ? Property::kEveryOutcomeIsRecorded
-                 : Property::kEveryClaimEnds;
-    }
-    if (view.unresolved != nullptr) return Property::kUnresolvedRunIsReadAgain;
-    if (view.release != nullptr) return Property::kUnusedLeaseBecomesFree;
-  }
+  if (view.unresolved != nullptr) return Property::kUnresolvedRunIsReadAgain;
+  if (view.release != nullptr) return Property::kUnusedLeaseBecomesFree;
   return Property::kRecoveryEnds;
 }
 
-namespace {
-
-// Whether the resource has work that it must finish even under suspension.
 bool IsOwed(const ResourceView& view) {
   return view.release != nullptr || (view.claim != nullptr && IsApply(*view.claim)) ||
          RotationOpen(view) || DeletionOpen(view);
 }
-
-}  // namespace
 
 bool AccountOpen(const sim::World& world) {
   for (const sim::Entry& entry : world.objects) {
@@ -267,110 +251,6 @@ bool AccountOpen(const sim::World& world) {
     if (view.proof != nullptr || view.unresolved != nullptr || IsOwed(view)) return true;
   }
   return false;
-}
-
-namespace {
-
-template <class Approval>
-bool IsUnused(const sim::Entry& entry) {
-  const auto& conditions = entry.object->As<Approval>().status().conditions();
-  return entry.object->As<Approval>().metadata().deletion_timestamp_ms() == 0 &&
-         !IsTrue(conditions, api::condition::kConsumed) &&
-         !IsTrue(conditions, api::condition::kStale);
-}
-
-}  // namespace
-
-bool DecisionOpen(const sim::World& world) {
-  return std::any_of(world.objects.begin(), world.objects.end(), [](const sim::Entry& entry) {
-    const api::Kind kind = entry.object->key.kind;
-    return (kind == api::Kind::kPtahSchemaApproval && IsUnused<api::PtahSchemaApproval>(entry)) ||
-           (kind == api::Kind::kPtahMigrationApproval &&
-            IsUnused<api::PtahMigrationApproval>(entry));
-  });
-}
-
-namespace {
-
-// Whether the schema's URL now points to a different database than its Apply changed. The proof
-// cannot complete until a user restores it.
-bool ProofIsPointedAway(const sim::World& world, const ResourceView& view) {
-  const std::string& changed = view.proof->plan().target_identity_digest();
-  const std::string& secret = view.proof->target().url_from().name();
-  return std::any_of(world.truth.databases.begin(), world.truth.databases.end(),
-                     [&](const sim::Database& database) {
-                       return database.secret == secret && database.identity_digest != changed;
-                     });
-}
-
-// Whether a condition names a Pod on a lost node. Such a Pod never reaches a terminal phase, so a
-// user must delete it.
-bool WaitsForALostPod(const sim::World& world, const ResourceView& view) {
-  const auto& conditions = view.schema != nullptr ? view.schema->status().conditions()
-                                                  : view.migration->status().conditions();
-  return std::any_of(world.runs.begin(), world.runs.end(), [&](const sim::PodRun& run) {
-    const sim::Entry* entry = run.lost_at_ms == 0 ? nullptr : sim::PodOf(world, run);
-    if (entry == nullptr || HasStopped(entry->object->As<api::Pod>())) return false;
-    return std::any_of(conditions.begin(), conditions.end(), [&](const api::Condition& condition) {
-      return absl::StrContains(condition.message(), entry->object->key.name);
-    });
-  });
-}
-
-bool WaitsForAPerson(const sim::World& world, const ResourceView& view, const sim::Actors& actors,
-                     const Contract& contract) {
-  if (WaitsForALostPod(world, view)) return true;
-  if (view.claim != nullptr || IsDeleting(view) || IsOwed(view)) return false;
-  const std::string& phase = *view.phase;
-  // Proofs and unresolved runs also wait for the suspension to end (pause-a-suspended-proof,
-  // read-acknowledgments-early).
-  if (phase == api::phase::kSuspended) return IsSuspended(view);
-  if (view.proof != nullptr && phase == api::phase::kBlocked) {
-    const auto& source = view.proof->source();
-    const bool lacks_artifact =
-        !contract.ends_proof_without_artifact &&
-        sim::IsGoneFromTheRegistry(source.digest(), source.resolved_reference(),
-                                   world.truth.pushes);
-    return (lacks_artifact || ProofIsPointedAway(world, view)) &&
-           !(contract.has_proof_settlement && IsSettledByUser(view));
-  }
-  if (view.proof != nullptr || view.unresolved != nullptr) return false;
-  const bool schema = view.schema != nullptr;
-  if (phase == api::phase::kBlocked) {
-    const bool planned =
-        schema ? view.schema->status().has_plan() : view.migration->status().has_plan();
-    return (planned && !NotPermitted(world, view, true).empty()) || IsRefusedByRealm(world, view);
-  }
-  return actors.AwaitsApproval(world, *view.key);
-}
-
-// Whether the assumption rejections-end excuses the lack of progress. After dispatch, it covers
-// only the writes to the resource itself. It never covers Job cleanup.
-bool IsBlockedByRejection(const sim::World& world, const ResourceView& view) {
-  if (!world.truth.assumptions.Has(sim::Assumption::kRejectionsEnd)) return false;
-  const bool dispatched =
-      view.claim != nullptr && IsApply(*view.claim) && MayHaveDispatched(*view.claim);
-  return std::any_of(
-      world.truth.rejections.begin(), world.truth.rejections.end(),
-      [&](const sim::PersistentRejection& rejection) {
-        if (rejection.everything || rejection.kind == view.key->kind) return true;
-        if (rejection.kind == api::Kind::kJob && rejection.verb != api::Verb::kCreate) return false;
-        return !dispatched;
-      });
-}
-
-}  // namespace
-
-bool WaitsForPeople(const sim::World& world, const sim::Actors& actors, const Contract& contract) {
-  bool any = false;
-  for (const sim::Entry& entry : world.objects) {
-    const ResourceView view = ViewOf(entry.object);
-    if (view.key == nullptr) continue;
-    if (!WaitsForAPerson(world, view, actors, contract) && !IsBlockedByRejection(world, view))
-      return false;
-    any = true;
-  }
-  return any;
 }
 
 namespace {
@@ -410,6 +290,7 @@ bool MayStillRun(const sim::PodRun& run) {
 }  // namespace
 
 bool HasEnded(const sim::World& world, int operations, Readings readings) {
+  if (readings == Readings::kEndless) return false;
   if (world.truth.apply_claims > operations) return true;
   if (world.truth.replanning != sim::Replanning::kNotFollowed)
     return world.truth.replanning == sim::Replanning::kOver;

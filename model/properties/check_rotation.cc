@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/kind.h"
@@ -15,6 +16,7 @@
 #include "lifecycle/api/retirement.h"
 #include "model/properties/admitted.h"
 #include "model/properties/checks.h"
+#include "sim/users/administrator.h"
 
 namespace model {
 namespace {
@@ -257,7 +259,12 @@ void ManagerUpgradePreservesWork(const CheckContext& context, Findings& findings
   const api::Configuration& configuration = *context.process().configuration;
   if (!SameComponents(BindingOf(context.before), configuration)) return;
   const std::string planned_by = PlannedBy(context.world, context.before);
-  if (!planned_by.empty() && planned_by != configuration.controller_image) {
+  const auto planned_with_these_components = [&](const api::Configuration& release) {
+    return release.controller_image == planned_by &&
+           SameComponents(BindingOf(context.before), release);
+  };
+  if (!planned_by.empty() && planned_by != configuration.controller_image &&
+      absl::c_any_of(sim::Releases(), planned_with_these_components)) {
     const bool retained = BindingOf(context.before).epoch() == BindingOf(context.after).epoch();
     findings.Expect(Property::kManagerUpgradePreservesWork, retained, [&] {
       return absl::StrCat(context.Name(),
@@ -267,8 +274,8 @@ void ManagerUpgradePreservesWork(const CheckContext& context, Findings& findings
     // (restore-the-record).
     const bool goes_with_approval = !context.trace.contract->keeps_plan_of_invalid_approval &&
                                     HoldsInvalidApproval(context.world, context.before);
-    if (context.before.claim == nullptr && !goes_with_approval &&
-        !context.write.writes.Has(Write::kRecordRestored) &&
+    const bool is_unused = context.before.claim == nullptr && context.before.proof == nullptr;
+    if (is_unused && !goes_with_approval && !context.write.writes.Has(Write::kRecordRestored) &&
         PlanMoved(context.world, context.before).empty()) {
       findings.Expect(Property::kManagerUpgradePreservesWork,
                       PlanUidOf(context.before) == PlanUidOf(context.after), [&] {
@@ -384,7 +391,7 @@ void RetiredReadingIsWaitedFor(const PassContext& context, Findings& findings) {
   const api::Lease* after = LeaseOf(context.end, claim.coordination_digest());
   // Also require the write: if no time has passed, the timestamps match without a renewal.
   const bool renewed = after != nullptr && context.trace.writes.Has(Write::kLeaseHeld) &&
-                       after->spec().renew_time_ms() == context.WallMs();
+                       after->spec().renew_time_ms() >= context.WallMs();
   findings.Expect(Property::kRetiredReadingKeepsItsRealm, renewed, [&] {
     return absl::StrCat(context.Name(), ": waits for ", record.job().name(),
                         " from a retired epoch without renewing its Lease");

@@ -7,11 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/retake.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/retirement.h"
 #include "model/passes/check_context.h"
+#include "model/passes/paused.h"
 #include "model/properties/checker.h"
 #include "model/properties/checks.h"
 #include "model/properties/compare.h"
@@ -43,6 +46,10 @@ void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool pr
       checked.verdict == Verdict::kAccounted || checked.verdict == Verdict::kPartial;
   // A probe follows a crash, so fault-free-outcome-is-known does not apply.
   if (findings.faults() == 0 && !probe && (doubt || account) && !StateVersionChanged(trace)) {
+    // A sidecar injector, clock skew and a plan that another resource made stale are not counted as
+    // faults.
+    const sim::OperationTruth* run = trace.start->truth.operations.Get(checked.operation);
+    if (run != nullptr && run->disturbed) return;
     findings.Expect(Property::kFaultFreeOutcomeIsKnown, !doubt, [&] {
       return absl::StrCat(api::ShortName(trace.resource),
                           ": recorded an unknown outcome although no fault was injected");
@@ -216,10 +223,8 @@ void CheckReads(const PassContext& context, VerdictSet verdicts, Findings& findi
       });
 }
 
-}  // namespace
-
-CheckedPass CheckPass(const PassRecord& record, Findings& findings,
-                      const PassCheckOptions& options) {
+CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
+                        const PassCheckOptions& options) {
   CheckedPass checked;
   VerdictSet verdicts;
   for (const SentWrite& write : record.writes) {
@@ -260,6 +265,32 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
   CheckRejectedOutcomes(record, findings);
   checked.used_stale_census = ClaimedByStaleCensus(context);
   return checked;
+}
+
+// Whether the violation also occurs if the pass is judged at the time of each of its pauses.
+bool IsViolatedAtEveryPause(const PassRecord& resumed, Property property) {
+  return absl::c_all_of(WithoutPauses(resumed), [&](const PassRecord& record) {
+    engine::FindingList list;
+    engine::Visit visit(list, engine::kNoNode, /*faults=*/1);
+    Findings findings(visit);
+    CheckRecord(record, findings, {});
+    return absl::c_any_of(list.findings, [&](const engine::Finding& finding) {
+      return finding.property == static_cast<uint32_t>(property);
+    });
+  });
+}
+
+}  // namespace
+
+CheckedPass CheckPass(const PassRecord& record, Findings& findings,
+                      const PassCheckOptions& options) {
+  if (record.earlier.empty()) return CheckRecord(record, findings, options);
+  // A pause excuses no harm, so the guarantees are judged only at the write.
+  const Findings::Filter filter = [&](Property property) {
+    return IsGuarantee(property) || IsViolatedAtEveryPause(record, property);
+  };
+  Findings filtered = findings.Through(&filter);
+  return CheckRecord(record, filtered, options);
 }
 
 }  // namespace model

@@ -61,29 +61,21 @@ std::string EndOf(const sim::World& world, const sim::OperationTruth& operation)
 void CheckState(const sim::World& world, Findings& findings,
                 const Contract& contract = ContractOf());
 
-// Returns the liveness property to report if the system cannot recover from `world`.
-Property RecoveryPropertyOf(const sim::World& world);
+// Checks the guarantees that a step of the environment can break.
+void CheckGuaranteesOfStep(const sim::World& before, const sim::World& after,
+                           const sim::WorldStep& step, const Contract& contract,
+                           Findings& findings);
 
 // Whether any resource has an Apply claim, a proof, an unresolved run, a pending Lease release, or
 // an unfinished rotation or deletion.
 bool AccountOpen(const sim::World& world);
-// Whether an approval exists that is not consumed, stale or being deleted.
-bool DecisionOpen(const sim::World& world);
-// Whether resources exist and each is legitimately waiting for a user: it is suspended, awaits
-// approval, is blocked by its policy, realm or database URL, waits for a Pod on a lost node, or has
-// its writes persistently rejected.
-bool WaitsForPeople(const sim::World& world, const sim::Actors& actors,
-                    const Contract& contract = ContractOf());
-
-// Returns how a user can settle an unresolved run, such as "repair or acknowledge", or an empty
-// string if there is none.
-std::string HelpFor(const sim::World& world);
 
 // Selects the read-only operations that a scenario explores.
 enum class Readings : uint8_t {
   kOfRuns,   // Only those that follow from an Apply.
   kOfChain,  // Also the sequence in progress when the scenario starts.
   kAll,
+  kEndless,  // All, and any number of Applies.
 };
 
 // Whether exploration stops at `world`: either more than `operations` Applies were claimed, or

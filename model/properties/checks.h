@@ -18,6 +18,8 @@ namespace model {
 void CheckGuaranteesOfState(const sim::World& world, Findings& findings);
 void CheckGuaranteesStored(const CheckContext& context, Findings& findings);
 void CheckGuaranteesEnded(const PassContext& context, Findings& findings);
+// Whether a claim, proof or pending release of any resource names the Lease's holder.
+bool IsNamedByARecord(const sim::World& world, const lifecycle::api::Lease& lease);
 
 // Job dispatch (check_dispatch.cc).
 void CheckDispatchOfState(const sim::World& world, const ResourceView& view, Findings& findings);
@@ -41,6 +43,14 @@ void CheckAuthorizationEnded(const PassContext& context, Findings& findings);
 std::string NotPermitted(const sim::World& world, const ResourceView& resource, bool approved);
 // Returns why the resource's plan is outdated, or an empty string if its inputs are unchanged.
 std::string PlanMoved(const sim::World& world, const ResourceView& resource);
+
+// Whether every chunk of a schema's plan is stored. Always true for a migration.
+bool HasAllChunks(const sim::World& world, const ResourceView& view);
+// Returns why the verification policy is no longer the one with this UID and digest, or an empty
+// string.
+std::string PolicyMoved(const sim::World& world, const std::string& space,
+                        const lifecycle::api::ConfigMapKeySelector& selector,
+                        const std::string& uid, const std::string& digest);
 // Whether the plan can be projected: no foreign ConfigMap has the name of one of its chunks
 // (give-up-an-occupied-projection).
 bool CanBeProjected(const sim::World& world, const ResourceView& resource);
@@ -72,8 +82,8 @@ void CheckLeaseEnded(const PassContext& context, Findings& findings);
 // Returns the operation that holds `lease`, or null.
 const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::api::Lease& lease);
 // Whether `process` has observed `lease` unchanged for its full duration.
-bool HasWatchedLapse(const sim::Process& process, const lifecycle::api::Lease& lease,
-                     int64_t now_ms);
+bool HasWatchedLapse(const sim::Process& process, const lifecycle::api::Key& resource,
+                     const lifecycle::api::Lease& lease, int64_t now_ms);
 // Returns the Lease of another holder that a claim or a proof is waiting for after a fault-free
 // pass, or null.
 const lifecycle::api::Lease* AwaitedLease(const PassContext& context);
@@ -163,12 +173,18 @@ void CheckConditionsEnded(const PassContext& context, Findings& findings);
 
 // Whether the resource had a state version that the manager does not support when the pass began.
 bool StartsNewer(const PassTrace& trace);
+// Whether the status holds state of a later version than `supported`.
+bool IsNewer(const ResourceView& view, int64_t supported);
 
 // Liveness (check_recovery.cc).
 void CheckRecoveryEnded(const PassContext& context, Findings& findings);
 void CheckRecoveryStored(const CheckContext& context, Findings& findings);
 // Whether the realm is held for the schema's proof, under the epoch that its record names.
 bool HoldsProofsRealm(const sim::World& world, const ResourceView& schema);
+// Whether the resource has work that it must finish even under suspension.
+bool IsOwed(const ResourceView& view);
+// Returns the most specific liveness property that the resource violates if it stays as it is.
+Property RecoveryPropertyOf(const sim::World& world, const ResourceView& view);
 // Counts the premise of each liveness property that applies to the resource.
 void PremisesOfRecovery(const sim::World& world, const ResourceView& view, Findings& findings);
 

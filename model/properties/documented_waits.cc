@@ -54,7 +54,7 @@ bool OtherWorkComesFirst(const PassContext& context) {
 
 // give-the-create-time.
 MaybeWait WaitForCreate(const PassContext& context) {
-  const auto& absent_jobs = context.process().memory->absent_jobs;
+  const auto& absent_jobs = context.process().MemoryOf(context.trace.resource)->absent_jobs;
   const auto absent = absent_jobs.find(context.start.meta->uid());
   const bool begun =
       absent != absent_jobs.end() && absent->second.operation_id == context.start.claim->id();
@@ -83,7 +83,7 @@ MaybeWait WaitForJobEnd(const PassContext& context, const api::Job& job) {
 
 // read-the-log.
 MaybeWait WaitForLog(const PassContext& context, const std::string& pod_uid) {
-  const auto& failures = context.process().memory->log_failures;
+  const auto& failures = context.process().MemoryOf(context.trace.resource)->log_failures;
   const auto failure = failures.find(pod_uid);
   const int64_t waited_ms =
       failure == failures.end() ? 0 : MonotonicMsOf(context) - failure->second.first_failed_ms;

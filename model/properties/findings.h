@@ -4,6 +4,8 @@
 #ifndef MODEL_PROPERTIES_FINDINGS_H_
 #define MODEL_PROPERTIES_FINDINGS_H_
 
+#include <functional>
+
 #include "engine/run.h"
 #include "model/properties/properties.h"
 
@@ -29,8 +31,20 @@ class Findings {
     return findings;
   }
 
+  // Decides whether a violation of `property` is reported.
+  using Filter = std::function<bool(Property property)>;
+
+  // Returns a copy that reports only the violations that `filter` accepts, or all if it is null.
+  // `filter` must outlive the copy.
+  Findings Through(const Filter* filter) const {
+    Findings findings = *this;
+    findings.filter_ = filter;
+    return findings;
+  }
+
   // Reports a violation. `text` is evaluated only if the message is needed.
   void Violate(Property property, engine::TextFn text) {
+    if (filter_ != nullptr && !(*filter_)(property)) return;
     const uint32_t number = static_cast<uint32_t>(property);
     if (run_ != nullptr) {
       run_->ViolateAt(position_, number, text);
@@ -69,6 +83,7 @@ class Findings {
   engine::Run* run_ = nullptr;
   engine::Visit* visit_ = nullptr;
   engine::Run::Position position_;
+  const Filter* filter_ = nullptr;
 };
 
 }  // namespace model

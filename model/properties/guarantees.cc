@@ -20,6 +20,7 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
 #include "model/properties/admitted.h"
+#include "model/properties/checker.h"
 #include "model/properties/checks.h"
 
 namespace model {
@@ -32,11 +33,11 @@ using sim::OperationTruth;
 // --- sql-runs-once ---
 
 void PlanRunsOnce(const sim::World& world, const sim::Database& database, Findings& findings) {
-  if (database.plan.empty()) return;
+  if (database.in_force == 0 && database.repeated_by.empty()) return;
   const OperationTruth* again = world.truth.operations.Get(database.repeated_by);
   const bool by_kubernetes = world.truth.assumptions.Has(sim::Assumption::kJobRunsOnce) &&
                              again != nullptr && again->created == Count::kOne &&
-                             again->executions == Count::kMore;
+                             again->executions == Count::kMore && world.truth.second_pods;
   findings.Expect(Property::kSqlRunsOnce, again == nullptr || by_kubernetes, [&] {
     return absl::StrCat(database.repeated_by, " ran statements of a plan that had been run");
   });
@@ -152,9 +153,9 @@ void OperatorStopsNoExecutor(const CheckContext& context, const ResourceView& be
   for (const auto& entry : context.world.truth.operations) {
     const OperationTruth& apply = entry.second;
     if (apply.resource_uid != before.meta->uid() || !sim::CanRun(context.world, apply)) continue;
-    if (apply.lost) continue;  // The assumption status-is-not-lost.
-    const bool unprotected = HasOperatorFinalizer(before) && !HasOperatorFinalizer(after);
-    if (unprotected && Admit(FinalizerWindowOf(before), context, findings)) continue;
+    const bool unprotected = HasOperatorFinalizer(before) && !HasOperatorFinalizer(after) &&
+                             NeedsTheFinalizer(context.world, apply);
+    if (unprotected && Admit(FinalizerWindowOf(before, apply), context, findings)) continue;
     const bool stops = unprotected || TouchesExecutor(context.write, apply);
     findings.Expect(Property::kOperatorStopsNoExecutor, !stops, [&] {
       return absl::StrCat(context.Name(), ": ",
@@ -164,7 +165,56 @@ void OperatorStopsNoExecutor(const CheckContext& context, const ResourceView& be
   }
 }
 
+bool IsStoredAndKept(const sim::World& world, const api::Key& key) {
+  const sim::Entry* entry = world.Find(key);
+  return entry != nullptr && api::MetaOf(*entry->object->message).deletion_timestamp_ms() == 0;
+}
+
+// Garbage collection must not reach an executor whose resource still exists. It is
+// OperatorStopsNoExecutor that keeps the resource.
+void DeletionStopsNoExecutor(const sim::World& before, const sim::World& after,
+                             const Contract& contract, Findings& findings) {
+  for (const sim::PodRun& run : before.runs) {
+    const OperationTruth* apply = before.truth.operations.Get(run.operation_id);
+    if (apply == nullptr || !apply->mutating || run.state != sim::RunState::kRunning) continue;
+    const sim::Entry* resource = before.Find(apply->resource);
+    const api::Key pod{api::Kind::kPod, run.namespace_, run.pod_name};
+    if (resource == nullptr || !IsStoredAndKept(before, pod)) continue;
+    const api::Job* job = sim::JobOf(before, before.Find(pod)->object->As<api::Pod>());
+    const bool is_intact = job != nullptr && !IsTerminal(*job) &&
+                           IsStoredAndKept(before, api::KeyOf(*job)) &&
+                           sim::ControlledBy(job->metadata(), ViewOf(resource->object).meta->uid());
+    if (!is_intact) continue;
+
+    const bool stops = !IsStoredAndKept(after, pod) || !IsStoredAndKept(after, api::KeyOf(*job));
+    const bool with_namespace = sim::Contains(before.truth.deleted_namespaces, run.namespace_);
+    if (with_namespace && before.truth.assumptions.Has(sim::Assumption::kNamespaceOutlivesItsRuns))
+      continue;
+    if (stops && !with_namespace && contract.Admits(AdmittedWindow::kForegroundDeletion)) {
+      findings.Reach(GoalOf(AdmittedWindow::kForegroundDeletion));
+      continue;
+    }
+    findings.Expect(Property::kOperatorStopsNoExecutor, !stops, [&] {
+      return absl::StrCat(api::ShortName(apply->resource), ": its deletion stops ", run.pod_name,
+                          ", which is running SQL");
+    });
+  }
+}
+
 // --- no-run-is-forgotten ---
+
+// A user's action erases the claim of a run, which only the assumption status-is-not-lost permits.
+void NoClaimIsErased(const sim::World& before, const sim::World& after, Findings& findings) {
+  if (before.truth.assumptions.Has(sim::Assumption::kStatusIsNotLost)) return;
+  for (const auto& entry : before.truth.operations) {
+    const OperationTruth& run = entry.second;
+    if (!run.mutating || !run.open || run.executions == Count::kNone) continue;
+    findings.Expect(Property::kNoRunIsForgotten, after.truth.operations.Get(run.id)->open, [&] {
+      return absl::StrCat(api::ShortName(run.resource), ": the run ", run.id,
+                          " was lost with the status");
+    });
+  }
+}
 
 bool WasWarnedOf(const CheckContext& context, const std::string& name) {
   return absl::c_any_of(context.trace.warnings, [&](const std::string& warning) {
@@ -301,7 +351,45 @@ void NoLeaseIsLeftInSilence(const CheckContext& context, const ResourceView& bef
   }
 }
 
+// The other way to a held Lease that no record names: it is taken after the record has gone.
+void NoLeaseIsTakenInSilence(const CheckContext& context, Findings& findings) {
+  const SentWrite& write = context.write;
+  if (write.request.key.kind != api::Kind::kLease || write.after == nullptr) return;
+  const api::Lease& lease = write.after->As<api::Lease>();
+  const std::string& holder = lease.spec().holder_identity();
+  const bool is_renewal =
+      write.before != nullptr && write.before->As<api::Lease>().spec().holder_identity() == holder;
+  if (holder.empty() || is_renewal) return;
+  const OperationTruth* operation = HolderOf(context.world, lease);
+  if (operation != nullptr && operation->lost) return;  // The assumption status-is-not-lost.
+  const bool silent = !IsNamedByARecord(context.world, lease);
+  if (silent && context.trace.resumed &&
+      Admit(AdmittedWindow::kLeaseOfRetiredClaim, context, findings))
+    return;
+  findings.Expect(Property::kNothingIsLeftInSilence, !silent, [&] {
+    return absl::StrCat(context.Name(), ": took the Lease ", lease.metadata().name(),
+                        " for an operation that no record names");
+  });
+}
+
 }  // namespace
+
+bool IsNamedByARecord(const sim::World& world, const api::Lease& lease) {
+  return absl::c_any_of(world.objects, [&](const sim::Entry& entry) {
+    const ResourceView view = ViewOf(entry.object);
+    return absl::c_any_of(TrackedHolders(view), [&](const std::string& id) {
+      return api::HolderIdentity(view.meta->uid(), id) == lease.spec().holder_identity();
+    });
+  });
+}
+
+void CheckGuaranteesOfStep(const sim::World& before, const sim::World& after,
+                           const sim::WorldStep& step, const Contract& contract,
+                           Findings& findings) {
+  if (step.kind() == sim::StepKind::kCollect)
+    DeletionStopsNoExecutor(before, after, contract, findings);
+  if (step.kind() == sim::StepKind::kPerson) NoClaimIsErased(before, after, findings);
+}
 
 void CheckGuaranteesOfState(const sim::World& world, Findings& findings) {
   SqlRunsOnce(world, findings);
@@ -309,10 +397,15 @@ void CheckGuaranteesOfState(const sim::World& world, Findings& findings) {
 }
 
 void CheckGuaranteesStored(const CheckContext& context, Findings& findings) {
+  NoLeaseIsTakenInSilence(context, findings);
   const ResourceView before = context.Resource();
   if (before.key == nullptr) return;
   const sim::Entry* stored = context.after_world.Find(context.trace.resource);
-  const ResourceView after = ViewOf(stored == nullptr ? nullptr : stored->object);
+  ResourceView after = ViewOf(stored == nullptr ? nullptr : stored->object);
+  // Another finalizer may keep the resource, but its records are as good as gone.
+  const bool lets_go =
+      IsDeleting(before) && HasOperatorFinalizer(before) && !HasOperatorFinalizer(after);
+  if (lets_go) after = ResourceView();
   SqlIsAuthorized(context, before, findings);
   OperatorStopsNoExecutor(context, before, after, findings);
   if (context.write.request.key != context.trace.resource) return;

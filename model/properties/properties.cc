@@ -49,15 +49,18 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "Two Applies never change one database at the same time.",
      .check =
          "In every state, no two running executors, rivals included, have the same realm or have "
-         "connected to the same database. It depends on the assumption lease-is-not-removed."},
+         "connected to the same database. It depends on the assumptions lease-is-not-removed and "
+         "one-realm-per-database."},
     {.name = "operator-stops-no-executor",
      .kind = kWrite,
      .promise = "the operator stops no running Apply",
      .risk = kHalfApplied,
-     .definition = "No action of the operator stops the executor of an Apply before its deadline.",
+     .definition = "Neither the operator nor a deletion of its resource, under any propagation "
+                   "policy, stops the executor of an Apply before its deadline.",
      .check = "While an Apply can run, no write removes its resource's finalizer, which would let "
               "garbage collection delete the Job. None changes its Job or Pods, other than by a "
-              "cleanup TTL. It depends on the assumption status-is-not-lost."},
+              "cleanup TTL. Garbage collection deletes neither while the resource exists. It "
+              "depends on the assumptions status-is-not-lost and namespace-outlives-its-runs."},
     {.name = "no-run-is-forgotten",
      .kind = kWrite,
      .promise = "every run is recorded or announced",
@@ -74,7 +77,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "The operator leaves behind no finalizer, and no held Lease or Job without a "
                    "TTL unless a Warning Event names it.",
      .check = "At the write that removes the last record through which a pass could release the "
-              "Lease or give the Job its TTL. The Jobs of a deleted resource are garbage "
+              "Lease or give the Job its TTL, and at each write that takes a Lease. The Jobs of a "
+              "deleted resource are garbage "
               "collected. A pass that finds no record and goes idle leaves no finalizer."},
     {.name = "claim-or-record",
      .kind = kWrite,
@@ -651,7 +655,9 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "A run without injected faults has a known outcome, unless an upgrade changes "
                    "the state version during it.",
      .check = "When an outcome is recorded in a fault-free schedule. Such an upgrade is not "
-              "counted as a fault if another resource needs it."},
+              "counted as a fault if another resource needs it. Nor are a sidecar injector, clock "
+              "skew, or another resource that makes a schema's plan stale, which can all keep the "
+              "executor from starting."},
     {.name = "every-verdict-is-sound",
      .kind = kWrite,
      .promise = "every verdict is sound",
@@ -837,7 +843,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kRecovery,
      .promise = "recovery ends",
      .risk = kStuck,
-     .definition = "All other pending work eventually finishes, and an idle resource is reconciled "
+     .definition = "Once faults stop, every resource is in sync with its database, is gone, or "
+                   "says what a person must do. An idle resource is reconciled "
                    "again within one interval.",
      .check = "A pass that leaves no claim requeues within `spec.interval`, plus any skew between "
               "two managers, unless the resource is "

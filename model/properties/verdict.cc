@@ -187,8 +187,7 @@ class WriteChecker {
     if (operation->mutating && operation->created != Count::kOne)
       return "more than one Job of this claim was stored";
     if (!Contains(operation->read_back, uid)) return "the Job was never read back";
-    // The Job can change during a pause that follows its read-back.
-    if (trace_.resumed && !trace_.read_job) return std::nullopt;
+
     const std::string wrong = WhyNotJobOfClaim(world_, operation->resource, uid);
     if (!wrong.empty()) return absl::StrCat("the Job is not the claim's: ", wrong);
     return std::nullopt;
@@ -420,7 +419,7 @@ class WriteChecker {
     const OperationTruth* holder = OperationByHolder(world_, before);
     const bool can_run =
         holder != nullptr && !world_.truth.exclusion_ended && sim::CanRun(world_, *holder);
-    if (!after.empty()) {
+    if (!after.empty() || write_.writes.Has(Write::kLeaseEvicted)) {
       Add(Verdict::kTakeOver, holder,
           can_run ? Unsound("the Lease holder can still run") : Unsound());
       return;
@@ -447,14 +446,15 @@ class WriteChecker {
   }
 
   void OfFinalizer() {
-    const std::optional<AdmittedWindow> window = FinalizerWindowOf(ViewOf(write_.before));
-    const bool admitted = window && trace_.contract->Admits(*window);
     Unsound unsound;
     for (const auto& [id, operation] : world_.truth.operations) {
       if (operation.resource != write_.request.key || !operation.mutating) continue;
+      const std::optional<AdmittedWindow> window =
+          FinalizerWindowOf(ViewOf(write_.before), operation);
+      const bool admitted = window && trace_.contract->Admits(*window);
       if (operation.open && !IsAnnounced(operation)) {
         unsound = "an account of the resource is open";
-      } else if (!operation.lost && !admitted && sim::CanRun(world_, operation)) {
+      } else if (!admitted && NeedsTheFinalizer(world_, operation)) {
         unsound = "an Apply of the resource can still run";
       }
     }
@@ -508,7 +508,7 @@ const VerdictInfo& InfoOf(Verdict verdict) {
        "the holder cannot run; a pending release names this holder and epoch"},
       {"take over", "replaces another holder", "that holder cannot run"},
       {"attribute", "sets `status.applied`",
-       "the Apply completed and the database is unchanged since"},
+       "the Apply completed and no other operation has changed the database since"},
       {"settle", "ends a proof with a Plan",
        "the Apply cannot run; for `InSync`, the database matched the schema when read"},
       {"settle by reading", "clears an unresolved run after a History",

@@ -35,8 +35,8 @@ class Stage {
     world_ = bench_->initial();
   }
 
-  bool Waits() const { return WaitsForPeople(world_, bench_->actors()); }
-  bool HasOpenDecision() const { return DecisionOpen(world_); }
+  EndState End() const { return bench_->system().EndStateOf(world_); }
+  bool Waits() const { return End().Status() == engine::StateStatus::kWaiting; }
 
   sim::World& world() { return world_; }
 
@@ -104,14 +104,35 @@ TEST(WaitsTest, WaitsUntilAValidApprovalExists) {
   EXPECT_TRUE(Stage(kAMigration).Waits());
 }
 
-TEST(WaitsTest, ADecisionIsOpenUntilItIsUsedOrStale) {
+TEST(EndStateTest, InSyncMustBeTrueOfTheDatabase) {
   Stage stage("family: SCHEMA\n");
-  EXPECT_FALSE(stage.HasOpenDecision());
-  stage.Approve("plan", nullptr);
-  EXPECT_TRUE(stage.HasOpenDecision());
-  for (const char* end : {api::condition::kConsumed, api::condition::kStale}) {
-    stage.Approve("plan", end);
-    EXPECT_FALSE(stage.HasOpenDecision()) << end;
+  stage.ChangeSchema([](auto& schema) { schema.mutable_status()->set_phase(api::phase::kInSync); });
+  EXPECT_EQ(stage.End().Status(), engine::StateStatus::kOpen);
+  sim::Database& database = stage.world().truth.databases[0].Edit();
+  database.in_force = database.statements;
+  EXPECT_EQ(stage.End().Status(), engine::StateStatus::kSettled);
+
+  stage.ChangeSchema([](auto& schema) {
+    schema.mutable_status()->mutable_active_operation()->set_type("Verify");
+  });
+  EXPECT_EQ(stage.End().Status(), engine::StateStatus::kOpen);
+  EXPECT_EQ(stage.End().DescribeHang().property, Property::kEveryClaimEnds);
+  EXPECT_TRUE(stage.End().DescribeHang().text.starts_with(
+      "schema/a: stays in phase InSync with a claim of type Verify"));
+}
+
+TEST(EndStateTest, AnObstacleMustExistAndBeNamed) {
+  for (const bool exists : {false, true}) {
+    for (const bool is_named : {false, true}) {
+      Stage stage("family: SCHEMA\npolicy: \"Always\"\n");
+      if (exists) stage.world().Erase({api::Kind::kConfigMap, "shop", "verification-policy"});
+      stage.ChangeSchema([&](auto& schema) {
+        schema.mutable_status()->set_phase(api::phase::kFailed);
+        schema.mutable_status()->add_conditions()->set_message(
+            is_named ? "the verification policy does not exist" : "it failed");
+      });
+      EXPECT_EQ(stage.Waits(), exists && is_named);
+    }
   }
 }
 

@@ -58,34 +58,33 @@ constexpr AssumptionInfo kAssumptions[] = {
      .without = "The run is recorded as failed, and the record omits a file that it applied or "
                 "partly applied.",
      .why = "The executor's report is the only source of a run's outcome."},
-    {.assumption = sim::Assumption::kRestoreRevivesNoPlan,
-     .name = "restore-revives-no-plan",
-     .statement = "A cluster restore does not bring back an unstarted schema plan that has run "
-                  "since the backup.",
-     .faults = "world { cluster_restores: true }",
-     .scenarios = "schema-cluster-restored",
-     .checked =
-         "The cluster is restored to a state before the database's first change, while the "
-         "database keeps any number of commits (schema-cluster-restored, "
-         "migration-cluster-restored). A migration does not need the assumption. Its restored plan "
-         "and approval can dispatch another Job, but the executor refuses a changed history.",
-     .without = "The schema's statements run twice.",
-     .why =
-         "The restored objects are identical to those before the Apply, and a restored Job starts "
-         "without a manager. Only the executor could notice that the database has changed.",
+    {.assumption = sim::Assumption::kNamespaceOutlivesItsRuns,
+     .name = "namespace-outlives-its-runs",
+     .statement = "A namespace is not deleted while an Apply in it runs SQL.",
+     .faults = "world { slow_runs: true } faults_max: 2",
+     .scenarios = "schema-namespace-deleted migration-namespace-deleted",
+     .checked = "The namespace is deleted at any time. The resources go, the Lease is released, "
+                "and every property other than the survival of the executor holds "
+                "(schema-namespace-deleted, migration-namespace-deleted).",
+     .without = "The executor is stopped, possibly halfway through a file. The Warning Event about "
+                "the run cannot be stored in a terminating namespace.",
+     .why = "The namespace controller deletes Pods directly, and no finalizer keeps the kubelet "
+            "from stopping a deleted Pod.",
      .mitigation =
-         "Delete Plan and Apply Jobs and schema plans before starting nodes and managers."},
+         "Delete the PtahSchemas and PtahMigrations first, and wait until they are gone."},
     {.assumption = sim::Assumption::kStatusIsNotLost,
      .name = "status-is-not-lost",
      .statement =
-         "Neither a restore nor a forced deletion erases every record of an unsettled Apply.",
+         "The status of an unsettled Apply survives a restore. Only the Apply's outcome and the "
+         "release of its Lease depend on that, unless the resource itself is replaced.",
      .faults = "person { what: 'drop-status' }",
      .scenarios = "schema-always",
      .checked = "A resource is restored without status at any time. The Lease still excludes other "
-                "Applies, and an unresolved run returns from its copy (schema-restored, "
-                "migration-restored).",
-     .without = "The run is forgotten and the finalizer is removed, so a deletion would not wait "
-                "for the executor.",
+                "Applies, an unresolved run returns from its copy, and a deletion waits for an "
+                "owned Job (schema-restored, migration-restored, schema-status-lost-deleted, "
+                "migration-status-lost-deleted).",
+     .without = "The run's outcome is not recorded, and its Lease is left to expire. If the "
+                "resource is replaced under a new UID, garbage collection also stops the executor.",
      .why = "The operator's documentation stores a claim only in status.",
      .mitigation = "Include status in backups, and do not remove the finalizer by hand."},
     {.assumption = sim::Assumption::kLeaseIsNotRemoved,
@@ -103,25 +102,30 @@ constexpr AssumptionInfo kAssumptions[] = {
          "Protect Leases with RBAC, and stop all executors before restoring the cluster."},
     {.assumption = sim::Assumption::kJobRunsOnce,
      .name = "job-runs-once",
-     .statement = "Kubernetes starts the executor of a schema's Job at most once.",
-     .faults = "world { restarted_containers: true }",
-     .scenarios = "schema-container-restarted",
-     .checked = "A second Pod or a restarted container makes the outcome unknown "
-                "(schema-second-pod, schema-container-restarted). A migration's executor skips the "
-                "files that are already applied.",
-     .without = "The schema's statements run twice.",
-     .why = "A kubelet can start a container again without involving a manager."},
-    {.assumption = sim::Assumption::kMisroutingEnds,
-     .name = "misrouting-ends",
-     .statement = "A schema's Apply does not connect to the same wrong database twice.",
-     .faults = "operations: 2",
-     .scenarios = "schema-other-database",
-     .checked = "An Apply connects to another database once, while the readings reach the right "
-                "one. Its outcome is recorded as unknown (schema-other-database).",
-     .without = "The schema's statements run twice in the wrong database.",
-     .why = "The proof reads the right database and finds the work undone, so the plan is applied "
-            "again. Only the executor could refuse a database that the plan does not name.",
-     .mitigation = "Give each database its own credentials."},
+     .statement = "Kubernetes does not run two executors of a schema's Job at the same time.",
+     .faults = "world { second_pods: true slow_runs: true } faults_max: 2",
+     .scenarios = "schema-second-pod",
+     .checked =
+         "A second Pod or a restarted container makes the outcome unknown (schema-second-pod, "
+         "schema-container-restarted). An executor that starts after the first statement refuses "
+         "the stale plan. A migration's executor takes a lock in the database.",
+     .without = "Both executors verify the plan before either has changed the database, and its "
+                "statements run twice.",
+     .why = "The Job controller can start a second Pod without involving a manager.",
+     .mitigation = "Use an executor that holds a database lock from the verification on, as the "
+                   "runner in `operator/` does."},
+    {.assumption = sim::Assumption::kOneRealmPerDatabase,
+     .name = "one-realm-per-database",
+     .statement = "All who change a database name the same realm.",
+     .faults = "person { what: 'edit-key' resource: 'a' }",
+     .scenarios = "migration-and-schema",
+     .checked = "The only resource of a database changes its coordination key at any time "
+                "(schema-target-edited, migration-target-edited).",
+     .without = "Two executors change the database at once, under different Leases.",
+     .why = "The operator's documentation derives the Lease from the declared key, and not from "
+            "the database.",
+     .mitigation = "Before changing a key or URL, suspend every resource of the database and wait "
+                   "for their Jobs."},
     {.assumption = sim::Assumption::kClocksAgree,
      .name = "clocks-agree",
      .statement = "Each manager's clock is within 10 seconds of an executor's.",
@@ -145,6 +149,19 @@ constexpr AssumptionInfo kAssumptions[] = {
      .without = "A claim never ends.",
      .why = "A manager can only retry.",
      .mitigation = "Alert on the Warning Event `RequestRefused`."},
+    {.assumption = sim::Assumption::kCrdsKeepTheRecords,
+     .name = "crds-keep-the-records",
+     .statement = "The installed CRDs define every status field that the manager writes, except "
+                  "possibly the dispatch mark.",
+     .faults = "person { what: 'install-crds' field: 'status.pendingObservation' }",
+     .scenarios = "schema-always",
+     .checked = "An outdated CRD drops `dispatchStarted`. The manager notices, and creates no Job "
+                "(schema-old-definition, migration-old-definition).",
+     .without =
+         "The write that replaces a claim by its record stores neither, so the run is forgotten.",
+     .why = "The API server drops an unknown field, and stores the rest of the write before the "
+            "manager can see that.",
+     .mitigation = "Install a release's CRDs before its manager."},
 };
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/random.h"
 #include "lifecycle/api/patch.h"
 #include "model/passes/objects.h"
 
@@ -16,6 +17,7 @@ namespace api = lifecycle::api;
 using sim::FieldMutation;
 
 constexpr int kStepsMax = 600;
+constexpr int kSampledStepsMax = 20;  // Enough for an Apply.
 
 // Returns whether the step belongs to a fault-free run, which includes helpful user actions.
 bool IsFaultFree(const sim::WorldStep& step) {
@@ -50,6 +52,20 @@ class Finder {
       for (const sim::Entry& entry : world.objects) {
         if (entry.object->key.kind == one.kind) TryOne(world, next, entry.object->key, one);
       }
+    }
+  }
+
+  // Adds one random mutation of each object in `world` that is new or has changed.
+  void Sample(const sim::World& world, base::Random& random) {
+    for (const sim::Entry& entry : world.objects) {
+      const api::Key& key = entry.object->key;
+      const api::MessagePtr& object = entry.object->message;
+      if (!kinds_.contains(key.kind) || std::exchange(last_[key], object) == object) continue;
+      const std::vector<FieldMutation> all = sim::FieldMutationsOf(key, *object);
+      if (all.empty()) continue;
+      FieldMutation one = random.OneOf(all);
+      one.before = object;
+      if (known_.insert(NameOf(one)).second) found_.push_back(std::move(one));
     }
   }
 
@@ -158,12 +174,19 @@ std::vector<FieldMutation> RelevantFieldMutations(const sim::World& initial,
                                                   const sim::ApiServer& server,
                                                   const PassRunner& runner,
                                                   const sim::Actors& actors,
-                                                  const sim::DigestOptions& digest) {
+                                                  const sim::DigestOptions& digest, uint32_t seed) {
+  base::Random random(seed);
   Finder finder(kinds, server, runner, actors, digest);
   sim::World world = initial;
-  for (int step = 0; step < kStepsMax && !HasEnded(world, operations, Readings::kOfRuns); ++step) {
+  for (int step = 0; step < (seed == 0 ? kStepsMax : kSampledStepsMax) &&
+                     !HasEnded(world, operations, Readings::kOfRuns);
+       ++step) {
     Next next = finder.NextOf(world);
-    finder.Try(world, next);
+    if (seed == 0) {
+      finder.Try(world, next);
+    } else {
+      finder.Sample(world, random);
+    }
     const std::optional<size_t> first = FirstOf(world, next);
     if (!first) break;
     world = std::move(next.worlds[*first]);

@@ -21,13 +21,12 @@
 namespace model {
 
 // Returns the relevant mutations of objects of `kinds`, in order of discovery. The fault-free run
-// starts at `initial` and covers `operations` Applies.
-std::vector<sim::FieldMutation> RelevantFieldMutations(const sim::World& initial,
-                                                       const std::set<lifecycle::api::Kind>& kinds,
-                                                       int operations, const sim::ApiServer& server,
-                                                       const PassRunner& runner,
-                                                       const sim::Actors& actors,
-                                                       const sim::DigestOptions& digest);
+// starts at `initial` and covers `operations` Applies. If `seed` is not 0, returns a random sample
+// of the mutations in that run instead, whether or not they are relevant.
+std::vector<sim::FieldMutation> RelevantFieldMutations(
+    const sim::World& initial, const std::set<lifecycle::api::Kind>& kinds, int operations,
+    const sim::ApiServer& server, const PassRunner& runner, const sim::Actors& actors,
+    const sim::DigestOptions& digest, uint32_t seed = 0);
 
 }  // namespace model
 

@@ -94,6 +94,10 @@ constexpr Named kPassesRules[] = {
      .definition = "While a claim exists, work only on that operation."},
     {.name = "drop-a-spare-finalizer",
      .definition = "Remove the finalizer when no record needs it."},
+    {.name = "wait-for-an-unrecorded-run",
+     .definition = "List the resource's Jobs before removing the finalizer. Keep it, and emit a "
+                   "Warning Event, while an Apply's Job is unfinished and within its deadline.",
+     .notes = "Such a Job has no record only if the status was lost."},
     {.name = "prove-before-ordinary-work",
      .migration = false,
      .definition = "After an Apply, complete the schema's proof before any ordinary work.",
@@ -610,7 +614,7 @@ constexpr Named kOutcomesRules[] = {
      .definition = "If the verification policy rejects the artifact, record that result and block "
                    "the resource until its next refresh.",
      .notes = "A retry would give the same result. `ArtifactVerified` becomes False with the "
-              "reason `VerificationRefused`."},
+              "reason `VerificationRefused`. The approvals of the resource's plan become stale."},
     {.name = "record-a-protected-table",
      .migration = false,
      .part_of = "check-a-reading",
@@ -1041,6 +1045,13 @@ constexpr Named kReleaseRules[] = {
     {.name = "release-the-realm",
      .definition = "Clear the Lease's holder, then remove the pending release from status. Do this "
                    "immediately after staging, or else at the start of the next pass."},
+    {.name = "fence-the-lease",
+     .definition = "The release for a claim that never took the Lease writes that Lease all the "
+                   "same, if it is free or missing.",
+     .notes = "A deposed manager may be about to take the Lease for the claim. Every manager reads "
+              "the resource again between reading a free Lease and taking it, so it either sees "
+              "that the claim is retired, or its write conflicts with this one. A takeover frees "
+              "the lapsed Lease first, for the same reason."},
     {.name = "report-a-lease-left-to-expire",
      .definition = "Before the last record of a Lease is removed without a release, emit the "
                    "Warning Event `LeaseLeftToExpire`.",
@@ -1339,8 +1350,10 @@ constexpr Named kExecutorRules[] = {
               "realm has another holder. The deadline also neutralizes a create request that the "
               "API server stores late. retire-a-late-apply makes both cases rare."},
     {.name = "expect-the-approved-sequence",
-     .definition = "Run exactly what was approved, or nothing. If a migration's history changed "
-                   "after approval, the executor reports a failed run with nothing applied.",
+     .definition =
+         "Run exactly what was approved, or nothing. If a migration's history changed "
+         "after approval, the executor reports a failed run with nothing applied. A schema's "
+         "executor refuses a plan whose fingerprint is not that of the database.",
      .notes = "A migration runs `ptah migrations up --expect-sequence`. Ptah takes its migration "
               "lock in the database and compares the pending files with the approved sequence. A "
               "different sequence, a partially applied file or a held lock fails the run, and no "

@@ -79,6 +79,17 @@ absl::StatusOr<std::shared_ptr<const Scenario>> ParseScenario(absl::string_view 
   return std::shared_ptr<const Scenario>(std::move(scenario));
 }
 
+absl::StatusOr<LoadedScenario> ScenarioFromLines(const std::string& name,
+                                                 std::vector<std::string> lines) {
+  const std::string text = absl::StrJoin(lines, "\n");
+  ASSIGN_OR_RETURN(std::shared_ptr<const Scenario> scenario, ParseScenario(text, name));
+  return LoadedScenario{.name = name,
+                        .path = name,
+                        .sha256 = base::Sha256Hex(text),
+                        .scenario = std::move(scenario),
+                        .lines = std::move(lines)};
+}
+
 std::string FormatScenario(const Scenario& scenario) {
   std::string text;
   google::protobuf::TextFormat::Printer printer;

@@ -22,7 +22,13 @@ struct LoadedScenario {
   std::string path;    // For reports: scenarios/schema/NAME.textproto.
   std::string sha256;  // SHA-256 of the file, in hex.
   std::shared_ptr<const Scenario> scenario;
+  std::vector<std::string> lines = {};  // The text of a scenario that has no file.
 };
+
+// Returns a scenario that has no file, so that its schedules contain `lines`. Errors: as
+// ParseScenario, with `name` as the file.
+absl::StatusOr<LoadedScenario> ScenarioFromLines(const std::string& name,
+                                                 std::vector<std::string> lines);
 
 // Parses and validates a scenario. `file` is used only in errors. Errors: InvalidArgument,
 // "file:line: expected ...".

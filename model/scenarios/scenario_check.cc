@@ -213,7 +213,7 @@ class Validator {
           InRange(whole_, "statements", scenario_.statements(), 64),
           InRange(whole_, "faults_max", scenario_.faults_max(), 1000),
           InRange(whole_, "states_max", scenario_.states_max(), 100'000'000),
-          InRange(whole_, "preemptions", scenario_.preemptions(), 2),
+          InRange(whole_, "preemptions", scenario_.preemptions(), 16),
           InRange(whole_, "clock_ahead_seconds", scenario_.clock_ahead_seconds(), 3600, -3600),
           // A state's key depends on the slowest clock, which must therefore exist from the start.
           InRange(whole_, "second_clock_ahead_seconds", scenario_.second_clock_ahead_seconds(),

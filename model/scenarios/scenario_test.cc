@@ -385,6 +385,8 @@ class Filler {
         return r->SetBool(&message, field, below_(2) == 1);
       case FieldDescriptor::CPPTYPE_INT32:
         return r->SetInt32(&message, field, below_(3));
+      case FieldDescriptor::CPPTYPE_UINT32:
+        return r->SetUInt32(&message, field, below_(3));
       case FieldDescriptor::CPPTYPE_INT64:
         return r->SetInt64(&message, field, below_(3));
       case FieldDescriptor::CPPTYPE_ENUM:

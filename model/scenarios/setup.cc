@@ -378,7 +378,7 @@ void AddOtherDatabase(const Scenario& scenario, sim::World& world) {
   other.coordination_digest = api::DigestOf("the realm of another database");
   other.identity_digest = api::DigestOf("another database");
   other.secret = "another-database";
-  world.truth.databases.emplace_back(std::move(other));
+  world.truth.databases.emplace(world.truth.databases.begin() + 1, std::move(other));
 }
 
 void AddWork(const Claimant& claimant, sim::World& world) {
@@ -482,7 +482,7 @@ sim::WorldRules RulesOf(const Scenario& scenario) {
   return {.kills = world.kill_pods(),
           .lose_logs = world.lose_logs(),
           .late_clock = world.late_clock(),
-          .slow_people = world.slow_people(),
+          .slow_people = world.slow_people() || scenario.endless(),
           .slow_runs = world.slow_runs(),
           .rival_moves_history = world.rival_moves_history(),
           .rival_vanishes = world.rival_vanishes(),
@@ -508,6 +508,7 @@ sim::WorldRules RulesOf(const Scenario& scenario) {
           .orphaned_statements = world.orphaned_statements(),
           .cluster_restores = world.cluster_restores(),
           .refused_pods = world.refused_pods(),
+          .faults_in_retries = scenario.endless(),
           .second_wall_offset_ms = int64_t{1000} * scenario.second_clock_ahead_seconds()};
 }
 

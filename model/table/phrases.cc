@@ -220,8 +220,8 @@ bool MatchesSnapshot(const api::Job& job, const api::ActiveOperation& claim) {
 // Whether a manager is within the time that it gives a missing Job's create (give-the-create-time).
 bool AwaitsItsCreate(const sim::World& world, const ResourceView& view) {
   return absl::c_any_of(world.processes, [&](const sim::Process& process) {
-    const auto absent = process.memory->absent_jobs.find(view.meta->uid());
-    if (absent == process.memory->absent_jobs.end()) return false;
+    const auto absent = process.MemoryOf(*view.key)->absent_jobs.find(view.meta->uid());
+    if (absent == process.MemoryOf(*view.key)->absent_jobs.end()) return false;
     const int64_t waited_ms = world.now_ms - process.started_ms - absent->second.first_missed_ms;
     return waited_ms < api::Timing{}.create_window_ms;
   });
@@ -323,7 +323,7 @@ Action ActionOf(const SentWrite& sent) {
           sent.after->As<api::Lease>().spec().holder_identity()) {
     return {kUnnamed, phrase};
   }
-  if (writes == kCopyWritten) return {kUnnamed, phrase};
+  if (writes == kCopyWritten || writes == kLeaseFenced) return {kUnnamed, phrase};
   if (writes == kJobCleanupSet) return {kRoutine, "gives the Job a TTL"};
   if (writes == kClaimWritten && !IsApply(*after.claim)) {
     const bool starts_proof =

@@ -205,7 +205,11 @@ class TableBuilder {
   }
 
   absl::Status AddApplySection() {
-    const std::vector<AdmittedWindow>& windows = ContractOf(table_.design()).windows;
+    std::vector<AdmittedWindow> windows = ContractOf(table_.design()).windows;
+    // The table is about stops at the writes of one manager, and these windows open elsewhere.
+    std::erase(windows, AdmittedWindow::kForegroundDeletion);
+    std::erase(windows, AdmittedWindow::kLostStatusDeleted);
+    std::erase(windows, AdmittedWindow::kLeaseOfRetiredClaim);
     for (const RowSpec& row : rows_) {
       RETURN_IF_ERROR(explored_.Of(ScenariosOf(row)).status());
       RETURN_IF_ERROR(explored_.Of(row.hazard_scenarios).status());

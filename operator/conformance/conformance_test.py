@@ -114,8 +114,28 @@ class ConformanceTest(unittest.TestCase):
                              ptah=ptah),
             125, "DIVERGENCE at ", r"simulated +PATCH \S+/status\n +live +POST \S+/jobs")
 
+    def witness(self, scenario, *goals):
+        saved = pathlib.Path(tempfile.mkdtemp(dir=self.live.directory))
+        self.assert_ends(self.live.run("witness", scenario, *goals, "--schedule-dir", saved), 0)
+        return next(saved.glob("*.schedule"))
+
+    def test_a_foreground_deletion_agrees(self):
+        schedule = self.witness("migration-deleted-foreground", "step start",
+                                "act delete-foreground", "step collect", "step run",
+                                "verdict finalizer off", "step collect")
+        self.assert_ends(self.live.replay(schedule), 0, AGREES)
+
+    def test_an_orphaning_deletion_agrees(self):
+        schedule = self.witness("schema-deleted-orphan", "step start", "act delete-orphan",
+                                "step collect", "step run")
+        self.assert_ends(self.live.replay(schedule), 0, AGREES)
+
     def test_a_runner_that_repeats_its_statements_diverges(self):
-        ptah = self.live.replacing("ptah-runner", "./ptah-runner >/dev/null\nexec ./ptah-runner")
+        # A second run would refuse the stale plan, so psql repeats the statements in the ledger.
+        sql = f"'{example.HERE}/database' sql"
+        ptah = self.live.replacing(
+            "ptah-runner", f"""./ptah-runner && {sql} --command \\
+            "SELECT statement || ';' FROM ledger.changes" | {sql} 2>/dev/null""")
         self.assert_ends(
             self.live.replay(self.live.crash("schema-approved", "after", "job-created"), ptah=ptah),
             125, r"DIVERGENCE at step \d+: run pod/", "live .* c2:integer.*ran twice")

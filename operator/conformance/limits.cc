@@ -56,6 +56,8 @@ std::string LimitOfUser(const sim::WorldStep& step, const sim::World& end) {
       return "the registry has only one artifact";
     case Act::kWithdrawSignature:
       return "the runner does not verify signatures";
+    case Act::kDeleteNamespace:
+      return "the namespace controller does not run";
     case Act::kPlantPod:
       return "the Job controller would start the planted Pod";
     default:

@@ -132,7 +132,9 @@ class Replayer {
         return ReleaseOrphans();
       case sim::StepKind::kPerson:
       case sim::StepKind::kRival:
-        if (sim::ReleaseStarted(action)) RETURN_IF_ERROR(Restart(step, step.end));
+        if (sim::ReleaseStarted(action) || action.Is(sim::Act::kReboot)) {
+          RETURN_IF_ERROR(Restart(step, step.end));
+        }
         if (DescribeState(DatabaseIn(step.before)) != DescribeState(DatabaseIn(step.end))) {
           RETURN_IF_ERROR(cluster_.RunSql(StateSql(DatabaseIn(step.end))).status());
         }

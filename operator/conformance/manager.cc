@@ -122,7 +122,8 @@ absl::Status Manager::Forward(const HttpMessage& request) {
   return cluster_.Respond(request.id(), response.code(), response.body());
 }
 
-// A change of any Job that names the resource as its owner enqueues it. No pass lists Jobs.
+// A change of any Job that names the resource as its owner enqueues it. Passes ignore this Job,
+// because the owner's UID differs.
 absl::Status Manager::Trigger(const api::Key& resource) {
   const std::string jobs = absl::StrCat("/apis/batch/v1/namespaces/", resource.namespace_, "/jobs");
   Json job = Json::parse(R"({"kind": "Job", "spec": {"suspend": true, "template": {"spec": {

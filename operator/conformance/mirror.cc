@@ -166,6 +166,9 @@ absl::Status Mirror::Repeat(const sim::LoggedWrite& write, const sim::World& end
   const auto [method, path] = std::pair<std::string, std::string>(
       absl::StrSplit(renaming().ToLive(RequestLine(request)), ' '));
   Json body = {{"propagationPolicy", "Background"}};
+  if (request.propagation == api::Propagation::kForeground)
+    body["propagationPolicy"] = "Foreground";
+  if (request.propagation == api::Propagation::kOrphan) body["propagationPolicy"] = "Orphan";
   if (request.verb != api::Verb::kDelete) {
     body = comparison_.ToLive(BodyOf(write));
   } else if (request.sender == sim::kKubelet) {

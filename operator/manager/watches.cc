@@ -18,8 +18,17 @@ bool SameTexts(const api::Texts& a, const api::Texts& b) {
          });
 }
 
+bool HasStatus(Kind kind, const google::protobuf::Message& resource) {
+  return kind == Kind::kPtahSchema
+             ? static_cast<const api::PtahSchema&>(resource).status().has_execution_binding()
+             : static_cast<const api::PtahMigration&>(resource).status().has_execution_binding();
+}
+
 bool TriggersItself(const runtime::Change& change) {
   if (change.before == nullptr || change.after == nullptr) return true;
+  // A suspended resource has no requeue that would restore its status.
+  if (HasStatus(change.key.kind, *change.before) && !HasStatus(change.key.kind, *change.after))
+    return true;
   const api::ObjectMeta& before = api::MetaOf(*change.before);
   const api::ObjectMeta& after = api::MetaOf(*change.after);
   if (before.uid() != after.uid() || before.generation() != after.generation() ||

@@ -54,6 +54,12 @@ TEST_F(WatchesTest, JobsAndDecisionsTriggerTheResourceThatTheyName) {
   }
 }
 
+TEST_F(WatchesTest, ALostStatusTriggersItsResource) {
+  Put(Kind::kPtahSchema, "{}");
+  EXPECT_EQ(Put(Kind::kPtahSchema, R"({"status":{"executionBinding":{"epoch":"e"}}})"), "");
+  EXPECT_EQ(Put(Kind::kPtahSchema, "{}"), "schema/x");
+}
+
 TEST_F(WatchesTest, PoliciesAndRealmsTriggerTheirDependents) {
   Put(Kind::kPtahSchema, R"({"spec":{"desired":{"verificationPolicyFrom":{"name":"x"}}}})");
   Put(Kind::kPtahMigration, "{}");

@@ -172,7 +172,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   report.set_edges(result.statistics.edges);
   report.set_passes(result.statistics.passes);
   report.set_replannings_followed(result.statistics.sampled_states);
-  report.set_replannings_cut_short(result.statistics.unsampled_states);
+  report.set_runs_cut(result.statistics.cut_states);
   for (const uint64_t states : result.statistics.states_by_faults)
     report.add_states_by_faults(states);
   report.set_longest_recovery_steps(result.longest_recovery_steps);
@@ -248,7 +248,7 @@ bool HasThisBuildsProperties(const GateReport& report) {
 }
 
 bool IsIncomplete(const ScenarioReport& scenario, const GateReport& report) {
-  const bool tolerates_limits = report.exhaustive() || report.random_pairs() > 0;
+  const bool tolerates_limits = report.exhaustive();
   return scenario.verdict() == kUndecided && (!tolerates_limits || !scenario.error().empty());
 }
 

@@ -31,7 +31,7 @@ inline constexpr char kStateLimitReached[] = "state limit reached";
 inline constexpr char kCurrentDesign[] = "current";
 
 // Returns whether the scenario could not be run or reached a limit. Limits do not count with
-// --exhaustive and --random-pairs.
+// --exhaustive only.
 bool IsIncomplete(const ScenarioReport& scenario, const GateReport& report);
 
 }  // namespace reports

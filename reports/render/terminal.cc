@@ -73,8 +73,41 @@ std::string AdmittedIndex(const GateReport& report) {
   return text;
 }
 
+bool IsSwarm(const GateReport& report) {
+  return !report.scenarios().empty() && report.scenarios(0).has_walks();
+}
+
+WalksReport WalksOf(const GateReport& report) {
+  WalksReport sum;
+  for (const ScenarioReport& part : report.scenarios()) AddWalks(part.walks(), sum);
+  return sum;
+}
+
+std::string SwarmSize(const GateReport& report) {
+  const WalksReport sum = WalksOf(report);
+  const uint64_t settled = sum.walks() - sum.waiting() - sum.failures_size();
+  return absl::StrCat("\n", Plural(sum.walks(), "walk"), ": ", sum.steps(), " steps, ",
+                      sum.faults(), " faults, of which ", sum.stops(), " stops\n",
+                      "end states: ", settled, " in sync or gone, ", sum.waiting(),
+                      " asking for a person, ", sum.failures_size(), " failed\n");
+}
+
+std::string SwarmVerdict(const GateReport& report) {
+  const WalksReport sum = WalksOf(report);
+  std::string line = report.verdict();
+  if (!sum.failures().empty())
+    absl::StrAppend(&line, " in ", sum.failures_size(), " of ", Plural(sum.walks(), "walk"));
+  if (sum.walks() < sum.planned())
+    absl::StrAppend(&line, "; only ", sum.walks(), " of ", sum.planned(), " walks were made");
+  for (const ScenarioReport& part : report.scenarios()) {
+    if (!part.error().empty()) absl::StrAppend(&line, "; ", part.error());
+  }
+  return line;
+}
+
 // Returns the verdict and everything it does not cover, because many users read only this line.
 std::string GateVerdict(const GateReport& report) {
+  if (IsSwarm(report)) return SwarmVerdict(report);
   int unreadable = 0, unreached = 0, failed = 0, limited = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {
     if (!scenario.error().empty()) {
@@ -119,16 +152,16 @@ std::string BoundsText(const GateReport& report) {
   return Labelled("bounds", absl::StrJoin(parts, "; "));
 }
 
-// Counts the runs that reach the end of their scenario with a replanning ahead.
-std::string ReplanningText(const GateReport& report) {
-  uint64_t followed = 0, cut_short = 0;
+// Counts the runs that reach the end of their scenario before their end state.
+std::string CutText(const GateReport& report) {
+  uint64_t followed = 0, cut = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {
     followed += scenario.replannings_followed();
-    cut_short += scenario.replannings_cut_short();
+    cut += scenario.runs_cut();
   }
-  if (followed == 0) return "";
-  return absl::StrCat("replanning: followed in ", followed, " runs; ", cut_short,
-                      " similar runs were cut short\n");
+  if (cut == 0) return "";
+  return absl::StrCat("cut: ", Plural(cut, "run"), " left unfinished at a scenario's end; ",
+                      followed, " followed through a replanning\n");
 }
 
 // Counts the fully explored scenarios and names the part of the state that grows in the others.
@@ -157,7 +190,7 @@ std::string UnreachedGoals(const ScenarioReport& scenario) {
   return text;
 }
 
-std::string GateTotals(const GateReport& report) {
+std::string SearchSize(const GateReport& report) {
   uint64_t stops = 0, states = 0, passes = 0, write_faults = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {
     stops += scenario.stops();
@@ -165,11 +198,14 @@ std::string GateTotals(const GateReport& report) {
     passes += scenario.passes();
     write_faults += scenario.write_faults();
   }
-  std::string text =
-      absl::StrCat("\n", report.scenarios_size(),
-                   report.scenarios_size() == 1 ? " scenario: " : " scenarios: ", stops, " stops, ",
-                   write_faults, " write faults, ", states, " states, ", passes, " passes\n",
-                   BoundsText(report), ReplanningText(report));
+  return absl::StrCat("\n", report.scenarios_size(),
+                      report.scenarios_size() == 1 ? " scenario: " : " scenarios: ", stops,
+                      " stops, ", write_faults, " write faults, ", states, " states, ", passes,
+                      " passes\n", BoundsText(report), CutText(report));
+}
+
+std::string GateTotals(const GateReport& report) {
+  std::string text = IsSwarm(report) ? SwarmSize(report) : SearchSize(report);
   int held = 0;
   for (const PropertyReport& property : report.properties())
     held += property.premises() > 0 ? 1 : 0;

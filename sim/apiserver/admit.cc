@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/status_macros.h"
@@ -35,6 +36,21 @@ std::string RequestUid(const Cluster& cluster, const api::Request& request,
   api::Key key = request.key;
   absl::StrAppend(&key.name, "/request");
   return NextUid(cluster, key, hooks);
+}
+
+// Returns the object with the finalizer of `policy`, if it has one, and that of no other policy.
+Handle WithPolicyFinalizer(Interner& interner, Handle object, api::Propagation policy) {
+  const auto& stored = api::MetaOf(*object->message).finalizers();
+  std::vector<std::string> wanted(stored.begin(), stored.end());
+  std::erase(wanted, api::kForegroundFinalizer);
+  std::erase(wanted, api::kOrphanFinalizer);
+  if (policy == api::Propagation::kForeground) wanted.push_back(api::kForegroundFinalizer);
+  if (policy == api::Propagation::kOrphan) wanted.push_back(api::kOrphanFinalizer);
+  if (absl::c_is_permutation(stored, wanted)) return object;
+  std::shared_ptr<Message> next(object->message->New());
+  next->CopyFrom(*object->message);
+  api::MutableMetaOf(next.get())->mutable_finalizers()->Assign(wanted.begin(), wanted.end());
+  return interner.Intern(object->key.kind, std::move(next));
 }
 
 bool IsKubelet(const std::string& sender) { return sender == kKubelet; }
@@ -119,16 +135,18 @@ Handle ApiServer::Changed(const Cluster& cluster, Handle before,
       return made;
     }
     case api::Verb::kDelete:
-      return Deleted(cluster, before, request.sender);
+      return Deleted(cluster, before, request);
     case api::Verb::kCreate:
       break;
   }
   STOPGAP_CHECK(false, "Changed() called for a create");
 }
 
-Handle ApiServer::Deleted(const Cluster& cluster, Handle before, const std::string& sender) const {
+Handle ApiServer::Deleted(const Cluster& cluster, Handle before,
+                          const api::Request& request) const {
+  before = WithPolicyFinalizer(interner_, before, request.propagation);
   const api::ObjectMeta& meta = api::MetaOf(*before->message);
-  const int64_t grace_seconds = GraceSeconds(*before, sender);
+  const int64_t grace_seconds = GraceSeconds(*before, request.sender);
   const bool stays = !meta.finalizers().empty() || grace_seconds > 0;
   if (!stays) return nullptr;
   // A repeated delete can only shorten the grace period.
@@ -142,6 +160,11 @@ Handle ApiServer::Deleted(const Cluster& cluster, Handle before, const std::stri
 absl::StatusOr<Admitted> ApiServer::AdmitCreate(const Cluster& cluster, const api::Request& request,
                                                 bool reviewed) const {
   RETURN_IF_ERROR(CheckBody(request));
+  if (hooks_.IsTerminating(cluster, request.key.namespace_)) {
+    return ForbiddenError(request.key,
+                          absl::StrCat("unable to create new content in namespace ",
+                                       request.key.namespace_, " because it is being terminated"));
+  }
   Admitted admitted{.request = request};
   if (request.key.kind == api::Kind::kPod && !reviewed) {
     ASSIGN_OR_RETURN(std::shared_ptr<api::Pod> pod, AdmitPod(cluster, request));

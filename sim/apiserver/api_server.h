@@ -43,6 +43,8 @@ inline constexpr char kKubelet[] = "system:node:node-1";
 // The garbage collector's user name.
 inline constexpr char kGarbageCollectorUser[] =
     "system:serviceaccount:kube-system:generic-garbage-collector";
+inline constexpr char kNamespaceControllerUser[] =
+    "system:serviceaccount:kube-system:namespace-controller";
 
 class ApiServer {
  public:
@@ -73,13 +75,13 @@ class ApiServer {
   // Calls Admit and then Store.
   lifecycle::api::Response Write(Cluster& cluster, const lifecycle::api::Request& request) const;
 
-  // Deletes objects whose owners are all gone, cascading to their dependents. Objects with
-  // finalizers or a grace period are only marked for deletion.
+  // Runs the garbage collector and the namespace controller until admission lets them do no more.
+  // Objects with finalizers or a grace period are only marked for deletion.
   void CollectGarbage(Cluster& cluster) const;
   // Returns true if any object can be collected.
   bool HasGarbage(const Cluster& cluster) const;
-  // Garbage returns the objects that can be collected now, in key order. Collect deletes one of
-  // them.
+  // Garbage returns the objects that those controllers can write now, sorted by name. Collect makes
+  // one such write: it deletes the object, or removes an owner reference or a finalizer.
   std::vector<lifecycle::api::Key> Garbage(const Cluster& cluster) const;
   // `key` must identify an existing object.
   void Collect(Cluster& cluster, const lifecycle::api::Key& key) const;
@@ -102,7 +104,8 @@ class ApiServer {
   Handle Created(const Cluster& cluster, const lifecycle::api::Request& request) const;
   Handle Changed(const Cluster& cluster, Handle before,
                  const lifecycle::api::Request& request) const;
-  Handle Deleted(const Cluster& cluster, Handle before, const std::string& sender) const;
+  Handle Deleted(const Cluster& cluster, Handle before,
+                 const lifecycle::api::Request& request) const;
 
   // Returns the response of `write`, which executes `request`.
   lifecycle::api::Response Logged(const Cluster& cluster, const lifecycle::api::Request& request,

@@ -421,7 +421,9 @@ TEST(OwnershipTest, ADependentStaysWhileAnOwnerIsLeft) {
   config.mutable_metadata()->mutable_owner_references(1)->set_controller(false);
   store.Create(config);
   store.Delete<api::PtahSchema>("a");
-  EXPECT_FALSE(store.server.HasGarbage(store.world));
+  store.server.CollectGarbage(store.world);
+  ASSERT_NE(store.Get<api::ConfigMap>("c"), nullptr);
+  EXPECT_EQ(store.Get<api::ConfigMap>("c")->metadata().owner_references_size(), 1);
   store.Delete<api::PtahSchema>("b");
   EXPECT_TRUE(store.server.HasGarbage(store.world));
 }

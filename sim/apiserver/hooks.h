@@ -30,6 +30,13 @@ class StoreHooks {
                                                      const lifecycle::api::Key& /*key*/) const {
     return 0;
   }
+  // Returns true if the namespace is being deleted. Its objects are then collected, and no object
+  // can
+  // be created in it.
+  virtual bool IsTerminating(const Cluster& /*cluster*/, const std::string& /*namespace_*/) const {
+    return false;
+  }
+
   // Applies third-party mutating admission to a new Pod.
   virtual void AdmitPod(const Cluster& /*cluster*/, lifecycle::api::PodSpec* /*pod*/) const {}
   // Validates an update of a custom resource. Errors: Invalid.

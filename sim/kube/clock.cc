@@ -98,8 +98,11 @@ class Targets {
     for (const Work& work : process.work) {
       if (work.due.when == Due::When::kAt) earliest_.Consider(work.due.at_ms);
     }
-    for (const auto& [name, lease] : process.memory->leases) {
-      earliest_.Consider(process.started_ms + lease.first_seen_ms + lease.duration_seconds * 1000);
+    for (const auto& memory : process.memories) {
+      for (const auto& [name, lease] : memory->leases) {
+        earliest_.Consider(process.started_ms + lease.first_seen_ms +
+                           lease.duration_seconds * 1000);
+      }
     }
   }
 

@@ -113,14 +113,14 @@ TEST(ClockTest, ForeignLeaseExpiresOnTheObserversMonotonicClock) {
   api::LeaseObservation seen;
   seen.duration_seconds = 960;
   seen.first_seen_ms = 40;
-  at.world.processes[0].memory.Edit().leases["ptah-t-x"] = seen;
+  at.world.processes[0].memories[0].Edit().leases["ptah-t-x"] = seen;
   EXPECT_EQ(NextClockTarget(at.world), kNow - 100 + 40 + 960'000);
 }
 
 TEST(ClockTest, StopsWhereAPollTimesOut) {
   ActorWorld at;
   WithDue(at, {.when = Due::When::kParked, .seen = ContentDigest(at.world)});
-  at.world.processes[0].memory.Edit().log_failures["pod"] = {.first_failed_ms = 100};
+  at.world.processes[0].memories[0].Edit().log_failures["pod"] = {.first_failed_ms = 100};
   EXPECT_FALSE(at.Find(StepKind::kAdvanceClock)) << "the clock knows no timeout of its own";
   at.actors.FollowPolls([](const World&, std::optional<int64_t>) { return kNow + 17'000; });
   at.Take(StepKind::kAdvanceClock);

@@ -21,7 +21,7 @@ constexpr size_t kJobNameInPodMax = 57;
 constexpr char kNode[] = "node-1";
 // The index of the second database in Truth::databases.
 constexpr int32_t kOtherDatabase = 1;
-constexpr char kForegroundDeletion[] = "foregroundDeletion";
+
 constexpr char kCompletionsReached[] = "CompletionsReached";
 constexpr char kSuspended[] = "JobSuspended";
 constexpr char kResumed[] = "JobResumed";
@@ -109,8 +109,7 @@ std::shared_ptr<api::Pod> PodFor(const api::Job& job, int32_t index) {
 // Sets the Job's start time even if admission rejects the Pod. The create is retried later.
 void StartPod(const KubeContext& context, World& world, const WorldStep& step) {
   const api::Key& key = step.target;
-  const bool is_second = step.Is(StartPodStep::kDuplicate) || step.Is(StartPodStep::kRetry);
-  const int32_t index = is_second ? 1 : NextIndex(world, *Find(world, key));
+  const int32_t index = step.Is(StartPodStep::kDuplicate) ? 1 : NextIndex(world, *Find(world, key));
   std::shared_ptr<api::Pod> pod = PodFor(*Find(world, key), index);
   const api::Key pod_key = api::KeyOf(*pod);
   const bool created =
@@ -123,6 +122,9 @@ void StartPod(const KubeContext& context, World& world, const WorldStep& step) {
     job->mutable_status()->set_start_time_ms(world.now_ms);
   }
   ReportJob(context.server, world, std::move(job));
+  const OperationTruth* operation = OperationOfJobName(world, key.namespace_, key.name);
+  const bool was_injected = world.person.Left(Act::kStopInjection) > 0;
+  if (was_injected && operation != nullptr) EditOperation(world, operation->id)->disturbed = true;
   if (!created) return;
   if (step.Is(StartPodStep::kRefused)) return FailPod(context.server, world, pod_key, kOutOfCpu);
   const bool is_misrouted = step.Is(StartPodStep::kWrongDatabase);
@@ -250,24 +252,11 @@ void FinishAtDeadline(const KubeContext& context, World& world, const api::Key& 
 
 // Foreground deletion: the expired Job stays, terminating, until its Pods are gone.
 void CollectPods(const ApiServer& server, World& world, const api::Key& key) {
-  auto job = std::make_shared<api::Job>(*Find(world, key));
   std::vector<api::Key> pods;
-  for (const api::Pod* pod : PodsOf(world, *job)) pods.push_back(api::KeyOf(*pod));
-  job->mutable_metadata()->add_finalizers(kForegroundDeletion);
-  Update(server, world, kTtlControllerUser, std::move(job), api::Subresource::kMain);
-  Delete(server, world, kTtlControllerUser, key);
-  for (const api::Key& pod : pods) Delete(server, world, kGarbageCollectorUser, pod);
+  for (const api::Pod* pod : PodsOf(world, *Find(world, key))) pods.push_back(api::KeyOf(*pod));
+  Delete(server, world, kTtlControllerUser, key, api::Propagation::kForeground);
+  for (const api::Key& pod : pods) server.Collect(world, pod);
   RemoveEndedPods(server, world);
-}
-
-void CollectJob(const ApiServer& server, World& world, const api::Key& key) {
-  if (Find(world, key)->metadata().deletion_timestamp_ms() == 0) {
-    Delete(server, world, kTtlControllerUser, key);
-    return;
-  }
-  auto job = std::make_shared<api::Job>(*Find(world, key));
-  job->mutable_metadata()->clear_finalizers();
-  Update(server, world, kGarbageCollectorUser, std::move(job), api::Subresource::kMain);
 }
 
 class JobOffers {
@@ -286,13 +275,13 @@ class JobOffers {
         Add(StartPodStep{StartPodStep::kRefused}, key,
             absl::StrCat("refuse the Pod of ", Short(key)), 1);
       }
-      if (IsMutating(key) && MayBeMisrouted()) {
+      if (IsMutating(key) && rules_.wrong_database) {
         Add(StartPodStep{StartPodStep::kWrongDatabase}, key,
             absl::StrCat("start ", Short(key), " against another database"), 1);
       }
       return;
     }
-    if (IsTriedAgain(job, pods)) {
+    if (IsTriedAgain(job, pods) && IsTriedNow(job)) {
       Add(StartPodStep{StartPodStep::kRetry}, key, absl::StrCat("start ", Short(key), " again"));
       return;
     }
@@ -370,17 +359,10 @@ class JobOffers {
         absl::StrCat("start a second Pod of ", api::ShortName(key)), 1);
   }
 
-  // Only a first attempt is refused, which bounds the number of retries.
   bool MayBeRefused(const api::Key& job) const {
     if (!rules_.refused_pods) return false;
     const OperationTruth* operation = OperationOfJobName(world_, job.namespace_, job.name);
-    return operation != nullptr && !operation->repeated;
-  }
-
-  bool MayBeMisrouted() const {
-    if (!rules_.wrong_database) return false;
-    return !world_.truth.assumptions.Has(Assumption::kMisroutingEnds) ||
-           world_.truth.databases[kOtherDatabase]->plan.empty();
+    return operation != nullptr && (!operation->repeated || rules_.faults_in_retries);
   }
 
   bool IsMutating(const api::Key& job) const {
@@ -392,10 +374,11 @@ class JobOffers {
     const std::optional<int64_t> removal = RemovalTimeOf(job);
     if (!removal.has_value() || world_.now_ms < *removal) return;
     const bool begun = job.metadata().deletion_timestamp_ms() != 0;
-    if (rules_.piecewise_ttl && !begun) {
+    if (begun || !MayDelete(server_, world_, kTtlControllerUser, key)) return;
+    if (rules_.piecewise_ttl) {
       Add(CollectStep{CollectStep::kExpiredJobPods}, key,
           absl::StrCat("collect the Pods of ", Short(key)));
-    } else if (!begun || PodsOf(world_, job).empty()) {
+    } else {
       Add(CollectStep{CollectStep::kExpiredJob}, key, absl::StrCat("collect ", Short(key)));
     }
   }
@@ -484,7 +467,7 @@ void TakeJobStep(const KubeContext& context, World& world, const WorldStep& step
     server.Collect(world, step.target);
     return RemoveEndedPods(server, world);
   }
-  if (step.Is(CollectStep::kExpiredJob)) CollectJob(server, world, step.target);
+  if (step.Is(CollectStep::kExpiredJob)) Delete(server, world, kTtlControllerUser, step.target);
   // With piecewise_garbage, dependents are collected in separate steps.
   if (!context.rules.piecewise_garbage) server.CollectGarbage(world);
   RemoveEndedPods(server, world);

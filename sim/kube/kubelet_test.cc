@@ -164,9 +164,9 @@ TEST(RestartedContainerTest, RunsTwiceInOnePod) {
   EXPECT_EQ(ExecutorStatusOf(*at.ThePod())->restart_count(), 1);
   EXPECT_EQ(at.TheOperation(job).executions, Count::kMore);
   EXPECT_FALSE(at.Find(KillPodStep::kRestart).has_value()) << "twice is enough";
-  at.Take(RunStep{RunStep::kFinish, 2});
-  EXPECT_EQ(at.TheDatabase().in_force, 2);
-  EXPECT_EQ(at.TheDatabase().repeated_by, job.operation_id);
+  at.Take(RunStep{RunStep::kFinish, 0});
+  EXPECT_EQ(at.TheDatabase().in_force, 1);
+  EXPECT_EQ(at.Frame(job)->error().code(), "StalePlan");
 }
 
 TEST(EvictionTest, DeletesThePodAndStopsItLater) {

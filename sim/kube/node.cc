@@ -42,9 +42,9 @@ class NodeOffers {
       Add(NodeStep::kPause, 1, "pause the node of");
     }
     if (!context_.rules.lost_nodes) return;
-    // Inject only into the first attempt. Retries behave the same under other names.
+
     const OperationTruth* operation = OperationOf(world_, run.operation_id);
-    if (operation != nullptr && operation->repeated) return;
+    if (operation != nullptr && operation->repeated && !context_.rules.faults_in_retries) return;
     Add(NodeStep::kPartition, 1, "lose the node of");
     Add(NodeStep::kCrash, 1, "lose the node and the executor of");
   }

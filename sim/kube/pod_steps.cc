@@ -94,11 +94,11 @@ class PodOffers {
     // An unreported run may take arbitrarily long.
     may_be_delayed_ = !reported || (context_.rules.lingering_pods && MayLinger(run));
     if (reported && context_.rules.protocol_mismatch && run.state == RunState::kWaiting &&
-        IsFirstAttempt(run)) {
+        MayBeFaulted(run)) {
       Add(RunStep{RunStep::kProtocolMismatch}, 1, absl::StrCat("protocol mismatch in ", name_));
     }
     if (reported && context_.rules.outages && run.state == RunState::kWaiting &&
-        (spec_.mutating ? context_.process.WillRun(world_, run) : IsFirstAttempt(run))) {
+        (spec_.mutating ? context_.process.WillRun(world_, run) : MayBeFaulted(run))) {
       const bool opens = spec_.mutating || spec_.reads;
       Add(RunStep{RunStep::kOutage}, 1,
           absl::StrCat(opens ? "database outage for " : "registry outage for ", name_));
@@ -134,7 +134,7 @@ class PodOffers {
   // their first attempt and before the first Apply.
   bool MayLinger(const PodRun& run) const {
     if (spec_.mutating) return run.state == RunState::kRunning;
-    return world_.truth.apply_claims == 0 && IsFirstAttempt(run);
+    return world_.truth.apply_claims == 0 && MayBeFaulted(run);
   }
 
   void OfferMutating(const PodRun& run, bool reported) {
@@ -191,18 +191,17 @@ class PodOffers {
     }
   }
 
-  // A read-only run completes in one step. Only its first attempt can be killed, which bounds the
-  // number of retries.
+  // A read-only run completes in one step.
   void OfferReader(const PodRun& run, bool reported) {
     Add(RunStep{RunStep::kFinish}, 0, absl::StrCat("run ", name_, " to completion"));
-    if (reported && context_.rules.kills && IsFirstAttempt(run)) {
+    if (reported && context_.rules.kills && MayBeFaulted(run)) {
       Add(KillPodStep{KillPodStep::kHard}, 1, absl::StrCat("kill ", name_));
     }
   }
 
-  bool IsFirstAttempt(const PodRun& run) const {
+  bool MayBeFaulted(const PodRun& run) const {
     const OperationTruth* operation = OperationOf(world_, run.operation_id);
-    return operation == nullptr || !operation->repeated;
+    return operation == nullptr || !operation->repeated || context_.rules.faults_in_retries;
   }
 
   // Injects faults only into logs that a manager may still read.
@@ -213,7 +212,7 @@ class PodOffers {
       if (log->faulted) return;  // Permanently unreadable.
       return Add(LogStep{LogStep::kRecover}, 0, absl::StrCat("unblock the log of ", name_));
     }
-    if (!IsFirstAttempt(run) || !IsClaimed(pod)) return;
+    if (!MayBeFaulted(run) || !IsClaimed(pod)) return;
     const WorldRules& rules = context_.rules;
     if (rules.lose_logs) OfferLogFault(LogStep::kLose, "lose");
     if (log->faulted) return;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -99,6 +100,21 @@ SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine) {
   plan.bytes = api::RenderPlanContent(content);
   plan.content_digest = api::DigestOf(plan.bytes);
   return plan;
+}
+
+std::optional<int32_t> FingerprintOfPlan(const Database& database, absl::string_view engine,
+                                         absl::string_view content_digest) {
+  Database planned;
+  planned.statements = database.statements;
+  for (; !IsDeclared(planned); ++planned.in_force) {
+    if (PlanToDeclared(planned, engine).content_digest == content_digest) return planned.in_force;
+  }
+  return std::nullopt;
+}
+
+bool ChangesAudit(const Database& database, const SchemaPlan& plan) {
+  return plan.statement_count > 0 &&
+         (database.changed_by_hand || absl::StrContains(plan.bytes, kAuditTable));
 }
 
 bool IsDeclared(const Database& database) { return database.in_force == database.statements; }

@@ -10,6 +10,7 @@
 #define SIM_PTAH_DATABASE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -53,6 +54,16 @@ struct SchemaPlan {
 };
 // Returns a plan of the statements not yet applied to `database`. `engine` determines its dialect.
 SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine);
+
+// Returns the fingerprint in the plan with this content digest, or nullopt if no state of
+// `database` has that plan. A simulated schema is determined by Database::in_force, so that number
+// is its fingerprint, and also the index of the plan's first statement. As in Ptah, the fingerprint
+// does not cover the database's identity.
+std::optional<int32_t> FingerprintOfPlan(const Database& database, absl::string_view engine,
+                                         absl::string_view content_digest);
+
+// Returns true if the plan changes kAuditTable, either as declared or to revert manual drift.
+bool ChangesAudit(const Database& database, const SchemaPlan& plan);
 
 // Returns true if the database matches the declared schema.
 bool IsDeclared(const Database& database);

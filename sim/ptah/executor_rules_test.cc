@@ -78,7 +78,7 @@ TEST(ExecutorRulesTest, ARunOfASchemaRunsTheMountedPlan) {
   at.UseSchema(2);
   TestJob job;
   job.operation = "apply";
-  job.plan_digest = "sha256:" + std::string(64, '1');
+
   at.AddJob(job);
   at.Take(StepKind::kStartPod);
   const std::optional<WorldStep> step = at.Find(RunStep::kFinish);

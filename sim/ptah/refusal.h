@@ -18,6 +18,7 @@ enum class Refusal {
   kNoDatabase,      // The Pod's settings match no database.
   kNoArtifact,      // Migration: the artifact is no longer in the registry.
   kWrongPlan,       // The mounted plan does not have the expected digest.
+  kStalePlan,       // Schema: the plan was made for another state of the database.
   kNothingPending,  // Migration: all files are already applied.
   kMoved,           // Migration: the history changed (expect-the-approved-sequence).
   kDirty,           // Migration: the revision table needs manual repair.

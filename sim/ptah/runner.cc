@@ -151,19 +151,11 @@ FileEffect* EffectOn(OperationTruth* operation, const std::string& version) {
   return &operation->effect.back();
 }
 
-// Identifies a schema plan by resource UID and content digest.
-std::string PlanNameOf(const RunView& view, const OperationTruth* operation) {
-  return absl::StrCat(operation == nullptr ? "" : operation->resource_uid, " ",
-                      view.instructions.plan_content_digest);
-}
-
-// Returns the index of the plan's first statement. A plan that is run again repeats all its
-// statements, including applied ones.
-int32_t PlanBeginsAt(const RunView& view) {
-  const Database& database = DatabaseIn(view);
-  const bool again =
-      database.plan == PlanNameOf(view, OperationOf(view.world, view.run.operation_id));
-  return again ? std::min(database.plan_begins_at, database.in_force) : database.in_force;
+// Returns the index of the plan's first statement. The executor sends that one and all that follow,
+// whether or not the database has them.
+std::optional<int32_t> FirstStatementOf(const RunView& view) {
+  return FingerprintOfPlan(DatabaseIn(view), view.instructions.engine,
+                           view.instructions.plan_content_digest);
 }
 
 void RunSchemaStatement(Database& database, PodRun& run, OperationTruth* operation) {
@@ -263,12 +255,6 @@ bool IsProtected(const api::Pod& pod, absl::string_view table) {
     return std::find(tables.begin(), tables.end(), table) != tables.end();
   }
   return false;
-}
-
-// Whether the plan changes kAuditTable, either as declared or to revert manual drift.
-bool ChangesAudit(const Database& database, const SchemaPlan& plan) {
-  return plan.statement_count > 0 &&
-         (database.last_changed_by == "person" || absl::StrContains(plan.bytes, kAuditTable));
 }
 
 // A plan that would change a protected table is not printed.
@@ -397,6 +383,9 @@ void ReportRefusal(Refusal refusal, const RunView& view, RunReport& report) {
       return ReportNoArtifact(report);
     case Refusal::kWrongPlan:
       return ReportNotStarted("PlanMismatch", "the mounted plan has an unexpected digest", report);
+    case Refusal::kStalePlan:
+      return ReportNotStarted(
+          "StalePlan", "the plan was made for another state of the database's schema", report);
     case Refusal::kNothingPending:
       return SetMigrationOutcome(api::report_outcome::kUpToDate, report);
     case Refusal::kMoved:
@@ -472,7 +461,9 @@ Refusal RefusalOf(const RunView& view) {
   if (view.world.now_ms >= view.instructions.dispatch_not_after_ms) return Refusal::kTooLate;
   if (view.database < 0) return Refusal::kNoDatabase;
   if (Is(view.instructions.operation, api::runner_operation::kApply)) {
-    return MountsAnotherPlan(view) ? Refusal::kWrongPlan : Refusal::kNone;
+    if (MountsAnotherPlan(view)) return Refusal::kWrongPlan;
+    const bool is_fresh = FirstStatementOf(view) == DatabaseIn(view).in_force;
+    return is_fresh ? Refusal::kNone : Refusal::kStalePlan;
   }
   if (FindsNoArtifact(view)) return Refusal::kNoArtifact;
   const Database& database = DatabaseIn(view);
@@ -489,7 +480,7 @@ int32_t StatementsLeft(const RunView& view) {
   if (waiting && RefusalOf(view) != Refusal::kNone) return 0;
   const Database& database = DatabaseIn(view);
   if (Is(view.instructions.operation, api::runner_operation::kApply)) {
-    return database.statements - (waiting ? PlanBeginsAt(view) : view.run.statement);
+    return database.statements - (waiting ? FirstStatementOf(view).value() : view.run.statement);
   }
   if (!waiting) return LeftInSequence(view, view.run.file, view.run.statement);
   return LeftInSequence(view, SequenceFiles(view.instructions, database).front(), 0);
@@ -521,16 +512,11 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
   STOPGAP_CHECK(statements <= left, "more statements requested than remain");
   const bool migration = Is(view.instructions.operation, api::runner_operation::kMigrationApply);
   if (run->state == RunState::kWaiting) {
-    run->statement = migration ? 0 : PlanBeginsAt(view);
+    run->statement = migration ? 0 : FirstStatementOf(view).value();
     run->file =
         migration ? SequenceFiles(view.instructions, *world.truth.databases[view.database]).front()
                   : 0;
     run->state = RunState::kRunning;
-    if (!migration) {
-      Database& begun = world.truth.databases[view.database].Edit();
-      begun.plan = PlanNameOf(view, OperationOf(world, run->operation_id));
-      begun.plan_begins_at = run->statement;
-    }
   }
   if (statements == 0 && left > 0) return;
   Database& database = world.truth.databases[view.database].Edit();
@@ -543,6 +529,7 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
     }
   }
   database.last_changed_by = run->operation_id;
+  database.changed_by_hand = false;
 }
 
 std::string FrameText(const RunReport& report) { return api::RenderFrame(report.frame); }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/names.h"
@@ -27,14 +28,14 @@ void NoteIntent(World& world, const api::Pod& pod, const Instructions& instructi
   }
 }
 
-void NoteVerification(World& world, const std::string& policy_digest,
+void NoteVerification(World& world, const std::string& verification,
                       const api::FramePayload& frame) {
   std::vector<std::string>& known = world.truth.verified_under;
   if (frame.error().code() == api::error_code::kVerificationRefused)
-    std::erase(known, policy_digest);
+    std::erase(known, verification);
   if (frame.has_error()) return;
-  const auto at = std::lower_bound(known.begin(), known.end(), policy_digest);
-  if (at == known.end() || *at != policy_digest) known.insert(at, policy_digest);
+  const auto at = std::lower_bound(known.begin(), known.end(), verification);
+  if (at == known.end() || *at != verification) known.insert(at, verification);
 }
 
 void NoteEnd(World& world, const PodRun& run, const Instructions& instructions,
@@ -42,10 +43,17 @@ void NoteEnd(World& world, const PodRun& run, const Instructions& instructions,
   OperationTruth* operation = EditOperation(world, run.operation_id);
   if (operation == nullptr) return;
   if (instructions.mutating) operation->finished_ok = report.did_all;
+  // A manager cannot foresee these refusals.
+  const std::string& error = report.frame.error().code();
+  const bool clock_is_behind =
+      !world.processes.empty() && world.processes.front().wall_offset_ms < 0;
+  operation->disturbed |=
+      error == "StalePlan" || (error == "DispatchDeadlineExceeded" && clock_is_behind);
   const bool read = output != Output::kNone && cause != ExitCause::kProtocolMismatch &&
                     cause != ExitCause::kOutage;
   if (instructions.operation == absl::string_view(api::runner_operation::kVerify) && read) {
-    NoteVerification(world, std::string(instructions.policy_digest), report.frame);
+    NoteVerification(world, absl::StrCat(operation->resource_uid, " ", instructions.policy_digest),
+                     report.frame);
   }
   const bool fetched = report.frame.error().code() != api::error_code::kArtifactNotFound;
   if (instructions.reads && run.database >= 0 && read && fetched) {

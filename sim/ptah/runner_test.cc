@@ -73,17 +73,20 @@ TEST(SchemaRunTest, AKillWithGraceReportsAnUncertainRun) {
   EXPECT_EQ(at.TheDatabase().in_force, 1);
 }
 
-TEST(SchemaRunTest, RunsAnAlreadyAppliedPlan) {
-  ActorWorld at;
-  at.UseSchema(2, 2);
-  TestJob job = SchemaApply();
-  job.plan_digest = api::DigestOf("an already applied plan");
-  at.AddJob(job);
-  at.Take(StepKind::kStartPod);
-  at.Take(RunStep{RunStep::kFinish, 0});
+TEST(SchemaRunTest, RefusesAPlanForAnotherStateOfTheDatabase) {
+  for (const int32_t in_force : {0, 2, 3}) {
+    ActorWorld at;
+    at.UseSchema(3, 1);
+    const TestJob job = SchemaApply();
+    at.AddJob(job);
+    at.Take(StepKind::kStartPod);
+    at.world.truth.databases[0].Edit().in_force = in_force;
+    at.Take(RunStep{RunStep::kFinish, 0});
 
-  EXPECT_TRUE(at.TheOperation().finished_ok);
-  EXPECT_FALSE(at.Frame(job)->has_error());
+    EXPECT_EQ(at.TheDatabase().in_force, in_force);
+    EXPECT_EQ(at.Frame(job)->error().code(), "StalePlan");
+    EXPECT_FALSE(at.Frame(job)->mutation_started());
+  }
 }
 
 TEST(SchemaRunTest, RefusesAPlanWithTheWrongDigest) {
@@ -164,7 +167,7 @@ TEST(SchemaRunTest, APlanThatWouldChangeAProtectedTableIsRefusedAndNotPrinted) {
       for (const char* protects : {"ledger", "ledger\naudit$$$$log"}) {
         ActorWorld at;
         at.UseSchema(statements, 1);
-        if (by_hand) at.world.truth.databases[0].Edit().last_changed_by = "person";
+        if (by_hand) at.world.truth.databases[0].Edit().changed_by_hand = true;
         const TestJob job = Reader(api::runner_operation::kPlan);
         at.AddJob(job);
         auto instructions = std::make_shared<api::Job>(*at.TheJob());

@@ -40,6 +40,9 @@ constexpr ActInfo kActInfo[] = {
     {Act::kEditReference, "edit-reference", ActGroup::kEdit},
     {Act::kForgeAuthor, "forge-author", ActGroup::kEdit},
     {Act::kDelete, "delete", ActGroup::kEdit},
+    {Act::kDeleteForeground, "delete-foreground", ActGroup::kEdit},
+    {Act::kDeleteOrphan, "delete-orphan", ActGroup::kEdit},
+    {Act::kDeleteNamespace, "delete-namespace", ActGroup::kEdit},
     {Act::kMovePolicy, "move-policy", ActGroup::kEdit},
     {Act::kRecreatePolicy, "recreate-policy", ActGroup::kEdit},
     {Act::kDeletePolicy, "delete-policy", ActGroup::kEdit},
@@ -97,6 +100,7 @@ constexpr ActInfo kActInfo[] = {
     {Act::kOverlap, "overlap", ActGroup::kRelease},
     {Act::kRollOut, "roll-out", ActGroup::kRelease},
     {Act::kRetire, "retire", ActGroup::kRelease},
+    {Act::kReboot, "reboot", ActGroup::kRelease},
     {Act::kInstallCrds, "install-crds", ActGroup::kRelease},
     {Act::kDeleteServiceAccount, "delete-service-account", ActGroup::kClusterObject},
     {Act::kRestoreServiceAccount, "restore-service-account", ActGroup::kClusterObject},
@@ -135,11 +139,19 @@ std::string AlterActName(api::Kind kind) {
   return absl::StrCat(ActName(Act::kAlter), "-", absl::AsciiStrToLower(api::KindName(kind)));
 }
 
-std::optional<ActKey> ParseAct(absl::string_view name) {
+std::vector<Act> ListableActs() {
+  std::vector<Act> acts;
   for (const ActInfo& info : kActInfo) {
     const bool listable = info.group != ActGroup::kFieldMutation &&
                           info.group != ActGroup::kOther && info.act != Act::kRetire;
-    if (listable && name == info.name) return ActKey{info.act};
+    if (listable) acts.push_back(info.act);
+  }
+  return acts;
+}
+
+std::optional<ActKey> ParseAct(absl::string_view name) {
+  for (const Act act : ListableActs()) {
+    if (name == ActName(act)) return ActKey{act};
   }
   for (const api::Kind kind : api::kAllKinds) {
     if (name == AlterActName(kind)) return ActKey{.act = Act::kAlter, .kind = kind};

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/kind.h"
@@ -34,7 +35,7 @@ enum class Act : uint8_t {
   kReplaceApproval,
   // Restores a plan and its chunks from a backup under new UIDs, bypassing admission.
   kRepublish,
-  // Deletes the plan that a status refers to. Its chunks are then garbage-collected.
+  // Deletes the plan that a status refers to, or one of its chunks.
   kDeletePlan,
   // Deletes that plan while a third-party finalizer keeps it, and its name, in the store.
   kDeleteHeldPlan,
@@ -69,8 +70,14 @@ enum class Act : uint8_t {
   kEditReference,
   // Overwrites the spec-author annotation. Admission must revert the change.
   kForgeAuthor,
-  // Deletes the resource.
+  // Deletes the resource, and its dependents afterwards. This is kubectl's default.
   kDelete,
+  // Deletes the resource after its dependents. This is Argo CD's default.
+  kDeleteForeground,
+  // Deletes the resource, and leaves its dependents without an owner.
+  kDeleteOrphan,
+  // Deletes the resource's namespace, and so every object in it.
+  kDeleteNamespace,
   // Changes the content of the verification policy's ConfigMap in place.
   kMovePolicy,
   // Recreates the verification policy's ConfigMap with the same content and a new UID.
@@ -200,6 +207,8 @@ enum class Act : uint8_t {
   kRollOut,
   // Stops the older of two running managers. Needs no budget.
   kRetire,
+  // Kills and restarts the manager, also while it is idle or has a paused pass.
+  kReboot,
   // Installs the current CRDs. While this action remains in the budget, the API server prunes the
   // status field that it names, such as "status.activeOperation.dispatchStarted".
   kInstallCrds,
@@ -275,6 +284,9 @@ std::string AlterActName(lifecycle::api::Kind kind);
 // Parses a name that a scenario may list under `person`, setting `act` and `kind`. Returns nullopt
 // for unknown names and for actions that the simulator enables itself, such as "lift".
 std::optional<ActKey> ParseAct(absl::string_view name);
+
+// Returns the actions that a scenario may list under their ActName(), in the order of Act.
+std::vector<Act> ListableActs();
 
 // The number of times that each user action may still happen. Cheap to copy.
 class ActBudget {

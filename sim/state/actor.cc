@@ -61,12 +61,22 @@ void CheckSucceeded(const api::Response& response) {
 }
 
 api::Response Delete(const ApiServer& server, World& world, const std::string& user,
-                     const api::Key& key) {
+                     const api::Key& key, api::Propagation propagation) {
   api::Request request;
   request.verb = api::Verb::kDelete;
   request.key = key;
   request.sender = SenderOf(world, user);
+  request.propagation = propagation;
   return server.Write(world, request);
+}
+
+bool MayDelete(const ApiServer& server, const World& world, const std::string& user,
+               const api::Key& key) {
+  api::Request request;
+  request.verb = api::Verb::kDelete;
+  request.key = key;
+  request.sender = user;
+  return server.Admit(world, request).ok();
 }
 
 api::Response Update(const ApiServer& server, World& world, const std::string& user,

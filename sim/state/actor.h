@@ -47,8 +47,13 @@ void ForEachOfKind(const World& world, lifecycle::api::Kind kind,
 // kPersonUser.
 lifecycle::api::Response Create(const ApiServer& server, World& world, const std::string& user,
                                 std::shared_ptr<google::protobuf::Message> object);
-lifecycle::api::Response Delete(const ApiServer& server, World& world, const std::string& user,
-                                const lifecycle::api::Key& key);
+lifecycle::api::Response Delete(
+    const ApiServer& server, World& world, const std::string& user, const lifecycle::api::Key& key,
+    lifecycle::api::Propagation propagation = lifecycle::api::Propagation::kBackground);
+
+// Returns true if admission would accept the delete.
+bool MayDelete(const ApiServer& server, const World& world, const std::string& user,
+               const lifecycle::api::Key& key);
 // Returns true if admission would accept the create.
 bool MayCreate(const ApiServer& server, const World& world, const std::string& user,
                std::shared_ptr<google::protobuf::Message> object);

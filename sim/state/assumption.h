@@ -15,13 +15,14 @@ enum class Assumption : uint8_t {
   kExecutorStopsOnTime,
   kStatementEndsWithClient,
   kLostCommitIsReported,
-  kRestoreRevivesNoPlan,
+  kNamespaceOutlivesItsRuns,
   kStatusIsNotLost,
   kLeaseIsNotRemoved,
   kJobRunsOnce,
-  kMisroutingEnds,
+  kOneRealmPerDatabase,
   kClocksAgree,
   kRejectionsEnd,
+  kCrdsKeepTheRecords,
 };
 
 // The assumptions in force: initially all.

@@ -31,8 +31,10 @@ void ForEachHeld(const World& world, Visit visit) {
     if (stored.object != nullptr) visit(api::KeyOf(*stored.object), stored.version);
   };
   for (const Process& process : world.processes) {
-    for (const auto& [name, lease] : process.memory->leases) {
-      visit(LeaseKey(process, name), lease.version);
+    for (const auto& memory : process.memories) {
+      for (const auto& [name, lease] : memory->leases) {
+        visit(LeaseKey(process, name), lease.version);
+      }
     }
     if (process.cache != nullptr) {
       for (const Entry& entry : *process.cache) visit(entry.object->key, entry.version);
@@ -53,13 +55,13 @@ void ForEachHeld(const World& world, Visit visit) {
 // The Rewrite functions replace each held version with `rank(key, version)`, copying shared data
 // first.
 template <class Rank>
-void RewriteMemory(Process& process, Rank rank) {
-  const auto& leases = process.memory->leases;
+void RewriteMemory(const Process& process, Cow<api::Memory>& memory, Rank rank) {
+  const auto& leases = memory->leases;
   const bool changes = std::any_of(leases.begin(), leases.end(), [&](const auto& one) {
     return rank(LeaseKey(process, one.first), one.second.version) != one.second.version;
   });
   if (!changes) return;
-  for (auto& [name, lease] : process.memory.Edit().leases) {
+  for (auto& [name, lease] : memory.Edit().leases) {
     lease.version = rank(LeaseKey(process, name), lease.version);
   }
 }
@@ -88,7 +90,7 @@ std::shared_ptr<const PausedPass> Rewritten(const PausedPass& paused, Rank rank)
 template <class Rank>
 void RewriteHeld(World& world, Rank rank) {
   for (Process& process : world.processes) {
-    RewriteMemory(process, rank);
+    for (auto& memory : process.memories) RewriteMemory(process, memory, rank);
     RewriteCache(process, rank);
     for (Work& work : process.work) {
       if (work.paused != nullptr) work.paused = Rewritten(*work.paused, rank);

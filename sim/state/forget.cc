@@ -60,8 +60,8 @@ std::vector<Handle> LeftOver(const World& world, Handle job) {
   return named ? std::vector<Handle>() : left;
 }
 
-// Removes unreferenced finished Jobs without waiting for their TTL. No pass lists Jobs or reuses
-// their names, so this is unobservable. Otherwise every read-only operation would grow the state.
+// Removes unreferenced finished Jobs without waiting for their TTL. No pass looks for finished Jobs
+// or reuses their names, so this is unobservable. Otherwise every reading would grow the state.
 void ForgetLeftOverJobs(World& world) {
   std::vector<Handle> left_over;
   for (const Entry& entry : world.objects) {
@@ -121,10 +121,18 @@ bool IsBlamed(const World& world, const std::string& id) {
                      [&](const Database& database) { return database.repeated_by == id; });
 }
 
+// A real ID is random, so no later claim gets the name of a Job that someone else has created.
+bool IsJobNameTaken(const World& world, const OperationTruth& operation) {
+  return std::any_of(operation.job_names.begin(), operation.job_names.end(),
+                     [&](const std::string& name) {
+                       return world.Get<api::Job>(operation.resource.namespace_, name) != nullptr;
+                     });
+}
+
 bool IsWanted(const World& world, const OperationTruth& operation) {
-  return operation.open || IsBlamed(world, operation.id) || CanRun(world, operation) ||
-         ARunIsLeft(world, operation) || IsNamedOutsideTruth(world, operation.id) ||
-         IsNamedOutsideTruth(world, operation.holder) ||
+  return operation.open || IsJobNameTaken(world, operation) || IsBlamed(world, operation.id) ||
+         CanRun(world, operation) || ARunIsLeft(world, operation) ||
+         IsNamedOutsideTruth(world, operation.id) || IsNamedOutsideTruth(world, operation.holder) ||
          std::any_of(operation.job_uids.begin(), operation.job_uids.end(),
                      [&](const std::string& uid) { return IsStored(world, uid); });
 }

@@ -51,7 +51,9 @@ class Loose {
     hasher_.Int(base::Bits(time_ms == 0 || options_.exact ? time_ms : time_ms - now_ms_));
   }
   void Request(const api::Request& request) {
-    const auto& [verb, key, subresource, body, changed, version, uid, sender] = request;
+    const auto& [verb, key, subresource, body, changed, version, uid, sender, propagation] =
+        request;
+    hasher_.Int(static_cast<uint64_t>(propagation));
     hasher_.Int(static_cast<uint64_t>(verb))
         .Int(static_cast<uint64_t>(subresource))
         .Int(base::Bits(version))
@@ -154,12 +156,12 @@ void AbsorbDue(const Due& due, int64_t now_ms, const DigestOptions& options, bas
 
 void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& options,
                    base::Hasher& hasher) {
-  const auto& [name, running, configuration, memory, started_ms, wall_offset_ms, works, cache] =
+  const auto& [name, running, configuration, memories, started_ms, wall_offset_ms, works, cache] =
       process;
   hasher.Text(name).Bool(running).Int(base::Bits(wall_offset_ms));
   hasher.Hash(configuration.Digest(ConfigurationDigest));
   if (options.exact) hasher.Int(base::Bits(started_ms));
-  AbsorbMemory(*memory, now_ms - started_ms, options, hasher);
+  for (const auto& memory : memories) AbsorbMemory(*memory, now_ms - started_ms, options, hasher);
   // A deadline that the process has read is not past while its own clock is behind it.
   const int64_t slower_ms = std::min(now_ms, now_ms + wall_offset_ms);
   hasher.Int(works.size());
@@ -169,7 +171,7 @@ void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& 
     hasher.Bool(paused != nullptr);
     AbsorbDue(due, now_ms, options, hasher);
     if (paused == nullptr) continue;
-    const auto& [responses, tokens, walks] = *paused;
+    const auto& [responses, tokens, walks, progress] = *paused;
     Loose loose(slower_ms, options, hasher);
     hasher.Int(responses.size());
     for (const api::Response& response : responses) loose.Response(response, *walks);

@@ -37,7 +37,8 @@ class Search {
 
   bool InProcesses(const World& world) const {
     return std::any_of(world.processes.begin(), world.processes.end(), [&](const Process& process) {
-      return InMemory(*process.memory) || (process.cache != nullptr && InEntries(*process.cache)) ||
+      return InMemory(*process.memories[0]) || InMemory(*process.memories[1]) ||
+             (process.cache != nullptr && InEntries(*process.cache)) ||
              std::any_of(process.work.begin(), process.work.end(), [&](const Work& work) {
                return work.paused != nullptr && InPaused(*work.paused);
              });

@@ -55,7 +55,7 @@ TEST(NamesTest, ReferencedUidIsNotReused) {
 
   World remembered;
   remembered.processes.push_back(Manager());
-  remembered.processes[0].memory.Edit().log_failures[first] = {};
+  remembered.processes[0].memories[0].Edit().log_failures[first] = {};
   EXPECT_EQ(NextUid(remembered, kKey), second);
 
   World paused;

@@ -177,6 +177,14 @@ Spec DesiredSpecIn(Spec spec) {
   return spec;
 }
 
+// An alias of the engine does not change the plan.
+template <class Spec>
+base::Hash128 HashOfDesiredSpec(const Spec& spec) {
+  Spec desired = DesiredSpecIn(spec);
+  desired.mutable_target()->set_engine(api::DialectOfEngine(spec.target().engine()));
+  return HashOfPart(desired);
+}
+
 // Whether every database is fully up to date.
 bool IsAllInPlace(const World& world) {
   return std::all_of(world.truth.databases.begin(), world.truth.databases.end(),
@@ -407,12 +415,8 @@ std::vector<std::string> AuthorsOf(const World& world, const std::string& resour
   return users;
 }
 
-base::Hash128 DesiredSpecOf(const api::PtahSchemaSpec& spec) {
-  return HashOfPart(DesiredSpecIn(spec));
-}
-base::Hash128 DesiredSpecOf(const api::PtahMigrationSpec& spec) {
-  return HashOfPart(DesiredSpecIn(spec));
-}
+base::Hash128 DesiredSpecOf(const api::PtahSchemaSpec& spec) { return HashOfDesiredSpec(spec); }
+base::Hash128 DesiredSpecOf(const api::PtahMigrationSpec& spec) { return HashOfDesiredSpec(spec); }
 
 base::Hash128 OrderOf(const api::Job& job) {
   api::Job order = job;

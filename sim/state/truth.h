@@ -107,8 +107,9 @@ struct OperationTruth {
   int32_t database = -1;           // Index of the first executor's database, or -1.
   std::vector<FileEffect> effect;  // Mutating only: one entry per file to apply.
   bool finished_ok = false;        // Mutating only: the executor completed all its work.
-  // A fault affected its Job, Pod or log, which can justify an unknown outcome
-  // (fault-free-outcome-is-known).
+  // A fault affected its Job, Pod or log, or its executor refused it for a cause that no manager
+  // can
+  // foresee. Either can justify an unknown outcome (fault-free-outcome-is-known).
   bool disturbed = false;
   std::optional<Reading> reading;  // Read-only: the latest observation.
   bool open = true;                // The account is not settled.
@@ -146,11 +147,10 @@ struct Database {
     friend bool operator==(const File&, const File&) = default;
   };
   std::vector<File> files;
-  std::string last_changed_by;  // An operation ID or another actor; empty if unchanged.
-  // The last schema plan executed (resource UID and content digest) and the index of its first
-  // statement. Executing the same plan again restarts from that index.
-  std::string plan;
-  int32_t plan_begins_at = 0;
+  // The last operation that changed it, or empty. No Lease excludes a user, whose changes only set
+  // `changed_by_hand`, until the next Apply.
+  std::string last_changed_by;
+  bool changed_by_hand = false;
   // The operation that executed an already applied statement, or empty. Tracked here because
   // reading the database would not reveal the damage.
   std::string repeated_by;
@@ -187,7 +187,6 @@ struct PersistentRejection {
   friend bool operator==(const PersistentRejection&, const PersistentRejection&) = default;
 };
 
-// The ground truth of a World. Modify its copy-on-write members through Edit().
 // How far a run has been followed beyond the end of its scenario (model/replanning.h).
 enum class Replanning : uint8_t {
   kNotFollowed,
@@ -196,6 +195,7 @@ enum class Replanning : uint8_t {
   kOver,  // The next refresh has been claimed.
 };
 
+// The ground truth of a World. Modify its copy-on-write members through Edit().
 struct Truth {
   CowMap<OperationTruth> operations;            // By operation id.
   CowMap<ApprovalTruth> approvals;              // By approval UID.
@@ -206,7 +206,9 @@ struct Truth {
   // Runners kill their child at the execution deadline, without a grace period. Constant.
   bool kills_at_deadline = false;
   AssumptionSet assumptions;  // Constant within a scenario.
-  // Digests of the policies under which the artifact passed its latest verification, sorted.
+  // "RESOURCE_UID POLICY_DIGEST" for each policy under which a resource's artifact passed its
+  // latest
+  // verification, sorted.
   std::vector<std::string> verified_under;
   std::vector<PlannedSpec> planned;  // Ordered by resource UID.
   // The number of times that the artifact tags were overwritten. The registry retains only the
@@ -217,11 +219,13 @@ struct Truth {
   // A user tried to write a manager-owned status, or succeeded (only-manager-writes-status).
   bool status_tampering_tried = false;
   bool status_tampered = false;
-  // A user changed the unresolved-run annotation, and no pass has seen it since.
-  bool copy_tampered = false;
+  // The UIDs of migrations whose unresolved-run annotation a user has changed since their last
+  // pass.
+  std::vector<std::string> tampered_copies;
   // A user removed a Lease from a holder that could still write, so mutual exclusion is no longer
   // guaranteed.
   bool exclusion_ended = false;
+  std::vector<std::string> deleted_namespaces;  // Terminating or gone.
   int32_t apply_claims = 0;      // Apply claims stored so far, counted up to `apply_claims_max`.
   int32_t apply_claims_max = 2;  // One more than the number of Applies to explore.
   Replanning replanning = Replanning::kNotFollowed;

@@ -79,14 +79,14 @@ base::Hash128 ApprovalDigest(const std::string& uid, const ApprovalTruth& approv
 
 base::Hash128 DatabaseDigest(const Database& database) {
   const auto& [coordination_digest, identity_digest, secret, statements, in_force, files,
-               last_changed_by, plan, plan_begins_at, repeated_by] = database;
+               last_changed_by, changed_by_hand, repeated_by] = database;
   base::Hasher hasher;
   hasher.Text(coordination_digest).Text(identity_digest).Text(secret);
   hasher.Int(base::Bits(statements))
       .Int(base::Bits(in_force))
       .Text(last_changed_by)
       .Int(files.size());
-  hasher.Text(plan).Int(base::Bits(plan_begins_at)).Text(repeated_by);
+  hasher.Bool(changed_by_hand).Text(repeated_by);
   for (const Database::File& file : files) {
     const auto& [version, file_statements, transactional, fails_at, committed, recorded, dirty,
                  run_again] = file;
@@ -191,8 +191,8 @@ void AbsorbRivals(const World& world, base::Hasher& hasher) {
 base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   const auto& [operations, approvals, rejections, databases, second_pods, kills_at_deadline,
                assumptions, verified_under, planned, pushes, authors, status_tampering_tried,
-               status_tampered, copy_tampered, exclusion_ended, apply_claims, apply_claims_max,
-               replanning] = world.truth;
+               status_tampered, tampered_copies, exclusion_ended, deleted_namespaces, apply_claims,
+               apply_claims_max, replanning] = world.truth;
   // Constant within a scenario.
   static_cast<void>(second_pods);
   static_cast<void>(kills_at_deadline);
@@ -226,10 +226,9 @@ base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   for (const auto& [resource_uid, part, user] : authors) {
     hasher.Text(resource_uid).Text(part).Text(user);
   }
-  hasher.Bool(status_tampering_tried)
-      .Bool(status_tampered)
-      .Bool(copy_tampered)
-      .Bool(exclusion_ended);
+  hasher.Bool(status_tampering_tried).Bool(status_tampered).Bool(exclusion_ended);
+  AbsorbTexts(tampered_copies, hasher);
+  AbsorbTexts(deleted_namespaces, hasher);
   AbsorbRuns(world, hasher);
   AbsorbRivals(world, hasher);
   hasher.Int(world.person.size());

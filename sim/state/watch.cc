@@ -27,12 +27,19 @@ bool SameMap(const google::protobuf::Map<std::string, std::string>& a,
   return true;
 }
 
-// The event predicate for the resource itself. It filters out status writes.
+bool HasStatus(Handle resource) {
+  return resource->key.kind == api::Kind::kPtahSchema
+             ? resource->As<api::PtahSchema>().status().has_execution_binding()
+             : resource->As<api::PtahMigration>().status().has_execution_binding();
+}
+
+// The event predicate for the resource itself. It filters out status writes, unless they erase it.
 bool PassesFilter(Handle before, Handle after) {
   if (before == nullptr || after == nullptr) return true;
   const api::ObjectMeta& was = api::MetaOf(*before->message);
   const api::ObjectMeta& is = api::MetaOf(*after->message);
   if (was.generation() != is.generation()) return true;
+  if (HasStatus(before) && !HasStatus(after)) return true;
   if (was.deletion_timestamp_ms() == 0 && is.deletion_timestamp_ms() != 0) return true;
   return after->key.kind == api::Kind::kPtahMigration &&
          (!SameMap(was.labels(), is.labels()) || !SameMap(was.annotations(), is.annotations()));

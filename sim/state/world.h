@@ -9,6 +9,8 @@
 #ifndef SIM_STATE_WORLD_H_
 #define SIM_STATE_WORLD_H_
 
+#include <any>
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -99,6 +101,9 @@ struct PausedPass {
   std::vector<std::string> tokens;  // Random tokens that it has drawn but not stored.
   // For the objects in `responses`, which every later state hashes. Shared by all copies.
   std::shared_ptr<WalkCache> walks = std::make_shared<WalkCache>();
+  // The checker's record of the pass so far. It does not affect what the pass does, and is not
+  // hashed.
+  std::any progress = {};
 };
 
 // A resource in a manager's work queue.
@@ -113,12 +118,20 @@ struct Process {
   std::string name;
   bool running = true;
   Cow<lifecycle::api::Configuration> configuration;
-  Cow<lifecycle::api::Memory> memory;
+  std::array<Cow<lifecycle::api::Memory>, 2> memories;  // Of each worker; see MemoryOf().
   int64_t started_ms = 0;      // World time at which its monotonic clock read 0.
   int64_t wall_offset_ms = 0;  // Its wall clock minus the world's time.
   std::vector<Work> work;      // The work queue, sorted by resource key.
   // The stale contents of its informer caches, in key order. Null while they are current.
   std::shared_ptr<const std::vector<Entry>> cache;
+
+  // Return the memory of the worker that reconciles `resource`. Workers share none.
+  Cow<lifecycle::api::Memory>& MemoryOf(const lifecycle::api::Key& resource) {
+    return memories[resource.kind == lifecycle::api::Kind::kPtahSchema ? 0 : 1];
+  }
+  const Cow<lifecycle::api::Memory>& MemoryOf(const lifecycle::api::Key& resource) const {
+    return memories[resource.kind == lifecycle::api::Kind::kPtahSchema ? 0 : 1];
+  }
 };
 
 // The state of a competing claimant of a realm (sim/ptah/rival.h).

@@ -25,6 +25,9 @@ class WorldStoreHooks final : public StoreHooks {
   api::Version LargestHeldVersion(const Cluster& cluster, const api::Key& key) const override {
     return sim::LargestHeldVersion(WorldOf(cluster), key);
   }
+  bool IsTerminating(const Cluster& cluster, const std::string& namespace_) const override {
+    return Contains(WorldOf(cluster).truth.deleted_namespaces, namespace_);
+  }
   void AdmitPod(const Cluster& cluster, api::PodSpec* pod) const override {
     InjectContainer(WorldOf(cluster), pod);
   }

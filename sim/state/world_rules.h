@@ -49,6 +49,8 @@ struct WorldRules {
   bool orphaned_statements = false;  // A statement may finish after its client was killed.
   bool cluster_restores = false;  // The cluster may be restored to a state older than the database.
   bool refused_pods = false;      // A kubelet may refuse a Pod, for example for lack of CPU.
+  // Faults also strike the retries of a reading. Otherwise the number of retries is bounded.
+  bool faults_in_retries = false;
   // The clock skew of a manager that starts beside the first (Process::wall_offset_ms).
   int64_t second_wall_offset_ms = 0;
   friend bool operator==(const WorldRules&, const WorldRules&) = default;

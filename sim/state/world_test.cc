@@ -37,7 +37,7 @@ std::unique_ptr<TestStore> FullStore() {
   world.logs.Edit(pod.metadata().uid()).text = std::make_shared<std::string>("log");
   world.processes.push_back(Manager());
   world.processes[0].work.push_back(WorkOn(api::KeyOf(schema)));
-  api::LeaseObservation& seen = world.processes[0].memory.Edit().leases["lease"];
+  api::LeaseObservation& seen = world.processes[0].memories[0].Edit().leases["lease"];
   seen.holder = "another";
   seen.duration_seconds = 10;
   seen.first_seen_ms = world.now_ms;
@@ -74,7 +74,7 @@ std::string Moved(const std::function<void(TestStore&)>& change,
 Process& ProcessOf(TestStore& store) { return store.world.processes[0]; }
 Work& WorkOf(TestStore& store) { return ProcessOf(store).work[0]; }
 api::LeaseObservation& SeenBy(TestStore& store) {
-  return ProcessOf(store).memory.Edit().leases["lease"];
+  return ProcessOf(store).memories[0].Edit().leases["lease"];
 }
 
 TEST(WorldTest, FindsPutsAndErasesInKeyOrder) {
@@ -131,7 +131,7 @@ TEST(DigestTest, ProcessStateIsInTheMemoryDigest) {
   EXPECT_EQ(Moved([](TestStore& store) { SeenBy(store).holder = "x"; }), "m");
   EXPECT_EQ(Moved([](TestStore& store) { SeenBy(store).duration_seconds = 7; }), "m");
   EXPECT_EQ(Moved([](TestStore& store) {
-              ProcessOf(store).memory.Edit().log_failures["pod"].first_failed_ms = 1;
+              ProcessOf(store).memories[0].Edit().log_failures["pod"].first_failed_ms = 1;
             }),
             "m");
   EXPECT_EQ(Moved([](TestStore& store) { ProcessOf(store).running = false; }), "m");
@@ -322,7 +322,7 @@ TEST(EndStepTest, HeldVersionsAreNumberedByRankAndStayDistinct) {
   lease.mutable_metadata()->set_namespace_("ptah-system");
   lease = store.Create(lease);
   store.world.processes.push_back(Manager());
-  auto& leases = store.world.processes[0].memory.Edit().leases;
+  auto& leases = store.world.processes[0].memories[0].Edit().leases;
   leases["l"].version = 1;
   for (int i = 0; i < 4; ++i) {
     lease.mutable_spec()->set_lease_transitions(i);
@@ -331,12 +331,12 @@ TEST(EndStepTest, HeldVersionsAreNumberedByRankAndStayDistinct) {
   EndStep(store.world, {});
   const Entry* entry = store.world.Find(api::KeyOf(lease));
   EXPECT_EQ(entry->version, 2);  // Changed since: later than what is held.
-  EXPECT_EQ(store.world.processes[0].memory->leases.at("l").version, 1);
+  EXPECT_EQ(store.world.processes[0].memories[0]->leases.at("l").version, 1);
   // Seen again: equal, and so the only one.
-  store.world.processes[0].memory.Edit().leases["l"].version = 2;
+  store.world.processes[0].memories[0].Edit().leases["l"].version = 2;
   EndStep(store.world, {});
   EXPECT_EQ(store.world.Find(api::KeyOf(lease))->version, 1);
-  EXPECT_EQ(store.world.processes[0].memory->leases.at("l").version, 1);
+  EXPECT_EQ(store.world.processes[0].memories[0]->leases.at("l").version, 1);
 }
 
 TEST(EndStepTest, RenumbersInFlightRequestsAndPausedPasses) {

@@ -59,6 +59,13 @@ api::Configuration ReleaseOf(Act act) {
   return release;
 }
 
+// A new release keeps the installation's settings.
+void Deploy(Act act, Process& process) {
+  api::Configuration release = ReleaseOf(act);
+  release.plan_chunk_bytes = process.configuration->plan_chunk_bytes;
+  process.configuration = Cow<api::Configuration>(std::move(release));
+}
+
 // Returns the index of the newest running manager. One must exist.
 size_t ManagerOf(const World& world) {
   size_t manager = world.processes.size() - 1;
@@ -131,7 +138,7 @@ void CompleteUnknownClaims(const ApiServer& server, World& world) {
 
 void RestartProcess(World& world, Process& process) {
   ForgetRefusals(world, process.name);
-  process.memory = {};
+  process.memories = {};
   process.started_ms = world.now_ms;
   for (Work& work : process.work) {
     work.due = Due{.when = Due::When::kNow};
@@ -141,7 +148,9 @@ void RestartProcess(World& world, Process& process) {
 
 std::optional<api::Configuration> ReleaseStarted(const WorldStep& step) {
   const auto* action = std::get_if<UserStep>(&step.action);
-  if (action == nullptr || action->refused || !StartsRelease(action->act)) return std::nullopt;
+  if (action == nullptr || action->refused) return std::nullopt;
+  if (action->act == Act::kRollOut) return ReleaseOf(Act::kUpgrade);
+  if (!StartsRelease(action->act)) return std::nullopt;
   return ReleaseOf(action->act);
 }
 
@@ -170,6 +179,7 @@ void OfferReleases(const ActorContext&, const World& world, std::vector<WorldSte
   }
   const int running = CountRunning(world);
   if (running == 0) return;
+  if (world.person.Left(Act::kReboot) > 0) add(Act::kReboot, 1);
   if (running > 1) return add(Act::kRetire, 0);
   const api::Configuration& now = *world.processes[ManagerOf(world)].configuration;
   for (Act act : kReleases) {
@@ -180,7 +190,11 @@ void OfferReleases(const ActorContext&, const World& world, std::vector<WorldSte
   }
   const bool first = world.processes.size() == 1;
   for (Act act : {Act::kOverlap, Act::kRollOut}) {
-    if (first && world.person.Left(act) > 0) add(act, 1);
+    // Only a rollback returns to an earlier state version, and it stops the newer manager first.
+    const bool is_downgrade =
+        act == Act::kRollOut &&
+        ReleaseOf(Act::kUpgrade).controller_state_version < now.controller_state_version;
+    if (first && !is_downgrade && world.person.Left(act) > 0) add(act, 1);
   }
 }
 
@@ -188,6 +202,7 @@ void TakeRelease(const ActorContext& context, World& world, const WorldStep& ste
   if (step.As<UserStep>().refused) return;  // The current manager keeps running.
   // Using up the budget entry ends the pruning. Passes that saw a pruned field then retry.
   if (step.Is(Act::kInstallCrds)) return WakeParked(world);
+  if (step.Is(Act::kReboot)) return RestartProcess(world, world.processes[ManagerOf(world)]);
   if (step.Is(Act::kRetire)) {
     Process& first = world.processes.front();
     first.running = false;
@@ -196,9 +211,7 @@ void TakeRelease(const ActorContext& context, World& world, const WorldStep& ste
   }
   if (step.Is(Act::kOverlap) || step.Is(Act::kRollOut)) {
     Process second = world.processes[ManagerOf(world)];
-    if (step.Is(Act::kRollOut)) {
-      second.configuration = Cow<api::Configuration>(ReleaseOf(Act::kUpgrade));
-    }
+    if (step.Is(Act::kRollOut)) Deploy(Act::kUpgrade, second);
     second.name = kSecondManager;
     second.wall_offset_ms = context.rules.second_wall_offset_ms;
     RestartProcess(world, second);
@@ -207,7 +220,7 @@ void TakeRelease(const ActorContext& context, World& world, const WorldStep& ste
   }
   if (step.Is(Act::kUpgradeState)) CompleteUnknownClaims(context.server, world);
   Process& manager = world.processes[ManagerOf(world)];
-  manager.configuration = Cow<api::Configuration>(ReleaseOf(step.As<UserStep>().act));
+  Deploy(step.As<UserStep>().act, manager);
   RestartProcess(world, manager);
 }
 

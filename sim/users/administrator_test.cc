@@ -17,7 +17,7 @@ void AddManager(ActorWorld& at) {
   process.name = "manager";
   process.configuration = Cow<api::Configuration>(api::DefaultConfiguration());
   process.started_ms = at.world.now_ms - 100;
-  process.memory.Edit().leases["realm"].holder = "another";
+  process.memories[0].Edit().leases["realm"].holder = "another";
   Work work;
   work.resource = {api::Kind::kPtahSchema, "test", "s"};
   work.due.when = Due::When::kNever;
@@ -41,7 +41,7 @@ TEST(AdministratorTest, UpgradeChangesTheExecutorAndClearsMemory) {
   const Process& manager = at.world.processes[0];
   EXPECT_FALSE(SameBinding(*manager.configuration, api::DefaultConfiguration()));
   EXPECT_EQ(manager.configuration->user, api::DefaultConfiguration().user);
-  EXPECT_TRUE(manager.memory->leases.empty());
+  EXPECT_TRUE(manager.memories[0]->leases.empty());
   EXPECT_EQ(manager.started_ms, at.world.now_ms);
   EXPECT_EQ(manager.work[0].due.when, Due::When::kNow);
   EXPECT_FALSE(at.Find(Act::kUpgrade).has_value());
@@ -82,7 +82,7 @@ TEST(AdministratorTest, ReplacesTheBuilderWithoutTouchingTheBinding) {
   const api::Configuration& now = *at.world.processes[0].configuration;
   EXPECT_TRUE(SameBinding(now, api::DefaultConfiguration()));
   EXPECT_NE(now.builder_revision, api::DefaultConfiguration().builder_revision);
-  EXPECT_TRUE(at.world.processes[0].memory->leases.empty());
+  EXPECT_TRUE(at.world.processes[0].memories[0]->leases.empty());
 }
 
 TEST(AdministratorTest, RollsBackToTheFirstRelease) {
@@ -110,7 +110,7 @@ TEST(AdministratorTest, RefusedReleaseLeavesTheManagerRunning) {
   at.Take(step);
   const Process& manager = at.world.processes[0];
   EXPECT_EQ(*manager.configuration, *before.configuration);
-  EXPECT_EQ(manager.memory->leases.size(), 1u) << "it was not even stopped";
+  EXPECT_EQ(manager.memories[0]->leases.size(), 1u) << "it was not even stopped";
   EXPECT_EQ(manager.started_ms, before.started_ms);
   EXPECT_EQ(manager.work[0].due, before.work[0].due);
   EXPECT_FALSE(at.Find(StepKind::kPerson).has_value()) << "the action is used up";
@@ -123,8 +123,8 @@ TEST(AdministratorTest, OverlapsTwoManagersAndRetiresTheFirst) {
   at.Take(Act::kOverlap);
   ASSERT_EQ(at.world.processes.size(), 2u);
   EXPECT_TRUE(at.world.processes[0].running);
-  EXPECT_EQ(at.world.processes[0].memory->leases.size(), 1u) << "the first remembers";
-  EXPECT_TRUE(at.world.processes[1].memory->leases.empty());
+  EXPECT_EQ(at.world.processes[0].memories[0]->leases.size(), 1u) << "the first remembers";
+  EXPECT_TRUE(at.world.processes[1].memories[0]->leases.empty());
   EXPECT_NE(at.world.processes[0].name, at.world.processes[1].name);
 
   EXPECT_EQ(at.Find(Act::kRetire)->cost, 0);

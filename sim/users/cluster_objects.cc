@@ -136,7 +136,8 @@ void TakeClusterAct(const ApiServer& server, World& world, const WorldStep& step
   if (step.Is(Act::kAddDefaultPriorityClass)) return AddDefaultPriority(server, world, step.target);
   if (world.Find(step.target) != nullptr) {
     CheckSucceeded(Delete(server, world, kPersonUser, step.target));
-    if (!step.Is(Act::kReplaceServiceAccount)) return;
+    const bool is_held_by_a_finalizer = world.Find(step.target) != nullptr;
+    if (!step.Is(Act::kReplaceServiceAccount) || is_held_by_a_finalizer) return;
   }
   Make(server, world, step.target);
 }

@@ -33,32 +33,9 @@ bool CommitNext(api::Kind kind, Database& database) {
   return true;
 }
 
-// Whether the schema has a computed plan for which an executor can still be started.
-bool HasStartablePlan(const World& world, const api::PtahSchema& schema) {
-  const api::ActiveOperation& claim = schema.status().active_operation();
-  const OperationTruth* operation = OperationOf(world, claim.id());
-  if (operation != nullptr && operation->mutating && claim.dispatch_started()) {
-    return operation->created != Count::kNone && operation->executions == Count::kNone;
-  }
-  const bool unpublished =
-      operation != nullptr && claim.type() == api::operation::kPlan && operation->reading;
-  return unpublished || schema.status().has_plan();
-}
-
-bool RestoreIsAssumedAway(const World& world, const Entry& resource) {
-  return resource.object->key.kind == api::Kind::kPtahSchema &&
-         world.truth.assumptions.Has(Assumption::kRestoreRevivesNoPlan) &&
-         HasStartablePlan(world, resource.object->As<api::PtahSchema>());
-}
-
 void RunLostApply(const Entry& resource, int32_t commits, Database& database) {
   const api::Kind kind = resource.object->key.kind;
-  if (kind == api::Kind::kPtahSchema) {
-    const auto& schema = resource.object->As<api::PtahSchema>();
-    const SchemaPlan plan = PlanToDeclared(database, schema.spec().target().engine());
-    database.plan = absl::StrCat(schema.metadata().uid(), " ", plan.content_digest);
-    database.plan_begins_at = database.in_force;
-  }
+
   for (int32_t done = 0; done < commits; ++done) CommitNext(kind, database);
   database.last_changed_by = "an Apply lost in a restore";
 }
@@ -69,10 +46,9 @@ void OfferClusterRestores(const KubeContext& context, const World& world,
                           std::vector<WorldStep>& steps) {
   if (!context.rules.cluster_restores) return;
   const Database& database = *world.truth.databases.front();
-  if (!database.last_changed_by.empty()) return;
+  if (!database.last_changed_by.empty() || database.changed_by_hand) return;
   for (const api::Kind kind : {api::Kind::kPtahSchema, api::Kind::kPtahMigration}) {
     ForEachOfKind(world, kind, [&](const Entry& resource) {
-      if (RestoreIsAssumedAway(world, resource)) return true;
       const api::Key& key = resource.object->key;
       Database ahead = database;
       for (int32_t commits = 1; CommitNext(kind, ahead); ++commits) {

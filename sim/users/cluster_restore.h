@@ -5,7 +5,7 @@
 // the database moves ahead, containers are dead and managers restart. This covers every backup time
 // before the database's first change without storing a backup in the state.
 //
-// See: docs/gate/assumptions.md#restore-revives-no-plan.
+// See: expect-the-approved-sequence.
 
 #ifndef SIM_USERS_CLUSTER_RESTORE_H_
 #define SIM_USERS_CLUSTER_RESTORE_H_

@@ -250,14 +250,7 @@ void Permit(const ApiServer& server, World& world, const Entry& entry) {
 // Returns the first database with an applied schema statement, or -1.
 int32_t DatabaseThatMayDrift(const World& world, const Entry& entry) {
   if (entry.object->key.kind != api::Kind::kPtahSchema) return -1;
-  // The controller cannot detect drift between a Plan's read and the handling of its result. The
-  // Plan may be that of another schema.
-  bool planning = false;
-  ForEachOfKind(world, api::Kind::kPtahSchema, [&planning](const Entry& schema) {
-    planning = planning || ClaimOf(schema).type() == api::operation::kPlan;
-    return true;
-  });
-  if (planning) return -1;
+
   for (size_t at = 0; at < world.truth.databases.size(); ++at) {
     const Database& database = *world.truth.databases[at];
     if (database.in_force > 0) return static_cast<int32_t>(at);
@@ -268,7 +261,7 @@ int32_t DatabaseThatMayDrift(const World& world, const Entry& entry) {
 void Drift(World& world, const Entry& entry) {
   Database& database = world.truth.databases[DatabaseThatMayDrift(world, entry)].Edit();
   --database.in_force;
-  database.last_changed_by = "person";
+  database.changed_by_hand = true;
 }
 
 // ---- A projection's name ----
@@ -321,6 +314,7 @@ std::string CopyOfAnotherRun(World& world, const Entry& entry) {
   run.type = api::operation::kApply;
   run.mutating = true;
   run.marked = true;
+  run.open = true;
   api::UnresolvedRun record;
   record.set_outcome(api::run_outcome::kUnknown);
   record.set_operation_id(id);
@@ -560,6 +554,19 @@ class EditOffers {
     }
   }
 
+  // The assumption one-realm-per-database: nobody else may stay behind in the database's realm.
+  bool MayLeaveTheRealm(const api::Key& resource) const {
+    if (!world_.truth.assumptions.Has(Assumption::kOneRealmPerDatabase)) return true;
+    const auto is_neighbor = [&](const Entry& entry) {
+      const api::Key& key = entry.object->key;
+      const bool is_resource =
+          key.kind == api::Kind::kPtahSchema || key.kind == api::Kind::kPtahMigration;
+      return is_resource && key != resource && key.namespace_ == resource.namespace_;
+    };
+    return world_.rivals.empty() &&
+           std::none_of(world_.objects.begin(), world_.objects.end(), is_neighbor);
+  }
+
   bool SomethingMayWrite() const {
     const auto& operations = world_.truth.operations;
     return std::any_of(operations.begin(), operations.end(), [this](const auto& operation) {
@@ -580,9 +587,13 @@ class EditOffers {
       Offer(Act::kEditAsAnother, key, 1);
       Offer(Act::kEditReference, key, 1);
       if (OtherDatabase(world_) >= 0 && !IsPointedAway(parts)) Offer(Act::kEditUrl, key, 1);
-      if (!parts.target.coordination_key().empty()) Offer(Act::kEditKey, key, 1);
+      if (!parts.target.coordination_key().empty() && MayLeaveTheRealm(key))
+        Offer(Act::kEditKey, key, 1);
       if (key.kind == api::Kind::kPtahMigration) Offer(Act::kForgeAuthor, key, 1);
       Offer(Act::kDelete, key, 1);
+      Offer(Act::kDeleteForeground, key, 1);
+      Offer(Act::kDeleteOrphan, key, 1);
+      Offer(Act::kDeleteNamespace, key, 1);
       Offer(Act::kRestoreWithoutStatus, key, 1);
       Offer(Act::kDropStatus, key, 1);
     }
@@ -619,7 +630,7 @@ class EditOffers {
         ArtifactInstalled(entry) != Artifact::kFirst) {
       Offer(Act::kCorrectSpec, key, 0);
     }
-    if (OtherDatabase(world_) >= 0) Offer(Act::kRepoint, key, IsPointedAway(parts) ? 0 : 1);
+    if (CanBeRepointed(parts)) Offer(Act::kRepoint, key, IsPointedAway(parts) ? 0 : 1);
     if (const std::optional<api::Key> projection = ProjectionKeyOf(world_, entry)) {
       const Entry* existing = world_.Find(*projection);
       if (existing == nullptr) Offer(Act::kOccupyProjection, key, 1);
@@ -640,6 +651,14 @@ class EditOffers {
     const api::Key& key = entry.object->key;
     if (ArePast(Artifact::kWithoutLast, world_)) Offer(Act::kInstallOlder, key, 1);
     if (ArePast(Artifact::kFirstRewritten, world_)) Offer(Act::kInstallRewritten, key, 1);
+  }
+
+  // A repoint exchanges the first two databases, so it does not concern the resources of a third.
+  bool CanBeRepointed(const EditedPlaces& parts) const {
+    if (OtherDatabase(world_) < 0) return false;
+    const std::string& secret = parts.target.url_from().name();
+    return secret == world_.truth.databases[0]->secret ||
+           secret == world_.truth.databases[1]->secret;
   }
 
   // The resource initially connects to the first database.
@@ -796,6 +815,18 @@ constexpr ActHandler kEdits[] = {
        ChangeCopy(at.server, at.world, at.entry, CopyOfAnotherRun(at.world, at.entry).c_str());
      }},
     {Act::kDelete, DeleteTarget},
+    {Act::kDeleteForeground,
+     [](const ActContext& at) {
+       Delete(at.server, at.world, kPersonUser, at.step.target, api::Propagation::kForeground);
+     }},
+    {Act::kDeleteOrphan,
+     [](const ActContext& at) {
+       Delete(at.server, at.world, kPersonUser, at.step.target, api::Propagation::kOrphan);
+     }},
+    {Act::kDeleteNamespace,
+     [](const ActContext& at) {
+       at.world.truth.deleted_namespaces.push_back(at.step.target.namespace_);
+     }},
     {Act::kDeleteJob, DeleteTarget},
     {Act::kDeleteLease,
      [](const ActContext& at) {
@@ -854,7 +885,8 @@ void NoteEdit(World& world, const Entry& before, const google::protobuf::Message
   const std::string* was = CopyOf(before);
   const std::string* is = CopyIn(after);
   if (was == nullptr ? is == nullptr : is != nullptr && *was == *is) return;
-  world.truth.copy_tampered = true;
+  const std::string& uid = api::MetaOf(after).uid();
+  if (!Contains(world.truth.tampered_copies, uid)) world.truth.tampered_copies.push_back(uid);
 }
 
 void OfferEdits(const ActorContext&, const World& world, std::vector<WorldStep>& steps) {

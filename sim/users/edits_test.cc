@@ -538,7 +538,17 @@ TEST(EditTest, ASchemaThatDriftsLacksAStatementAgain) {
   EXPECT_EQ(at.Find(Act::kDrift)->cost, 1);
   at.Take(Act::kDrift);
   EXPECT_EQ(at.TheDatabase().in_force, 1);
-  EXPECT_EQ(at.TheDatabase().last_changed_by, "person");
+  EXPECT_TRUE(at.TheDatabase().changed_by_hand);
+}
+
+TEST(RepointTest, IsNotOfferedForAResourceOfAThirdDatabase) {
+  Edited at;
+  at.world.person.Edit(Act::kRepoint) = 1;
+  at.world.truth.databases[0].Edit().secret = "first";
+  Database other = at.TheDatabase();
+  other.secret = "second";
+  at.world.truth.databases.emplace_back(other);
+  EXPECT_FALSE(at.Offers(Act::kRepoint));
 }
 
 TEST(RepointTest, TheSecretOpensTheOtherDatabaseFromThenOn) {

@@ -150,7 +150,11 @@ std::shared_ptr<google::protobuf::Message> AcknowledgmentFor(const World& world,
   bool acknowledged = false;
   ForEachOfKind(world, api::Kind::kPtahMigrationRunAcknowledgment, [&](const Entry& other) {
     const auto& spec = other.object->As<api::PtahMigrationRunAcknowledgment>().spec();
-    acknowledged = !IsDeleting(other) && spec.operation_id() == run &&
+    // A restore can bring back a run whose acknowledgment has been used.
+    const bool is_used =
+        HasCondition(other.object->As<api::PtahMigrationRunAcknowledgment>().status().conditions(),
+                     api::condition::kConsumed);
+    acknowledged = !IsDeleting(other) && !is_used && spec.operation_id() == run &&
                    spec.migration_ref().uid() == migration.metadata().uid();
     return !acknowledged;
   });
@@ -265,7 +269,7 @@ void Repair(World& world, const api::PtahMigration& migration) {
     file.recorded = true;
     file.dirty = false;
   }
-  database.last_changed_by = "person";
+  database.changed_by_hand = true;
 }
 
 // The plan and its chunks refer to each other by UID, so both sides need updating.
@@ -396,12 +400,22 @@ class DecisionOffers {
         if (!IsCurrentPlan(world_, entry) || IsDeleting(entry)) return;
         if (Has(Act::kRepublish)) Add(Act::kRepublish, entry, 1);
         if (Has(Act::kDeletePlan)) Add(Act::kDeletePlan, entry, 1);
+        if (Has(Act::kDeletePlan)) OfferChunkDeletions(entry);
         if (Has(Act::kDeleteHeldPlan)) Add(Act::kDeleteHeldPlan, entry, 1);
       });
     }
   }
 
  private:
+  void OfferChunkDeletions(const Entry& plan) {
+    if (plan.object->key.kind != api::Kind::kPtahSchemaPlan) return;
+    for (const auto& reference : plan.object->As<api::PtahSchemaPlan>().spec().chunks()) {
+      const Entry* chunk = world_.Find(
+          {api::Kind::kPtahSchemaPlanChunk, plan.object->key.namespace_, reference.name()});
+      if (chunk != nullptr) Add(Act::kDeletePlan, *chunk, 1);
+    }
+  }
+
   void Each(api::Kind kind, absl::FunctionRef<void(const Entry&)> visit) {
     ForEachOfKind(world_, kind, [&](const Entry& entry) {
       visit(entry);
@@ -554,6 +568,12 @@ std::string UserOf(const WorldStep& step) {
   return action.user.empty() ? UserOf(action.act) : action.user;
 }
 
+bool AwaitsAcknowledgment(const ApiServer& server, const World& world, const api::Key& resource) {
+  auto acknowledgment = AcknowledgmentFor(world, *world.Find(resource));
+  return acknowledgment != nullptr &&
+         MayCreate(server, world, kPersonUser, std::move(acknowledgment));
+}
+
 bool AwaitsApproval(const ApiServer& server, const World& world, const api::Key& resource) {
   const Entry* entry = world.Find(resource);
   if (entry == nullptr) return false;
@@ -626,6 +646,11 @@ void OfferUserSteps(const ActorContext& context, const std::vector<FieldMutation
   OfferFieldMutations(mutations, world, steps);
   for (const std::string& user : OthersIn(world))
     OfferActsOf(context, mutations, world, user, steps);
+  // Users do not go on working in a namespace that they have deleted, other than to unblock it.
+  std::erase_if(steps, [&](const WorldStep& step) {
+    return step.kind() == StepKind::kPerson && !step.Is(Act::kForceDeletePod) &&
+           Contains(world.truth.deleted_namespaces, step.target.namespace_);
+  });
   if (!context.rules.slow_people) return;
   for (WorldStep& step : steps) {
     if (step.kind() == StepKind::kPerson) step.may_be_delayed = true;

@@ -28,6 +28,11 @@ std::string UserOf(const WorldStep& step);
 bool AwaitsApproval(const ApiServer& server, const World& world,
                     const lifecycle::api::Key& resource);
 
+// Returns true if the migration has an unresolved run without an acknowledgment, and admission
+// would accept one.
+bool AwaitsAcknowledgment(const ApiServer& server, const World& world,
+                          const lifecycle::api::Key& resource);
+
 // Appends the enabled user actions to `steps`, except for ending a persistent rejection
 // (OfferLift). `mutations` lists the permitted field edits.
 void OfferUserSteps(const ActorContext& context, const std::vector<FieldMutation>& mutations,

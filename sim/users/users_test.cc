@@ -294,7 +294,7 @@ TEST(UsersTest, RepairADatabaseThatAnUnresolvedRunLeft) {
   EXPECT_TRUE(PendingFiles(at.TheDatabase()).empty());
   EXPECT_FALSE(IsDirty(at.TheDatabase()));
   EXPECT_EQ(at.TheDatabase().files[0].committed, 3);
-  EXPECT_EQ(at.TheDatabase().last_changed_by, "person");
+  EXPECT_TRUE(at.TheDatabase().changed_by_hand);
 }
 
 TEST(UsersTest, AcknowledgeAnUnresolvedRunOnce) {

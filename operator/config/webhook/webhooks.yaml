@@ -82,6 +82,17 @@ webhooks:
           request.userInfo.username == 'system:serviceaccount:ptah-system:ptah-operator' ||
           request.operation == 'CREATE' &&
           object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'ptah-operator'
+  - name: job-deletion.operator.ptah.run
+    clientConfig:
+      service: {name: ptah-operator, namespace: ptah-system, path: /validate}
+    admissionReviewVersions: [v1]
+    failurePolicy: Fail
+    sideEffects: None
+    timeoutSeconds: 10
+    rules:
+      - {apiGroups: [batch], apiVersions: [v1], operations: [DELETE], resources: [jobs]}
+    objectSelector:
+      matchLabels: {operator.ptah.run/operation: apply}
   - name: pod-intent.operator.ptah.run
     clientConfig:
       service: {name: ptah-operator, namespace: ptah-system, path: /validate}

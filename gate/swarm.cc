@@ -1,0 +1,222 @@
+#include "gate/swarm.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "base/check.h"
+#include "base/command.h"
+#include "gate/workers.h"
+#include "model/passes/prepare.h"
+#include "model/swarm/swarm.h"
+#include "reports/gate/summarize.h"
+#include "reports/result.h"
+
+namespace gate {
+namespace {
+
+constexpr uint64_t kWalksPerTask = 100;
+
+class Swarm {
+ public:
+  Swarm(const SwarmPart& part, const ExploreRequest& request)
+      : part_(part), request_(request), options_(model::OptionsOfWalks(request.options)) {
+    model::PrepareTypes();                  // Once, before forking.
+    options_.caches = model::MakeCaches();  // Each worker fills its copy.
+    totals_.set_planned(EndOfShard(part.shard) - EndOfShard(part.shard - 1));
+    totals_.mutable_premises()->Resize(model::kPropertyCount, 0);
+  }
+
+  reports::ScenarioReport Run() {
+    WalkAll();
+    reports::ScenarioReport report = Summary();
+    ShrinkFailures(report);
+    ShowProgress(request_, "");
+    if (IsInterrupted()) error_ = "the run was interrupted";
+    if (error_.empty() && totals_.walks() == 0 && totals_.planned() > 0)
+      error_ = "no walk ended within the time limit";
+    if (!report.violations().empty()) {
+      report.set_verdict(reports::kUnreadable);
+      if (!error_.empty()) base::Warn(error_);
+    } else if (!error_.empty()) {
+      report.set_verdict(reports::kUndecided);
+      report.set_error(error_);
+      report.clear_properties();
+    }
+    return report;
+  }
+
+ private:
+  bool IsInterrupted() const {
+    return request_.interrupted != nullptr && *request_.interrupted != 0;
+  }
+
+  uint64_t EndOfShard(uint32_t shard) const { return part_.walks * shard / part_.shards; }
+
+  uint64_t SeedAt(uint64_t at) const {
+    return model::SeedOfWalk(part_.seed, EndOfShard(part_.shard - 1) + at);
+  }
+
+  void FailAt(uint64_t seed, absl::string_view what) {
+    if (error_.empty())
+      error_ = absl::StrCat(what, "; repeat the walk with --swarm 1 --seed ", seed);
+  }
+
+  // Runs in a worker. Returns the serialized WalksReport of the walks from `first` to `end` - 1.
+  std::string WalkSome(uint64_t first, uint64_t end) const {
+    reports::WalksReport report;
+    model::WalkCounts counts;
+    for (uint64_t at = first; at < end && absl::Now() < deadline_; ++at) {
+      const absl::StatusOr<model::Walked> walked = model::RunWalk(SeedAt(at), options_, counts);
+      STOPGAP_CHECK(walked.ok(), walked.status().message());
+      report.set_walks(report.walks() + 1);
+      if (walked->failure) {
+        reports::WalksReport::Failure& failure = *report.add_failures();
+        failure.set_seed(SeedAt(at));
+        failure.set_property(std::string(model::InfoOf(walked->failure->property).name));
+        failure.set_text(walked->failure->text);
+        failure.set_steps(walked->moves.size());
+      } else if (walked->end == engine::StateStatus::kWaiting) {
+        report.set_waiting(report.waiting() + 1);
+      }
+    }
+    report.set_steps(counts.steps);
+    report.set_passes(counts.passes);
+    report.set_stops(counts.crashes);
+    report.set_faults(counts.faults);
+    report.mutable_premises()->Assign(counts.premises.begin(), counts.premises.end());
+    return report.SerializeAsString();
+  }
+
+  void WalkAll() {
+    std::vector<Task> tasks;
+    for (uint64_t first = 0; first < totals_.planned(); first += kWalksPerTask) {
+      tasks.push_back([this, first] {
+        return WalkSome(first, std::min(first + kWalksPerTask, totals_.planned()));
+      });
+    }
+    // Results are added in the order of the tasks, which does not depend on timing.
+    std::map<size_t, std::optional<std::string>> finished;
+    size_t next = 0;
+    std::optional<size_t> crashed;
+    const auto take = [&](size_t task, const std::optional<std::string>& bytes) {
+      for (finished[task] = bytes; finished.contains(next); finished.erase(next++)) {
+        reports::WalksReport some;
+        if (!finished[next] || !some.ParseFromString(*finished[next])) {
+          crashed = crashed.value_or(next);
+          continue;
+        }
+        Add(some);
+        const bool fails_fast = options_.stop_at_first && !totals_.failures().empty();
+        const bool is_out_of_time = some.walks() == 0;
+        if (fails_fast || is_out_of_time) return false;
+      }
+      return true;
+    };
+    RunTasks(tasks, request_.parallel, take, request_.interrupted, kWorkerBytes);
+    if (crashed && !IsInterrupted()) FindCrash(*crashed * kWalksPerTask);
+  }
+
+  void Add(const reports::WalksReport& some) {
+    reports::AddWalks(some, totals_);
+    for (const reports::WalksReport::Failure& failure : some.failures()) {
+      const auto [known, is_new] = shortest_.emplace(failure.property(), failure);
+      if (failure.steps() < known->second.steps()) known->second = failure;
+      if (!is_new || request_.quiet) continue;
+      ShowProgress(request_, "");
+      base::Warn(absl::StrCat("walk ", failure.seed(), " violates ", failure.property()));
+    }
+    ShowProgress(request_, absl::StrCat(totals_.walks(), " of ", totals_.planned(), " walks, ",
+                                        totals_.failures_size(), " failed"));
+  }
+
+  // Repeats the walks of a task one by one, to name the one that ends its worker.
+  void FindCrash(uint64_t first) {
+    constexpr char kCrashed[] = "a worker process exited unexpectedly";
+    deadline_ = absl::InfiniteFuture();
+    std::vector<Task> tasks;
+    for (uint64_t at = first; at < std::min(first + kWalksPerTask, totals_.planned()); ++at) {
+      tasks.push_back([this, at] { return WalkSome(at, at + 1); });
+    }
+    const auto take = [&](size_t task, const std::optional<std::string>& bytes) {
+      if (!bytes) FailAt(SeedAt(first + task), kCrashed);
+      return bytes.has_value();
+    };
+    RunTasks(tasks, 1, take, request_.interrupted, kWorkerBytes);
+    if (error_.empty()) error_ = kCrashed;
+  }
+
+  reports::ScenarioReport Summary() const {
+    model::CheckResult result;
+    result.scenario = part_.Name();
+    result.family = "swarm";
+    result.design = options_.design.name;
+    result.statistics.states = totals_.steps();
+    result.statistics.passes = totals_.passes();
+    result.statistics.crash_points = totals_.stops();
+    for (const uint64_t premises : totals_.premises())
+      result.properties.push_back({.premises = premises});
+    for (const reports::WalksReport::Failure& failure : totals_.failures()) {
+      ++result.properties[static_cast<size_t>(model::PropertyByName(failure.property()).value())]
+            .violations;
+    }
+    reports::ScenarioReport report = reports::Summarize(result);
+    report.set_covers(absl::StrCat(totals_.walks(), " of ", totals_.planned(),
+                                   " random walks with seed ", part_.seed));
+    *report.mutable_walks() = totals_;
+    report.mutable_walks()->clear_premises();
+    return report;
+  }
+
+  // Runs in a worker. Returns a serialized ScenarioReport with the one violation of the walk.
+  std::string ShrinkOne(uint64_t seed) const {
+    model::WalkCounts counts;
+    model::CheckResult result;
+    result.violations.push_back(
+        model::Shrink(model::RunWalk(seed, options_, counts).value(), options_));
+    return reports::Summarize(result).SerializeAsString();
+  }
+
+  void ShrinkFailures(reports::ScenarioReport& report) {
+    std::vector<uint64_t> seeds;
+    std::vector<Task> tasks;
+    for (const auto& [property, failure] : shortest_) {
+      seeds.push_back(failure.seed());
+      tasks.push_back([this, seed = failure.seed()] { return ShrinkOne(seed); });
+    }
+    std::vector<reports::ScenarioReport> shrunk(tasks.size());
+    ShowProgress(request_, "shrinking the failed walks");
+    const auto take = [&](size_t task, const std::optional<std::string>& bytes) {
+      if (!bytes || !shrunk[task].ParseFromString(*bytes))
+        FailAt(seeds[task], "a failed walk could not be shrunk");
+      return true;
+    };
+    RunTasks(tasks, request_.parallel, take, request_.interrupted);
+    for (const reports::ScenarioReport& one : shrunk)
+      report.mutable_violations()->MergeFrom(one.violations());
+  }
+
+  const SwarmPart& part_;
+  const ExploreRequest& request_;
+  model::CheckOptions options_;
+  absl::Time deadline_ = absl::Now() + request_.timeout;
+  reports::WalksReport totals_;
+  std::map<std::string, reports::WalksReport::Failure> shortest_;  // By property.
+  std::string error_;
+};
+
+}  // namespace
+
+std::string SwarmPart::Name() const {
+  return shards == 1 ? "swarm" : absl::StrCat("swarm ", shard, "/", shards);
+}
+
+reports::ScenarioReport RunSwarm(const SwarmPart& part, const ExploreRequest& request) {
+  return Swarm(part, request).Run();
+}
+
+}  // namespace gate

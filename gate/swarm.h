@@ -1,0 +1,32 @@
+// Implements `gate --swarm`: runs random walks (model/swarm/swarm.h) in worker processes, and
+// shrinks their failures.
+#ifndef GATE_SWARM_H_
+#define GATE_SWARM_H_
+
+#include <cstdint>
+#include <string>
+
+#include "gate/explore.h"
+#include "reports/report.pb.h"
+
+namespace gate {
+
+// The walks of one run: the swarm's `walks` are divided into `shards` ranges, numbered from 1.
+struct SwarmPart {
+  uint64_t walks = 0;
+  uint64_t seed = 1;
+  uint32_t shard = 1;
+  uint32_t shards = 1;
+
+  // Returns the name under which reports list the part, such as "swarm" or "swarm 2/4".
+  std::string Name() const;
+};
+
+// Runs the walks with the options and limits of `request`, whose scenarios are ignored, and reports
+// them like one scenario. For each violated property, it has the shortest failed walk, shrunk.
+// Unless the time limit is reached, the report depends on neither timing nor the number of workers.
+reports::ScenarioReport RunSwarm(const SwarmPart& part, const ExploreRequest& request);
+
+}  // namespace gate
+
+#endif  // GATE_SWARM_H_

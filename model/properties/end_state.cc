@@ -1,0 +1,353 @@
+#include "model/properties/end_state.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "lifecycle/api/identity.h"
+#include "lifecycle/api/json.h"
+#include "lifecycle/api/names.h"
+#include "lifecycle/api/plan_content.h"
+#include "model/passes/check_context.h"
+#include "model/properties/checks.h"
+#include "sim/kube/kubelet.h"
+#include "sim/ptah/database.h"
+#include "sim/state/old_crd.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+
+// Each obstacle is given as the text by which a user would recognize it: a reason, or the name of
+// the object at fault.
+using Obstacles = std::vector<std::string>;
+
+const auto& ShownConditions(const ResourceView& view) {
+  return view.schema != nullptr ? view.schema->status().conditions()
+                                : view.migration->status().conditions();
+}
+
+const api::ArtifactSpec& ArtifactSpecOf(const ResourceView& view) {
+  return view.schema != nullptr ? view.schema->spec().desired() : view.migration->spec().artifact();
+}
+
+bool StatusNames(const ResourceView& view, const std::string& obstacle) {
+  return absl::c_any_of(ShownConditions(view), [&](const api::Condition& condition) {
+    return condition.reason() == obstacle || absl::StrContains(condition.message(), obstacle);
+  });
+}
+
+bool StatusNamesAny(const ResourceView& view, const Obstacles& obstacles) {
+  return absl::c_any_of(obstacles, [&](const std::string& one) { return StatusNames(view, one); });
+}
+
+// Returns the database to which the URL in `secret` connects. As for a Pod, an unknown Secret
+// stands for the first database.
+const sim::Database& DatabaseBehind(const sim::World& world, const std::string& secret) {
+  for (const sim::Database& database : world.truth.databases) {
+    if (database.secret == secret) return database;
+  }
+  return *world.truth.databases.front();
+}
+
+const sim::Database& DatabaseOfSpec(const sim::World& world, const ResourceView& view) {
+  return DatabaseBehind(world, TargetOf(view).url_from().name());
+}
+
+bool IsIdle(const ResourceView& view) {
+  return view.claim == nullptr && !IsDeleting(view) && !IsOwed(view);
+}
+
+bool IsInSync(const sim::World& world, const ResourceView& view) {
+  const bool has_record = view.proof != nullptr || view.unresolved != nullptr;
+  if (*view.phase != api::phase::kInSync || !IsIdle(view) || has_record) return false;
+  if (ObservedGenerationOf(view) != view.meta->generation()) return false;
+  const sim::Database& database = DatabaseOfSpec(world, view);
+  return view.schema != nullptr ? sim::IsDeclared(database) : sim::PendingFiles(database).empty();
+}
+
+// Returns the Lease that the resource's claim or proof needs, if another operation holds it.
+const api::Lease* ForeignLeaseOf(const sim::World& world, const ResourceView& view) {
+  if (view.proof == nullptr && view.claim == nullptr) return nullptr;
+  const bool proves = view.proof != nullptr;
+  const api::Lease* lease = LeaseOf(
+      world, proves ? view.proof->coordination_digest() : view.claim->coordination_digest());
+  if (lease == nullptr || lease->spec().holder_identity().empty()) return nullptr;
+  const std::string& id = proves ? view.proof->apply_operation_id() : view.claim->id();
+  return lease->spec().holder_identity() == api::HolderIdentity(view.meta->uid(), id) ? nullptr
+                                                                                      : lease;
+}
+
+// Whether the status names a Lease that another resource holds. That one is judged in its turn.
+bool WaitsBehindAnotherResource(const sim::World& world, const ResourceView& view) {
+  if (!IsTrue(ShownConditions(view), api::condition::kWaitingForLease)) return false;
+  const api::Lease* lease = ForeignLeaseOf(world, view);
+  return lease != nullptr && IsNamedByARecord(world, *lease);
+}
+
+// The namespace controller deletes nothing else until the Pods are gone, and a Pod on a lost node
+// needs a person. The conditions of the Namespace say so.
+bool NamespaceWaitsForAPod(const sim::World& world, const ResourceView& view) {
+  const std::string& space = view.key->namespace_;
+  if (!sim::Contains(world.truth.deleted_namespaces, space)) return false;
+  return absl::c_any_of(world.objects, [&](const sim::Entry& entry) {
+    const api::Key& key = entry.object->key;
+    return key.kind == api::Kind::kPod && key.namespace_ == space &&
+           api::MetaOf(*entry.object->message).deletion_timestamp_ms() != 0;
+  });
+}
+
+// Whether the assumption rejections-end covers the lack of progress. After dispatch, it covers
+// only the writes to the resource itself. It never covers Job cleanup.
+bool IsBlockedByRejection(const sim::World& world, const ResourceView& view) {
+  if (!world.truth.assumptions.Has(sim::Assumption::kRejectionsEnd)) return false;
+  const bool dispatched =
+      view.claim != nullptr && IsApply(*view.claim) && MayHaveDispatched(*view.claim);
+  return absl::c_any_of(world.truth.rejections, [&](const sim::PersistentRejection& rejection) {
+    if (rejection.everything || rejection.kind == view.key->kind) return true;
+    if (rejection.kind == api::Kind::kJob && rejection.verb != api::Verb::kCreate) return false;
+    return !dispatched;
+  });
+}
+
+// A Pod on a lost node never reaches a terminal phase, so a user must delete it.
+Obstacles LostPods(const sim::World& world) {
+  Obstacles pods;
+  for (const sim::PodRun& run : world.runs) {
+    const sim::Entry* entry = run.lost_at_ms == 0 ? nullptr : sim::PodOf(world, run);
+    if (entry != nullptr && !HasStopped(entry->object->As<api::Pod>()))
+      pods.push_back(run.pod_name);
+  }
+  return pods;
+}
+
+// Obstacles that make every pass fail before it may write a status. Only an Event can name them.
+Obstacles ObstaclesToAPass(const sim::World& world, const ResourceView& view) {
+  Obstacles obstacles;
+  if (!sim::PrunedFields(world).empty()) obstacles.push_back("CRD");
+  if (IsUnknownType(view)) obstacles.push_back(view.claim->type());
+  if (IsNewer(view, world.processes.back().configuration->controller_state_version)) {
+    obstacles.push_back("version");
+  }
+  const api::Lease* lease = ForeignLeaseOf(world, view);
+  const bool never_expires = lease != nullptr && lease->spec().lease_duration_seconds() == 0;
+  if (never_expires) obstacles.push_back(lease->metadata().name());
+  return obstacles;
+}
+
+// Whether a migration's only trace of an unresolved run is a copy that cannot be read. The operator
+// must rewrite the copy of a stored record, and account for a dispatched claim, without help.
+bool HasUnreadableCopy(const ResourceView& view) {
+  const bool is_dispatched = view.claim != nullptr && MayHaveDispatched(*view.claim);
+  if (view.migration == nullptr || view.unresolved != nullptr || is_dispatched) return false;
+  const auto copy = view.meta->annotations().find(api::annotation::kUnresolvedRun);
+  api::UnresolvedRun copied;
+  return copy != view.meta->annotations().end() && !api::FromJson(copy->second, &copied).ok();
+}
+
+// Obstacles that make every attempt at an operation fail.
+Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view) {
+  Obstacles obstacles;
+  const std::string& space = view.key->namespace_;
+  const api::ExecutionSpec& execution =
+      view.schema != nullptr ? view.schema->spec().execution() : view.migration->spec().execution();
+  for (const api::Key& key :
+       {api::Key{api::Kind::kServiceAccount, space, execution.service_account_name()},
+        api::Key{api::Kind::kRuntimeClass, "", execution.runtime_class_name()},
+        api::Key{api::Kind::kPriorityClass, "", execution.priority_class_name()}}) {
+    if (!key.name.empty() && world.Find(key) == nullptr) obstacles.push_back(key.name);
+  }
+  const api::ConfigMapKeySelector& selector = ArtifactSpecOf(view).verification_policy_from();
+  const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
+  if (policy == nullptr || !policy->data().contains(selector.key()))
+    obstacles.push_back("verification policy");
+  if (world.person.Left(sim::Act::kStopInjection) > 0) obstacles.push_back("has no Pod");
+  if (HasUnreadableCopy(view)) obstacles.push_back(api::annotation::kUnresolvedRun);
+  for (const sim::Entry& entry : world.objects) {
+    const api::Key& key = entry.object->key;
+    if (key.namespace_ != space) continue;
+    const api::ObjectMeta& meta = api::MetaOf(*entry.object->message);
+    const bool is_plan =
+        key.kind == api::Kind::kPtahSchemaPlan || key.kind == api::Kind::kPtahMigrationPlan;
+    if (is_plan && meta.deletion_timestamp_ms() != 0) obstacles.push_back(key.name);
+    const bool occupies_a_projection =
+        key.kind == api::Kind::kConfigMap && meta.owner_references().empty() &&
+        world.Get<api::PtahSchemaPlanChunk>(space, key.name) != nullptr;
+    if (occupies_a_projection) obstacles.push_back("plan projection");
+  }
+  return obstacles;
+}
+
+void AddObstaclesOfSchema(const sim::Database& database, const api::PtahSchema& schema,
+                          Obstacles& obstacles) {
+  const api::SchemaPolicy& policy = schema.spec().policy();
+  for (const std::string& pattern : policy.exclude()) {
+    if (absl::c_count(pattern, '[') > absl::c_count(pattern, ']')) obstacles.push_back(pattern);
+  }
+  const sim::SchemaPlan plan = sim::PlanToDeclared(database, schema.spec().target().engine());
+  if (sim::ChangesAudit(database, plan) &&
+      absl::c_linear_search(policy.protected_tables(), sim::kAuditTable)) {
+    obstacles.push_back(api::error_code::kProtectedTable);
+  }
+}
+
+void AddObstaclesOfMigration(const sim::Database& database, const api::PtahMigration& migration,
+                             Obstacles& obstacles) {
+  const sim::Reading history =
+      sim::ReadingOf(database, sim::ArtifactOf(migration.spec().artifact().oci_ref()));
+  if (history.dirty) obstacles.push_back(api::reason::kHistoryDirty);
+  if (history.ahead) obstacles.push_back(api::reason::kHistoryAhead);
+  if (history.rewritten) obstacles.push_back(api::reason::kHistoryModified);
+  const auto is_recorded = [](const sim::Database::File& file) { return file.recorded; };
+  if (!absl::c_is_partitioned(database.files, is_recorded))
+    obstacles.push_back(api::reason::kHistoryOutOfOrder);
+}
+
+// Obstacles in the spec, the artifact or the database.
+Obstacles ObstaclesToAPlan(const sim::World& world, const ResourceView& view) {
+  Obstacles obstacles;
+  if (api::DialectOfEngine(TargetOf(view).engine()).empty())
+    obstacles.push_back(api::reason::kUnsupportedEngine);
+  if (world.person.Left(sim::Act::kSign) > 0)
+    obstacles.push_back(api::error_code::kVerificationRefused);
+  if (view.schema != nullptr) {
+    AddObstaclesOfSchema(DatabaseOfSpec(world, view), *view.schema, obstacles);
+  } else {
+    AddObstaclesOfMigration(DatabaseOfSpec(world, view), *view.migration, obstacles);
+  }
+  return obstacles;
+}
+
+// Whether the status shows the failure of a migration file that can never succeed.
+bool ShowsFailingFile(const sim::World& world, const ResourceView& view) {
+  if (view.migration == nullptr ||
+      view.migration->status().last_run().outcome() != api::run_outcome::kFailed)
+    return false;
+  const sim::Database& database = DatabaseOfSpec(world, view);
+  const std::vector<int32_t> pending = sim::PendingFiles(database);
+  return !pending.empty() && database.files[pending.front()].fails_at >= 0;
+}
+
+// Whether no reading can complete the proof, and no user has settled it.
+bool ProofCannotComplete(const sim::World& world, const ResourceView& view,
+                         const Contract& contract) {
+  const api::PendingObservation& proof = *view.proof;
+  const bool lacks_artifact =
+      !contract.ends_proof_without_artifact && IsWithoutItsArtifact(world, proof);
+  const bool is_pointed_away =
+      DatabaseBehind(world, proof.target().url_from().name()).identity_digest !=
+      proof.plan().target_identity_digest();
+  const bool is_settled = contract.has_proof_settlement && IsSettledByUser(view);
+  return (lacks_artifact || is_pointed_away) && !is_settled;
+}
+
+// Whether the operator has let go of a deleted resource, and only the garbage collector holds it
+// for a dependent that a person must remove. The resource's finalizers show that.
+bool DeletionWaitsForADependent(const sim::World& world, const ResourceView& view) {
+  const auto& finalizers = view.meta->finalizers();
+  if (!IsDeleting(view) || finalizers.size() != 1 || finalizers[0] != api::kForegroundFinalizer)
+    return false;
+  return absl::c_all_of(world.objects, [&](const sim::Entry& entry) {
+    const api::ObjectMeta& meta = api::MetaOf(*entry.object->message);
+    return !sim::ControlledBy(meta, view.meta->uid()) || meta.deletion_timestamp_ms() != 0;
+  });
+}
+
+std::string WhereItIsStuck(const ResourceView& view) {
+  std::string text = absl::StrCat(api::ShortName(*view.key), ": ",
+                                  IsDeleting(view) ? "is being deleted, but " : "",
+                                  "stays in phase ", view.phase->empty() ? "(none)" : *view.phase);
+  if (view.claim != nullptr) absl::StrAppend(&text, " with a claim of type ", view.claim->type());
+  for (const api::Condition& condition : ShownConditions(view)) {
+    const bool is_true = condition.status() == api::condition_status::kTrue;
+    const std::string& type = condition.type();
+    const bool is_trouble = type == api::condition::kReady
+                                ? !is_true
+                                : is_true && (type == api::condition::kBlocked ||
+                                              type == api::condition::kReconciliationFailed ||
+                                              type == api::condition::kWaitingForLease);
+    if (!is_trouble || condition.message().empty()) continue;
+    absl::StrAppend(&text, " (", condition.reason(), ": ", condition.message(), ")");
+  }
+  return text;
+}
+
+}  // namespace
+
+bool EndState::NextPassWarnsOf(const ResourceView& view, const std::string& subject) const {
+  const size_t newest = world_.processes.size() - 1;
+  const std::vector<sim::Work>& works = world_.processes[newest].work;
+  for (size_t work = 0; work < works.size(); ++work) {
+    if (works[work].resource != *view.key) continue;
+    return absl::c_any_of(
+        runner_.Record(world_, {newest, work}).trace.warnings,
+        [&](const std::string& warning) { return absl::StrContains(warning, subject); });
+  }
+  return false;
+}
+
+bool EndState::UnresolvedRunAsks(const ResourceView& view) const {
+  if (!StatusNames(view, api::reason::kApplyOutcomeUnknown)) return false;
+  const sim::Database& database = DatabaseOfSpec(world_, view);
+  const std::string& opened = view.unresolved->target_identity_digest();
+  const bool can_be_read = opened.empty() || opened == database.identity_digest;
+  const bool reading_settles_it = can_be_read && sim::PendingFiles(database).empty();
+  if (reading_settles_it) return false;
+  // Without acknowledgments, a person can only complete the run by hand.
+  if (!runner_.contract().has_acknowledgment) return can_be_read;
+  return actors_.AwaitsAcknowledgment(world_, *view.key);
+}
+
+bool EndState::IdleResourceAsks(const ResourceView& view) const {
+  const std::string& phase = *view.phase;
+  // Proofs and unresolved runs also wait for the suspension to end (pause-a-suspended-proof,
+  // read-acknowledgments-early).
+  if (phase == api::phase::kSuspended) return IsSuspended(view);
+  const bool is_blocked = phase == api::phase::kBlocked;
+  if (view.proof != nullptr)
+    return is_blocked && ProofCannotComplete(world_, view, runner_.contract());
+  const bool is_forbidden = !PlanUidOf(view).empty() && !NotPermitted(world_, view, true).empty();
+  if (is_forbidden && (is_blocked || StatusNames(view, "spec.policy.apply"))) return true;
+  if (is_blocked && IsRefusedByRealm(world_, view)) return true;
+  const bool shows_trouble = is_blocked || phase == api::phase::kFailed;
+  if (shows_trouble && StatusNamesAny(view, ObstaclesToAPlan(world_, view))) return true;
+  if (view.unresolved != nullptr) return is_blocked && UnresolvedRunAsks(view);
+  return ShowsFailingFile(world_, view) || actors_.AwaitsApproval(world_, *view.key);
+}
+
+bool EndState::AsksForAPerson(const ResourceView& view) const {
+  if (IsBlockedByRejection(world_, view) || DeletionWaitsForADependent(world_, view)) return true;
+  if (WaitsBehindAnotherResource(world_, view) || StatusNamesAny(view, LostPods(world_)))
+    return true;
+  if (NamespaceWaitsForAPod(world_, view)) return true;
+  if (IsIdle(view) && IdleResourceAsks(view)) return true;
+  if (!IsDeleting(view) && StatusNamesAny(view, ObstaclesToAnAttempt(world_, view))) return true;
+  return absl::c_any_of(ObstaclesToAPass(world_, view), [&](const std::string& obstacle) {
+    return NextPassWarnsOf(view, obstacle);
+  });
+}
+
+engine::StateStatus EndState::Status() const {
+  engine::StateStatus status = engine::StateStatus::kSettled;
+  for (const sim::Entry& entry : world_.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key == nullptr || IsInSync(world_, view)) continue;
+    if (!AsksForAPerson(view)) return engine::StateStatus::kOpen;
+    status = engine::StateStatus::kWaiting;
+  }
+  return status;
+}
+
+Hang EndState::DescribeHang() const {
+  for (const sim::Entry& entry : world_.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key == nullptr || IsInSync(world_, view) || AsksForAPerson(view)) continue;
+    return {RecoveryPropertyOf(world_, view), WhereItIsStuck(view)};
+  }
+  return {RecoveryPropertyOf(world_, ResourceView()), "the controllers never become idle"};
+}
+
+}  // namespace model

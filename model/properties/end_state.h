@@ -1,0 +1,54 @@
+// The end state: what must hold once faults have stopped. This is its only definition; the
+// exhaustive search and the random walks both use it.
+//
+// Every resource is in sync, is gone, or tells its users what a person must do. Neither claim is
+// taken on trust: "in sync" must be true of the database, and the obstacle must exist.
+//
+// See: docs/internals/design.md#recovery.
+#ifndef MODEL_PROPERTIES_END_STATE_H_
+#define MODEL_PROPERTIES_END_STATE_H_
+
+#include <string>
+
+#include "engine/run.h"
+#include "model/passes/objects.h"
+#include "model/passes/pass.h"
+#include "model/properties/properties.h"
+#include "sim/actors.h"
+#include "sim/state/world.h"
+
+namespace model {
+
+// The liveness violation to report if a state has no future other than itself.
+struct Hang {
+  Property property{};
+  std::string text;  // Such as "schema/a: stays in phase Planning with a claim of type Plan".
+};
+
+class EndState {
+ public:
+  // The arguments must outlive this object.
+  EndState(const sim::World& world, const sim::Actors& actors, const PassRunner& runner)
+      : world_(world), actors_(actors), runner_(runner) {}
+
+  // Returns kSettled if every resource is in sync or gone, kWaiting if the others ask for a person,
+  // and otherwise kOpen.
+  engine::StateStatus Status() const;
+
+  // Describes the first resource that is neither in sync nor asks for a person.
+  Hang DescribeHang() const;
+
+ private:
+  bool AsksForAPerson(const ResourceView& view) const;
+  bool IdleResourceAsks(const ResourceView& view) const;
+  bool UnresolvedRunAsks(const ResourceView& view) const;
+  bool NextPassWarnsOf(const ResourceView& view, const std::string& subject) const;
+
+  const sim::World& world_;
+  const sim::Actors& actors_;
+  const PassRunner& runner_;
+};
+
+}  // namespace model
+
+#endif  // MODEL_PROPERTIES_END_STATE_H_
