@@ -36,6 +36,22 @@ def outcomes(events):
             if name or not passed and package not in failed]
 
 
+def run_tagged(tag, flags, *, suite):
+    """Tests the package TAGtest, which has a build tag because it needs programs from Bazel.
+    Reports the results as `suite`, and returns the exit code."""
+    # Concurrent Go commands would each compile the packages that they share.
+    subprocess.run([os.path.join(TREE, "tools/build_go"), "sandbox"], check=True)
+    test = subprocess.run(
+        [os.path.join(TREE, "tools/go"), "test", "-json", "-count=1", "-vet=off", f"-tags={tag}",
+         f"./{tag}test", *flags],
+        cwd=os.path.join(TREE, MODULE), stdout=subprocess.PIPE, text=True, check=False)
+    results = outcomes(json.loads(line) for line in test.stdout.splitlines())
+    for name, failure in results:
+        print(f"passed {name}" if failure is None else f"FAILED {name}\n{failure}")
+    cases.write_xml(suite, results)
+    return test.returncode if results else 1
+
+
 def main():
     os.environ["STOPGAP_CLOCK"] = os.path.abspath(sys.argv[1])
     go = [os.path.join(TREE, "tools/go")]

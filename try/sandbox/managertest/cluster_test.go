@@ -1,8 +1,8 @@
 //go:build manager
 
 // Package managertest tests the manager binary in $PTAH_MANAGER against kube-apiserver, with the
-// manifests in operator/config. It is in this module because the server's storage is. No built-in
-// controller runs, so Jobs never start. Run it with ./tools/test //operator/manager:cluster_test.
+// manifests in operator/config. It is in this module because the server's storage is. Jobs start only
+// in deletion_test.go. Run it with ./tools/test //operator/manager:cluster_test.
 package managertest
 
 import (
