@@ -393,8 +393,7 @@ void JobIsStoredAsAuthorized(const CheckContext& context, Findings& findings) {
   now.operation = context.OperationOf(now.after.claim->id());
   if (now.operation == nullptr) return;
   const std::string moved = NotCurrent(now);
-  // The webhook decides at the write, so a pause of the pass excuses nothing.
-  findings.Through(nullptr).Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(), [&] {
+  findings.Expect(Property::kOnlyTheAuthorizedPlan, moved.empty(), [&] {
     return absl::StrCat(context.Name(), ": its Job is stored although ", moved);
   });
 }

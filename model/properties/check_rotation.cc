@@ -333,7 +333,7 @@ void ChangedJobBecomesUnknown(const CheckContext& context, Findings& findings) {
   });
 }
 
-// No Apply is dispatched while another Apply of the resource is unsettled.
+// No Apply is dispatched while another Apply of the resource is unsettled, even by a paused pass.
 void OpenApplyBlocksDispatch(const CheckContext& context, Findings& findings) {
   if (!IsJobCreate(context.write.request) || !context.write.stored) return;
   const OperationTruth* created = OperationOfJob(context.world, context.write.request.key.name);
@@ -343,7 +343,7 @@ void OpenApplyBlocksDispatch(const CheckContext& context, Findings& findings) {
       continue;
     const bool dispatched = other.marked || other.created != Count::kNone;
     if (!dispatched || !other.open) continue;
-    findings.Violate(Property::kChangedJobIsNotRedispatched, [&, id = id] {
+    findings.Through(nullptr).Violate(Property::kChangedJobIsNotRedispatched, [&, id = id] {
       return absl::StrCat(context.Name(), ": an Apply is dispatched while ", id,
                           " has no settled account");
     });

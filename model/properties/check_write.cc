@@ -142,6 +142,19 @@ void WriteIsListed(const CheckContext& context, Findings& findings) {
                   [&] { return absl::StrCat(api::ShortName(write.trace.resource), ": ", lack); });
 }
 
+void CheckStored(const CheckContext& context, Findings findings) {
+  CheckGuaranteesStored(context, findings);
+  CheckDispatchStored(context, findings);
+  CheckAuthorizationStored(context, findings);
+  CheckLeaseStored(context, findings);
+  CheckRecoveryStored(context, findings);
+  CheckOutcomeStored(context, findings);
+  CheckLifecycleStored(context, findings);
+  CheckAcknowledgmentStored(context, findings);
+  CheckSettlementStored(context, findings);
+  CheckDecisionsStored(context, findings);
+}
+
 void CheckWrite(const SentWrite& write, Findings& findings) {
   const PassTrace& trace = write.trace;
   CheckContext context{write, trace, *write.world_before, *write.world_after, {}, {}, nullptr};
@@ -157,16 +170,8 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
   CheckRotationSent(context, findings);
   CheckJobConfigSent(context, findings);
   if (!write.stored) return;
-  CheckGuaranteesStored(context, findings);
-  CheckDispatchStored(context, findings);
-  CheckAuthorizationStored(context, findings);
-  CheckLeaseStored(context, findings);
-  CheckRecoveryStored(context, findings);
-  CheckOutcomeStored(context, findings);
-  CheckLifecycleStored(context, findings);
-  CheckAcknowledgmentStored(context, findings);
-  CheckSettlementStored(context, findings);
-  CheckDecisionsStored(context, findings);
+  // The webhook admits a Job by the state at the write, so a pause of the pass excuses nothing.
+  CheckStored(context, IsJobCreate(write.request) ? findings.Through(nullptr) : findings);
   if (context.before.key == nullptr || context.after.key == nullptr) return;
   TakenFromAList(context, findings);
   CheckDispatchChanged(context, findings);
