@@ -156,8 +156,7 @@ void RequeuesWithinInterval(const PassContext& context, Findings& findings) {
   if (context.trace.faulted || !context.result.status.ok()) return;
   if (api::DialectOfEngine(TargetOf(now).engine()).empty()) return;
   const auto& after_ms = context.result.requeue_after_ms;
-  const Property property =
-      now.unresolved != nullptr ? Property::kUnresolvedRunIsReadAgain : Property::kRecoveryEnds;
+  const Property property = RecoveryPropertyOf(context.end, now);
   // Another manager may have set the deadline by its own clock.
   const int64_t longest_ms = IntervalMsOf(now) + ClockSpreadMs(context.end);
   findings.Expect(property, after_ms && *after_ms <= longest_ms, [&] {
