@@ -44,6 +44,7 @@ std::optional<AdmittedWindow> FinalizerWindowOf(const ResourceView& resource,
   const bool is_unknown =
       IsUnknownOutcome(resource.migration->status().last_run().outcome()) ||
       resource.unresolved != nullptr ||
+      resource.migration->status().resolved_run().operation_id() == apply.id ||
       resource.meta->annotations().contains(lifecycle::api::annotation::kUnresolvedRun);
   if (!is_unknown) return std::nullopt;
   return AdmittedWindow::kUnresolvedRunDeleted;
