@@ -16,6 +16,7 @@
 #include "model/properties/checker.h"
 #include "model/properties/checks.h"
 #include "sim/ptah/database.h"
+#include "sim/users/administrator.h"
 #include "sim/users/users.h"
 
 namespace model {
@@ -307,6 +308,20 @@ const api::ObjectRef* ApprovedResource(sim::Handle object) {
   }
 }
 
+// A manager that cannot read a resource must not replace the one that can.
+void ReleaseKnowsTheState(const sim::World& world, const api::Configuration& release,
+                          Findings& findings) {
+  for (const sim::Entry& entry : world.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key == nullptr) continue;
+    const bool is_newer = IsNewer(view, release.controller_state_version);
+    findings.Expect(Property::kNewerStateIsUntouched, !is_newer, [&] {
+      return absl::StrCat(api::ShortName(*view.key),
+                          ": a manager started although it cannot read this resource's state");
+    });
+  }
+}
+
 }  // namespace
 
 bool CanBeProjected(const sim::World& world, const ResourceView& view) {
@@ -348,6 +363,8 @@ void CheckAct(const sim::World& before, const sim::World& after, const sim::Worl
     CheckAuthorizationOfAct(before, after, act, findings);
   } else if (act.Is(sim::Act::kAcknowledge)) {
     CheckAcknowledgmentOfAct(before, after, act, findings);
+  } else if (const auto release = sim::ReleaseStarted(act)) {
+    ReleaseKnowsTheState(before, *release, findings);
   }
 }
 

@@ -43,7 +43,8 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
 // Checks each Pod created between `before` and `after` against its admission snapshot.
 void CheckPods(const sim::World& before, const sim::World& after, Findings& findings);
 
-// Checks any approval or acknowledgment that the user action `act` created.
+// Checks the approval or acknowledgment that the user action `act` created, or the manager that it
+// started.
 void CheckAct(const sim::World& before, const sim::World& after, const sim::WorldStep& act,
               Findings& findings);
 

@@ -359,9 +359,10 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kWrite,
      .promise = "newer state is untouched",
      .risk = kForgotten,
-     .definition =
-         "A pass that reads state from a newer version changes nothing, not even a Lease.",
-     .check = "For every pass that starts with such a resource. A pass that was paused before the "
+     .definition = "A manager refuses to start if a newer version has stored state. A pass that "
+                   "reads such state changes nothing, not even a Lease.",
+     .check = "At each upgrade or rollback, and for every pass that starts with such a resource. "
+              "A pass that was paused before the "
               "state appeared must store nothing in the resource."},
     {.name = "unknown-types-are-inert",
      .kind = kWrite,
