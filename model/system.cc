@@ -47,7 +47,7 @@ bool WaitsForWorker(const sim::Process& process, const sim::Work& work) {
 // reset the monotonic clock, whose origin only matters to times in memory.
 bool HasNothingToLose(const sim::World& world, const sim::Process& process) {
   [[maybe_unused]] const auto& [name, running, configuration, memories, started_ms, wall_offset_ms,
-                                works, cache] = process;
+                                works, cache, restarts_slowly, is_down] = process;
   if (cache != nullptr) return false;
   for (const auto& memory : memories) {
     if (!(*memory == api::Memory{})) return false;

@@ -169,6 +169,7 @@ sim::World Stopped(const sim::World& world, size_t index, const sim::DigestOptio
   process.cache = nullptr;
   sim::ForgetRefusals(stopped, process.name);
   process.started_ms = stopped.now_ms;
+  process.is_down = process.restarts_slowly;
   for (sim::Work& work : process.work) {
     work.due = sim::Due{.when = sim::Due::When::kNow};
     work.paused = nullptr;

@@ -387,6 +387,7 @@ PassRecord PassRunner::Record(const sim::World& world, PassId id,
 }
 
 sim::World PassRunner::NextState(PassRecord record) const {
+  record.end.processes[record.trace.id.process].is_down = false;
   sim::EndStep(record.end, digest_);
   return std::move(record.end);
 }

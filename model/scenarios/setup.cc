@@ -678,6 +678,7 @@ void AddManager(const Scenario& scenario, sim::World& world) {
   if (scenario.chunk_bytes() != 0) configuration.plan_chunk_bytes = scenario.chunk_bytes();
   process.configuration = sim::Cow<api::Configuration>(std::move(configuration));
   process.wall_offset_ms = int64_t{1000} * scenario.clock_ahead_seconds();
+  process.restarts_slowly = scenario.world().slow_restarts();
   process.started_ms = world.now_ms;
   world.processes.push_back(std::move(process));
 }

@@ -113,7 +113,7 @@ class Targets {
 
 bool SomethingIsDue(const KubeContext& context, const World& world) {
   for (const Process& process : world.processes) {
-    if (!process.running) continue;
+    if (!process.running || process.is_down) continue;
     for (const Work& work : process.work) {
       if (work.paused != nullptr && context.rules.long_pauses) continue;
       if (IsDue(world, process, work)) return true;

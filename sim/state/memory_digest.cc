@@ -156,8 +156,9 @@ void AbsorbDue(const Due& due, int64_t now_ms, const DigestOptions& options, bas
 
 void AbsorbProcess(const Process& process, int64_t now_ms, const DigestOptions& options,
                    base::Hasher& hasher) {
-  const auto& [name, running, configuration, memories, started_ms, wall_offset_ms, works, cache] =
-      process;
+  const auto& [name, running, configuration, memories, started_ms, wall_offset_ms, works, cache,
+               restarts_slowly, is_down] = process;
+  if (restarts_slowly) hasher.Bool(is_down);
   hasher.Text(name).Bool(running).Int(base::Bits(wall_offset_ms));
   hasher.Hash(configuration.Digest(ConfigurationDigest));
   if (options.exact) hasher.Int(base::Bits(started_ms));

@@ -124,6 +124,8 @@ struct Process {
   std::vector<Work> work;      // The work queue, sorted by resource key.
   // The stale contents of its informer caches, in key order. Null while they are current.
   std::shared_ptr<const std::vector<Entry>> cache;
+  bool restarts_slowly = false;  // A stop sets `is_down`; see Scenario.World.slow_restarts.
+  bool is_down = false;  // It has run no pass since its stop, and the clock does not wait for one.
 
   // Return the memory of the worker that reconciles `resource`. Workers share none.
   Cow<lifecycle::api::Memory>& MemoryOf(const lifecycle::api::Key& resource) {
