@@ -308,32 +308,20 @@ const api::ObjectRef* ApprovedResource(sim::Handle object) {
   }
 }
 
-// A manager that cannot read a resource must not replace the one that can.
-void ReleaseKnowsTheState(const sim::World& world, const api::Configuration& release,
-                          Findings& findings) {
-  for (const sim::Entry& entry : world.objects) {
-    const ResourceView view = ViewOf(entry.object);
-    if (view.key == nullptr) continue;
-    const bool is_newer = IsNewer(view, release.controller_state_version);
-    findings.Expect(Property::kNewerStateIsUntouched, !is_newer, [&] {
-      return absl::StrCat(api::ShortName(*view.key),
-                          ": a manager started although it cannot read this resource's state");
-    });
-  }
-}
-
 }  // namespace
 
 bool CanBeProjected(const sim::World& world, const ResourceView& view) {
   if (view.schema == nullptr) return true;
   const std::string& space = view.key->namespace_;
   const auto* plan = world.Get<api::PtahSchemaPlan>(space, view.schema->status().plan().name());
-  if (plan == nullptr) return true;
-  return std::all_of(plan->spec().chunks().begin(), plan->spec().chunks().end(),
-                     [&](const auto& chunk) {
-                       const auto* existing = world.Get<api::ConfigMap>(space, chunk.name());
-                       return existing == nullptr || IsProjectionOf(*existing, *plan);
-                     });
+  return plan == nullptr || CanBeProjected(world, *plan);
+}
+
+bool CanBeProjected(const sim::World& world, const api::PtahSchemaPlan& plan) {
+  return absl::c_all_of(plan.spec().chunks(), [&](const auto& chunk) {
+    const auto* existing = world.Get<api::ConfigMap>(plan.metadata().namespace_(), chunk.name());
+    return existing == nullptr || IsProjectionOf(*existing, plan);
+  });
 }
 
 // A pass updates only the approvals of its own resource.
@@ -364,7 +352,7 @@ void CheckAct(const sim::World& before, const sim::World& after, const sim::Worl
   } else if (act.Is(sim::Act::kAcknowledge)) {
     CheckAcknowledgmentOfAct(before, after, act, findings);
   } else if (const auto release = sim::ReleaseStarted(act)) {
-    ReleaseKnowsTheState(before, *release, findings);
+    CheckReleaseStart(before, *release, findings);
   }
 }
 

@@ -449,4 +449,17 @@ void CheckLifecycleEnded(const PassContext& context, Findings& findings) {
   SuspendedProofRenewsItsLease(context, findings);
 }
 
+void CheckReleaseStart(const sim::World& world, const api::Configuration& release,
+                          Findings& findings) {
+  for (const sim::Entry& entry : world.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key == nullptr) continue;
+    const bool is_newer = IsNewer(view, release.controller_state_version);
+    findings.Expect(Property::kNewerStateIsUntouched, !is_newer, [&] {
+      return absl::StrCat(api::ShortName(*view.key),
+                          ": a manager started although it cannot read this resource's state");
+    });
+  }
+}
+
 }  // namespace model

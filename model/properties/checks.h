@@ -54,6 +54,7 @@ std::string PolicyMoved(const sim::World& world, const std::string& space,
 // Whether the plan can be projected: no foreign ConfigMap has the name of one of its chunks
 // (give-up-an-occupied-projection).
 bool CanBeProjected(const sim::World& world, const ResourceView& resource);
+bool CanBeProjected(const sim::World& world, const lifecycle::api::PtahSchemaPlan& plan);
 // Returns why a migration history needs user intervention (classify-the-history), or an empty
 // string.
 std::string HistoryRefused(const sim::World& world, const sim::Reading& reading);
@@ -187,6 +188,10 @@ bool IsOwed(const ResourceView& view);
 Property RecoveryPropertyOf(const sim::World& world, const ResourceView& view);
 // Counts the premise of each liveness property that applies to the resource.
 void PremisesOfRecovery(const sim::World& world, const ResourceView& view, Findings& findings);
+
+// A manager that cannot read a resource must not replace the one that can.
+void CheckReleaseStart(const sim::World& world, const lifecycle::api::Configuration& release,
+                       Findings& findings);
 
 }  // namespace model
 

@@ -173,10 +173,10 @@ Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view
     const bool is_plan =
         key.kind == api::Kind::kPtahSchemaPlan || key.kind == api::Kind::kPtahMigrationPlan;
     if (is_plan && meta.deletion_timestamp_ms() != 0) obstacles.push_back(key.name);
-    const bool occupies_a_projection =
-        key.kind == api::Kind::kConfigMap && meta.owner_references().empty() &&
-        world.Get<api::PtahSchemaPlanChunk>(space, key.name) != nullptr;
-    if (occupies_a_projection) obstacles.push_back("plan projection");
+    const bool has_occupied_projection =
+        key.kind == api::Kind::kPtahSchemaPlan &&
+        !CanBeProjected(world, entry.object->As<api::PtahSchemaPlan>());
+    if (has_occupied_projection) obstacles.push_back("plan projection");
   }
   return obstacles;
 }

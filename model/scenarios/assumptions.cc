@@ -89,15 +89,16 @@ constexpr AssumptionInfo kAssumptions[] = {
      .mitigation = "Include status in backups, and do not remove the finalizer by hand."},
     {.assumption = sim::Assumption::kLeaseIsNotRemoved,
      .name = "lease-is-not-removed",
-     .statement =
-         "A Lease is not deleted, cleared or rolled back while its holder can still write.",
+     .statement = "A Lease is not deleted, cleared or rolled back while its holder can still "
+                  "write, or while a paused manager is about to create it.",
      .faults = "person { what: 'delete-lease' } world { rival_rounds: 1 }",
      .scenarios = "schema-lease-deleted migration-lease-taken",
-     .checked =
-         "The Lease is deleted at any time. The run is recorded as unknown, and every property "
-         "other than mutual exclusion holds (schema-lease-deleted, migration-lease-taken).",
-     .without = "Two executors change the database at once.",
-     .why = "Claimants coordinate only through the Lease.",
+     .checked = "The Lease is deleted at any time, except under such a paused manager. The run is "
+                "recorded as unknown, and every property "
+                "other than mutual exclusion holds (schema-lease-deleted, migration-lease-taken).",
+     .without = "Two executors change the database at once, or a deposed manager locks it until "
+                "the Lease expires.",
+     .why = "Claimants coordinate only through the Lease, and a create has no precondition.",
      .mitigation =
          "Protect Leases with RBAC, and stop all executors before restoring the cluster."},
     {.assumption = sim::Assumption::kJobRunsOnce,

@@ -6,11 +6,13 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/digest.h"
+#include "lifecycle/api/errors.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
@@ -305,7 +307,8 @@ const std::string* CopyIn(const google::protobuf::Message& object) {
 const std::string* CopyOf(const Entry& entry) { return CopyIn(*entry.object->message); }
 
 std::string CopyOfAnotherRun(World& world, const Entry& entry) {
-  const std::string id = api::DigestOf("a run of another time");
+  const std::string id =
+      api::DigestOf("a run of another time of " + api::MetaOf(*entry.object->message).uid());
   OperationTruth& run = world.truth.operations.Edit(id);
   run.id = id;
   run.family = Family::kMigration;
@@ -531,9 +534,26 @@ class EditOffers {
   }
 
  private:
+  // The assumption lease-is-not-removed: a paused pass has found the Lease missing, and only its
+  // existence will make that pass's create fail.
+  bool FencesAPausedPass(const api::Key& lease) const {
+    if (!world_.truth.assumptions.Has(Assumption::kLeaseIsNotRemoved)) return false;
+    const auto misses_it = [&](const api::Response& response) {
+      return api::IsNotFound(response.status) &&
+             absl::StrContains(response.status.message(), lease.name);
+    };
+    for (const Process& process : world_.processes) {
+      for (const Work& work : process.work) {
+        if (work.paused != nullptr && absl::c_any_of(work.paused->responses, misses_it))
+          return true;
+      }
+    }
+    return false;
+  }
+
   void OfferLeases() {
     ForEachOfKind(world_, api::Kind::kLease, [this](const Entry& entry) {
-      Offer(Act::kDeleteLease, entry.object->key, 1);
+      if (!FencesAPausedPass(entry.object->key)) Offer(Act::kDeleteLease, entry.object->key, 1);
       const api::LeaseSpec& spec = entry.object->As<api::Lease>().spec();
       if (spec.holder_identity().empty()) return true;
       if (spec.lease_duration_seconds() != 0) Offer(Act::kBlankLease, entry.object->key, 1);

@@ -150,11 +150,12 @@ std::shared_ptr<google::protobuf::Message> AcknowledgmentFor(const World& world,
   bool acknowledged = false;
   ForEachOfKind(world, api::Kind::kPtahMigrationRunAcknowledgment, [&](const Entry& other) {
     const auto& spec = other.object->As<api::PtahMigrationRunAcknowledgment>().spec();
-    // A restore can bring back a run whose acknowledgment has been used.
-    const bool is_used =
-        HasCondition(other.object->As<api::PtahMigrationRunAcknowledgment>().status().conditions(),
-                     api::condition::kConsumed);
-    acknowledged = !IsDeleting(other) && !is_used && spec.operation_id() == run &&
+    // A restore can bring back a run whose acknowledgment has been used or has gone stale.
+    const auto& conditions =
+        other.object->As<api::PtahMigrationRunAcknowledgment>().status().conditions();
+    const bool is_evaluated = HasCondition(conditions, api::condition::kConsumed) ||
+                              HasCondition(conditions, api::condition::kStale);
+    acknowledged = !IsDeleting(other) && !is_evaluated && spec.operation_id() == run &&
                    spec.migration_ref().uid() == migration.metadata().uid();
     return !acknowledged;
   });
