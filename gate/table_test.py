@@ -22,7 +22,7 @@ import cases  # noqa: E402
 STOPGAP = os.path.abspath(sys.argv.pop(1))
 PAGE = (TREE / "docs/gate/durable-writes.md").read_text()
 # The rows of the page "Mutation lifecycle".
-ROWS = ["finalizer", "claim", "epoch", "snapshot", "projection", "approval", "mark", "uid", "ttl",
+ROWS = ["finalizer", "claim", "epoch", "projection", "snapshot", "approval", "mark", "uid", "ttl",
         "outcome", "release", "retirement"]
 
 
@@ -73,7 +73,7 @@ class TableTest(unittest.TestCase):
                 self.assertRegex(example["timeline"], r"(?s)the process stops.*manager", name)
 
     def test_the_command_of_a_row_saves_schedules_that_replay(self):
-        command = re.search("`stopgap (table --example mark)`", PAGE)[1]
+        command = re.search("`stopgap (table --example ROW)`", PAGE)[1].replace("ROW", "mark")
         printed = self.stopgap(*command.split())
         adopts, gives_up = (self.stopgap(*shlex.split(line)[1:])
                             for line in re.findall("^  replay  (.*)", printed, re.M))
@@ -85,7 +85,12 @@ class TableTest(unittest.TestCase):
         self.assertEqual([name for name in rows if name not in ROWS],
                          ["missing-job-is-unknown", "unclear-create-is-unknown",
                           "uncertain-release-is-unrecorded",
-                          "unresolved-run-does-not-hold-deletion"])
+                          "unresolved-run-does-not-hold-deletion",
+                          "foreground-deletion-stops-the-executor",
+                          "lost-status-does-not-hold-deletion",
+                          "lease-is-taken-for-a-retired-claim"])
+        self.assertRegex(cell(rows["unresolved-run-does-not-hold-deletion"]),
+                         "^Harm: Running SQL is killed")
         self.assertRegex(cell(rows["uncertain-release-is-unrecorded"]),
                          "Lease is held and no release is pending.*never releases the Lease")
         self.assertNotIn("waits", cell(rows["mark"]))
@@ -93,7 +98,7 @@ class TableTest(unittest.TestCase):
     def test_a_violation_is_named_and_fails(self):
         printed = self.stopgap("table", "--design", "older", code=1)
         self.assertRegex(printed, "Explored runs violate .*`recorded-job-was-read-back`")
-        self.assertIn("--example ordinary-release-is-unrecorded", printed)
+        self.assertIn("row `ordinary-release-is-unrecorded`", printed)
 
 
 if __name__ == "__main__":

@@ -12,6 +12,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "absl/types/span.h"
 #include "model/table/conditions.h"
 
 namespace model::table {
@@ -117,28 +119,35 @@ std::vector<Stop> StopsOf(const RowSpec& spec, const RowScope& scope,
 
 // The actions that can follow a row's write.
 struct NextActions {
-  std::set<std::string> same_pass, later;
+  std::set<std::string> same_pass;
+  std::set<std::string> later;  // An empty phrase stands for any action that is not decisive.
   bool pass_ends = false;
 
   friend bool operator==(const NextActions&, const NextActions&) = default;
 };
 using NextByFamily = std::map<bool, NextActions>;  // By whether the resource is a schema.
 
-NextByFamily NextActionsOf(const std::vector<Occurrence>& occurrences) {
+NextByFamily NextActionsOf(const RowSpec& spec, const std::vector<Occurrence>& occurrences) {
   NextByFamily by_family;
   std::set<std::pair<const Recoveries*, uint32_t>> ends;
   for (const auto& [recoveries, edge, index] : occurrences) {
+    const bool follows_a_fault =
+        NodeOf(recoveries, edge->from).faults > 0 || edge->writes[index].after_fault;
+    if (follows_a_fault && !spec.needs_a_fault) continue;
     NextActions& next = by_family[IsOfSchema(recoveries)];
-    const auto following = std::find_if(
-        edge->writes.begin() + static_cast<ptrdiff_t>(index) + 1, edge->writes.end(),
-        [](const StoredWrite& one) { return one.action.role != Action::Role::kUnnamed; });
+    const auto following =
+        std::find_if(edge->writes.begin() + static_cast<ptrdiff_t>(index) + 1, edge->writes.end(),
+                     [&](const StoredWrite& one) {
+                       return one.action.role != Action::Role::kUnnamed && !spec.matches(one);
+                     });
     if (following != edge->writes.end()) {
       next.same_pass.insert(following->action.phrase);
       continue;
     }
     next.pass_ends = true;
     if (!ends.emplace(recoveries, edge->to).second) continue;
-    for (const Action& action : recoveries->NextActions(edge->to)) next.later.insert(action.phrase);
+    for (const Action& action : recoveries->NextActions(edge->to))
+      next.later.insert(action.role == Action::Role::kDecisive ? action.phrase : "");
   }
   return by_family;
 }
@@ -148,13 +157,15 @@ std::string TextOf(const NextActions& next) {
       "the same pass " + Listed({next.same_pass.begin(), next.same_pass.end()}, "or");
   if (!next.same_pass.empty()) return next.pass_ends ? same_pass + ", or ends" : same_pass;
   // Several later actions would repeat the third column.
-  return next.later.size() == 1 ? "a later pass " + *next.later.begin() : "the pass ends";
+  const bool is_certain = next.later.size() == 1 && !next.later.contains("");
+  return is_certain ? "the pass ends, and a later one " + *next.later.begin() : "the pass ends";
 }
 
 // Returns the second column.
 std::string NextText(const NextByFamily& by_family) {
   std::set<std::string> texts;
   for (const auto& [schema, next] : by_family) texts.insert(TextOf(next));
+  if (texts.empty()) return "No run without faults makes this write.";
   if (texts.size() == 1) return AsSentence(*texts.begin());
   return absl::StrCat("Schema: ", TextOf(by_family.at(true)),
                       ". Migration: ", TextOf(by_family.at(false)), ".");
@@ -200,12 +211,21 @@ std::string TextOf(const Course& course, const Common& common, bool job_may_run)
     (ordered ? parts : unordered).push_back(course.actions[at].phrase);
   if (course.waits) parts.push_back(common.until.empty() ? "waits" : "waits for " + common.until);
   parts.push_back(absl::StrCat(
-      common.first_write && common.in_first_pass ? "first " : "", course.actions.back().phrase,
+      course.actions.back().phrase,
+      common.first_write && common.in_first_pass ? " before anything else" : "",
       awaits_job ? " once the Job and its Pod have ended" : "",
       common.after_user.empty() ? "" : " after a user's \"" + common.after_user + "\""));
   return absl::StrCat(
-      Listed(std::move(parts), course.waits || common.in_first_pass ? "and" : "and later"),
+      Listed(std::move(parts), course.waits || common.in_first_pass ? "and" : "and then"),
       unordered.empty() ? "" : " (on the way it " + Listed(unordered, "and") + ")");
+}
+
+// Restricts `clause` to `family`, unless that is empty: "the Job failed" becomes "a schema's Job
+// failed".
+std::string OfFamily(absl::string_view family, absl::string_view clause) {
+  if (family.empty()) return std::string(clause);
+  return absl::ConsumePrefix(&clause, "the ") ? absl::StrCat("a ", family, "'s ", clause)
+                                              : absl::StrCat(clause, " (", family, ")");
 }
 
 std::string TextOf(const std::vector<Conjunction>& any_of) {
@@ -215,16 +235,16 @@ std::string TextOf(const std::vector<Conjunction>& any_of) {
   bool compound = false;
   for (const Conjunction& conjunction : any_of) {
     std::vector<std::string> clauses;
-    const char* family = "";
+    absl::string_view family;
     for (const Literal literal : conjunction) {
       if (literal.fact == Fact::kSchema && conjunction.size() > 1) {
-        family = literal.value ? " (schema)" : " (migration)";
+        family = literal.value ? "schema" : "migration";
       } else {
         clauses.emplace_back(PhraseOf(literal));
       }
     }
     compound |= conjunction.size() > 1;
-    alternatives.push_back(Listed(std::move(clauses), "and") + family);
+    alternatives.push_back(OfFamily(family, Listed(std::move(clauses), "and")));
   }
   return "if " + absl::StrJoin(alternatives, compound ? ", or if " : " or ");
 }
@@ -245,6 +265,15 @@ std::string ScheduleOf(const Stop& stop, const Restart& restart, const Recovery&
   return engine::FormatSchedule(stop.recoveries->graph().schedule_of(trail));
 }
 
+// Whether `late` is `timely`, a recovery that waits for `deadline`, after an outage that has
+// outlasted that deadline.
+bool IsSameAfterItsWait(const Observed& timely, const std::string& deadline, const Observed& late) {
+  if (!timely.course.waits || timely.common.until != deadline) return false;
+  Facts facts = timely.facts;
+  if (facts.Has({Fact::kExecutorMayRun})) facts.Set(Fact::kExecutorMayRun, false);
+  return !late.course.waits && late.course.actions == timely.course.actions && late.facts == facts;
+}
+
 // Returns the distinct recoveries from `stops`, in their order.
 std::vector<Observed> RecoveriesFrom(const std::vector<Stop>& stops, const RowSpec& spec,
                                      bool simplest) {
@@ -256,12 +285,19 @@ std::vector<Observed> RecoveriesFrom(const std::vector<Stop>& stops, const RowSp
     for (const Restart& restart :
          stop.recoveries->RestartsAfter(stop.node, simplest ? nullptr : &spec.covers)) {
       const Node& node = NodeOf(stop.recoveries, restart.node);
+      const std::string& deadline = NodeOf(stop.recoveries, stop.node).deadline;
+      const bool is_past_deadline = !deadline.empty() && node.deadline.empty();
       Facts facts = node.facts;
       facts.Set(Fact::kTemplateChanged,
                 node.job_template != NodeOf(stop.recoveries, stop.node).job_template);
       for (const auto& [course, recovery] : stop.recoveries->From(restart.node)) {
         // The clock waits for a user who is about to help, which hides the recovery without one.
         if (!simplest && recovery.common.needs_user) continue;
+        const Observed late = {facts, course, recovery.common};
+        const auto is_same = [&](const Observed& timely) {
+          return IsSameAfterItsWait(timely, deadline, late);
+        };
+        if (is_past_deadline && absl::c_any_of(all, is_same)) continue;
         if (!seen.emplace(facts, course, recovery.common).second) continue;
         all.push_back({facts, course, recovery.common,
                        std::bind_front(ScheduleOf, stop, restart, std::cref(recovery))});
@@ -277,6 +313,10 @@ class RecoveryText {
   // `label` precedes the first sentence, such as "schema: ".
   RecoveryText(std::vector<Observed> observed, std::string label)
       : observed_(std::move(observed)), label_(std::move(label)) {
+    // The first recovery is the usual one. It has the fewest faults, and knows the outcome if any
+    // does.
+    absl::c_stable_partition(
+        observed_, [](const Observed& one) { return !one.course.actions.back().records_unknown; });
     for (const Observed& one : observed_) {
       const auto outcome =
           static_cast<size_t>(absl::c_find(courses_, one.course) - courses_.begin());
@@ -295,8 +335,11 @@ class RecoveryText {
       return sentence;
     };
     if (cases_.empty()) add("the explored runs end here");
-    for (const Case& one : cases_) {
+    for (size_t at = 0; at < cases_.size(); ++at) {
+      // The usual case, which ends the decision list, precedes its exceptions.
+      const Case& one = at == 0 ? cases_.back() : cases_[at - 1];
       WriteTable::Sentence& sentence = *add(SentenceOf(one, nullptr));
+      if (at > 0 && label_.empty()) sentence.set_starts_line(true);
       for (const int outcome : one.outcomes) {
         if (courses_[outcome].actions.back().records_unknown) row.set_may_be_unknown(true);
         if (examples)
@@ -351,6 +394,8 @@ class RecoveryText {
       const Course& course = courses_[outcome];
       Summary summary = Summarize(one, outcome);
       if (also != nullptr && also->course == course) summary.Add(*also);
+      // An exception says only what differs.
+      summary.common.first_write &= one.any_of.empty();
       alternatives.push_back(TextOf(course, summary.common, summary.job_may_run));
       if (any_waits && !course.waits) alternatives.back() += " without a wait";
       in_first_pass &= summary.common.in_first_pass;
@@ -372,10 +417,9 @@ class RecoveryText {
           !absl::c_all_of(one.samples, [&](size_t at) { return samples_[at].facts.Has(family); })) {
         continue;
       }
-      return absl::StrCat(count == one.samples.size() ? "" : "otherwise, ", ForFamily(schema),
-                          ", ");
+      return absl::StrCat(count == one.samples.size() ? "" : "normally, ", ForFamily(schema), ", ");
     }
-    return "otherwise ";
+    return "normally ";
   }
 
   std::vector<Observed> observed_;
@@ -439,29 +483,24 @@ std::vector<HazardResult> SearchHazards(const RowSpec& spec, const RowScope& sco
     return {hazard};
   };
   std::vector<HazardResult> results;
+  if (spec.invariant) results.push_back(search(*spec.invariant, /*anywhere=*/true));
   for (const Hazard hazard : spec.afterwards) results.push_back(search(hazard, /*anywhere=*/false));
   for (const Hazard hazard : spec.anywhere) results.push_back(search(hazard, /*anywhere=*/true));
   return results;
 }
 
-// Adds a sentence for each hazard that is reached, and one for all others.
-void AddHazards(const RowSpec& spec, const RowScope& scope, WriteTable::Row& row) {
-  std::vector<std::string> absent;
-  for (const auto& [hazard, recoveries, trail] : SearchHazards(spec, scope)) {
-    if (recoveries == nullptr) {
-      absent.emplace_back(PhraseOf(hazard));
-      continue;
-    }
+// Adds the sentence of each hazard, on a line of their own.
+void AddHazards(absl::Span<const HazardResult> results, const RowScope& scope,
+                WriteTable::Row& row) {
+  bool is_first = true;
+  for (const auto& [hazard, recoveries, trail] : results) {
     WriteTable::Sentence& sentence = *row.add_if_stopped();
-    sentence.set_text(absl::StrCat("The manager sometimes ", PhraseOf(hazard), "."));
-    if (scope.examples)
-      sentence.add_examples()->set_schedule(
-          engine::FormatSchedule(recoveries->graph().schedule_of(trail)));
+    sentence.set_text(std::string(SentenceOf(hazard, /*occurs=*/recoveries != nullptr)));
+    sentence.set_starts_line(std::exchange(is_first, false));
+    if (recoveries == nullptr || !scope.examples) continue;
+    sentence.add_examples()->set_schedule(
+        engine::FormatSchedule(recoveries->graph().schedule_of(trail)));
   }
-  if (absent.empty()) return;
-  WriteTable::Sentence& sentence = *row.add_if_stopped();
-  sentence.set_text(absl::StrCat("The manager never ", absl::StrJoin(absent, "; never "), "."));
-  sentence.set_starts_line(true);
 }
 
 void AddUserActions(const RowSpec& spec, const RowScope& scope, const std::vector<Stop>& stops,
@@ -475,7 +514,19 @@ void AddUserActions(const RowSpec& spec, const RowScope& scope, const std::vecto
   }
   for (const std::string& act : acts) row.add_user_actions(act);
   if (spec.names_user_actions && blocks_migration)
-    row.add_if_stopped()->set_text("A migration can stay blocked until a user acts.");
+    row.add_if_stopped()->set_text(
+        "An unknown or partial run can block the migration until a person acts.");
+}
+
+TableObservations::Facts ToProto(const Facts& facts) {
+  TableObservations::Facts proto;
+  proto.set_known(facts.known_bits());
+  proto.set_values(facts.true_bits());
+  return proto;
+}
+
+Facts FromProto(const TableObservations::Facts& proto) {
+  return Facts::FromBits(proto.known(), proto.values());
 }
 
 TableObservations::Action ToProto(const Action& action) {
@@ -492,7 +543,7 @@ Action FromProto(const TableObservations::Action& proto) {
 
 TableObservations::Recovery ToProto(const Observed& observed) {
   TableObservations::Recovery proto;
-  proto.set_facts(observed.facts.ToBits());
+  *proto.mutable_facts() = ToProto(observed.facts);
   proto.set_waits(observed.course.waits);
   for (const Action& action : observed.course.actions) *proto.add_actions() = ToProto(action);
   proto.set_until(observed.common.until);
@@ -505,7 +556,7 @@ TableObservations::Recovery ToProto(const Observed& observed) {
 
 Observed FromProto(const TableObservations::Recovery& proto) {
   Observed observed;
-  observed.facts = Facts::FromBits(proto.facts());
+  observed.facts = FromProto(proto.facts());
   observed.course.waits = proto.waits();
   for (const auto& action : proto.actions()) observed.course.actions.push_back(FromProto(action));
   observed.common.until = proto.until();
@@ -521,7 +572,7 @@ class RowStatements {
  public:
   RowStatements(const RowSpec& spec, const RowScope& scope,
                 const std::vector<Occurrence>& occurrences)
-      : spec_(spec), next_(NextActionsOf(occurrences)), hazards_(SearchHazards(spec, scope)) {
+      : spec_(spec), next_(NextActionsOf(spec, occurrences)), hazards_(SearchHazards(spec, scope)) {
     const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
     stops_ = FactsAt(stops);
     texts_ = TextsOf(RecoveriesFrom(stops, spec, scope.simplest));
@@ -536,7 +587,7 @@ class RowStatements {
     };
     compare(NextText(next_), NextText(NextWith(row, schema)));
     std::set<Facts> stops = stops_;
-    for (const uint64_t facts : row.stops()) stops.insert(Facts::FromBits(facts));
+    for (const TableObservations::Facts& facts : row.stops()) stops.insert(FromProto(facts));
     compare(StoredText(spec_.stored, stops_), StoredText(spec_.stored, stops));
     for (const TableObservations::Recovery& recovery : row.recoveries()) {
       const Observed seen = FromProto(recovery);
@@ -550,7 +601,8 @@ class RowStatements {
       if (result.recoveries != nullptr ||
           !absl::c_linear_search(row.hazards(), static_cast<int>(result.hazard)))
         continue;
-      refuted.emplace(absl::StrCat("the manager never ", PhraseOf(result.hazard)), "it does");
+      refuted.emplace(SentenceOf(result.hazard, /*occurs=*/false),
+                      SentenceOf(result.hazard, /*occurs=*/true));
     }
     return refuted;
   }
@@ -587,16 +639,20 @@ std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& 
   WriteTable::Row row;
   row.set_id(spec.id);
   row.set_write(spec.title);
-  row.set_next(NextText(NextActionsOf(occurrences)));
+  row.set_next(NextText(NextActionsOf(spec, occurrences)));
   const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
   row.set_stops(static_cast<uint32_t>(stops.size()));
+  const std::vector<HazardResult> hazards = SearchHazards(spec, scope);
+  const size_t leading = spec.invariant ? 1 : 0;
+  AddHazards(absl::MakeSpan(hazards).first(leading), scope, row);
   const std::string stored = StoredText(spec.stored, FactsAt(stops));
   if (spec.before || !stored.empty())
-    row.add_if_stopped()->set_text(AsSentence((spec.before ? "before this write, " : "") + stored));
+    row.add_if_stopped()->set_text(
+        AsSentence((spec.before ? "just before this write, " : "") + stored));
   for (const RecoveryText& text : TextsOf(RecoveriesFrom(stops, spec, scope.simplest)))
     text.AddTo(row, scope.examples);
   AddUserActions(spec, scope, stops, row);
-  AddHazards(spec, scope, row);
+  AddHazards(absl::MakeSpan(hazards).subspan(leading), scope, row);
   return row;
 }
 
@@ -606,13 +662,13 @@ TableObservations::Row ObserveRow(const RowSpec& spec, const std::vector<RowSpec
   const std::vector<Occurrence> occurrences = OccurrencesOf(spec, scope.graphs, /*simplest=*/false);
   TableObservations::Row row;
   row.set_id(spec.id);
-  for (const auto& [schema, next] : NextActionsOf(occurrences)) {
+  for (const auto& [schema, next] : NextActionsOf(spec, occurrences)) {
     row.mutable_same_pass()->Add(next.same_pass.begin(), next.same_pass.end());
     row.mutable_later()->Add(next.later.begin(), next.later.end());
     row.set_pass_ends(next.pass_ends);
   }
   const std::vector<Stop> stops = StopsOf(spec, scope, occurrences);
-  for (const Facts& facts : FactsAt(stops)) row.add_stops(facts.ToBits());
+  for (const Facts& facts : FactsAt(stops)) *row.add_stops() = ToProto(facts);
   for (const Observed& one : RecoveriesFrom(stops, spec, /*simplest=*/false))
     *row.add_recoveries() = ToProto(one);
   for (const HazardResult& result : SearchHazards(spec, scope)) {

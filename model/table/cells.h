@@ -18,7 +18,7 @@ namespace model::table {
 // The runs that a row describes. Nothing is owned.
 struct RowScope {
   std::vector<Recoveries*> graphs = {};         // For the next action and the recovery.
-  std::vector<Recoveries*> hazard_graphs = {};  // For "The manager never ...".
+  std::vector<Recoveries*> hazard_graphs = {};  // For the sentences with "never".
   // The rows whose writes end this row's window. If null, every write does.
   const std::vector<RowSpec>* boundaries = nullptr;
   // Only the stops with the fewest faults in each family, and no fault while the process is down.

@@ -90,9 +90,9 @@ TEST_F(CellsTest, AnActionAfterAWaitDoesNotAppearBeforeIt) {
   EXPECT_EQ(Cell(), "Recovery waits and creates (on the way it withdraws).");
 }
 
-TEST_F(CellsTest, FirstMeansBeforeAnyOtherWrite) {
+TEST_F(CellsTest, BeforeAnythingElseIncludesRenewals) {
   Edge& pass = Pass(1, 7, "releases");
-  EXPECT_EQ(Cell(), "The next pass first releases.");
+  EXPECT_EQ(Cell(), "The next pass releases before anything else.");
   pass.writes.emplace(pass.writes.begin())->action = {Action::Role::kUnnamed, "renews"};
   EXPECT_EQ(Cell(), "The next pass releases.");
 }
@@ -116,23 +116,44 @@ TEST_F(CellsTest, AFaultWhileTheProcessIsDownBecomesACondition) {
   AsFault(Step(1, 2, Edge::Kind::kUser)).disturbance = Disturbance::kAnnotatedJob;
   graph_.nodes[2].facts.Set(Fact::kJobAltered, true);
   Pass(2, 7, "gives up");
-  EXPECT_EQ(Cell(), "The next pass first adopts.");
+  EXPECT_EQ(Cell(), "The next pass adopts before anything else.");
   spec_.covers = {Disturbance::kAnnotatedJob};
   EXPECT_EQ(Cell(),
-            "If the Job was altered, the next pass first gives up. "
-            "Otherwise the next pass first adopts.");
+            "Normally the next pass adopts before anything else. If the Job was altered, the next "
+            "pass gives up.");
+}
+
+TEST_F(CellsTest, EveryRowCoversAnOutage) {
+  Pass(1, 7, "creates");
+  Step(1, 2, Edge::Kind::kEnvironment).disturbance = Disturbance::kOutage;
+  graph_.nodes[2].facts.Set(Fact::kExpired, true);
+  Pass(2, 7, "gives up");
+  EXPECT_THAT(Cell(),
+              testing::EndsWith("has expired (`dispatchNotAfter`), the next pass gives up."));
+}
+
+TEST_F(CellsTest, AnOutageThatOutlastsAWaitIsNoOtherCase) {
+  Step(1, 2);
+  Wait(2, 3, 10'000);
+  Pass(3, 7, "proves");
+  graph_.nodes[1].deadline = graph_.nodes[2].deadline = "`observeAfter`";
+  Step(1, 4, Edge::Kind::kEnvironment).disturbance = Disturbance::kOutage;
+  Pass(4, 7, "proves");
+  EXPECT_EQ(Cell(), "Recovery waits for `observeAfter` and proves.");
+  graph_.nodes[4].deadline = "`observeAfter`";
+  EXPECT_THAT(Cell(), testing::HasSubstr("without a wait"));
 }
 
 TEST_F(CellsTest, NeverIncludesLaterFaultsAndStops) {
   spec_.afterwards = {Hazard::kCreate};
   Pass(1, 7, "adopts");
   Pass(4, 7, "creates").writes[0].hazards = 1u << static_cast<int>(Hazard::kCreate);
-  EXPECT_EQ(Cell(),
-            "The next pass first adopts. The manager never creates this claim's Job afterwards.");
-  AsFault(Pass(1, 7, "adopts")).writes[0].before = {.ordinal = 1, .node = 4};
   EXPECT_EQ(
       Cell(),
-      "The next pass first adopts. The manager sometimes creates this claim's Job afterwards.");
+      "The next pass adopts before anything else. Recovery never creates a Job for this claim.");
+  AsFault(Pass(1, 7, "adopts")).writes[0].before = {.ordinal = 1, .node = 4};
+  EXPECT_EQ(Cell(),
+            "The next pass adopts before anything else. Recovery sometimes creates the Job.");
 }
 
 TEST_F(CellsTest, AnotherRecoveryInAnotherScenarioIsACounterexample) {
@@ -144,8 +165,9 @@ TEST_F(CellsTest, AnotherRecoveryInAnotherScenarioIsACounterexample) {
   EXPECT_THAT(Counterexamples(table), testing::IsEmpty());
   spec_.covers = {Disturbance::kKilledPod};
   EXPECT_THAT(Counterexamples(table),
-              testing::ElementsAre("row mark says \"the next pass first adopts\", but in other: "
-                                   "the next pass first gives up"));
+              testing::ElementsAre(
+                  "row mark says \"the next pass adopts before anything else\", but in other: "
+                  "the next pass gives up before anything else"));
 }
 
 TEST_F(CellsTest, EveryStatementOfARowIsChecked) {
@@ -159,25 +181,25 @@ TEST_F(CellsTest, EveryStatementOfARowIsChecked) {
     graph_ = table;
   };
   graph_.nodes[1].facts.Set(Fact::kMarked, false);
-  refutes("says \"the claim is marked\"");
+  refutes("says \"`dispatchStarted` is set\"");
   graph_.nodes[0].edges[0].writes.emplace_back().action = {Action::Role::kDecisive, "creates"};
   refutes("says \"The pass ends.\"");
   graph_.nodes[1].edges[0].writes[0].hazards = 1u << static_cast<int>(Hazard::kCreate);
-  refutes("says \"the manager never creates");
+  refutes("says \"Recovery never creates");
   std::vector<StoredWrite>& writes = graph_.nodes[1].edges[0].writes;
   writes.emplace(writes.begin())->action = {Action::Role::kUnnamed, "renews"};
-  refutes("says \"the next pass first adopts\"");
+  refutes("says \"the next pass adopts before anything else\"");
 }
 
 TEST_F(CellsTest, AStoredFactMustHoldAtEveryStop) {
   spec_.stored = {Fact::kMarked};
   Pass(1, 7, "adopts");
   graph_.nodes[1].facts.Set(Fact::kMarked, true);
-  EXPECT_EQ(Cell(), "The claim is marked. The next pass first adopts.");
+  EXPECT_EQ(Cell(), "`dispatchStarted` is set. The next pass adopts before anything else.");
   graph_.nodes[0].edges.push_back(graph_.nodes[0].edges[0]);
   graph_.nodes[0].edges[1].writes[0].after.node = 2;
   Pass(2, 7, "adopts");
-  EXPECT_EQ(Cell(), "The next pass first adopts.");
+  EXPECT_EQ(Cell(), "The next pass adopts before anything else.");
 }
 
 }  // namespace

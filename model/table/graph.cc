@@ -77,10 +77,59 @@ bool IsBeyondTheEnd(const sim::World& state) {
   return state.truth.replanning != sim::Replanning::kNotFollowed;
 }
 
+bool IsInReading(const sim::World& state) {
+  return absl::c_any_of(state.objects, [](const sim::Entry& entry) {
+    const lifecycle::api::ActiveOperation* claim = ViewOf(entry.object).claim;
+    return claim != nullptr && !IsApply(*claim);
+  });
+}
+
+// The system, without the runs that no row describes: those with a fault after an outage, or with
+// an outage during a reading.
+class DescribedRuns {
+ public:
+  using State = sim::World;
+  using Step = OperatorSystem::Step;
+  DescribedRuns(OperatorSystem& system, uint32_t faults_max)
+      : system_(system), faults_max_(faults_max) {}
+
+  std::vector<State> Initial() { return system_.Initial(); }
+  engine::Key128 Key(const State& state) { return system_.Key(state); }
+  std::string Label(const State& state, const Step& step) { return system_.Label(state, step); }
+  std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run) {
+    return system_.Execute(state, step, run);
+  }
+  size_t PropertyCount() { return system_.PropertyCount(); }
+  size_t GoalCount() { return system_.GoalCount(); }
+
+  // The search checks a state just before it asks for its steps.
+  engine::StateStatus Check(const State& state, engine::Visit& visit) {
+    faults_ = visit.faults();
+    return system_.Check(state, visit);
+  }
+
+  // An outage costs all the faults that are left, or more than that if it is not to be taken.
+  void Steps(const State& state, std::vector<Step>& steps) {
+    system_.Steps(state, steps);
+    for (Step& step : steps) {
+      if (step.pass || DisturbanceOf(state, *step.world) != Disturbance::kOutage) continue;
+      step.traits.faults = faults_max_ - faults_ + (IsInReading(state) ? 1 : 0);
+    }
+  }
+
+ private:
+  OperatorSystem& system_;
+  const uint32_t faults_max_;  // Including the stop.
+  uint32_t faults_ = 0;        // Of the current state.
+};
+
 // Everything that is needed to turn a trail into a schedule.
 struct Search {
   Search(std::unique_ptr<Workbench> made, engine::ExploreOptions bounds)
-      : bench(std::move(made)), system(bench->system()), explorer(system, std::move(bounds)) {}
+      : bench(std::move(made)),
+        system(bench->system()),
+        runs(system, bounds.faults_max + 1),
+        explorer(runs, std::move(bounds)) {}
 
   // Executes `hop` from `state`, with the first choice of a fault that leads to its node.
   engine::PathEntry Take(Hop hop, sim::World& state) {
@@ -107,7 +156,8 @@ struct Search {
 
   std::unique_ptr<Workbench> bench;
   OperatorSystem& system;
-  engine::Explorer<OperatorSystem> explorer;
+  DescribedRuns runs;
+  engine::Explorer<DescribedRuns> explorer;
 };
 
 }  // namespace
@@ -148,7 +198,7 @@ void GraphRecorder::OnStep(const sim::World& before, const sim::WorldStep& step,
   if (user) edge.act = sim::StepName(step);
   edge.fault_free = step.cost == 0;
   edge.unprompted = edge.fault_free && !user;
-  edge.disturbance = DisturbanceOf(step);
+  edge.disturbance = DisturbanceOf(before, step);
   edge.elapsed_ms = after.now_ms - before.now_ms;
 }
 

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "lifecycle/api/names.h"
@@ -44,7 +45,11 @@ FactPhrases PhrasesOf(Fact fact) {
     case Fact::kJobFinished:
       return {"the Job has finished", "the Job has not finished"};
     case Fact::kMarked:
-      return {"the claim is marked", "the claim is unmarked"};
+      return {"`dispatchStarted` is set", "`dispatchStarted` is not set"};
+    case Fact::kExpired:
+      return {"the claim has expired (`dispatchNotAfter`)", "the claim has not expired"};
+    case Fact::kSqlMayHaveStarted:
+      return {"SQL may have started", "no SQL has run"};
     case Fact::kLeaseHeld:
       return {"the Lease is held", "the Lease is free"};
     case Fact::kReleaseMatches:
@@ -53,9 +58,9 @@ FactPhrases PhrasesOf(Fact fact) {
     case Fact::kLeaseLost:
       return {"the claim records a lost Lease", "the claim records no lost Lease"};
     case Fact::kEpochRecorded:
-      return {"the claim names the Lease's epoch", "the claim lacks the Lease's epoch"};
+      return {"the claim names its epoch", "the claim lacks its epoch"};
     case Fact::kLeftToExpire:
-      return {"the Lease is left to expire", "the Lease is not left to expire"};
+      return {"the patch left the Lease to expire", "the Lease is not left to expire"};
     case Fact::kReleasePending:
       return {"`pendingLockRelease` is set", "no release is pending"};
     case Fact::kProofPending:
@@ -83,7 +88,7 @@ FactPhrases PhrasesOf(Fact fact) {
     case Fact::kApprovalSpent:
       return {"the approval is spent", "the approval is unspent"};
     case Fact::kClaim:
-      return {"the claim is stored", "there is no claim"};
+      return {"the claim is still stored", "there is no claim"};
     case Fact::kFinalizer:
       return {"the finalizer is set", "there is no finalizer"};
     case Fact::kEvidenceGone:
@@ -163,6 +168,8 @@ void SetJobFacts(const sim::World& world, const api::Key& resource, const std::s
 void SetClaimFacts(const sim::World& world, const ResourceView& view, Facts& facts) {
   const api::ActiveOperation& claim = *view.claim;
   facts.Set(Fact::kMarked, claim.dispatch_started());
+  if (IsApply(claim) && !MayHaveDispatched(claim))
+    facts.Set(Fact::kExpired, world.now_ms >= claim.dispatch_not_after_ms());
   facts.Set(Fact::kUidRecorded, !claim.job_uid().empty());
   facts.Set(Fact::kSnapshot, claim.has_admission_snapshot());
   facts.Set(Fact::kLeaseLost, claim.lease_continuity_lost());
@@ -192,6 +199,12 @@ bool IsProjection(sim::Handle object) {
 void SetObjectFacts(const sim::World& world, const ResourceView& view, Facts& facts) {
   const sim::OperationTruth* operation =
       view.claim == nullptr ? nullptr : world.truth.operations.Get(view.claim->id());
+  facts.Set(Fact::kSqlMayHaveStarted, false);
+  for (const auto& [id, run] : world.truth.operations) {
+    const bool is_dispatched = run.marked || run.created != sim::Count::kNone;
+    if (run.mutating && run.resource_uid == view.meta->uid() && is_dispatched)
+      facts.Set(Fact::kSqlMayHaveStarted, true);
+  }
   facts.Set(Fact::kLeaseHeld, false);
   if (view.schema != nullptr) facts.Set(Fact::kProjected, false);
   for (const sim::Entry& entry : world.objects) {
@@ -240,6 +253,58 @@ Disturbance DisturbanceOfAct(sim::Act act) {
   return rotates ? Disturbance::kNewBinding : Disturbance::kOther;
 }
 
+// Whether the write gives a new claim an approval that an earlier claim has spent, or unspends one.
+bool ReusesApproval(const SentWrite& sent, const ResourceView& after) {
+  if (IsSpentApproval(sent.before) && sent.after != nullptr) return !IsSpentApproval(sent.after);
+  if (!sent.writes.Has(Write::kJobCreated) || !HasApplyClaim(after)) return false;
+  const sim::Truth& truth = sent.world_before->truth;
+  const sim::OperationTruth* apply = truth.operations.Get(after.claim->id());
+  const sim::ApprovalTruth* approval =
+      apply == nullptr ? nullptr : truth.approvals.Get(apply->approval_uid);
+  return approval != nullptr &&
+         absl::c_any_of(approval->spent_by, [&](const std::string& id) { return id != apply->id; });
+}
+
+// Whether the first pass after an outage records an undisturbed success as unknown, because its Job
+// is gone.
+bool LosesASuccess(const SentWrite& sent, const ResourceView& before, const ResourceView& after) {
+  if (!HasApplyClaim(before) || HasApplyClaim(after) || !HasUnknownOutcome(after)) return false;
+  const sim::World& world = *sent.world_before;
+  const sim::OperationTruth* apply = world.truth.operations.Get(before.claim->id());
+  return world.processes[sent.trace.id.process].is_down && apply != nullptr && apply->finished_ok &&
+         !apply->disturbed &&
+         world.Get<api::Job>(before.key->namespace_, before.claim->job_name()) == nullptr;
+}
+
+// Whether the Lease of `view`'s pending release is still held under the recorded epoch.
+bool IsReleaseOwed(const sim::World& world, const ResourceView& view) {
+  const api::Lease* lease = LeaseOf(world, view.release->coordination_digest());
+  return lease != nullptr && !lease->spec().holder_identity().empty() &&
+         EpochOf(*lease) == view.release->lease_epoch();
+}
+
+// Whether an approval of the plan in `view`'s retirement record is neither spent nor stale.
+bool HasUsableOldApproval(const sim::World& world, const ResourceView& view) {
+  const std::string plan_uid = api::RetirementOf(view.schema->status()).plan().uid();
+  return absl::c_any_of(world.objects, [&](const sim::Entry& entry) {
+    if (entry.object->key.kind != api::Kind::kPtahSchemaApproval) return false;
+    const auto& approval = entry.object->As<api::PtahSchemaApproval>();
+    return approval.spec().plan_ref().uid() == plan_uid && !IsSpentApproval(entry.object) &&
+           !IsTrue(approval.status().conditions(), api::condition::kStale);
+  });
+}
+
+// Whether the Job in `view`'s retirement record has no TTL, and the pass has not warned of it.
+bool LeavesRetiredJob(const SentWrite& sent, const ResourceView& view) {
+  const std::string name = api::RetirementOf(view.schema->status()).job().name();
+  const auto* job = sent.world_before->Get<api::Job>(view.key->namespace_, name);
+  const auto names_it = [&](const std::string& warning) {
+    return absl::StrContains(warning, name);
+  };
+  return job != nullptr && !job->spec().has_ttl_seconds_after_finished() &&
+         absl::c_none_of(sent.trace.warnings, names_it);
+}
+
 Action ActionOfOutcome(const ResourceView& after) {
   constexpr auto kDecisive = Action::Role::kDecisive;
   if (HasUnknownOutcome(after)) return {kDecisive, "records an unknown outcome", true};
@@ -282,11 +347,7 @@ Facts FactsOf(const sim::World& world, const api::Key& resource) {
       facts.Set(Fact::kUidRecorded, !record.job().uid().empty());
     }
   }
-  if (view.release != nullptr) {
-    const api::Lease* lease = LeaseOf(world, view.release->coordination_digest());
-    facts.Set(Fact::kReleaseMatches, lease != nullptr && !lease->spec().holder_identity().empty() &&
-                                         EpochOf(*lease) == view.release->lease_epoch());
-  }
+  if (view.release != nullptr) facts.Set(Fact::kReleaseMatches, IsReleaseOwed(world, view));
   if (view.claim != nullptr) SetClaimFacts(world, view, facts);
   SetObjectFacts(world, view, facts);
   facts.Set(Fact::kLeftToExpire, facts.Has({Fact::kLeaseHeld}) && view.claim == nullptr &&
@@ -329,6 +390,8 @@ Action ActionOf(const SentWrite& sent) {
     const bool starts_proof =
         after.proof != nullptr && after.claim->type() == api::operation::kObserve;
     if (starts_proof) return {kDecisive, "starts the proof"};
+    if (after.claim->type() == api::operation::kResolve && after.proof == nullptr)
+      return {kDecisive, "starts a new round of readings"};
     return {kDecisive,
             absl::StrCat(after.proof != nullptr ? "claims the proof's " : "claims the next ",
                          after.claim->type())};
@@ -339,11 +402,11 @@ Action ActionOf(const SentWrite& sent) {
   if (writes == kSchemaClaimEndedByDeletion) return {kDecisive, "drops the claim"};
   if (writes == kJobCreated && IsForReading(sent)) return {kDecisive, "creates the reading's Job"};
   if (writes == kJobAdopted) return {kDecisive, "adopts the Job"};
-  if (writes == kDispatchMark) return {kRoutine, "marks the claim"};
+  if (writes == kDispatchMark) return {kRoutine, "sets `dispatchStarted`"};
   if (writes == kLeaseEpochRecorded) return {kNotable, "records the epoch"};
   if (writes == kSnapshotStored) return {kRoutine, "stores the snapshot"};
-  if (writes == kSnapshotDropped) return {kNotable, "clears the snapshot"};
-  if (writes == kPlanProjected) return {kRoutine, "projects the plan"};
+  if (writes == kSnapshotDropped) return {kNotable, "discards the snapshot"};
+  if (writes == kPlanProjected) return {kRoutine, "writes a missing projection"};
   if (writes == kReleaseCleared) return {kDecisive, "clears `pendingLockRelease`"};
   if (any_of(WriteSet(kLeaseLossRecorded) | kProofLeaseLost | kMarkWithdrawn | kRecordRestored))
     return {kNotable, phrase};
@@ -356,28 +419,42 @@ Action ActionOf(const SentWrite& sent) {
   return {decides ? kDecisive : kRoutine, phrase, writes.Has(kApplyUnknown)};
 }
 
-absl::string_view PhraseOf(Hazard hazard) {
+absl::string_view SentenceOf(Hazard hazard, bool occurs) {
   switch (hazard) {
     case Hazard::kCreate:
-      return "creates this claim's Job afterwards";
-    case Hazard::kSecondApproval:
-      return "spends another approval on this claim";
-    case Hazard::kApprovalRevived:
-      return "clears `Consumed`";
+      return occurs ? "Recovery sometimes creates the Job."
+                    : "Recovery never creates a Job for this claim.";
+    case Hazard::kApprovalReused:
+      return occurs ? "Another claim sometimes uses the spent approval."
+                    : "Another claim can never use the approval: if this one is dropped, a person "
+                      "must approve again.";
     case Hazard::kOtherTemplate:
-      return "creates a Job whose template differs from the snapshot";
+      return occurs ? "A Job sometimes differs from the stored snapshot."
+                    : "The manager never creates a Job that differs from the stored snapshot.";
     case Hazard::kOtherProjection:
-      return "creates the Job while a projection differs from the plan";
-    case Hazard::kProjectionRewritten:
-      return "rewrites a projection";
+      return occurs ? "A projection is sometimes rewritten, or differs from the plan of its Job."
+                    : "The manager never rewrites a projection, and never creates the Job while "
+                      "one differs from the plan.";
+    case Hazard::kSuccessExpires:
+      return occurs ? "An outage that outlasts the TTL makes even a success unknown."
+                    : "An outage never makes a success unknown.";
     case Hazard::kBothOrNeither:
-      return "keeps both the Apply's claim and its outcome, or neither";
-    case Hazard::kClaimDuringRetirement:
-      return "claims before this record is cleared";
-    case Hazard::kSecondRotation:
-      return "rotates again meanwhile";
+      return occurs ? "Status sometimes has both the claim and its outcome, or neither."
+                    : "Status has the claim or its outcome: never both, never neither.";
+    case Hazard::kReleaseForgotten:
+      return occurs ? "The record is sometimes cleared while its epoch holds the Lease."
+                    : "The record is never cleared while its epoch holds the Lease.";
+    case Hazard::kWorkDuringRetirement:
+      return occurs ? "A claim or another rotation sometimes starts meanwhile."
+                    : "A claim or another rotation never starts meanwhile.";
+    case Hazard::kRetirementLeavesWork:
+      return occurs ? "The record is sometimes cleared although an old approval is usable, or the "
+                      "Job has neither a TTL nor a Warning."
+                    : "The record is never cleared before the old plan's unspent approvals are "
+                      "marked stale, and the Job has a TTL, is gone or is named in a Warning.";
     case Hazard::kRelease:
-      return "releases the Lease afterwards";
+      return occurs ? "Recovery sometimes releases the Lease."
+                    : "Recovery never releases the Lease.";
   }
   return "";
 }
@@ -392,20 +469,26 @@ uint32_t HazardsOf(const SentWrite& sent) {
   const bool creates = sent.writes.Has(Write::kJobCreated) && !IsForReading(sent);
   const bool claims = sent.writes.Has(Write::kClaimWritten);
   add(Hazard::kCreate, creates);
-  add(Hazard::kSecondApproval, sent.writes.Has(Write::kApprovalSpent));
-  add(Hazard::kApprovalRevived,
-      IsSpentApproval(sent.before) && sent.after != nullptr && !IsSpentApproval(sent.after));
+  add(Hazard::kApprovalReused, ReusesApproval(sent, after));
+  add(Hazard::kSuccessExpires, LosesASuccess(sent, before, after));
+  add(Hazard::kReleaseForgotten, sent.writes.Has(Write::kReleaseCleared) &&
+                                     before.release != nullptr &&
+                                     IsReleaseOwed(*sent.world_before, before));
   add(Hazard::kOtherTemplate,
       creates && HasApplyClaim(before) &&
           !MatchesSnapshot(static_cast<const api::Job&>(*sent.request.body), *before.claim));
   add(Hazard::kOtherProjection, creates && !CanBeProjected(*sent.world_before, before));
-  add(Hazard::kProjectionRewritten, IsProjection(sent.before));
+  add(Hazard::kOtherProjection, IsProjection(sent.before));
   add(Hazard::kBothOrNeither, HasApplyClaim(before) && MayHaveDispatched(*before.claim) &&
                                   HasApplyClaim(after) == HasOutcomeOf(*before.claim, after));
   add(Hazard::kRelease, sent.writes.Has(Write::kLeaseReleased));
-  add(Hazard::kClaimDuringRetirement, claims && HasRetirement(before));
-  add(Hazard::kSecondRotation,
-      sent.writes.Has(Write::kSchemaBindingRotated) && HasRetirement(before));
+  if (!HasRetirement(before)) return hazards;
+  add(Hazard::kWorkDuringRetirement, claims || sent.writes.Has(Write::kSchemaBindingRotated));
+  if (after.schema == nullptr) return hazards;
+  const api::PendingBindingRetirement left = api::RetirementOf(after.schema->status());
+  add(Hazard::kRetirementLeavesWork,
+      !left.has_plan() && HasUsableOldApproval(*sent.world_before, before));
+  add(Hazard::kRetirementLeavesWork, !left.has_job() && LeavesRetiredJob(sent, before));
   return hazards;
 }
 
@@ -414,7 +497,7 @@ absl::string_view PhraseOf(Disturbance disturbance) {
     case Disturbance::kKilledPod:
       return "a killed Pod";
     case Disturbance::kDelay:
-      return "delays";
+      return "a slow Job";
     case Disturbance::kDeletedJob:
       return "a deleted Job";
     case Disturbance::kAnnotatedJob:
@@ -428,6 +511,7 @@ absl::string_view PhraseOf(Disturbance disturbance) {
     case Disturbance::kNewBinding:
       return "an upgrade";
     case Disturbance::kNone:
+    case Disturbance::kOutage:
     case Disturbance::kPause:
     case Disturbance::kSecondApply:
     case Disturbance::kOther:
@@ -436,7 +520,9 @@ absl::string_view PhraseOf(Disturbance disturbance) {
   return "other events";
 }
 
-Disturbance DisturbanceOf(const sim::WorldStep& step) {
+Disturbance DisturbanceOf(const sim::World& before, const sim::WorldStep& step) {
+  const bool waits = step.kind() == sim::StepKind::kAdvanceClock && step.cost == 0;
+  if (waits && before.processes.front().is_down) return Disturbance::kOutage;
   if (step.kind() == sim::StepKind::kPerson) return DisturbanceOfAct(step.As<sim::UserStep>().act);
   if (step.cost == 0) return Disturbance::kNone;
   if (step.kind() == sim::StepKind::kAdvanceClock || step.Is(sim::RunStep::kPause))

@@ -31,6 +31,7 @@ enum class Fact : uint8_t {
   kBindingChanged,
   kTemplateChanged,
   kMarked,
+  kExpired,
   kJobExists,
   kJobAltered,
   kJobFailed,
@@ -57,8 +58,9 @@ enum class Fact : uint8_t {
   kClaim,
   kFinalizer,
   kEvidenceGone,
+  kSqlMayHaveStarted,
 };
-inline constexpr int kFactCount = static_cast<int>(Fact::kEvidenceGone) + 1;
+inline constexpr int kFactCount = static_cast<int>(Fact::kSqlMayHaveStarted) + 1;
 
 // A fact or its negation.
 struct Literal {
@@ -80,22 +82,23 @@ class Facts {
   bool Has(Literal literal) const {
     return (known_ & Bit(literal.fact)) != 0 && ((true_ & Bit(literal.fact)) != 0) == literal.value;
   }
-  // Converts to and from a number, for a report.
-  uint64_t ToBits() const { return uint64_t{known_} << 32 | true_; }
-  static Facts FromBits(uint64_t bits) {
+  // Convert to and from bits indexed by Fact, for a report.
+  uint64_t known_bits() const { return known_; }
+  uint64_t true_bits() const { return true_; }
+  static Facts FromBits(uint64_t known_bits, uint64_t true_bits) {
     Facts facts;
-    facts.known_ = static_cast<uint32_t>(bits >> 32);
-    facts.true_ = static_cast<uint32_t>(bits);
+    facts.known_ = known_bits;
+    facts.true_ = true_bits;
     return facts;
   }
 
   friend auto operator<=>(const Facts&, const Facts&) = default;
 
  private:
-  static uint32_t Bit(Fact fact) { return uint32_t{1} << static_cast<int>(fact); }
-  static_assert(kFactCount <= 32);
-  uint32_t known_ = 0;
-  uint32_t true_ = 0;
+  static uint64_t Bit(Fact fact) { return uint64_t{1} << static_cast<int>(fact); }
+  static_assert(kFactCount <= 64);
+  uint64_t known_ = 0;
+  uint64_t true_ = 0;
 };
 
 // Returns the facts about `resource`, except kTemplateChanged, which compares two states.
@@ -128,19 +131,19 @@ Action ActionOf(const SentWrite& sent);
 // Something that a reader of a row wants ruled out.
 enum class Hazard : uint8_t {
   kCreate,
-  kSecondApproval,
-  kApprovalRevived,
+  kApprovalReused,
   kOtherTemplate,
   kOtherProjection,
-  kProjectionRewritten,
+  kSuccessExpires,
   kBothOrNeither,
-  kClaimDuringRetirement,
-  kSecondRotation,
+  kReleaseForgotten,
+  kWorkDuringRetirement,
+  kRetirementLeavesWork,
   kRelease,
 };
 
-// Returns a verb phrase that follows "The manager never" or "The manager sometimes".
-absl::string_view PhraseOf(Hazard hazard);
+// Returns the sentence for a hazard that some run has, or that no run has.
+absl::string_view SentenceOf(Hazard hazard, bool occurs);
 
 // Returns the hazards of a stored write, as bits indexed by Hazard.
 uint32_t HazardsOf(const SentWrite& sent);
@@ -157,6 +160,7 @@ enum class Disturbance : uint8_t {
   kEditedSpec,
   kNewTemplate,
   kNewBinding,
+  kOutage,  // The clock advances while the process is down.
   kPause,
   kSecondApply,  // The facts describe only one.
   kOther,
@@ -166,7 +170,7 @@ using Disturbances = std::set<Disturbance>;
 // Returns a noun phrase, such as "a killed Pod".
 absl::string_view PhraseOf(Disturbance disturbance);
 
-Disturbance DisturbanceOf(const sim::WorldStep& step);
+Disturbance DisturbanceOf(const sim::World& before, const sim::WorldStep& step);
 Disturbance DisturbanceOf(const PassRecord& record);
 
 // Returns whether a stored write sets status.pendingLockRelease.

@@ -157,7 +157,9 @@ std::vector<Restart> Recoveries::RestartsAfter(uint32_t stop, const Disturbances
   std::set<uint32_t> seen = {stop};
   for (size_t at = 0; at < restarts.size(); ++at) {
     for (const Edge& edge : graph_.nodes[restarts[at].node].edges) {
-      const bool may_happen = covered == nullptr ? edge.fault_free : IsCovered(edge, *covered);
+      const bool is_outage = edge.disturbance == Disturbance::kOutage;
+      const bool may_happen = covered == nullptr ? edge.fault_free && !is_outage
+                                                 : is_outage || IsCovered(edge, *covered);
       if (edge.kind == Edge::Kind::kPass || !may_happen) continue;
       if (!seen.insert(edge.to).second) continue;
       restarts.push_back({edge.to, With(restarts[at].downtime, edge.Whole())});
@@ -247,7 +249,8 @@ std::optional<Trail> Recoveries::FindHazard(const std::vector<uint32_t>& starts,
   for (const uint32_t start : starts) reach(start, engine::kNoNode, {});
   for (size_t at = 0; at < open.size(); ++at) {
     for (const Edge& edge : graph_.nodes[open[at]].edges) {
-      const bool goes_on = edge.disturbance != Disturbance::kSecondApply;
+      const bool goes_on =
+          edge.disturbance != Disturbance::kSecondApply || hazard == Hazard::kApprovalReused;
       if (goes_on) reach(edge.to, edge.from, edge.Whole());
       for (const StoredWrite& write : edge.writes) {
         for (const Crash& crash : {write.before, write.after}) {

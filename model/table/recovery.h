@@ -65,7 +65,8 @@ class Recoveries {
 
   // Returns the states that users and the environment can reach from `stop` before any pass runs,
   // nearest first, except those in which the scenario has ended. The steps have no other
-  // disturbances than `covered`; if that is null, they are all the fault-free ones.
+  // disturbances than an outage and `covered`; if that is null, they are all the fault-free ones
+  // except an outage.
   std::vector<Restart> RestartsAfter(uint32_t stop, const Disturbances* covered) const;
 
   // Returns every course of the unprompted steps that begin with a pass in `restart`. A recovery
@@ -83,7 +84,8 @@ class Recoveries {
   std::set<std::string> NeededUserActions(const std::vector<uint32_t>& starts) const;
 
   // Returns a run from one of `starts` whose last step has `hazard`, or nullopt if there is none.
-  // It may contain any explored fault and stop, and ends at a second Apply.
+  // It may contain any explored fault and stop. It ends at a second Apply, unless the hazard is the
+  // reuse of an approval.
   std::optional<Trail> FindHazard(const std::vector<uint32_t>& starts, Hazard hazard) const;
 
  private:

@@ -16,6 +16,7 @@ Disturbances AnyDisturbance() {
   Disturbances all;
   for (int number = 0; number <= static_cast<int>(Disturbance::kOther); ++number)
     all.insert(static_cast<Disturbance>(number));
+  all.erase(Disturbance::kOutage);
   all.erase(Disturbance::kPause);
   all.erase(Disturbance::kSecondApply);
   return all;
@@ -38,7 +39,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
       {.id = "claim",
        .title = "`activeOperation`, with the Job's name",
        .matches = OfApply(Write::kClaimWritten),
-       .stored = {kMarked, kJobExists}},
+       .stored = {kSqlMayHaveStarted}},
       {.id = "epoch",
        .title = "`leaseEpoch`, after the Lease was taken",
        .matches = OfApply(WriteSet(Write::kLeaseEpochRecorded) | Write::kLeaseLossRecorded),
@@ -46,6 +47,13 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .covers = {kDeletedLease},
        .stored = {kLeaseHeld, kEpochRecorded},
        .scenarios = BothFamilies("lease-deleted")},
+      {.id = "projection",
+       .title = "A schema plan's projection ConfigMaps",
+       .matches = OfApply(Write::kPlanProjected),
+       .stored = {kJobExists},
+       .anywhere = {Hazard::kOtherProjection},
+       .scenarios = {"schema-chunks"},
+       .hazard_scenarios = {"schema-projection-occupied"}},
       {.id = "snapshot",
        .title = "`admissionSnapshot`",
        .matches = OfApply(Write::kSnapshotStored),
@@ -53,25 +61,18 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .stored = {kJobExists},
        .afterwards = {Hazard::kOtherTemplate},
        .scenarios = BothFamilies("rebuilt")},
-      {.id = "projection",
-       .title = "A schema plan's projection ConfigMaps",
-       .matches = OfApply(Write::kPlanProjected),
-       .stored = {kProjected, kJobExists},
-       .anywhere = {Hazard::kProjectionRewritten, Hazard::kOtherProjection},
-       .scenarios = {"schema-chunks"},
-       .hazard_scenarios = {"schema-projection-occupied"}},
       {.id = "approval",
        .title = "The approval's `Consumed` condition",
        .matches = OfApply(Write::kApprovalSpent),
        .covers = {kEditedSpec},
-       .stored = {kApprovalSpent, kMarked},
-       .afterwards = {Hazard::kSecondApproval, Hazard::kApprovalRevived},
+       .stored = {kApprovalSpent, kSqlMayHaveStarted},
+       .anywhere = {Hazard::kApprovalReused},
        .scenarios = BothFamilies("edited")},
       {.id = "mark",
        .title = "`dispatchStarted`",
        .matches = OfApply(Write::kDispatchMark),
        .covers = {kDeletedJob},
-       .stored = {kMarked, kApprovalSpent},
+       .stored = {kSqlMayHaveStarted, kApprovalSpent},
        .afterwards = {Hazard::kCreate}},
       {.id = "uid",
        .title = "`jobUID`",
@@ -84,7 +85,8 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .title = "The Job's cleanup TTL",
        .matches = OfApply(Write::kJobCleanupSet),
        .covers = {kKilledPod, kDelay, kDeletedJob},
-       .stored = {kTtlSet, kClaim},
+       .stored = {kJobFinished, kClaim},
+       .afterwards = {Hazard::kSuccessExpires},
        .scenarios = {"schema-late", "migration-late", "schema-pod-killed", "migration-pod-killed",
                      "schema-collected-in-parts", "migration-collected-in-parts"}},
       {.id = "outcome",
@@ -93,21 +95,20 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
            OfApply(WriteSet(Write::kApplySucceeded) | Write::kApplyUnknown | Write::kRunAccounted),
        .covers = {kKilledPod},
        .names_user_actions = true,
-
-       .anywhere = {Hazard::kBothOrNeither},
+       .invariant = Hazard::kBothOrNeither,
        .scenarios = {"schema-pod-killed", "migration-unattended"}},
       {.id = "release",
        .title = "`pendingLockRelease`",
        .matches = [](const StoredWrite& write) { return write.stages_release; },
        .until = Write::kReleaseCleared,
        .covers = {kNewBinding},
-       .stored = {kReleasePending},
+       .anywhere = {Hazard::kReleaseForgotten},
        .scenarios = {"schema-upgraded-job-deleted", "migration-upgraded"}},
       {.id = "retirement",
        .title = absl::StrCat(contract.has_retirement_record
                                  ? "A schema's `pendingBindingRetirement`"
                                  : "A schema's retirement record, a condition's reason",
-                             ", for a marked Apply"),
+                             ", written at an upgrade after `dispatchStarted`"),
        // The patch that retires an unmarked Apply stages a release, so it is in the previous row.
        .matches =
            [](const StoredWrite& write) {
@@ -115,9 +116,9 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
                     write.writes.Has(Write::kSchemaBindingRotated);
            },
        .covers = {kNewBinding, kDeletedJob},
+       .needs_a_fault = true,
        .stored = {kClaim, kOutcomeUnknown, kProofPending},
-       .afterwards = {Hazard::kClaimDuringRetirement},
-       .anywhere = {Hazard::kSecondRotation},
+       .anywhere = {Hazard::kRetirementLeavesWork, Hazard::kWorkDuringRetirement},
        .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"},
        .hazard_scenarios = {"schema-rolled-back"}},
   };
@@ -129,6 +130,7 @@ RowSpec RowOf(AdmittedWindow window) {
                  .title = absl::StrCat("Admitted window: ", info.text),
                  .matches = [window](const StoredWrite& write) { return write.opens == window; },
                  .covers = AnyDisturbance(),
+                 .needs_a_fault = true,
                  .stored = {Fact::kOutcomeUnknown, Fact::kLeaseHeld, Fact::kReleasePending}};
   if (info.needs_stop) row.afterwards = {Hazard::kRelease};
   for (const absl::string_view scenario : info.scenarios) {
@@ -146,6 +148,7 @@ RowSpec RowOf(Write write, ClaimKind claim) {
           .matches =
               [=](const StoredWrite& one) { return one.claim == claim && one.writes.Has(write); },
           .covers = AnyDisturbance(),
+          .needs_a_fault = true,
           .stored = {Fact::kClaim, Fact::kMarked, Fact::kJobExists, Fact::kLeaseHeld}};
 }
 
@@ -178,14 +181,12 @@ std::vector<std::string> FurtherScenarios() {
           "schema-upgraded"};
 }
 
-// Two faults are needed for a second rotation, a rewritten copy, the deletion of an unknown run,
-// and a retired Apply whose Job is missing or late. Rewriting the reason of such an Apply is a
-// third.
+// Two faults are needed for a second rotation, a rewritten copy, and a retired Apply whose Job is
+// missing or late.
 uint32_t FaultsMaxOf(const std::string& scenario) {
-  if (scenario == "schema-upgraded-reason-rewritten") return 3;
   const bool two = scenario == "schema-upgraded" || scenario == "schema-upgraded-job-deleted" ||
                    scenario == "schema-rolled-back" || scenario == "migration-copy-tampered" ||
-                   scenario == "schema-create-late" || scenario == "migration-unknown-then-deleted";
+                   scenario == "schema-create-late";
   return two ? 2 : 1;
 }
 

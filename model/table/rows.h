@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,8 +25,11 @@ struct RowSpec {
   bool before = false;
   WriteSet until = {};  // These end the window too.
   Disturbances covers = {};
-  bool names_user_actions = false;  // Say so if a migration may need a user.
-  std::vector<Fact> stored = {};    // Stated if they are the same at all of those stops.
+  // No run without faults makes the write, so the second column describes all that the row covers.
+  bool needs_a_fault = false;
+  bool names_user_actions = false;       // Say so if a migration may need a user.
+  std::vector<Fact> stored = {};         // Stated if they are the same at all of those stops.
+  std::optional<Hazard> invariant = {};  // Like `anywhere`, but it opens the cell.
   // Looked for in every run that continues from the stops, and in every run, respectively.
   std::vector<Hazard> afterwards = {};
   std::vector<Hazard> anywhere = {};
@@ -33,7 +37,8 @@ struct RowSpec {
   std::vector<std::string> hazard_scenarios = {};  // Needed only for its hazards.
 };
 
-// Returns the rows of the page "Mutation lifecycle", in its order, for a design with `contract`.
+// Returns the rows of the page "Mutation lifecycle", in the order of their writes, for a design
+// with `contract`.
 std::vector<RowSpec> ApplyRows(const Contract& contract);
 
 // Returns the row of a window that a design admits.

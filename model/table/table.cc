@@ -10,13 +10,23 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/status_macros.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/table/cells.h"
+#include "model/witness.h"
 
 namespace model {
 namespace table {
 namespace {
+
+// Returns `base` with a manager that may stay down for any length of time after a stop.
+absl::StatusOr<LoadedScenario> WithSlowRestarts(const LoadedScenario& base) {
+  Scenario scenario = *base.scenario;
+  scenario.mutable_world()->set_slow_restarts(true);
+  return ScenarioFromLines(base.name,
+                           absl::StrSplit(FormatScenario(scenario), '\n', absl::SkipEmpty()));
+}
 
 // Explores each scenario once, when it is first needed.
 class Explored {
@@ -33,7 +43,8 @@ class Explored {
     std::vector<Recoveries*> graphs;
     for (const std::string& name : scenarios) {
       if (!known_.contains(name)) {
-        ASSIGN_OR_RETURN(const LoadedScenario scenario, LoadNamedScenario(directory_, name));
+        ASSIGN_OR_RETURN(const LoadedScenario named, LoadNamedScenario(directory_, name));
+        ASSIGN_OR_RETURN(const LoadedScenario scenario, WithSlowRestarts(named));
         ASSIGN_OR_RETURN(Graph graph, ExploreGraph(scenario, options_, FaultsMaxOf(name)));
         const Graph& kept = graphs_.emplace_back(std::move(graph));
         all_.push_back(&known_.try_emplace(name, kept).first->second);
@@ -76,7 +87,7 @@ std::string BoundText(const std::vector<Recoveries*>& graphs) {
   return text;
 }
 
-// Whether the scenario's initial state and environment meet the conditions of ConditionsText().
+// Whether the scenario's initial state and environment meet the ApplyConditions().
 bool MeetsTheConditions(const Scenario& scenario) {
   const auto is_present_at_first = [](const Scenario::Act& act) {
     return act.what() == sim::ActName(sim::Act::kInstallCrds) ||
@@ -88,22 +99,14 @@ bool MeetsTheConditions(const Scenario& scenario) {
          absl::c_none_of(scenario.person(), is_present_at_first);
 }
 
-// Returns the conditions under which the sentences of `rows` hold.
-std::string ConditionsText(const std::vector<RowSpec>& rows) {
-  std::vector<std::string> covered;
-  for (const RowSpec& row : rows) {
-    std::vector<absl::string_view> phrases;
-    for (const Disturbance disturbance : row.covers) phrases.push_back(PhraseOf(disturbance));
-    if (!phrases.empty())
-      covered.push_back(absl::StrCat(absl::StrJoin(phrases, ", "), " (", row.id, ")"));
-  }
-  return absl::StrCat(
-      "The table describes the first Apply of one resource under one manager. Before the write, "
-      "stops and single failed writes are possible, and users may approve. Some rows also "
-      "cover, up to the restart: ",
-      absl::StrJoin(covered, "; "),
-      ". Nothing else fails, changes or is late, and no request fails from the write on. "
-      "\"Never\" also holds under any fault after the stop, except a restore from a backup.");
+// Returns the conditions under which the sentences of the table of an Apply hold.
+std::vector<std::string> ApplyConditions() {
+  return {"The table describes the first Apply of one resource under one manager.",
+          "The second column describes a run in which nothing fails.",
+          "The process may stay down for any length of time. Recovery then meets no fault.",
+          "Earlier brief stops and failed writes are covered. Other events, such as an edit or a "
+          "deletion, are covered only where a row lists them.",
+          "\"Never\" holds under any fault except a restore from a backup."};
 }
 
 // Returns the first of `rows` that matches a write which opens `window`, or null.
@@ -181,10 +184,10 @@ class TableBuilder {
   }
 
  private:
-  WriteTable::Section& AddSection(std::string heading, std::string scope) {
+  WriteTable::Section& AddSection(std::string heading, const std::vector<std::string>& conditions) {
     WriteTable::Section& section = *table_.add_sections();
     section.set_heading(std::move(heading));
-    section.set_scope(std::move(scope));
+    section.mutable_conditions()->Add(conditions.begin(), conditions.end());
     return section;
   }
 
@@ -204,19 +207,44 @@ class TableBuilder {
     return row;
   }
 
+  // Adds the row of an admitted window, which begins with its harm. Only a window that needs a stop
+  // has a recovery to describe.
+  absl::Status AddAdmittedRow(AdmittedWindow window, WriteTable::Section& section) {
+    const AdmittedWindowInfo& info = InfoOf(window);
+    const RowSpec spec = RowOf(window);
+    WriteTable::Row& row = *section.add_rows();
+    row.set_id(spec.id);
+    row.set_write(spec.title);
+    row.set_admitted(true);
+    WriteTable::Sentence& harm = *row.add_if_stopped();
+    harm.set_text(absl::StrCat("Harm: ", info.harm));
+    if (info.needs_stop) {
+      const auto described = Describe(spec, {.graphs = *explored_.Of(ScenariosOf(spec))});
+      if (described) row.MergeFrom(*described);
+      return absl::OkStatus();
+    }
+    const bool wants_example = request_.wants_examples && request_.wants_examples(spec.id);
+    if (!wants_example || spec.scenarios.empty()) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const LoadedScenario scenario,
+                     LoadNamedScenario(request_.scenario_directory, spec.scenarios.front()));
+    ASSIGN_OR_RETURN(const Witness witness,
+                     FindWitness(scenario, request_.options, {absl::StrCat("window ", info.name)}));
+    if (witness.schedule)
+      harm.add_examples()->set_schedule(engine::FormatSchedule(*witness.schedule));
+    return absl::OkStatus();
+  }
+
   absl::Status AddApplySection() {
-    std::vector<AdmittedWindow> windows = ContractOf(table_.design()).windows;
-    // The table is about stops at the writes of one manager, and these windows open elsewhere.
-    std::erase(windows, AdmittedWindow::kForegroundDeletion);
-    std::erase(windows, AdmittedWindow::kLostStatusDeleted);
-    std::erase(windows, AdmittedWindow::kLeaseOfRetiredClaim);
+    const std::vector<AdmittedWindow>& windows = ContractOf(table_.design()).windows;
     for (const RowSpec& row : rows_) {
       RETURN_IF_ERROR(explored_.Of(ScenariosOf(row)).status());
       RETURN_IF_ERROR(explored_.Of(row.hazard_scenarios).status());
     }
-    for (const AdmittedWindow window : windows)
-      RETURN_IF_ERROR(explored_.Of(ScenariosOf(RowOf(window))).status());
-    WriteTable::Section& section = AddSection("An Apply", ConditionsText(rows_));
+    for (const AdmittedWindow window : windows) {
+      if (InfoOf(window).needs_stop)
+        RETURN_IF_ERROR(explored_.Of(ScenariosOf(RowOf(window))).status());
+    }
+    WriteTable::Section& section = AddSection("An Apply", ApplyConditions());
     std::multimap<const RowSpec*, AdmittedWindow> opened;
     for (const AdmittedWindow window : windows) {
       const RowSpec* row = OpeningRow(window, rows_, explored_.all());
@@ -226,12 +254,13 @@ class TableBuilder {
       const RowScope scope = {.graphs = *explored_.Of(ScenariosOf(row)),
                               .hazard_graphs = explored_.all(),
                               .boundaries = &rows_};
-      AddRow(row, scope, section);
+      WriteTable::Row& added = AddRow(row, scope, section);
+      for (const Disturbance disturbance : row.covers)
+        added.add_covers(std::string(PhraseOf(disturbance)));
       for (std::string& message : CounterexamplesOf(row, scope, request_.observed))
         table_.add_counterexamples(std::move(message));
       for (auto [at, end] = opened.equal_range(&row); at != end; ++at) {
-        const RowSpec spec = RowOf(at->second);
-        AddRow(spec, {.graphs = *explored_.Of(ScenariosOf(spec))}, section).set_admitted(true);
+        RETURN_IF_ERROR(AddAdmittedRow(at->second, section));
       }
     }
     for (const char* scenario : {"schema-approved", "migration-approved"}) {
@@ -248,10 +277,10 @@ class TableBuilder {
                                          {ClaimKind::kNone, "Every write without a claim"}}) {
       WriteTable::Section& section = AddSection(
           heading,
-          absl::StrCat(
-              "A stop just after the write, in the runs of each family that reach it with the "
-              "fewest faults among ",
-              BoundText(explored_.all()), ". No fault follows the stop."));
+          {absl::StrCat("A row describes a stop just after the write, in the runs of each family "
+                        "that reach it with the fewest faults among ",
+                        BoundText(explored_.all()), "."),
+           "The process restarts at once, and no fault follows the stop."});
       for (const Write write : AllWrites()) {
         auto row = Describe(RowOf(write, claim), {.graphs = explored_.all(), .simplest = true});
         if (!row) continue;

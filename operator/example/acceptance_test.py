@@ -105,7 +105,7 @@ class AcceptanceTest(unittest.TestCase):
 
     def test_every_row_of_the_table_has_a_workload(self):
         table = (example.TREE / "docs/gate/durable-writes.md").read_text()
-        self.assertEqual(re.findall(r"--example (\w+)", table), list(example.ROWS))
+        self.assertEqual(re.findall(r"<sub>row `(\w+)`", table), list(example.ROWS))
 
 
 if __name__ == "__main__":

@@ -2,6 +2,8 @@
 
 #include <set>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -39,6 +41,19 @@ std::string StopText(const WriteTable::Row& row, std::string format(absl::string
   return text;
 }
 
+// Returns the small print below a row's title: its id, and the further events that it covers.
+std::string RowNote(const WriteTable::Row& row) {
+  return absl::StrCat("row `", row.id(), "`", row.covers().empty() ? "" : "; also covers ",
+                      absl::StrJoin(row.covers(), ", "));
+}
+
+std::string MarkdownConditions(const WriteTable::Section& section) {
+  std::string text;
+  for (const std::string& condition : section.conditions())
+    absl::StrAppend(&text, "- ", condition, "\n");
+  return text;
+}
+
 std::string UserActionsText(const WriteTable::Row& row) {
   return absl::StrJoin(row.user_actions(), ", ");
 }
@@ -58,15 +73,14 @@ std::string MarkdownLine(const std::vector<std::string>& cells) {
 }
 
 // `columns` is 3, 4 with user actions, or 5 with counts.
-std::string MarkdownRows(const WriteTable& table, const WriteTable::Section& section,
-                         size_t columns) {
+std::string MarkdownRows(const WriteTable::Section& section, size_t columns) {
   std::vector<std::string> cells = {kWriteColumns[0], kWriteColumns[1], kWriteColumns[2],
                                     kUserColumn, "Stops"};
   cells.resize(columns);
   std::string text = MarkdownLine(cells) + MarkdownLine(std::vector<std::string>(columns, "---"));
   for (const WriteTable::Row& row : section.rows()) {
-    cells = {absl::StrCat(row.write(), "<br><sub>`", ExampleCommand(table, row.id()), "`</sub>"),
-             row.next(), StopText(row, [](absl::string_view text) { return std::string(text); }),
+    cells = {absl::StrCat(row.write(), "<br><sub>", RowNote(row), "</sub>"), row.next(),
+             StopText(row, [](absl::string_view text) { return std::string(text); }),
              UserActionsText(row), absl::StrCat(row.stops())};
     cells.resize(columns);
     text += MarkdownLine(cells);
@@ -119,10 +133,10 @@ std::string HtmlDiagram(const WriteTable& table) {
 }
 
 std::string HtmlRow(const WriteTable& table, const WriteTable::Row& row, bool further) {
-  std::string html = absl::StrCat("<details id=\"", Escaped(row.id()), "\"",
-                                  row.admitted() ? " class=\"admitted\"" : "", "><summary><span>",
-                                  HtmlText(row.write()), "</span><span>", HtmlText(row.next()),
-                                  "</span><span>", StopText(row, HtmlText));
+  std::string html = absl::StrCat(
+      "<details id=\"", Escaped(row.id()), "\"", row.admitted() ? " class=\"admitted\"" : "",
+      "><summary><span>", HtmlText(row.write()), "<small>", HtmlText(RowNote(row)),
+      "</small></span><span>", HtmlText(row.next()), "</span><span>", StopText(row, HtmlText));
   if (further) {
     absl::StrAppend(&html, "<small>",
                     row.user_actions().empty() ? "" : absl::StrCat(kUserColumn, ": "),
@@ -182,18 +196,28 @@ openRow();
 }  // namespace
 
 std::string ApplyTableMarkdown(const WriteTable& table) {
-  return absl::StrCat("# ", TitleOfTable(table), "\n\n",
-                      table.violated().empty() ? "" : absl::StrCat(ViolatedText(table), "\n\n"),
-                      MarkdownRows(table, table.sections(0), 3), "\n", table.sections(0).scope(),
-                      " `stopgap table --all` adds the other writes and the assumptions.\n");
+  return absl::StrCat(
+      "# ", TitleOfTable(table), "\n\n",
+      table.violated().empty() ? "" : absl::StrCat(ViolatedText(table), "\n\n"),
+      MarkdownRows(table.sections(0), 3), "\n", MarkdownConditions(table.sections(0)), "\n`",
+      ExampleCommand(table, "ROW"),
+      "` replays the cases of a row. `--all` adds the other writes and the assumptions.\n");
+}
+
+uint32_t CountSentences(absl::string_view markdown) {
+  uint32_t count = 0;
+  for (const absl::string_view line : absl::StrSplit(markdown, '\n')) {
+    if (absl::StartsWith(line, "|")) count += static_cast<uint32_t>(absl::c_count(line, '.'));
+  }
+  return count;
 }
 
 std::string FurtherTablesMarkdown(const WriteTable& table, FurtherTablesOptions options) {
   std::string text = "# All durable writes\n";
   for (int at = 1; at < table.sections_size(); ++at) {
     const WriteTable::Section& section = table.sections(at);
-    absl::StrAppend(&text, "\n## ", section.heading(), "\n\n", section.scope(), "\n\n",
-                    MarkdownRows(table, section, options.counts ? 5 : 4));
+    absl::StrAppend(&text, "\n## ", section.heading(), "\n\n", MarkdownConditions(section), "\n",
+                    MarkdownRows(section, options.counts ? 5 : 4));
   }
   if (!table.unreached().empty()) absl::StrAppend(&text, "\n", UnreachedText(table), "\n");
   text += "\n## Assumptions\n\n";
@@ -215,9 +239,9 @@ std::string TableHtml(const WriteTable& table) {
   for (int at = 0; at < table.sections_size(); ++at) {
     const WriteTable::Section& section = table.sections(at);
     absl::StrAppend(&html, "<h2>", Escaped(section.heading()), "</h2>\n<p>",
-                    HtmlText(section.scope()), " Select a row to see its examples.</p>\n",
-                    "<div class=\"head\"><span>", absl::StrJoin(kWriteColumns, "</span><span>"),
-                    "</span></div>\n");
+                    HtmlText(absl::StrJoin(section.conditions(), " ")),
+                    " Select a row to see its examples.</p>\n", "<div class=\"head\"><span>",
+                    absl::StrJoin(kWriteColumns, "</span><span>"), "</span></div>\n");
     for (const WriteTable::Row& row : section.rows()) html += HtmlRow(table, row, at > 0);
   }
   if (!table.unreached().empty())

@@ -4,6 +4,7 @@
 #ifndef REPORTS_TABLES_DURABLE_WRITES_H_
 #define REPORTS_TABLES_DURABLE_WRITES_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,9 @@ namespace reports {
 
 // Returns the first section: the three columns for an Apply, and their scope.
 std::string ApplyTableMarkdown(const model::WriteTable& table);
+
+// Returns the number of sentences in the cells of `markdown`, a result of ApplyTableMarkdown().
+uint32_t CountSentences(absl::string_view markdown);
 
 struct FurtherTablesOptions {
   bool counts = true;  // They depend on how states are merged, so the checked-in page has none.

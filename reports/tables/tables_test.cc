@@ -36,10 +36,11 @@ model::WriteTable TableWithOneRow() {
   return table;
 }
 
-TEST(DurableWritesTest, ARowHasThreeCellsAndItsCommand) {
-  EXPECT_TRUE(absl::StrContains(ApplyTableMarkdown(TableWithOneRow()),
-                                "| `dispatchStarted`<br><sub>`stopgap table --design older "
-                                "--example mark`</sub> | Next. | Stored. Recovers. |\n"));
+TEST(DurableWritesTest, ARowHasThreeCellsAndItsId) {
+  EXPECT_EQ(CountSentences(ApplyTableMarkdown(TableWithOneRow())), 3u);
+  EXPECT_TRUE(absl::StrContains(
+      ApplyTableMarkdown(TableWithOneRow()),
+      "| `dispatchStarted`<br><sub>row `mark`</sub> | Next. | Stored. Recovers. |\n"));
 }
 
 TEST(DurableWritesTest, HtmlEscapesTheExamples) {
