@@ -16,15 +16,16 @@ inline constexpr uint32_t kNoLimit = 0xffffffff;
 
 // Search counters. They depend only on the system and the options, not on the machine.
 struct Statistics {
-  uint64_t states = 0;        // Distinct states expanded.
-  uint64_t edges = 0;         // Transitions followed, including crashes.
-  uint64_t runs = 0;          // Step executions.
-  uint64_t passes = 0;        // Step executions that were controller passes.
-  uint64_t crash_points = 0;  // Crashes injected.
-  uint64_t write_faults = 0;  // Step executions with a non-default choice.
-  uint64_t beyond_bound = 0;  // Steps, choices and crashes skipped due to faults_max.
-  uint64_t beyond_picks = 0;  // Choices skipped due to picks_per_step_max.
-  uint32_t steps_max = 0;     // Length of the longest shortest path to a state.
+  uint64_t states = 0;         // Distinct states expanded.
+  uint64_t edges = 0;          // Transitions followed, including crashes.
+  uint64_t runs = 0;           // Step executions.
+  uint64_t passes = 0;         // Step executions that were controller passes.
+  uint64_t crash_points = 0;   // Crashes injected.
+  uint64_t write_faults = 0;   // Step executions with a non-default choice.
+  uint64_t beyond_bound = 0;   // Steps, choices and crashes skipped due to faults_max.
+  uint64_t beyond_picks = 0;   // Choices skipped due to picks_per_step_max.
+  uint64_t beyond_budget = 0;  // Steps with faults that were skipped due to the Budget.
+  uint32_t steps_max = 0;      // Length of the longest shortest path to a state.
   // States whose steps have a StepTraits::sample_class, and were taken or skipped.
   uint64_t sampled_states = 0;
   uint64_t unsampled_states = 0;
@@ -33,6 +34,18 @@ struct Statistics {
   std::vector<uint64_t> states_by_faults;
   uint64_t waiting = 0;  // States queued but not yet expanded.
   uint64_t bytes = 0;    // Memory in use, estimated from counts.
+};
+
+// Makes a search inject only a sample of the faults within its bound.
+//
+// Whatever the budget, the search explores every fault-free state, injects a crash with each
+// CrashTraits::tag that it meets, and injects the faults of each kind of step in a fault-free run.
+// It then injects the faults of one step at a time (deferred_steps.h). It follows every fault to
+// the end of all its recoveries, so the liveness analysis stays exact. Paths need not be the
+// shortest.
+struct Budget {
+  uint64_t states = 0;  // No further fault is injected once this many states are expanded,
+  std::function<bool(const Ledger&)> needs_more = {};  // unless this returns true.
 };
 
 struct ExploreOptions {
@@ -46,6 +59,7 @@ struct ExploreOptions {
   bool limit_minor_steps = false;
   // Maximum number of fault-injecting choices in one execution of a step.
   uint32_t picks_per_step_max = 1;
+  std::optional<Budget> budget = {};
   uint64_t states_max = UINT64_MAX;
   uint64_t bytes_max = UINT64_MAX;
   uint64_t bytes_per_state = 1024;  // Estimated size of a queued state.
@@ -77,15 +91,16 @@ struct ExploreOptions {
 enum class Ended {
   kExhaustive,      // All states were explored, with any number of faults.
   kFaultBound,      // All states within faults_max were explored; some transitions exceeded it.
+  kBudget,          // The faults that the Budget selects were followed to their end.
   kStates,          // Reached states_max.
   kMemory,          // Exceeded bytes_max.
   kInterrupted,     // keep_going returned false.
   kFirstViolation,  // Found a violation with stop_at_first set.
 };
 
-// Returns whether the search covered every state within the fault bound.
+// Returns whether the search covered every state within its fault bound and budget.
 inline bool IsComplete(Ended ended) {
-  return ended == Ended::kExhaustive || ended == Ended::kFaultBound;
+  return ended == Ended::kExhaustive || ended == Ended::kFaultBound || ended == Ended::kBudget;
 }
 
 struct Exploration {

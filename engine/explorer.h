@@ -22,6 +22,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,6 +30,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "engine/deferred_steps.h"
 #include "engine/exploration.h"
 #include "engine/nodes.h"
 #include "engine/path.h"
@@ -102,6 +104,14 @@ class Explorer final : private CrashSink<typename System::State> {
     bool minor = false;  // The step is minor, and ExploreOptions::limit_minor_steps is set.
   };
 
+  // A step of an expanded state, whose faults await their turn under the budget.
+  struct Deferred {
+    std::shared_ptr<const State> state;
+    Step step;
+    Here here;
+  };
+
+  bool DefersFaults() const { return options_.budget && !takes_deferred_step_; }
   // Whether a path within a finite bound may have one more crash.
   bool HasExtraCrash() const { return options_.extra_crash && options_.faults_max != kNoLimit; }
   uint32_t FaultsMax(bool crashed) const { return options_.faults_max + (crashed ? 1 : 0); }
@@ -111,12 +121,16 @@ class Explorer final : private CrashSink<typename System::State> {
   }
 
   void Search();
+  bool ExpandFrontier();
+  bool HasBudgetLeft() const;
+  void Defer(const State& state, const Step& step);
+  void TakeDeferredStep();
   bool IsOver();
   bool HasFirstViolation() const;
   void Expand(const State& state);
   bool TakesSample();
   void Check(const State& state);
-  void TakeStep(const State& state, uint32_t position);
+  void TakeStep(const State& state, const Step& step, uint32_t position);
   void RunOnce(const State& state, const Step& step, const Planned& planned);
   void PlanFurtherRuns(const Planned& done);
   bool Take(const CrashOffer<State>& offer) override;
@@ -144,7 +158,8 @@ class Explorer final : private CrashSink<typename System::State> {
   std::vector<uint64_t> fingerprints_;  // By node.
   uint64_t arrivals_ = 0;               // Merges since the last sample.
   uint64_t arrivals_per_check_ = 1;     // Sampling interval, in merges.
-  std::set<uint32_t> crashed_tags_;     // Only with limit_minor_steps.
+                                        // The node and hop of the first crash with each tag.
+  std::map<uint32_t, std::pair<uint32_t, Hop>> first_crashes_;
   std::set<uint64_t> sampled_classes_;
   bool explored_ = false;
   bool interrupted_ = false;
@@ -152,6 +167,13 @@ class Explorer final : private CrashSink<typename System::State> {
   Here here_;
   std::vector<Step> steps_;       // Steps enabled in the current state.
   std::vector<Planned> planned_;  // Pending executions of the current step.
+
+  // Only with a budget.
+  DeferredSteps<Deferred> deferred_;
+  bool takes_deferred_step_ = false;
+  bool has_skipped_fault_ = false;           // In the current step.
+  std::string offered_tags_;                 // Of the current step's crash points, such as "4 5 ".
+  std::shared_ptr<const State> kept_state_;  // A copy of the current state, if a step needs it.
 };
 
 template <Explorable System>
@@ -171,6 +193,23 @@ Exploration Explorer<System>::Explore() {
 
 template <Explorable System>
 void Explorer<System>::Search() {
+  if (!ExpandFrontier()) return;
+  while (deferred_.size() > 0 && HasBudgetLeft()) {
+    if (IsOver()) return;
+    TakeDeferredStep();
+    if (!ExpandFrontier()) return;
+  }
+  result_.statistics.beyond_budget = deferred_.size();
+  if (options_.budget) {
+    result_.ended = Ended::kBudget;
+  } else {
+    result_.ended = result_.statistics.beyond_bound > 0 ? Ended::kFaultBound : Ended::kExhaustive;
+  }
+}
+
+// Expands the queued states and all that follow them. Returns false if the search ended early.
+template <Explorable System>
+bool Explorer<System>::ExpandFrontier() {
   while (!frontier_.empty()) {
     auto bucket = frontier_.extract(frontier_.begin());
     here_.rank = bucket.key().rank;
@@ -181,13 +220,45 @@ void Explorer<System>::Search() {
       waiting.pop_front();
       --result_.statistics.waiting;
       if (nodes_.PriorityOf(next.node) != bucket.key()) continue;
-      if (IsOver()) return;
+      if (IsOver()) return false;
       here_.node = next.node;
       Expand(next.state);
       PollKeepGoing();
     }
   }
-  result_.ended = result_.statistics.beyond_bound > 0 ? Ended::kFaultBound : Ended::kExhaustive;
+  return true;
+}
+
+template <Explorable System>
+bool Explorer<System>::HasBudgetLeft() const {
+  const Budget& budget = options_.budget.value();
+  return result_.statistics.states < budget.states || deferred_.HasUntriedFirstFault() ||
+         (budget.needs_more && budget.needs_more(ledger_));
+}
+
+// The kind of a pass is its sequence of crash points, and that of another step is its label.
+template <Explorable System>
+void Explorer<System>::Defer(const State& state, const Step& step) {
+  std::string kind;
+  if (step.traits.pass) {
+    kind = offered_tags_;
+  } else if constexpr (requires { system_.CanonicalLabel(state, step); }) {
+    kind = system_.CanonicalLabel(state, step);
+  } else {
+    kind = system_.Label(state, step);
+  }
+  if (kept_state_ == nullptr) kept_state_ = std::make_shared<const State>(state);
+  // Ordering by key spreads the faults of one kind over the whole run.
+  deferred_.Add(here_.rank.faults, kind, nodes_.KeyOf(here_.node).lo, {kept_state_, step, here_});
+}
+
+template <Explorable System>
+void Explorer<System>::TakeDeferredStep() {
+  const Deferred next = deferred_.Take();
+  here_ = next.here;
+  takes_deferred_step_ = true;
+  TakeStep(*next.state, next.step, here_.hop.step);
+  takes_deferred_step_ = false;
 }
 
 template <Explorable System>
@@ -241,8 +312,10 @@ void Explorer<System>::Expand(const State& state) {
   steps_.clear();
   system_.Steps(state, steps_);
   if (!TakesSample()) steps_.clear();
+  kept_state_ = nullptr;
   graph_.Open(here_.node);
-  for (uint32_t position = 0; position < steps_.size(); ++position) TakeStep(state, position);
+  for (uint32_t position = 0; position < steps_.size(); ++position)
+    TakeStep(state, steps_[position], position);
   graph_.Close();
   if (options_.check_after_steps) Check(state);
   if (steps_.empty() && nodes_.StatusOf(here_.node) == StateStatus::kCut) ++statistics.cut_states;
@@ -258,20 +331,23 @@ void Explorer<System>::Check(const State& state) {
 // Executes a step once per combination of choices. Each execution schedules those that add one
 // later pick, so combinations with fewer picks come first.
 template <Explorable System>
-void Explorer<System>::TakeStep(const State& state, uint32_t position) {
-  const Step step = steps_[position];
+void Explorer<System>::TakeStep(const State& state, const Step& step, uint32_t position) {
   here_.minor = options_.limit_minor_steps && step.traits.minor;
   if (!MayInject(step.traits.faults, here_.rank.faults)) {
     ++result_.statistics.beyond_bound;
     return;
   }
   here_.hop.step = position;
+  has_skipped_fault_ = false;
+  offered_tags_.clear();
+  if (DefersFaults() && step.traits.faults > 0) return Defer(state, step);
   planned_.assign(1, Planned{});
   for (size_t i = 0; i < planned_.size(); ++i) {
     const Planned planned = std::move(planned_[i]);
     RunOnce(state, step, planned);
     PlanFurtherRuns(planned);
   }
+  if (has_skipped_fault_) Defer(state, step);
 }
 
 template <Explorable System>
@@ -292,7 +368,9 @@ void Explorer<System>::RunOnce(const State& state, const Step& step, const Plann
     STOPGAP_UNREACHABLE("nondeterminism: step \"" + system_.Label(state, step) +
                         "\" offered different choice points after the same choices");
   }
-  if (!end) return;
+  // The fault-free executions of a deferred step were followed when its state was expanded.
+  const bool is_repeated = takes_deferred_step_ && run_.faults() == here_.rank.faults;
+  if (!end || is_repeated) return;
   const uint32_t target = FollowEdge(
       system_.Key(*end), [&] { return *std::move(end); }, here_.hop, run_.faults(), here_.crashed);
   if (step.traits.recovers && run_.faults() == here_.rank.faults) {
@@ -310,6 +388,8 @@ void Explorer<System>::PlanFurtherRuns(const Planned& done) {
     const uint32_t others = points[point].options - 1;
     if (!MayInject(cost, run_.faults())) {
       result_.statistics.beyond_bound += others;
+    } else if (cost > 0 && DefersFaults()) {
+      has_skipped_fault_ = true;
     } else if (cost > 0 && done.paid_picks == options_.picks_per_step_max) {
       result_.statistics.beyond_picks += others;
     } else {
@@ -328,15 +408,22 @@ void Explorer<System>::PlanFurtherRuns(const Planned& done) {
 template <Explorable System>
 bool Explorer<System>::Take(const CrashOffer<State>& offer) {
   const bool crashed = here_.crashed || (HasExtraCrash() && offer.faults > run_.faults());
-  const bool repeats = here_.minor && offer.faults > 1 && crashed_tags_.contains(offer.tag);
+  const bool repeats = here_.minor && offer.faults > 1 && first_crashes_.contains(offer.tag);
   if (offer.faults > FaultsMax(crashed) || repeats) {
     ++result_.statistics.beyond_bound;
     return false;
   }
-  if (options_.limit_minor_steps) crashed_tags_.insert(offer.tag);
-  ++result_.statistics.crash_points;
   Hop hop = here_.hop;
   hop.crash_point = offer.ordinal;
+  const std::pair place(here_.node, hop);
+  const auto [first, is_first] = first_crashes_.try_emplace(offer.tag, place);
+  if (DefersFaults()) offered_tags_ += std::to_string(offer.tag) + " ";
+  if (!is_first) {
+    has_skipped_fault_ |= DefersFaults();
+    const bool was_injected = first->second == place;
+    if (DefersFaults() || was_injected) return false;
+  }
+  ++result_.statistics.crash_points;
   uint32_t target;
   if (offer.key != nullptr) {
     target = FollowEdge((*offer.key)(), offer.make, hop, offer.faults, crashed);
@@ -358,7 +445,8 @@ uint32_t Explorer<System>::FollowEdge(Key128 key, absl::FunctionRef<State()> mak
   const uint32_t target = nodes_.Intern(key).number;
   if (options_.on_edge) options_.on_edge(here_.node, hop, target);
   const Priority priority{{faults, here_.rank.steps + 1}, crashed};
-  if (nodes_.Reach(target, here_.node, hop, priority)) {
+  // Under a budget, a better path to a state may be found after the state was expanded.
+  if (!nodes_.IsExpanded(target) && nodes_.Reach(target, here_.node, hop, priority)) {
     Enqueue(target, priority, make());
   } else if (options_.merge_checks_max > 0) {
     SampleMergedState(target, make);

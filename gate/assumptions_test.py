@@ -57,8 +57,8 @@ class AssumptionsTest(unittest.TestCase):
         for name, properties in VIOLATES.items():
             with self.subTest(name):
                 printed = self.stopgap(1, "gate", "--drop-assumption", name, "--json=json",
-                                       "--no-extra-crash")
-                self.assertIn(f"dropped: {name}", printed)
+                                       "--quick")
+                self.assertRegex(printed, f"dropped: +{name}")
                 result = self.result()
                 for scenario in result["gate"]["scenarios"]:
                     violated = {one["property"] for one in scenario.get("violations", [])}

@@ -18,9 +18,9 @@
 #include "reports/gate/result.h"
 #include "reports/gate/summarize.h"
 #include "reports/render/colour.h"
+#include "reports/render/gate_text.h"
 #include "reports/render/outputs.h"
 #include "reports/render/schedule_directory.h"
-#include "reports/render/terminal.h"
 #include "reports/result.h"
 #include "reports/tables/coverage.h"
 #include "reports/tables/properties.h"
@@ -88,6 +88,9 @@ reports::Result WithHtmlDetails(reports::Result result) {
 }  // namespace
 
 int FinishGate(const FinishOptions& options, reports::GateReport report) {
+  // `gate` has replayed them before its search, but `merge` has not.
+  const bool needs_regressions = !options.shard && !report.filtered() && !report.interrupted();
+  if (needs_regressions && report.regressions().empty()) ReplayRegressions(report);
   reports::Total(report);
   if (report.whole()) {
     CheckFullRun(report);
@@ -95,9 +98,7 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
     report.clear_vacuous();
   }
   AddCoverage(report);
-  // `gate` has replayed them before its search, but `merge` has not.
-  const bool needs_regressions = !options.shard && !report.filtered() && !report.interrupted();
-  if (needs_regressions && report.regressions().empty()) ReplayRegressions(report);
+  if (report.quick() && !report.filtered()) report.set_sentences_skipped(SentencesOfTable());
   const int code = Conclude(report);
   // `merge` needs the trace of every violation, and GatherCauses discards most of them.
   std::optional<reports::GateReport> shard;
@@ -109,7 +110,7 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
 
   reports::Result result = reports::ResultOf(report);
   result.set_revision(base::Revision());
-  reports::Print(reports::RenderTerminal(result));
+  reports::Print(reports::GateText(result, {.verbose = options.verbose}));
   if (shard) {
     *result.mutable_gate() = *std::move(shard);
     (*result.mutable_shard() = *options.shard).set_interrupted(report.interrupted());

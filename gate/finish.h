@@ -16,6 +16,7 @@ struct FinishOptions {
   std::string schedule_dir;
   reports::OutputFiles outputs;
   std::optional<reports::Shard> shard = {};
+  bool verbose = false;
 };
 
 // Runs the gate-wide checks (coverage, documents, regressions), groups violations by cause, saves

@@ -21,8 +21,8 @@
 #include "reports/gate/summarize.h"
 #include "reports/merge.h"
 #include "reports/render/colour.h"
+#include "reports/render/gate_text.h"
 #include "reports/render/outputs.h"
-#include "reports/render/terminal.h"
 #include "reports/result.h"
 
 namespace gate {
@@ -35,7 +35,10 @@ constexpr char kCanaryProperty[] = "unmarked-apply-has-no-job";
 // Far more than it needs; bounds the search if the lifecycle never converges.
 constexpr uint64_t kCanaryStatesMax = 20'000;
 
-// See docs/gate/exhaustive.md for the scenarios that exceed it.
+// States per scenario. See docs/gate/guide.md#the-quick-gate for the bugs that this budget finds.
+constexpr uint64_t kQuickStates = 200;
+
+// See docs/gate/exhaustive.md for why some scenarios exceed it.
 constexpr uint64_t kExhaustiveStates = 40'000;
 
 // The number of merged states to verify (engine/merge_check.h).
@@ -77,7 +80,7 @@ std::string SearchFlags(const GateOptions& options) {
     flags.push_back("--drop-assumption=" + options.drop_assumption);
   }
   if (options.faults_max) flags.push_back(absl::StrCat("--faults-max=", *options.faults_max));
-  if (options.no_extra_crash) flags.push_back("--no-extra-crash");
+  if (options.quick) flags.push_back("--quick");
   if (options.states_max) flags.push_back(absl::StrCat("--states-max=", *options.states_max));
   return absl::StrJoin(flags, " ");
 }
@@ -97,10 +100,10 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   check.all_probes = options.all_probes;
   check.journal = !options.no_journal;
   check.faults_max = options.faults_max;
-  check.extra_crash = !options.no_extra_crash;
+  if (options.quick) check.state_budget = kQuickStates;
   check.stop_at_first = options.fail_fast;
   check.follow_replanning = true;
-  check.merge_checks_max = kMergeChecks;
+  check.merge_checks_max = options.quick ? 0 : kMergeChecks;
   if (options.exhaustive) {
     check.faults_max = engine::kNoLimit;
     check.states_max = kExhaustiveStates;
@@ -151,6 +154,7 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
 
   const std::string flags = SearchFlags(options);
   report.set_exhaustive(options.exhaustive);
+  report.set_quick(options.quick);
   report.set_no_journal(options.no_journal || options.swarm);
   report.set_filtered(IsFiltered(options));
   report.set_whole(names.empty() && options.timeout == absl::InfiniteDuration() &&
@@ -236,13 +240,13 @@ reports::CanaryReport RunCanary() {
 
 void ExploreScenarios(const GateOptions& options, ExploreRequest& request,
                       reports::GateReport& report) {
-  if (options.verbose) reports::Print(reports::TerminalHeading());
-  request.on_report = [&](reports::ScenarioReport& scenario) {
-    // No other part of the output names the scenarios that make the run incomplete.
-    if (!options.verbose && !reports::IsIncomplete(scenario, report)) return;
-    reports::Print(reports::TerminalLine(scenario));
-    std::fflush(stdout);
-  };
+  if (options.verbose) {
+    reports::Print(reports::ScenarioHeading());
+    request.on_report = [](reports::ScenarioReport& scenario) {
+      reports::Print(reports::ScenarioLine(scenario));
+      std::fflush(stdout);
+    };
+  }
   if (!options.fail_fast || !HasViolatedRegression(report)) {
     for (reports::ScenarioReport& scenario : ExploreAll(request))
       *report.add_scenarios() = std::move(scenario);
@@ -272,9 +276,11 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   } else {
     *report.mutable_canary() = RunCanary();
   }
-  return FinishGate(
-      {.schedule_dir = options.schedule_dir, .outputs = options.outputs, .shard = shard},
-      std::move(report));
+  return FinishGate({.schedule_dir = options.schedule_dir,
+                     .outputs = options.outputs,
+                     .shard = shard,
+                     .verbose = options.verbose},
+                    std::move(report));
 }
 
 }  // namespace gate

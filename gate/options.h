@@ -30,7 +30,7 @@ struct GateOptions {
   std::optional<uint32_t> swarm;  // The number of random walks, which replace the scenarios.
   uint64_t seed = 1;
   std::optional<uint32_t> faults_max;
-  bool no_extra_crash = false;
+  bool quick = false;
   std::optional<uint64_t> states_max;
   absl::Duration timeout = absl::InfiniteDuration();
   std::string exchange;  // Two dispatch steps: "mark,create".

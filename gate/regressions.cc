@@ -12,6 +12,8 @@
 #include "base/files.h"
 #include "gate/explore.h"
 #include "model/properties/properties.h"
+#include "reports/gate/causes.h"
+#include "reports/gate/summarize.h"
 #include "reports/result.h"
 
 namespace gate {
@@ -19,6 +21,25 @@ namespace {
 
 constexpr char kRegressionDirectory[] = "scenarios/regressions";
 constexpr char kExtension[] = ".schedule";
+
+// Returns the violations of a replay, in the form of those that a search finds.
+reports::ScenarioReport FailureOf(const std::string& path, const model::ReplayResult& replayed) {
+  model::CheckResult result;
+  result.scenario = path;
+  result.path = path;
+  result.design = replayed.recorded.design;
+  for (const model::Property property : replayed.violated) {
+    result.violations.push_back(
+        {.property = property,
+         .text = MessageOf(property, replayed.timeline),
+         .faults = static_cast<uint32_t>(reports::FaultsIn(replayed.timeline).size()),
+         .schedule = replayed.recorded,
+         .timeline = replayed.timeline});
+  }
+  reports::ScenarioReport failure = reports::Summarize(result);
+  failure.set_covers("one schedule");
+  return failure;
+}
 
 reports::RegressionReport ReplayRegression(const std::string& name) {
   reports::RegressionReport regression;
@@ -39,6 +60,8 @@ reports::RegressionReport ReplayRegression(const std::string& name) {
   }
   regression.set_verdict(VerdictName(result->outcome));
   regression.set_text(Conclusion(*file, *result));
+  if (result->outcome == model::ReplayResult::Outcome::kViolated)
+    *regression.mutable_failure() = FailureOf(regression.file(), *result);
   return regression;
 }
 
@@ -68,6 +91,15 @@ std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResu
     violated.emplace_back(model::InfoOf(property).name);
   }
   return absl::StrCat("violated: ", absl::StrJoin(violated, ", "));
+}
+
+std::string MessageOf(model::Property property, const engine::Timeline& timeline) {
+  auto violations = timeline.violations();
+  for (const engine::TimelineStep& step : timeline.steps()) violations.MergeFrom(step.violations());
+  for (const engine::PropertyViolation& violation : violations) {
+    if (violation.property() == model::InfoOf(property).name) return violation.text();
+  }
+  return timeline.cycle().text();
 }
 
 const char* VerdictName(model::ReplayResult::Outcome outcome) {

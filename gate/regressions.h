@@ -15,6 +15,9 @@ namespace gate {
 // Returns a one-line summary of replaying `file`.
 std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResult& result);
 
+// Returns the message of the first violation of `property`, which `timeline` must contain.
+std::string MessageOf(model::Property property, const engine::Timeline& timeline);
+
 // Returns "holds", "violated" or "diverged".
 const char* VerdictName(model::ReplayResult::Outcome outcome);
 

@@ -30,14 +30,10 @@ int CodeOf(const model::ReplayResult& result) {
   return base::kExitUsage;
 }
 
-// Returns a headline for the first violation of `property` in this replay.
-std::string TitleOfReplay(const engine::Timeline& timeline, const std::string& property) {
-  for (const engine::TimelineStep& step : timeline.steps()) {
-    for (const engine::PropertyViolation& found : step.violations()) {
-      if (found.property() == property) return reports::TitleOfViolation(found.text());
-    }
-  }
-  return timeline.has_cycle() ? "The run cannot converge." : "The run violates a property.";
+void PrintEndState(const model::ReplayResult& result) {
+  std::puts("\nat the end of the schedule");
+  for (const engine::Fact& fact : result.end_state)
+    std::printf("  %-12s %s\n", fact.of().c_str(), fact.is().c_str());
 }
 
 // Adds the trace as a cause, even if it passes, because the HTML report displays only causes.
@@ -51,7 +47,7 @@ reports::Result WithTrace(reports::Result page, const engine::ScheduleFile& file
   run->set_scenario(file.schedule.scenario);
   if (result.claimed && result.outcome == model::ReplayResult::Outcome::kViolated) {
     const model::PropertyInfo& info = model::InfoOf(*result.claimed);
-    run->set_title(TitleOfReplay(result.timeline, std::string(info.name)));
+    run->set_title(reports::TitleOfViolation(MessageOf(*result.claimed, result.timeline)));
     run->set_property(std::string(info.name));
     run->set_expected(std::string(info.definition));
     for (reports::PlaceReport& place : reports::LocateViolation(result.timeline, run->property())) {
@@ -105,6 +101,7 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
   if (!options.design.empty()) file.schedule.design = options.design;
   ASSIGN_OR_RETURN(const model::LoadedScenario scenario, ScenarioOf(file));
   model::ReplayRequest request;
+  request.compares_states = options.design.empty();  // Another design stores other objects.
   if (options.step) {
     const size_t steps = file.schedule.path.entries.size();
     if (steps == 0) return base::UsageError(options.file, " has no steps");
@@ -120,6 +117,7 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
   if (options.step) return PrintStep(options, file, result);
   reports::Print(options.all ? reports::WholeTimelineText(result.timeline)
                              : reports::TimelineText(result.timeline));
+  PrintEndState(result);
   std::printf("\n%s\n", Conclusion(file, result).c_str());
   if (then && result.divergence) return base::kExitDiverged;
   if (then) return then(scenario, file, CodeOf(result));

@@ -132,6 +132,10 @@ absl::StatusOr<int> RunTable(const TableOptions& options) {
   return base::kExitFailed;
 }
 
+uint32_t SentencesOfTable() {
+  return reports::CountSentences(base::ReadFile(DocPath(kApplyPage)).value_or(""));
+}
+
 void CheckTable(reports::GateReport& report) {
   model::TableRequest request = RequestForTable();
   for (const reports::ScenarioReport& scenario : report.scenarios()) {

@@ -3,6 +3,7 @@
 #ifndef GATE_TABLE_H_
 #define GATE_TABLE_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,9 @@ absl::StatusOr<int> RunTable(const TableOptions& options);
 // Derives the table of an Apply. Adds to `report` the stops of its scenarios that contradict a
 // sentence, and the rows in which the checked-in page differs.
 void CheckTable(reports::GateReport& report);
+
+// Returns the number of sentences in the checked-in table, all of which CheckTable() checks.
+uint32_t SentencesOfTable();
 
 }  // namespace gate
 

@@ -9,7 +9,7 @@
 #include "model/properties/properties.h"
 #include "reports/gate/result.h"
 #include "reports/gate/summarize.h"
-#include "reports/render/terminal.h"
+#include "reports/render/gate_text.h"
 #include "reports/result.h"
 
 namespace gate {
@@ -32,7 +32,7 @@ reports::GateReport Good() {
 int CodeOf(reports::GateReport report, const std::string& verdict) {
   const int code = Conclude(report);
   EXPECT_EQ(report.verdict(), verdict);
-  EXPECT_NE(reports::RenderTerminal(reports::ResultOf(report)).find("\nverdict: " + verdict),
+  EXPECT_NE(reports::GateText(reports::ResultOf(report)).find("verdict: " + verdict),
             std::string::npos);
   return code;
 }
@@ -61,7 +61,7 @@ TEST(GateVerdictTest, AbsentCanaryFails) {
   report.mutable_canary()->set_caught(false);
   report.mutable_canary()->set_absent(true);
   EXPECT_EQ(Conclude(report), base::kExitFailed);
-  EXPECT_NE(reports::RenderTerminal(reports::ResultOf(report)).find("NOT run"), std::string::npos);
+  EXPECT_NE(reports::GateText(reports::ResultOf(report)).find("NOT run"), std::string::npos);
 }
 
 TEST(GateVerdictTest, ScenarioErrorIsUndecided) {

@@ -18,6 +18,7 @@
 #include "model/contracts/contracts.h"
 #include "model/designs.h"
 #include "model/passes/admission_memo.h"
+#include "model/passes/facts.h"
 #include "model/passes/polls.h"
 #include "model/passes/releases.h"
 #include "model/properties/admitted.h"
@@ -302,6 +303,7 @@ void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, in
   const Property property = spin ? Property::kNoSpin : hang.property;
   engine::Cycle& cycle = *description.timeline.mutable_cycle();
   cycle.set_property(std::string(InfoOf(property).name));
+  cycle.set_text(api::WithShortDigests(hang.text));
   engine::Path on;
   on.entries = lasso->stem;
   on.entries.insert(on.entries.end(), lasso->loop.begin(), lasso->loop.end());
@@ -478,9 +480,8 @@ class Collector {
     result_.longest_recovery_steps = exploration.recovery.longest_steps;
     result_.longest_recovery_passes = exploration.recovery.longest_passes;
     AddProperties(explorer, exploration);
-    AddGoals(exploration);
+    result_.unreached = Unreached(exploration.goals);
     AddTable();
-    AddUnreachedRulesAndWrites();
     AddAdmittedWindows(explorer, exploration);
     if (options_.watch_growth && !engine::IsComplete(result_.ended)) {
       result_.grows = bench_.growth().Describe();
@@ -498,6 +499,12 @@ class Collector {
     result_.extra_crash = engine.extra_crash;
     if (!options_.faults_max && result_.faults_max) result_.combine = scenario_.scenario->combine();
     engine.limit_minor_steps = result_.combine != Scenario::EVERYWHERE;
+    if (options_.state_budget) {
+      engine.budget = {.states = *options_.state_budget,
+                       .needs_more = [this](const engine::Ledger& ledger) {
+                         return !Unreached(ledger.goals()).empty();
+                       }};
+    }
     engine.check_after_steps = true;
     engine.stop_at_first = true;
     engine.stops_at = [this](uint32_t property) {
@@ -541,7 +548,8 @@ class Collector {
       Violation violation;
       violation.text = api::WithShortDigests(record.first->text);
       violation.faults = record.first->rank.faults;
-      if (property == Property::kRecoveryEnds) property = Refine(path, violation.text);
+      if (property == Property::kRecoveryEnds || property == Property::kNoSpin)
+        property = Refine(property, path, violation.text);
       result_.properties[static_cast<uint32_t>(property)].violations += record.violations;
       violation.property = property;
       AddSchedule(scenario_, options_, bench_.system(), path, violation);
@@ -557,19 +565,16 @@ class Collector {
             violation.schedule.path.entries.size()};
   }
 
-  // Returns the specific liveness property that the stuck state violates, and extends `text`.
-  Property Refine(const engine::Path& path, std::string& text) {
+  // Returns the specific liveness property that the stuck or spinning state violates. Prefixes
+  // `text` with the resource and where it is stuck.
+  Property Refine(Property general, const engine::Path& path, std::string& text) {
     const engine::Replayed<sim::World> replayed = engine::Replay(bench_.system(), path);
-    if (replayed.last() == nullptr) return Property::kRecoveryEnds;
-    if (replayed.Breaks(static_cast<uint32_t>(Property::kRecoveryEnds)))
-      return Property::kRecoveryEnds;
+    if (replayed.last() == nullptr || replayed.Breaks(static_cast<uint32_t>(general)))
+      return general;
     const Hang hang = bench_.system().EndStateOf(*replayed.last()).DescribeHang();
     text = absl::StrCat(hang.text, "; ", text);
-    return hang.property;
+    return general == Property::kNoSpin ? general : hang.property;
   }
-
-  // A scenario's goals describe the current design. Another design's goals are its windows.
-  bool HoldsToGoals() const { return bench_.runner().contract().windows.empty(); }
 
   void AddAdmittedWindows(engine::Explorer<OperatorSystem>& explorer,
                           const engine::Exploration& exploration) {
@@ -583,38 +588,42 @@ class Collector {
         result_.admitted.push_back(
             {window, replayed.steps.back().faults,
              Recorded(scenario_, options_, path, replayed, /*violates=*/"")});
-      } else if (absl::c_linear_search(info.scenarios, scenario_.name)) {
-        result_.unreached.push_back(bench_.goals().NameOf(GoalOf(window)));
       }
     }
   }
 
-  void AddGoals(const engine::Exploration& exploration) {
-    if (!HoldsToGoals()) return;
-    result_.unreached = bench_.UnreachedWhatIfs();
-    for (const uint32_t goal : bench_.goals().asked()) {
-      if (exploration.goals[goal].times == 0) {
-        result_.unreached.push_back(bench_.goals().NameOf(goal));
-      }
+  // Returns what the scenario must reach and has not reached so far. A scenario's goals describe
+  // the current design. Another design's goals are its windows.
+  std::vector<std::string> Unreached(const std::vector<engine::GoalRecord>& reached) const {
+    const std::vector<AdmittedWindow>& windows = bench_.runner().contract().windows;
+    std::vector<std::string> names;
+    const auto require = [&](uint32_t goal) {
+      if (reached[goal].times == 0) names.push_back(bench_.goals().NameOf(goal));
+    };
+    for (const AdmittedWindow window : windows) {
+      if (absl::c_linear_search(InfoOf(window).scenarios, scenario_.name)) require(GoalOf(window));
     }
+    if (!windows.empty()) return names;
+    names = bench_.UnreachedWhatIfs();
+    for (const uint32_t goal : bench_.goals().asked()) require(goal);
+    AddUnreachedRulesAndWrites(names);
+    return names;
   }
 
-  // Reports the scenario's `writes` and `rules` that no pass reached. Rules require the journal.
-  void AddUnreachedRulesAndWrites() {
-    if (!HoldsToGoals()) return;
+  // Appends the scenario's `writes` and `rules` that no pass reached. Rules require the journal.
+  void AddUnreachedRulesAndWrites(std::vector<std::string>& names) const {
+    const Coverage& coverage = bench_.system().observations().coverage;
     for (const std::string& name : scenario_.scenario->writes()) {
-      const bool reached =
-          std::any_of(result_.writes.begin(), result_.writes.end(),
-                      [&](const auto& row) { return InfoOf(row.first.write).name == name; });
-      if (!reached) result_.unreached.push_back(name);
+      const auto is_it = [&](const auto& row) { return InfoOf(row.first.write).name == name; };
+      if (absl::c_none_of(coverage.writes(), is_it)) names.push_back(name);
     }
     if (!options_.journal) return;
+    const RuleCounts rules = coverage.rules();
     for (const std::string& name : scenario_.scenario->rules()) {
-      const bool reached =
-          std::any_of(result_.rules.begin(), result_.rules.end(), [&](const auto& rule) {
-            return rule.first.second == name || IsPartOf(rule.first.second, name);
-          });
-      if (!reached) result_.unreached.push_back(name);
+      const auto is_it = [&](const auto& rule) {
+        return rule.first.second == name || IsPartOf(rule.first.second, name);
+      };
+      if (absl::c_none_of(rules, is_it)) names.push_back(name);
     }
   }
 
@@ -778,6 +787,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
     result.admitted = WindowsOpenedBy(system, replayed);
   result.claimed = ViolatedBy(schedule.violates);
   result.divergence = followed.divergence;
+  if (replayed.last() != nullptr) result.end_state = EndFacts(*replayed.start, *replayed.last());
   result.recorded = Recorded(scenario, options, replayed.path(), replayed, schedule.violates);
   const bool shows =
       result.claimed ? Has(result.violated, *result.claimed) : !result.violated.empty();
@@ -787,7 +797,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
     result.outcome = ReplayResult::Outcome::kDiverged;
   }
   if (const std::optional<size_t> other = replayed.first_other_key;
-      other && !followed.divergence && *other < replayed.steps.size()) {
+      other && request.compares_states && !followed.divergence && *other < replayed.steps.size()) {
     result.warnings.push_back(
         At(file, file.entry_lines[*other],
            absl::StrCat("entry ", *other, " leads to a different state than recorded: ",

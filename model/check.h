@@ -66,8 +66,12 @@ struct CheckOptions {
   // Allow one crash in addition to the scenario's own fault bound.
   bool extra_crash = true;
   std::optional<uint32_t> faults_max;  // Replaces that bound, `combine` and the extra crash.
-  std::optional<uint64_t> states_max;  // Overrides the scenario's state limit.
-  bool watch_growth = false;           // Fill CheckResult::grows if a limit is reached.
+  std::optional<uint64_t>
+      states_max;  // Overrides the scenario's state limit.
+                   // Inject only a sample of the faults, until this many states are explored and
+                   // the scenario's goals are reached; see engine::Budget.
+  std::optional<uint64_t> state_budget;
+  bool watch_growth = false;  // Fill CheckResult::grows if a limit is reached.
   // Shared with other checks of the same `design` and `journal`. If null, the check has its own.
   std::shared_ptr<Caches> caches;
   // Also run the probes that repeat a step; see OperatorSystem::SkipRepeatedProbes.
@@ -203,6 +207,7 @@ struct ReplayResult {
   std::optional<Property> claimed;               // The property in the schedule's `violates` field.
   std::vector<Property> violated;                // In order of first occurrence.
   std::vector<AdmittedWindow> admitted;          // The admitted windows that the run opens.
+  std::vector<engine::Fact> end_state;           // See EndFacts().
   std::vector<std::string> view;  // The final objects, if ReplayRequest::step is set.
   engine::Schedule recorded;      // The schedule re-recorded, without mismatched entries.
 };
@@ -211,6 +216,7 @@ struct ReplayRequest {
   // Add to each step the changed objects and the passes that would follow a restart after the step
   // or at each of its writes.
   bool detailed = false;
+  bool compares_states = true;  // Warn of the first state that differs from the recorded one.
 };
 // Replays `file` on `scenario`, the current version of the scenario that it names. Errors:
 // InvalidArgument, "file:line: expected ...", for an unknown design, option, property or initial

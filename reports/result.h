@@ -78,6 +78,9 @@ std::string CoverageSummary(const CoverageReport& coverage);
 // Adds the counts and failures of `part` to `sum`.
 void AddWalks(const WalksReport& part, WalksReport& sum);
 
+// ScenarioReport.covers of a search that needed no fault bound.
+inline constexpr char kAnyNumberOfFaults[] = "any number of faults";
+
 }  // namespace reports
 
 #endif  // REPORTS_RESULT_H_

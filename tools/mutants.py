@@ -297,6 +297,33 @@ def try_all(variants, entries, jobs):
     return 2 if failures or None in verdicts else 1 if False in verdicts else 0
 
 
+def is_caught_by_quick(variant, entry):
+    """Returns whether `gate --quick` finds any violation in the scenarios of `entry`."""
+    with tempfile.TemporaryDirectory() as directory:
+        for check in checks_of(entry):
+            report = report_of(variant, check, [
+                "gate", check.name, "--quick", "--fail-fast", "--quiet", "--parallel", "1",
+                "--timeout", f"{SECONDS_MAX}s", "--schedule-dir", directory])
+            if report and report["causes"]:
+                return True
+    return False
+
+
+def measure_quick(variants, entries, jobs):
+    """Prints the mutants that `gate --quick` misses in their scenarios, and the share it catches.
+
+    This is a lower bound, since a whole quick gate also has other scenarios and the regressions.
+    """
+    searched = [one for one in entries if "scenarios" in one and one["name"] in variants[GATE]]
+    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+        caught = list(pool.map(lambda one: is_caught_by_quick(variants[GATE][one["name"]], one),
+                               searched))
+    for entry, is_caught in zip(searched, caught):
+        if not is_caught:
+            print(f"--quick misses {entry['name']}")
+    print(f"--quick catches {sum(caught)} of {len(searched)} scenario mutants")
+
+
 def keep(variants, directory):
     """Copies the programs to `directory`, with a script for each variant that bears its name."""
     (directory / ".programs").mkdir(parents=True)
@@ -321,7 +348,10 @@ def build_and_run(entries, arguments, scratch):
     builder = mutant_build.builder_of(ROOT, list(by_target), scratch, arguments.jobs)
     variants = {target: build_variants(builder, target, own) for target, own in by_target.items()}
     if not arguments.keep:
-        return try_all(variants, entries, arguments.jobs)
+        code = try_all(variants, entries, arguments.jobs)
+        if arguments.quick:
+            measure_quick(variants, entries, arguments.jobs)
+        return code
     keep(variants[GATE], arguments.keep)
     kept = len(variants[GATE].keys() - {CONTROL})
     print(f"{kept} of {len(entries)} mutants are in {arguments.keep}; "
@@ -343,6 +373,8 @@ def main():
                         help="only build, into a new directory: `DIR/NAME gate ...` then runs the "
                         f"gate with one mutant, and DIR/{CONTROL} without any. An entry needs only "
                         "a name and edits")
+    parser.add_argument("--quick", action="store_true",
+                        help="also measure the share that `gate --quick` catches")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), metavar="N",
                         help="number of parallel compilers and runs (default: %(default)s)")
     arguments = parser.parse_args()

@@ -93,7 +93,7 @@ TEST(GateTest, ExhaustiveExcludesFaultsMax) {
 std::string WithoutReached(const std::string& printed) {
   std::string kept;
   for (const absl::string_view line : absl::StrSplit(printed, '\n')) {
-    if (!absl::StartsWith(line, "reached: ")) absl::StrAppend(&kept, line, "\n");
+    if (!absl::StartsWith(line, "not reached: ")) absl::StrAppend(&kept, line, "\n");
   }
   return kept;
 }
@@ -105,17 +105,17 @@ TEST(GateTest, PrintsTheSameBytesWithTheJournalOff) {
     return Printed([&] { EXPECT_EQ(Gate(arguments), base::kExitOk); });
   };
   const std::string with_journal = run(true);
-  EXPECT_TRUE(absl::StrContains(with_journal, "\nreached: ")) << with_journal;
+  EXPECT_TRUE(absl::StrContains(with_journal, " rules, ")) << with_journal;
   const std::string without_journal = run(false);
   EXPECT_EQ(WithoutReached(with_journal), WithoutReached(without_journal));
 }
 
 TEST(GateTest, AddsACrashToTheScenariosOwnBound) {
   const auto shows = [](const std::string& flag, absl::string_view bound) {
-    return absl::StrContains(Printed([&] { Gate({"migration-longest-window", flag}); }), bound);
+    return absl::StrContains(
+        Printed([&] { Gate({"migration-longest-window", "--verbose", flag}); }), bound);
   };
   EXPECT_TRUE(shows("--quiet", "up to 1 fault + 1 crash (1 in readings): 1\n"));
-  EXPECT_TRUE(shows("--no-extra-crash", "up to 1 fault (1 in readings): 1\n"));
   EXPECT_TRUE(shows("--faults-max=1", "up to 1 fault: 1\n"));
 }
 
@@ -142,8 +142,8 @@ TEST(GateTest, StartsWithTheLastFailureWithoutChangingTheReport) {
   };
   const auto [progress, report] = run({"migration-rival", "schema-always"});
   EXPECT_THAT(progress, testing::StartsWith("stopgap: schema-always violates "));
-  EXPECT_THAT(report,
-              testing::EndsWith("unreadable in 1 of 1 scenario; --fail-fast skipped 1 more\n"));
+  EXPECT_THAT(report, testing::HasSubstr(
+                          "unreadable in 1 of 1 scenario; --fail-fast skipped 1 scenario\n"));
   run({"migration-rival"});
   const auto [later_progress, later_report] = run({"migration-rival", "schema-always"});
   EXPECT_THAT(later_progress, testing::StartsWith("stopgap: migration-rival violates "));
@@ -454,7 +454,7 @@ TEST(WitnessTest, ShowsAndSavesTheShortestTrace) {
       absl::StrCat(directory, "/schema-always-outcome-OutcomeUnknown.schedule");
   ASSERT_TRUE(absl::StrContains(shown, absl::StrCat("replay ", file))) << shown;
   const std::string replayed = Printed([&] { EXPECT_EQ(Replay({file}), base::kExitOk); });
-  const std::string timeline = replayed.substr(0, replayed.find("\nholds now"));
+  const std::string timeline = replayed.substr(0, replayed.find("\nat the end"));
   EXPECT_EQ(shown.substr(0, timeline.size()), timeline);
 }
 

@@ -41,16 +41,20 @@ void AddGate(const Parser& parser, Invocation& parsed) {
       .AddSwitch("--fail-fast", options.fail_fast,
                  "Stop at the first violation, after a brief search for a graver one")
       .Excludes("--shard");
-  command.AddSwitch("--verbose", options.verbose,
-                    "List every scenario with its counts and verdict");
+  command.AddSwitch(
+      "--verbose", options.verbose,
+      "Also list every scenario, bound and unreached rule, and the trace of every violation");
 
   command.StartGroup("Search");
   command.AddSwitch("--exhaustive", options.exhaustive,
                     "Allow any number of faults per run, and list scenarios "
                     "whose state space keeps growing");
   AddFaultsMax(command, options.faults_max).Excludes("--exhaustive");
-  command.AddSwitch("--no-extra-crash", options.no_extra_crash,
-                    "Do not allow one crash in addition to each scenario's fault bound");
+  command
+      .AddSwitch(
+          "--quick", options.quick,
+          "Stop before and after every kind of write, but inject only a sample of the other faults")
+      .Excludes("--exhaustive");
   command.AddNumber("--states-max", options.states_max, 0, 1'000'000'000,
                     "Explore at most N states per scenario (default: set by the scenario)");
   command.AddDuration("--timeout", options.timeout, absl::ZeroDuration(), absl::Hours(300),
@@ -61,7 +65,7 @@ void AddGate(const Parser& parser, Invocation& parsed) {
                  "own random scenario")
       .Excludes("--exhaustive")
       .Excludes("--faults-max")
-      .Excludes("--no-extra-crash")
+      .Excludes("--quick")
       .Excludes("--states-max");
   command
       .AddNumber("--seed", options.seed, 0, std::numeric_limits<int64_t>::max(), "Seed for --swarm")

@@ -19,7 +19,8 @@ namespace api = lifecycle::api;
 
 class Facts {
  public:
-  explicit Facts(const sim::World& world) : world_(world) {
+  Facts() = default;  // Of a single resource.
+  explicit Facts(const sim::World& world) {
     for (const sim::Entry& entry : world.objects) {
       resources_ += ViewOf(entry.object).key != nullptr ? 1 : 0;
     }
@@ -38,11 +39,9 @@ class Facts {
                           : absl::StrCat(what, " of ", api::ShortName(resource));
   }
 
-  const sim::World& world() const { return world_; }
   std::vector<engine::Fact> Take() { return std::move(facts_); }
 
  private:
-  const sim::World& world_;
   int resources_ = 0;
   std::vector<engine::Fact> facts_;
 };
@@ -137,6 +136,25 @@ std::string DatabaseText(const sim::Database& database) {
   return absl::StrJoin(files, "; ");
 }
 
+void AddDatabases(const sim::World& world, Facts& facts) {
+  int number = 0;
+  for (const auto& database : world.truth.databases) {
+    ++number;
+    facts.Add(world.truth.databases.size() < 2 ? "database" : absl::StrCat("database ", number),
+              DatabaseText(*database));
+  }
+}
+
+// Returns "phase: Applying; claim: Apply, nothing dispatched".
+std::string ResourceText(const ResourceView& view, int64_t began_ms) {
+  Facts facts;
+  AddResource(view, began_ms, facts);
+  std::vector<std::string> parts;
+  for (const engine::Fact& fact : facts.Take())
+    parts.push_back(absl::StrCat(fact.of(), ": ", fact.is()));
+  return parts.empty() ? "has no status" : absl::StrJoin(parts, "; ");
+}
+
 std::string OperationText(const sim::World& world, const sim::OperationTruth& operation) {
   const char* jobs = "no Job was created";
   if (operation.created == sim::Count::kOne) jobs = "one Job was created";
@@ -187,11 +205,28 @@ std::vector<engine::Fact> TrueFacts(const sim::World& world) {
     if (!operation.mutating || !operation.open || operation.type == sim::kRivalType) continue;
     facts.Add(facts.Of("Apply", operation.resource), OperationText(world, operation));
   }
-  int number = 0;
-  for (const auto& database : world.truth.databases) {
-    ++number;
-    facts.Add(world.truth.databases.size() < 2 ? "database" : absl::StrCat("database ", number),
-              DatabaseText(*database));
+  AddDatabases(world, facts);
+  return facts.Take();
+}
+
+std::vector<engine::Fact> EndFacts(const sim::World& start, const sim::World& end) {
+  Facts facts;
+  AddDatabases(end, facts);
+  std::vector<std::string> holders;
+  for (const sim::Entry& entry : end.objects) {
+    if (entry.object->key.kind == api::Kind::kLease)
+      holders.push_back(HolderText(entry.object->As<api::Lease>(), end));
+  }
+  facts.Add(holders.size() > 1 ? "Leases" : "Lease",
+            holders.empty() ? "none exists" : absl::StrJoin(holders, "; "));
+  for (const sim::Entry& entry : end.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key != nullptr) facts.Add(api::ShortName(*view.key), ResourceText(view, start.now_ms));
+  }
+  for (const sim::Entry& entry : start.objects) {
+    const api::Key* resource = ViewOf(entry.object).key;
+    if (resource != nullptr && end.Find(*resource) == nullptr)
+      facts.Add(api::ShortName(*resource), "gone");
   }
   return facts.Take();
 }

@@ -20,6 +20,10 @@ std::vector<engine::Fact> StoredFacts(const sim::World& world, int64_t began_ms)
 // Describes each unsettled Apply and each database.
 std::vector<engine::Fact> TrueFacts(const sim::World& world);
 
+// Returns one fact for each database, Lease and resource at the `end` of a run that began at
+// `start`, such as "schema/a" and "phase: InSync".
+std::vector<engine::Fact> EndFacts(const sim::World& start, const sim::World& end);
+
 // Returns the new and changed facts of `now`, followed by the removed ones with `is` left empty.
 std::vector<engine::Fact> ChangedFacts(const std::vector<engine::Fact>& before,
                                        const std::vector<engine::Fact>& now);

@@ -89,7 +89,9 @@ void PassRecorder::AddEvent(const api::EventCall& call, api::Site site) {
   if (call.warning) trace_.warnings.push_back(call.message);
   Note([&] {
     engine::Event event;
-    event.set_text(absl::StrCat("emits Event ", call.reason, ": ", call.message));
+    if (call.warning) event.set_kind(engine::Event::WARNING);
+    event.set_text(absl::StrCat(call.warning ? "Warning " : "emits Event ", call.reason, ": ",
+                                api::WithShortDigests(call.message)));
     SetSource(site, event);
     return event;
   });

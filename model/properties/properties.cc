@@ -44,7 +44,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "one, and the approval has authorized no other Job."},
     {.name = "one-executor-per-realm",
      .kind = kState,
-     .promise = "no two executors on one database",
+     .promise = "two executors never change one database at once",
      .risk = kTwoAtOnce,
      .definition = "Two Applies never change one database at the same time.",
      .check =
@@ -53,7 +53,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
          "one-realm-per-database."},
     {.name = "operator-stops-no-executor",
      .kind = kWrite,
-     .promise = "the operator stops no running Apply",
+     .promise = "neither the operator nor a deletion stops running SQL",
      .risk = kHalfApplied,
      .definition = "Neither the operator nor a deletion of its resource, under any propagation "
                    "policy, stops the executor of an Apply before its deadline.",
@@ -82,7 +82,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "collected. A pass that finds no record and goes idle leaves no finalizer."},
     {.name = "claim-or-record",
      .kind = kWrite,
-     .promise = "a run has either a claim or a record",
+     .promise = "status has a run's claim or its outcome: never both, never neither",
      .risk = kForgotten,
      .definition = "Until it is settled, a dispatched Apply is stored in exactly one place: its "
                    "claim or the record that replaces it, never both and never neither.",
@@ -842,7 +842,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "and invalidate the search, so a violation ends it. `--no-memo` disables the check."},
     {.name = "recovery-ends",
      .kind = kRecovery,
-     .promise = "recovery ends",
+     .promise = "once faults stop, a resource is in sync, is gone, or asks for a person",
      .risk = kStuck,
      .definition = "Once faults stop, every resource is in sync with its database, is gone, or "
                    "says what a person must do. An idle resource is reconciled "

@@ -126,12 +126,22 @@ struct Seen {
   size_t cause = 0;  // Union-find parent: an earlier violation with the same cause.
 };
 
+// Returns the scenarios and the violated regressions.
+std::vector<ScenarioReport*> SourcesOfViolations(GateReport& report) {
+  std::vector<ScenarioReport*> sources;
+  for (ScenarioReport& scenario : *report.mutable_scenarios()) sources.push_back(&scenario);
+  for (RegressionReport& regression : *report.mutable_regressions()) {
+    if (regression.has_failure()) sources.push_back(regression.mutable_failure());
+  }
+  return sources;
+}
+
 class Gatherer {
  public:
-  explicit Gatherer(GateReport& report) : report_(report) {
-    for (int scenario = 0; scenario < report.scenarios_size(); ++scenario) {
+  explicit Gatherer(GateReport& report) : scenarios_(SourcesOfViolations(report)) {
+    for (int scenario = 0; scenario < std::ssize(scenarios_); ++scenario) {
       const size_t first = seen_.size();
-      for (int at = 0; at < report.scenarios(scenario).violations_size(); ++at) {
+      for (int at = 0; at < scenarios_[scenario]->violations_size(); ++at) {
         Add(scenario, at);
         for (size_t other = first; other + 1 < seen_.size(); ++other) {
           if (ShowsBoth(seen_[other], seen_.back())) Join(other, seen_.size() - 1);
@@ -164,14 +174,14 @@ class Gatherer {
 
  private:
   const ViolationReport& Of(size_t at) const {
-    return report_.scenarios(seen_[at].scenario).violations(seen_[at].violation);
+    return scenarios_[seen_[at].scenario]->violations(seen_[at].violation);
   }
   ViolationReport* MutableOf(size_t at) {
-    return report_.mutable_scenarios(seen_[at].scenario)->mutable_violations(seen_[at].violation);
+    return scenarios_[seen_[at].scenario]->mutable_violations(seen_[at].violation);
   }
 
   void Add(int scenario, int at) {
-    const ViolationReport& violation = report_.scenarios(scenario).violations(at);
+    const ViolationReport& violation = scenarios_[scenario]->violations(at);
     Seen seen{scenario, at, LocateViolation(violation.timeline(), violation.property()),
               seen_.size()};
     const std::string source = seen.where.empty() ? "" : seen.where[0].source();
@@ -184,7 +194,7 @@ class Gatherer {
   // Returns whether either violation's trace also violates the other's property.
   bool ShowsBoth(const Seen& one, const Seen& other) const {
     const auto shows = [&](const Seen& run, const Seen& what) {
-      const auto& violations = report_.scenarios(run.scenario);
+      const auto& violations = *scenarios_[run.scenario];
       const std::string& property = violations.violations(what.violation).property();
       for (const TimelineStep& step : violations.violations(run.violation).timeline().steps()) {
         for (const PropertyViolation& found : step.violations()) {
@@ -232,7 +242,7 @@ class Gatherer {
 
   CauseReport Report(size_t simplest, const std::vector<size_t>& members) const {
     const ViolationReport& violation = Of(simplest);
-    const ScenarioReport& scenario = report_.scenarios(seen_[simplest].scenario);
+    const ScenarioReport& scenario = *scenarios_[seen_[simplest].scenario];
     CauseReport cause;
     cause.set_property(violation.property());
     cause.set_title(TitleOfViolation(violation.text()));
@@ -255,14 +265,14 @@ class Gatherer {
     std::set<std::string> others;
     for (const size_t member : members) {
       if (Of(member).property() != cause.property()) others.insert(Of(member).property());
-      const std::string& name = report_.scenarios(seen_[member].scenario).scenario();
+      const std::string& name = scenarios_[seen_[member].scenario]->scenario();
       if (cause.seen_in().empty() || *cause.seen_in().rbegin() != name) cause.add_seen_in(name);
     }
     for (const std::string& property : others) cause.add_also_violates(property);
     return cause;
   }
 
-  GateReport& report_;
+  const std::vector<ScenarioReport*> scenarios_;
   std::vector<Seen> seen_;
   std::map<std::string, size_t> by_source_;
 };
@@ -316,8 +326,8 @@ std::vector<PlaceReport> LocateViolation(const engine::Timeline& timeline,
 void GatherCauses(GateReport& report) {
   Gatherer gatherer(report);
   std::vector<CauseReport> causes = gatherer.Causes();
-  for (ScenarioReport& scenario : *report.mutable_scenarios()) {
-    for (ViolationReport& violation : *scenario.mutable_violations()) {
+  for (ScenarioReport* scenario : SourcesOfViolations(report)) {
+    for (ViolationReport& violation : *scenario->mutable_violations()) {
       violation.clear_timeline();
       violation.clear_schedule();
     }

@@ -11,6 +11,7 @@
 #include "reports/gate/result.h"
 #include "reports/gate/summarize.h"
 #include "reports/render/ci.h"
+#include "reports/render/gate_text.h"
 #include "reports/render/json.h"
 #include "reports/render/page.h"
 #include "reports/render/terminal.h"
@@ -23,12 +24,12 @@ namespace reports {
 namespace {
 
 // Returns the verdict line of a gate whose scenarios have the given verdicts.
-std::string LastLine(const std::string& verdict, const std::vector<std::string>& scenarios) {
+std::string VerdictLine(const std::string& verdict, const std::vector<std::string>& scenarios) {
   GateReport report;
   report.set_verdict(verdict);
   for (const std::string& one : scenarios) report.add_scenarios()->set_verdict(one);
-  const std::string summary = RenderTerminal(ResultOf(report));
-  return summary.substr(summary.rfind('\n', summary.size() - 2) + 1);
+  const std::string summary = GateText(ResultOf(report));
+  return summary.substr(0, summary.find('\n') + 1);
 }
 
 TEST(TerminalTest, SummarizesALongListOfMaskedFields) {
@@ -64,7 +65,7 @@ TEST(PageTest, GateMatrixPassesOnlyTheStopsOfCompleteScenariosWithoutViolations)
   }
 }
 
-TEST(TerminalTest, EndsWithAnIndexOfCauses) {
+TEST(TerminalTest, ShowsOneTraceAndListsTheOtherCauses) {
   GateReport report;
   ScenarioReport* scenario = report.add_scenarios();
   scenario->set_scenario("one");
@@ -75,11 +76,11 @@ TEST(TerminalTest, EndsWithAnIndexOfCauses) {
   for (CauseReport& cause : *report.mutable_causes()) {
     cause.set_replay(absl::StrCat("./stopgap replay saved/", cause.number(), ".schedule"));
   }
-  const std::string text = RenderTerminal(ResultOf(report));
-  EXPECT_TRUE(absl::StrContains(text, "4 violations:\n")) << text;
+  const std::string text = GateText(ResultOf(report));
+  EXPECT_TRUE(absl::StrContains(text, "VIOLATION 4  ")) << text;
   EXPECT_TRUE(absl::StrContains(text, "creates the Job: d.cc:4\n")) << text;
   EXPECT_TRUE(absl::StrContains(text, "./stopgap replay saved/4.schedule\n")) << text;
-  EXPECT_FALSE(absl::StrContains(text, "VIOLATION 4")) << "only the first three have a timeline";
+  EXPECT_EQ(text.find("actor"), text.rfind("actor")) << "only the first has a trace";
 }
 
 TEST(TerminalTest, NamesTheOffendingReadBeforeAnEarlierWrite) {
@@ -94,7 +95,7 @@ TEST(TerminalTest, NamesTheOffendingReadBeforeAnEarlierWrite) {
   read.set_source("read.cc:2");
   step.mutable_violations(0)->set_event(1);
   GatherCauses(report);
-  EXPECT_TRUE(absl::StrContains(RenderTerminal(ResultOf(report)),
+  EXPECT_TRUE(absl::StrContains(GateText(ResultOf(report)),
                                 "where       fails to read a Pod: read.cc:2\n"));
 }
 
@@ -116,21 +117,21 @@ TEST(TerminalTest, ShowsCoverageGaps) {
   GateReport report;
   *report.mutable_coverage() = CoverageOf(report);
   report.add_record_problems("status.resolvedRun is never written");
-  const std::string summary = RenderTerminal(ResultOf(report));
-  EXPECT_TRUE(absl::StrContains(summary, "reached: 0 of "));
+  const std::string summary = GateText(ResultOf(report));
+  EXPECT_TRUE(absl::StrContains(summary, "not reached: "));
   EXPECT_TRUE(
       absl::StrContains(summary, "UNREACHED: finalizer-added of a schema was never stored"));
   EXPECT_TRUE(absl::StrContains(summary, "RECORD: status.resolvedRun is never written"));
 }
 
 TEST(TerminalTest, VerdictCountsPartlyCheckedScenarios) {
-  EXPECT_EQ(LastLine(kReadable, {kReadable}), "verdict: readable\n");
-  EXPECT_EQ(LastLine(kReadable, {kReadable, kUndecided, kUndecided}),
+  EXPECT_EQ(VerdictLine(kReadable, {kReadable}), "verdict: readable\n");
+  EXPECT_EQ(VerdictLine(kReadable, {kReadable, kUndecided, kUndecided}),
             "verdict: readable; 2 of 3 scenarios only partly checked because of a limit\n");
-  EXPECT_EQ(LastLine(kUndecided, {kUndecided}),
+  EXPECT_EQ(VerdictLine(kUndecided, {kUndecided}),
             "verdict: undecided; 1 of 1 scenario only partly checked because of a limit\n");
-  EXPECT_EQ(LastLine(kUnreadable, {kUnreadable}), "verdict: unreadable in 1 of 1 scenario\n");
-  EXPECT_EQ(LastLine(kUnreadable, {kUnreadable, kUndecided, kReadable}),
+  EXPECT_EQ(VerdictLine(kUnreadable, {kUnreadable}), "verdict: unreadable in 1 of 1 scenario\n");
+  EXPECT_EQ(VerdictLine(kUnreadable, {kUnreadable, kUndecided, kReadable}),
             "verdict: unreadable in 1 of 3 scenarios; 1 of 3 scenarios only partly checked because "
             "of a limit\n");
 }
@@ -140,7 +141,7 @@ TEST(TerminalTest, VerdictDistinguishesErrorsFromLimits) {
   report.set_verdict(kUndecided);
   report.add_scenarios()->set_verdict(kUndecided);
   report.mutable_scenarios(0)->set_error("its process ended before it was done");
-  EXPECT_TRUE(absl::StrContains(RenderTerminal(ResultOf(report)),
+  EXPECT_TRUE(absl::StrContains(GateText(ResultOf(report)),
                                 "verdict: undecided; 1 of 1 scenario could not be run\n"));
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "model/scenarios/assumptions.h"
@@ -79,10 +80,65 @@ void AddAssumptions(const GateReport& report, Result& result) {
   }
 }
 
+GuaranteeReport::Status StatusOf(const PropertyReport& guarantee, const GateReport& report) {
+  if (guarantee.violations() > 0) return GuaranteeReport::violated;
+  for (const AdmittedWindowReport& window : report.admitted()) {
+    if (window.guarantee() == guarantee.name()) return GuaranteeReport::admitted;
+  }
+  const bool is_incomplete = absl::c_any_of(
+      report.scenarios(), [&](const ScenarioReport& one) { return IsIncomplete(one, report); });
+  // A violation can end a search, and an uncaught canary discredits it.
+  if (is_incomplete || report.verdict() == kUnreadable) return GuaranteeReport::undecided;
+  return guarantee.premises() > 0 ? GuaranteeReport::holds : GuaranteeReport::untested;
+}
+
+// Adds the guarantees, and one more that stands for all liveness properties.
+void AddGuarantees(GateReport& report) {
+  const auto add = [&](const PropertyReport& property) {
+    GuaranteeReport& guarantee = *report.add_guarantees();
+    guarantee.set_name(property.name());
+    guarantee.set_promise(property.promise());
+    guarantee.set_status(StatusOf(property, report));
+  };
+  const model::PropertyInfo& recovery_ends = model::InfoOf(model::Property::kRecoveryEnds);
+  PropertyReport liveness;
+  liveness.set_name(std::string(recovery_ends.name));
+  liveness.set_promise(std::string(recovery_ends.promise));
+  report.clear_guarantees();
+  for (const PropertyReport& counted : report.properties()) {
+    const model::Property property = model::PropertyByName(counted.name()).value();
+    if (model::IsGuarantee(property)) add(counted);
+    if (model::InfoOf(property).kind != model::PropertyKind::kRecovery) continue;
+    liveness.set_premises(liveness.premises() + counted.premises());
+    liveness.set_violations(liveness.violations() + counted.violations());
+  }
+  add(liveness);
+}
+
+// Adds the check of the regression schedules. A violated one is reported as a cause.
+void AddRegressions(const GateReport& report, Result& result) {
+  if (report.regressions().empty()) return;
+  Check& check = AddCheck(kGateGroup, "regression schedules pass", Check::passed, result);
+  std::vector<std::string> messages;
+  for (const RegressionReport& one : report.regressions()) {
+    if (one.verdict() == kHolds) continue;
+    check.set_status(Check::failed);
+    messages.push_back(absl::StrCat(one.file(), ": ", one.text()));
+    if (!one.has_failure()) result.add_problems(messages.back());
+    for (const ViolationReport& violation : one.failure().violations()) {
+      if (!absl::c_linear_search(check.cause(), violation.cause()))
+        check.add_cause(violation.cause());
+    }
+  }
+  check.set_message(absl::StrJoin(messages, "\n"));
+}
+
 std::string HeadlineOf(const GateReport& report) {
   if (!report.causes().empty()) {
     return absl::StrCat(Plural(report.causes_size(), "violation"), ": ", report.causes(0).title());
   }
+  if (report.verdict() == kReadable && report.quick())
+    return "A quick search, with a sample of the faults, found no violation.";
   if (report.verdict() == kReadable && !report.admitted().empty()) {
     return absl::StrCat("Every window is readable, except for ", report.admitted_size(),
                         " that the design admits.");
@@ -96,7 +152,7 @@ std::string HeadlineOf(const GateReport& report) {
   if (report.verdict() == kUnreached) {
     return "No violation was found, but a goal or coverage target was not reached.";
   }
-  return "A record, table, canary or regression check failed.";
+  return "A record, table or canary check failed.";
 }
 
 }  // namespace
@@ -143,12 +199,9 @@ Result ResultOf(const GateReport& report) {
                        " coverage or document checks also fail; fix the violations first"));
     }
   }
-  std::vector<std::string> regressions;
-  for (const RegressionReport& one : report.regressions()) {
-    if (one.verdict() != kHolds) regressions.push_back(absl::StrCat(one.file(), ": ", one.text()));
-  }
-  if (!report.regressions().empty()) AddProblems("regression schedules pass", regressions, result);
+  AddRegressions(report, result);
   *result.mutable_gate() = report;
+  AddGuarantees(*result.mutable_gate());
   result.mutable_causes()->Swap(result.mutable_gate()->mutable_causes());
   return result;
 }

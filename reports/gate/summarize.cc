@@ -54,6 +54,7 @@ void AddAdmitted(const model::FoundWindow& found, ScenarioReport& report) {
   AdmittedWindowReport* added = report.add_admitted();
   added->set_name(std::string(model::InfoOf(found.window).name));
   added->set_text(std::string(model::InfoOf(found.window).text));
+  added->set_guarantee(std::string(model::InfoOf(found.window).guarantee));
   added->set_faults(found.faults);
   added->set_steps(static_cast<uint32_t>(found.schedule.path.entries.size()));
   added->set_schedule(engine::FormatSchedule(found.schedule));
@@ -129,11 +130,17 @@ std::string BoundText(const model::CheckResult& result) {
       result.combine == model::Scenario::OUTSIDE_READINGS ? " (1 in readings)" : "");
 }
 
+uint32_t FaultsCovered(const model::CheckResult& result) {
+  if (result.combine == model::Scenario::NOWHERE) return 1;
+  return result.faults_max.value_or(0) + (result.extra_crash ? 1 : 0);
+}
+
 const char* VerdictOf(const model::CheckResult& result) {
   if (!result.violations.empty()) return kUnreadable;
   // An unreached goal may lie beyond the limit.
   if (!engine::IsComplete(result.ended)) return kUndecided;
-  return result.unreached.empty() ? kReadable : kUnreached;
+  const bool is_sampled = result.ended == engine::Ended::kBudget;
+  return result.unreached.empty() || is_sampled ? kReadable : kUnreached;
 }
 
 }  // namespace
@@ -141,9 +148,11 @@ const char* VerdictOf(const model::CheckResult& result) {
 std::string CoverageText(const model::CheckResult& result) {
   switch (result.ended) {
     case engine::Ended::kExhaustive:
-      return "any number of faults";
+      return kAnyNumberOfFaults;
     case engine::Ended::kFaultBound:
       return BoundText(result);
+    case engine::Ended::kBudget:
+      return "a sample of the faults";
     case engine::Ended::kStates:
       return kStateLimitReached;
     case engine::Ended::kMemory:
@@ -173,6 +182,8 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   report.set_passes(result.statistics.passes);
   report.set_replannings_followed(result.statistics.sampled_states);
   report.set_runs_cut(result.statistics.cut_states);
+  report.set_steps_skipped(result.statistics.beyond_budget);
+  if (result.ended == engine::Ended::kFaultBound) report.set_faults_max(FaultsCovered(result));
   for (const uint64_t states : result.statistics.states_by_faults)
     report.add_states_by_faults(states);
   report.set_longest_recovery_steps(result.longest_recovery_steps);
@@ -185,7 +196,9 @@ ScenarioReport Summarize(const model::CheckResult& result) {
     AddViolation(violation, report);
   }
   for (const model::FoundWindow& found : result.admitted) AddAdmitted(found, report);
-  if (result.ended != engine::Ended::kFirstViolation) {
+  if (result.ended == engine::Ended::kBudget) {
+    for (const std::string& goal : result.unreached) report.add_goals_skipped(goal);
+  } else if (result.ended != engine::Ended::kFirstViolation) {
     for (const std::string& goal : result.unreached) report.add_unreached(goal);
   }
   for (const auto& [which, row] : result.writes) {
@@ -217,6 +230,12 @@ void Total(GateReport& report) {
     for (int number = 0; number < scenario.properties_size(); ++number) {
       totals[static_cast<size_t>(number)].first += scenario.properties(number).premises();
       totals[static_cast<size_t>(number)].second += scenario.properties(number).violations();
+    }
+  }
+  for (const RegressionReport& regression : report.regressions()) {
+    for (const ViolationReport& violation : regression.failure().violations()) {
+      const std::optional<model::Property> property = model::PropertyByName(violation.property());
+      if (property) ++totals[static_cast<size_t>(*property)].second;
     }
   }
   report.clear_properties();

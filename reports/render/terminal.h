@@ -10,11 +10,10 @@
 
 namespace reports {
 
-// Return the heading and one row of the scenario table, which `gate --verbose` prints.
-std::string TerminalHeading();
-std::string TerminalLine(const ScenarioReport& scenario);
+// Returns an empty line, a cause's title preceded by `tag`, and its details in two columns.
+std::string CauseText(const std::string& tag, const CauseReport& cause);
 
-// Returns the final report of `gate` or `try`: notices, causes, totals and, last, the verdict.
+// Returns the final report of `try`: notices, causes and, last, the verdict.
 std::string RenderTerminal(const Result& result);
 
 // Returns the indented lines that follow a verdict with CampaignReport.lacks_evidence: the state of

@@ -24,7 +24,8 @@ constexpr size_t kWidths[] = {5, 7, 10, 50, 38};
 constexpr size_t kGap = 2;
 constexpr size_t kColumns = 120;
 
-// Tags for injected faults and property violations.
+// Tags for Warning Events, injected faults and property violations.
+constexpr char kEventTag[] = "EVENT  ";
 constexpr char kFaultTag[] = "FAULT  ";
 constexpr char kViolationTag[] = "VIOLATION  ";
 
@@ -92,7 +93,7 @@ struct Row {
   int64_t at_ms = 0;
   std::string who, about;
   std::vector<std::string> actions;
-  std::vector<std::string> tagged;    // Tagged faults and violations.
+  std::vector<std::string> tagged;    // Tagged Events, faults and violations.
   std::map<std::string, Fact> facts;  // Changed facts, by subject.
   std::vector<std::string> order;     // The keys of `facts`, in order of first change.
 
@@ -136,6 +137,9 @@ Row RowOf(const Timeline& timeline, const TimelineStep& step, int at) {
     }
   } else {
     row.actions = ActionsOf(step.events());
+  }
+  for (const Event& event : step.events()) {
+    if (event.kind() == Event::WARNING) row.tagged.push_back(kEventTag + event.text());
   }
   for (const std::string& fault : step.faults()) row.tagged.push_back(kFaultTag + fault);
   for (const PropertyViolation& violation : step.violations()) {
@@ -231,6 +235,17 @@ std::string TextOf(const Row& row, const Columns& columns) {
       row.first == row.last ? absl::StrCat(row.first) : absl::StrCat(row.first, "-", row.last);
   return RowText(
       {{steps}, {columns.time ? Seconds(row.at_ms) : ""}, Wrapped(who, kWidths[2]), what, stored});
+}
+
+// Returns the text of the last `rows_max` rows.
+std::string TextOf(const std::vector<Row>& rows, const Columns& columns, size_t rows_max) {
+  const size_t hidden = rows.size() - std::min(rows.size(), rows_max);
+  std::string text;
+  if (hidden > 0)
+    text = absl::StrCat("       (steps ", rows.front().first, " to ", rows[hidden - 1].last,
+                        ": see the replay)\n");
+  for (size_t at = hidden; at < rows.size(); ++at) text += TextOf(rows[at], columns);
+  return text;
 }
 
 void AddWrapped(absl::string_view text, size_t indent, std::string& into) {
@@ -373,7 +388,7 @@ std::vector<std::string> Wrapped(absl::string_view text, size_t columns) {
   return lines;
 }
 
-std::string TimelineText(const Timeline& timeline) {
+std::string TimelineText(const Timeline& timeline, size_t rows_max) {
   int left_out = 0;
   const std::vector<Row> rows = RowsOf(timeline, timeline.steps(), 0, left_out);
   const int steps = timeline.steps_size();
@@ -387,7 +402,7 @@ std::string TimelineText(const Timeline& timeline) {
                               {"action"},
                               {columns.stored ? "stored state" : ""}});
   AddBeginning(timeline, text);
-  for (const Row& row : rows) absl::StrAppend(&text, TextOf(row, columns));
+  text += TextOf(rows, columns, rows_max);
   if (left_out > 0) {
     absl::StrAppend(&text, "       (", left_out,
                     left_out == 1 ? " step that changes" : " steps that change",
@@ -395,13 +410,14 @@ std::string TimelineText(const Timeline& timeline) {
   }
   AddEnd(timeline, text);
   if (timeline.cycle().property().empty()) return text;
-  absl::StrAppend(&text, "  ", kViolationTag,
-                  "the run cannot converge; without further faults it continues (",
-                  timeline.cycle().property(), "):\n");
-  for (const Row& row : stem) absl::StrAppend(&text, TextOf(row, columns));
+  AddWrapped(
+      absl::StrCat(kViolationTag, timeline.cycle().text(), " (", timeline.cycle().property(), ")"),
+      2, text);
+  if (!stem.empty()) text += "  without further faults, the run continues:\n";
+  text += TextOf(stem, columns, rows_max / 2);
   absl::StrAppend(&text, loop.empty() ? "  deadlock: work remains, but no step is scheduled\n"
                                       : "  then this cycle repeats forever:\n");
-  for (const Row& row : loop) absl::StrAppend(&text, TextOf(row, columns));
+  text += TextOf(loop, columns, rows_max / 2);
   for (const std::string& line : timeline.cycle().leaves()) {
     absl::StrAppend(&text, "  each iteration leaves: ", line, "\n");
   }

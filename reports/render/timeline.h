@@ -3,6 +3,7 @@
 #ifndef REPORTS_RENDER_TIMELINE_H_
 #define REPORTS_RENDER_TIMELINE_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -13,7 +14,9 @@ namespace reports {
 
 // Returns a table of the actors' actions. Consecutive steps of one actor share a row, and steps
 // that change nothing are omitted.
-std::string TimelineText(const engine::Timeline& timeline);
+// Shows only the last `rows_max` rows of the schedule and of what follows it, and counts the
+// others.
+std::string TimelineText(const engine::Timeline& timeline, size_t rows_max = SIZE_MAX);
 
 // Returns every step in full: the rules a pass followed, its writes with their changed fields and
 // source lines, and its result.

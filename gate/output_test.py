@@ -1,0 +1,95 @@
+#!/usr/bin/python3
+"""Tests what `gate` and `replay` tell their reader, and `gate --quick`: output_test.py GATE."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path.cwd() / "tools"))
+import cases  # noqa: E402
+
+STOPGAP = os.path.abspath(sys.argv.pop(1))
+TREE = pathlib.Path.cwd()
+
+
+class OutputTest(unittest.TestCase):
+    def setUp(self):
+        """Makes a small checkout with one regression, so that a whole gate is quick."""
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.root / "docs").symlink_to(TREE / "docs")
+        for name in ("schema/schema-always.textproto", "migration/migration-always.textproto",
+                     "regressions/lease-for-a-retired-claim.schedule"):
+            (self.root / "scenarios" / name).parent.mkdir(parents=True)
+            shutil.copy(TREE / "scenarios" / name, self.root / "scenarios" / name)
+
+    def stopgap(self, code, command, root=TREE):
+        done = subprocess.run([STOPGAP, *command.split()], cwd=self.root, text=True, check=False,
+                              env={**os.environ, "STOPGAP_ROOT": root}, capture_output=True)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout
+
+    def test_a_pass_fits_in_20_lines_and_counts_what_it_left_out(self):
+        printed = self.stopgap(0, "gate --quick", self.root)
+        self.assertLessEqual(len(printed.splitlines()), 20, printed)
+        self.assertLessEqual(max(map(len, printed.splitlines())), 100, printed)
+        for line in (r"\Averdict: readable \(quick", "holds .*never both, never neither",
+                     "holds +once faults stop", "searched: +2 scenarios",
+                     r"skipped: +the faults at [1-9]\d* steps; the table's [1-9]\d sentences",
+                     r"cut: +\d+ runs", r"not reached: .* \d+ of \d+ rules",
+                     "assumes: +executor-stops-on-time"):
+            self.assertRegex(printed, line)
+
+    def test_only_a_checked_guarantee_holds(self):
+        self.assertRegex(self.stopgap(0, "gate schema-always --quick"),
+                         "untested +two executors")
+        self.assertNotIn("hold", self.stopgap(3, "gate schema-always --states-max 5"))
+        printed = self.stopgap(0, "gate --quick --design newer migration-deleted-foreground")
+        self.assertRegex(printed, "admitted +neither the operator nor a deletion")
+
+    def test_quick_stops_before_and_after_each_write_in_fewer_states(self):
+        def search(flags):
+            self.stopgap(0, f"gate schema-edited --json r.json {flags}")
+            return json.loads((self.root / "r.json").read_text())["gate"]["scenarios"][0]
+
+        quick = search("--quick")
+        self.assertLess(int(quick["states"]), int(search("")["states"]) / 2)
+        for write in quick["writes"]:
+            self.assertTrue(int(write["stops_before"]) and int(write["stops_after"]), write)
+
+    def test_a_failed_regression_is_reported_like_any_violation(self):
+        self.stopgap(1, "gate --quick schema-always --exchange mark,create")
+        shutil.copy(self.root / "schedules/latest/1.schedule",
+                    self.root / "scenarios/regressions/planted.schedule")
+        printed = self.stopgap(1, "gate --fail-fast --sarif r.sarif --junit r.xml", self.root)
+        message = "a Job exists for a claim without the dispatch mark"
+        for part in (f"VIOLATION 1  schema/a: {message}", "regressions/planted.schedule",
+                     "FAULT  the process stops", "verdict: unreadable in 1 of 2 regressions"):
+            self.assertIn(part, printed)
+        self.assertNotIn("0 scenarios", printed)
+        self.stopgap(1, re.search(r"^  replay +\S+ (.*)", printed, re.M)[1])
+        for report in ("r.sarif", "r.xml"):
+            self.assertIn(message, (self.root / report).read_text())
+
+    def test_a_hang_names_the_resource_and_where_it_is_stuck(self):
+        stuck = "migration/a: stays in phase "
+        printed = self.stopgap(1, "gate --design older --faults-max 1 migration-elsewhere-killed")
+        self.assertIn(f"VIOLATION 1  {stuck}", printed)
+        self.assertRegex(printed, "VIOLATED +once faults stop")
+        self.assertIn(stuck, self.stopgap(1, "replay schedules/latest/1.schedule"))
+
+    def test_a_replay_shows_warnings_and_the_end_state(self):
+        printed = self.stopgap(0, f"replay {TREE}/docs/gate/killed-migration.schedule")
+        self.assertIn("EVENT  Warning ", printed)
+        self.assertRegex(printed, r"\n  database +file 1: 1 of 2 .*\n  Lease +held .*\n"
+                                  r"  migration/a +gone\n")
+
+
+if __name__ == "__main__":
+    cases.main()

@@ -1,0 +1,415 @@
+#include "reports/render/gate_text.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "reports/render/details.h"
+#include "reports/render/terminal.h"
+#include "reports/render/timeline.h"
+#include "reports/result.h"
+
+namespace reports {
+namespace {
+
+// Returns "label:  text", wrapped to 100 columns with a hanging indent.
+std::string SummaryLine(const std::string& label, const std::string& text) {
+  constexpr size_t kLabelColumns = 13, kLabelledColumns = 87;
+  std::string lines;
+  for (const std::string& line : Wrapped(text, kLabelledColumns))
+    absl::StrAppendFormat(&lines, "%-*s%s\n", kLabelColumns, lines.empty() ? label + ":" : "",
+                          line);
+  return lines;
+}
+
+// Returns the first few of `items`, each with `prefix` on a line of its own, and counts the others.
+template <class Items>
+std::string ShortList(const std::string& prefix, const Items& items, GateTextOptions options) {
+  constexpr size_t kItemsShown = 3;
+  std::string text;
+  size_t count = 0;
+  for (const std::string& item : items) {
+    if (++count <= kItemsShown || options.verbose) absl::StrAppend(&text, prefix, item, "\n");
+  }
+  if (count > kItemsShown && !options.verbose)
+    absl::StrAppend(&text, prefix, "and ", count - kItemsShown, " more; --verbose lists them\n");
+  return text;
+}
+
+uint64_t SumOver(const GateReport& report, uint64_t (ScenarioReport::*count)() const) {
+  uint64_t sum = 0;
+  for (const ScenarioReport& scenario : report.scenarios()) sum += (scenario.*count)();
+  return sum;
+}
+
+size_t CountRegressions(const GateReport& report, const char* verdict) {
+  return absl::c_count_if(report.regressions(),
+                          [&](const RegressionReport& one) { return one.verdict() == verdict; });
+}
+
+bool IsSwarm(const GateReport& report) {
+  return !report.scenarios().empty() && report.scenarios(0).has_walks();
+}
+
+WalksReport WalksOf(const GateReport& report) {
+  WalksReport sum;
+  for (const ScenarioReport& part : report.scenarios()) AddWalks(part.walks(), sum);
+  return sum;
+}
+
+std::string SwarmVerdict(const GateReport& report) {
+  const WalksReport sum = WalksOf(report);
+  std::string line = report.verdict();
+  if (!sum.failures().empty())
+    absl::StrAppend(&line, " in ", sum.failures_size(), " of ", Plural(sum.walks(), "walk"));
+  if (sum.walks() < sum.planned())
+    absl::StrAppend(&line, "; only ", sum.walks(), " of ", sum.planned(), " walks were made");
+  for (const ScenarioReport& part : report.scenarios()) {
+    if (!part.error().empty()) absl::StrAppend(&line, "; ", part.error());
+  }
+  return line;
+}
+
+// Returns the verdict and everything it does not cover, because many users read only this line.
+std::string GateVerdict(const GateReport& report) {
+  if (IsSwarm(report)) return SwarmVerdict(report);
+  int unreadable = 0, unreached = 0, failed = 0, limited = 0;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    if (!scenario.error().empty()) {
+      ++failed;
+    } else {
+      unreadable += scenario.verdict() == kUnreadable ? 1 : 0;
+      unreached += scenario.verdict() == kUnreached ? 1 : 0;
+      limited += scenario.verdict() == kUndecided ? 1 : 0;
+    }
+  }
+  const std::string of_all = " of " + Plural(report.scenarios_size(), "scenario");
+  std::string line = report.verdict();
+  if (report.verdict() == kStale) {
+    line += ": every window is readable, but a checked-in file is out of date";
+  }
+  if (unreadable > 0) absl::StrAppend(&line, " in ", unreadable, of_all);
+  if (const size_t violated = CountRegressions(report, kViolated); violated > 0) {
+    absl::StrAppend(&line, unreadable > 0 ? " and " : " in ", violated, " of ",
+                    Plural(report.regressions_size(), "regression"));
+  }
+  if (!report.admitted().empty()) {
+    absl::StrAppend(&line, ", apart from ", Plural(report.admitted_size(), "admitted window"));
+  }
+  if (unreached > 0) absl::StrAppend(&line, "; ", unreached, of_all, " missed a goal");
+  if (failed > 0) {
+    absl::StrAppend(&line, "; ", failed, of_all,
+                    report.interrupted() ? " not explored because the run was interrupted"
+                                         : " could not be run");
+  }
+  if (limited > 0) {
+    absl::StrAppend(&line, "; ", limited, of_all, " only partly checked because of a limit");
+  }
+  if (report.skipped() > 0)
+    absl::StrAppend(&line, "; --fail-fast skipped ", Plural(report.skipped(), "scenario"));
+  if (report.quick()) line += " (quick: only a sample of the faults; run `gate` for all)";
+  return line;
+}
+
+// Counts the properties that some run exercised, other than those with a line of their own.
+size_t CountSupporting(const GateReport& report) {
+  return absl::c_count_if(report.properties(), [&](const PropertyReport& property) {
+    const auto is_it = [&](const GuaranteeReport& one) { return one.name() == property.name(); };
+    return property.premises() > 0 && absl::c_none_of(report.guarantees(), is_it);
+  });
+}
+
+// Returns one line for each guarantee about which the search says something.
+std::string GuaranteesText(const GateReport& report) {
+  std::string text;
+  bool is_decided = true;
+  for (const GuaranteeReport& guarantee : report.guarantees()) {
+    const bool is_violated = guarantee.status() == GuaranteeReport::violated;
+    is_decided &= guarantee.status() != GuaranteeReport::undecided && !is_violated;
+    if (guarantee.status() == GuaranteeReport::undecided) continue;
+    const std::string& status = GuaranteeReport::Status_Name(guarantee.status());
+    absl::StrAppendFormat(&text, "  %-11s%s\n",
+                          is_violated ? absl::AsciiStrToUpper(status) : status,
+                          guarantee.promise());
+  }
+  if (!is_decided) return text;
+  absl::StrAppendFormat(&text, "  %-11s%d supporting properties", "hold", CountSupporting(report));
+  if (!report.admitted().empty()) text += ", outside the admitted windows";
+  if (!report.regressions().empty())
+    absl::StrAppend(&text, " and ", Plural(CountRegressions(report, kHolds), "saved regression"));
+  return text + "\n";
+}
+
+// Lists the causes whose trace is not shown, in a few lines each.
+std::string OtherViolations(const Result& result, GateTextOptions options) {
+  if (options.verbose) return "";
+  std::vector<std::string> items;
+  for (const CauseReport& cause : result.causes()) {
+    if (cause.number() == 1) continue;
+    std::string item = absl::StrCat("VIOLATION ", cause.number(), "  ", cause.title(), " (",
+                                    cause.property(), ")");
+    if (!cause.where().empty() && !cause.where(0).source().empty())
+      absl::StrAppend(&item, "\n  where       ", PlaceText(cause.where(0)));
+    if (!cause.replay().empty()) absl::StrAppend(&item, "\n  replay      ", cause.replay());
+    items.push_back(std::move(item));
+  }
+  return items.empty() ? "" : ShortList("", items, options) + "\n";
+}
+
+std::string ViolationsText(const Result& result, GateTextOptions options) {
+  constexpr size_t kRowsShown = 5;
+  std::string text;
+  for (const CauseReport& cause : result.causes()) {
+    if (cause.number() > 1 && !options.verbose) break;
+    absl::StrAppend(&text, CauseText(absl::StrCat("VIOLATION ", cause.number()), cause), "\n",
+                    TimelineText(cause.timeline(), options.verbose ? SIZE_MAX : kRowsShown));
+  }
+  return text.empty() ? ""
+                      : absl::StrCat(absl::StripLeadingAsciiWhitespace(text), "\n",
+                                     OtherViolations(result, options));
+}
+
+std::string AdmittedText(const GateReport& report) {
+  std::string text;
+  for (const AdmittedWindowReport& window : report.admitted()) {
+    absl::StrAppend(&text, SummaryLine("admitted", window.text()));
+    absl::StrAppendFormat(&text, "%13s%s\n", "",
+                          window.replay().empty() ? window.name() : window.replay());
+  }
+  return text;
+}
+
+std::string CanaryText(const CanaryReport& canary) {
+  const char* status = canary.caught() ? " was caught by " : " was NOT caught by ";
+  if (canary.absent()) status = " was NOT run (scenario missing); it should violate ";
+  return SummaryLine("canary", absl::StrCat(canary.mutant(), " in ", canary.scenario(), status,
+                                            canary.property()));
+}
+
+// Lists the failed checks of coverage and of checked-in files.
+std::string CoverageProblems(const GateReport& report, GateTextOptions options) {
+  std::vector<std::string> unreached;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    if (scenario.verdict() == kUndecided) continue;  // The goal may lie beyond the limit.
+    for (const std::string& goal : scenario.unreached())
+      unreached.push_back(
+          absl::StrCat(scenario.scenario(), " never reaches its goal \"", goal, "\""));
+  }
+  absl::c_copy(report.coverage().problems(), std::back_inserter(unreached));
+  std::vector<std::string> stale(report.stale().begin(), report.stale().end());
+  for (const RegressionReport& one : report.regressions()) {
+    if (one.verdict() == kDiverged) stale.push_back(absl::StrCat(one.file(), ": ", one.text()));
+  }
+  return absl::StrCat(ShortList("UNREACHED: ", unreached, options),
+                      ShortList("VACUOUS: no scenario exercised ", report.vacuous(), options),
+                      ShortList("RECORD: ", report.record_problems(), options),
+                      ShortList("TABLE: ", report.table_problems(), options),
+                      ShortList("STALE: ", stale, options));
+}
+
+// Lists everything but violations that keeps the gate from passing.
+std::string ProblemsText(const Result& result, GateTextOptions options) {
+  const GateReport& report = result.gate();
+  std::string text = CoverageProblems(report, options);
+  // A violation usually changes coverage and documents too.
+  if (!text.empty() && !result.causes().empty() && !options.verbose)
+    text = "Checks of coverage or of checked-in files also fail; --verbose lists them.\n";
+  if (report.has_canary() && !report.canary().caught()) text += CanaryText(report.canary());
+  const bool verdict_says_why = report.interrupted() || IsSwarm(report);
+  return verdict_says_why ? text : text + ShortList("INCOMPLETE: ", result.incomplete(), options);
+}
+
+// Returns the scenarios' fault bounds: "1 to 4 faults deep, unbounded in 30".
+std::string DepthText(const GateReport& report) {
+  std::set<uint32_t> bounds;
+  int unbounded = 0;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    if (scenario.has_faults_max()) bounds.insert(scenario.faults_max());
+    unbounded += scenario.covers() == kAnyNumberOfFaults ? 1 : 0;
+  }
+  if (unbounded == report.scenarios_size()) return kAnyNumberOfFaults;
+  if (report.quick() && report.verdict() == kReadable)
+    return "a stop at each kind of write reached";
+  if (bounds.empty()) return "a part of their faults";
+  const std::string least = bounds.size() > 1 ? absl::StrCat(*bounds.begin()) : "up";
+  return absl::StrCat(least, " to ", Plural(*bounds.rbegin(), "fault"), " deep",
+                      unbounded > 0 ? absl::StrCat(", unbounded in ", unbounded) : "");
+}
+
+std::string SearchedText(const GateReport& report) {
+  if (IsSwarm(report)) {
+    const WalksReport sum = WalksOf(report);
+    const uint64_t settled = sum.walks() - sum.waiting() - sum.failures_size();
+    return SummaryLine("searched",
+                       absl::StrCat(Plural(sum.walks(), "walk"), ": ", sum.steps(), " steps, ",
+                                    sum.faults(), " faults, of which ", sum.stops(), " stops")) +
+           SummaryLine("end states",
+                       absl::StrCat(settled, " in sync or gone, ", sum.waiting(),
+                                    " asking for a person, ", sum.failures_size(), " failed"));
+  }
+  const size_t explored = absl::c_count_if(
+      report.scenarios(), [](const ScenarioReport& one) { return one.error().empty(); });
+  if (explored == 0) return "";
+  return SummaryLine("searched", absl::StrCat(Plural(explored, "scenario"), ", ",
+                                              SumOver(report, &ScenarioReport::stops), " stops, ",
+                                              SumOver(report, &ScenarioReport::states), " states; ",
+                                              DepthText(report)));
+}
+
+// Returns the properties whose premise no run met, except those that unit tests check.
+std::vector<std::string> UnreachedProperties(const GateReport& report) {
+  std::vector<std::string> names;
+  for (const PropertyReport& property : report.properties()) {
+    if (property.premises() == 0 && property.kind() != "test") names.push_back(property.name());
+  }
+  return names;
+}
+
+std::vector<std::string> SkippedGoals(const GateReport& report) {
+  std::vector<std::string> goals;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    for (const std::string& goal : scenario.goals_skipped())
+      goals.push_back(absl::StrCat(goal, " (", scenario.scenario(), ")"));
+  }
+  return goals;
+}
+
+// Counts what the search cut, skipped or did not reach.
+std::string GapsText(const GateReport& report) {
+  std::string text;
+  if (report.quick()) {
+    std::string skipped = absl::StrCat(
+        "the faults at ", Plural(SumOver(report, &ScenarioReport::steps_skipped), "step"));
+    if (!report.filtered())
+      absl::StrAppend(&skipped, "; the table's ", report.sentences_skipped(),
+                      " sentences and the other generated pages");
+    text += SummaryLine("skipped", skipped);
+  }
+  if (const uint64_t cut = SumOver(report, &ScenarioReport::runs_cut); cut > 0)
+    text += SummaryLine("cut",
+                        Plural(cut, "run") + " at the end of a scenario, before their end state");
+  std::vector<std::string> unreached;
+  const auto add = [&](size_t count, int all, const char* what) {
+    if (count > 0) unreached.push_back(absl::StrCat(count, " of ", all, " ", what));
+  };
+  const CoverageReport& coverage = report.coverage();
+  add(coverage.writes_size() - coverage.writes_reached(), coverage.writes_size(), "writes");
+  add(coverage.rules_size() - coverage.rules_reached(), coverage.rules_size(), "rules");
+  add(UnreachedProperties(report).size(), report.properties_size(), "properties");
+  if (const size_t goals = SkippedGoals(report).size(); goals > 0)
+    unreached.push_back(Plural(goals, "scenario goal"));
+  if (unreached.empty()) return text;
+  return text + SummaryLine("not reached", absl::StrJoin(unreached, ", "));
+}
+
+// Counts the scenarios by the number of faults that they cover.
+std::string BoundsText(const GateReport& report) {
+  std::map<std::string, int> counts;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    if (scenario.error().empty()) ++counts[scenario.covers()];
+  }
+  std::vector<std::string> parts;
+  for (const auto& [covers, count] : counts) parts.push_back(absl::StrCat(covers, ": ", count));
+  return SummaryLine("bounds", absl::StrJoin(parts, "; "));
+}
+
+std::vector<std::string> UnreachedItems(
+    const google::protobuf::RepeatedPtrField<CoverageItem>& items) {
+  std::vector<std::string> names;
+  for (const CoverageItem& item : items) {
+    if (item.reached() > 0) continue;
+    names.push_back(absl::StrCat(item.name(), " (", item.family(), ")",
+                                 item.exempt().empty() ? "" : ": ", item.exempt()));
+  }
+  return names;
+}
+
+// Returns the lines that only --verbose prints.
+std::string SearchDetails(const GateReport& report) {
+  constexpr GateTextOptions kAll = {.verbose = true};
+  return absl::StrCat(
+      "\n", ShortList("unreached write: ", UnreachedItems(report.coverage().writes()), kAll),
+      ShortList("unreached rule: ", UnreachedItems(report.coverage().rules()), kAll),
+      ShortList("unreached property: ", UnreachedProperties(report), kAll),
+      ShortList("unreached goal: ", SkippedGoals(report), kAll), BoundsText(report),
+      SummaryLine(
+          "executed",
+          absl::StrCat(SumOver(report, &ScenarioReport::passes), " passes, ",
+                       SumOver(report, &ScenarioReport::write_faults), " write faults, ",
+                       SumOver(report, &ScenarioReport::replannings_followed), " replannings")),
+      report.canary().caught() ? CanaryText(report.canary()) : "", "\n");
+}
+
+// Counts the fully explored scenarios and names the part of the state that grows in the others.
+std::string ExhaustiveSummary(const GateReport& report) {
+  int exhausted = 0;
+  std::string unfinished;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    if (scenario.verdict() != kUndecided) {
+      exhausted += scenario.verdict() == kReadable ? 1 : 0;
+    } else if (scenario.error().empty()) {
+      absl::StrAppend(&unfinished, "  ", scenario.scenario(), " is still growing at ",
+                      scenario.states(), " states: ", scenario.grows(), "\n");
+    }
+  }
+  return absl::StrCat("exhaustive: ", exhausted, " of ", report.scenarios_size(),
+                      " hold for any number of faults\n", unfinished);
+}
+
+std::string AssumptionsText(const Result& result) {
+  std::vector<std::string> names;
+  for (const AssumptionReport& one : result.assumptions()) {
+    if (!one.dropped()) names.push_back(one.name());
+  }
+  return SummaryLine("assumes", absl::StrJoin(names, ", ")) +
+         SummaryLine("more", "--verbose for details; `stopgap explain NAME` for an assumption");
+}
+
+std::string DroppedText(const Result& result) {
+  std::string text;
+  for (const AssumptionReport& one : result.assumptions()) {
+    if (one.dropped())
+      text += SummaryLine("dropped", absl::StrCat(one.name(), ": ", one.statement()));
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string ScenarioHeading() {
+  return absl::StrFormat("%-9s  %-35s  %6s  %8s  %8s  %9s  %8s  %s\n", "family", "scenario",
+                         "writes", "stops", "states", "passes", "recovery", "verdict");
+}
+
+std::string ScenarioLine(const ScenarioReport& scenario) {
+  if (!scenario.error().empty()) {
+    return absl::StrFormat("%-9s  %-35s  could not be run: %s\n", scenario.family(),
+                           scenario.scenario(), scenario.error());
+  }
+  return absl::StrFormat("%-9s  %-35s  %6d  %8d  %8d  %9d  %8d  %s, %s\n", scenario.family(),
+                         scenario.scenario(), scenario.durable_writes(), scenario.stops(),
+                         scenario.states(), scenario.passes(), scenario.longest_recovery_steps(),
+                         scenario.verdict(), scenario.covers());
+}
+
+std::string GateText(const Result& result, GateTextOptions options) {
+  const GateReport& report = result.gate();
+  std::string text = options.verbose ? SearchDetails(report) : "";
+  absl::StrAppend(&text, ViolationsText(result, options), "verdict: ", GateVerdict(report), "\n",
+                  GuaranteesText(report), ProblemsText(result, options), AdmittedText(report),
+                  SearchedText(report), DroppedText(result));
+  if (report.exhaustive()) text += ExhaustiveSummary(report);
+  // Gaps and assumptions qualify a guarantee that holds, and would only distract from a failure.
+  const bool has_failed = report.verdict() == kUnreadable || report.verdict() == kUndecided;
+  if (!has_failed || options.verbose)
+    absl::StrAppend(&text, GapsText(report), AssumptionsText(result));
+  return text;
+}
+
+}  // namespace reports
