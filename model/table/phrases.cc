@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
 #include "lifecycle/rules/admission_snapshot.h"
@@ -279,7 +280,8 @@ bool LosesASuccess(const SentWrite& sent, const ResourceView& before, const Reso
 // Whether the Lease of `view`'s pending release is still held under the recorded epoch.
 bool IsReleaseOwed(const sim::World& world, const ResourceView& view) {
   const api::Lease* lease = LeaseOf(world, view.release->coordination_digest());
-  return lease != nullptr && !lease->spec().holder_identity().empty() &&
+  const std::string holder = api::HolderIdentity(view.meta->uid(), view.release->operation_id());
+  return lease != nullptr && lease->spec().holder_identity() == holder &&
          EpochOf(*lease) == view.release->lease_epoch();
 }
 
@@ -442,8 +444,8 @@ absl::string_view SentenceOf(Hazard hazard, bool occurs) {
       return occurs ? "Status sometimes has both the claim and its outcome, or neither."
                     : "Status has the claim or its outcome: never both, never neither.";
     case Hazard::kReleaseForgotten:
-      return occurs ? "The record is sometimes cleared while its epoch holds the Lease."
-                    : "The record is never cleared while its epoch holds the Lease.";
+      return occurs ? "The record is sometimes cleared before the Lease is released or lost."
+                    : "The record is never cleared before the Lease is released or lost.";
     case Hazard::kWorkDuringRetirement:
       return occurs ? "A claim or another rotation sometimes starts meanwhile."
                     : "A claim or another rotation never starts meanwhile.";
