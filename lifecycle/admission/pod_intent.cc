@@ -25,12 +25,17 @@ std::shared_ptr<const Job> JobOf(const api::Pod& pod, const api::DirectReader& r
   return job != nullptr && job->metadata().uid() == owner->uid() ? job : nullptr;
 }
 
-// The snapshot of the claim that reserves the Job's name; null when there is none.
+// A copy of a Job, as `kubectl replace --force` makes it, would run the Job's SQL again.
+bool IsRecordedJob(const Job& job, const std::string& name, const std::string& uid) {
+  return job.metadata().name() == name && (uid.empty() || job.metadata().uid() == uid);
+}
+
+// The snapshot of the claim that names the Job; null when there is none.
 template <class Status>
 const AdmissionSnapshot* SnapshotOfClaim(const Status& status, const Job& job) {
   const api::ActiveOperation& claim = status.active_operation();
   const bool reserves = status.has_active_operation() && claim.has_admission_snapshot() &&
-                        claim.job_name() == job.metadata().name();
+                        IsRecordedJob(job, claim.job_name(), claim.job_uid());
   return reserves ? &claim.admission_snapshot() : nullptr;
 }
 
@@ -38,7 +43,7 @@ const AdmissionSnapshot* SnapshotOfClaim(const Status& status, const Job& job) {
 const AdmissionSnapshot* SnapshotOfProof(const api::PtahSchemaStatus& status, const Job& job) {
   const api::PendingObservation& proof = status.pending_observation();
   const bool names = status.has_pending_observation() && proof.has_admission_snapshot() &&
-                     proof.apply_job_name() == job.metadata().name();
+                     IsRecordedJob(job, proof.apply_job_name(), proof.apply_job_uid());
   return names ? &proof.admission_snapshot() : nullptr;
 }
 

@@ -53,6 +53,9 @@ bool ProcessCanRun(const World& world, const OperationTruth& operation, bool may
 // Whether a Job of the operation can still create a Pod, including a duplicate if those are
 // enabled.
 bool AJobMayStart(const World& world, const OperationTruth& operation) {
+  // Admission must refuse the Pod of a user's copy of the Job. A Pod that it admits does count.
+  const bool was_replaced = operation.created == Count::kOne && operation.job_uids.size() > 1;
+  if (was_replaced) return false;
   return std::any_of(world.objects.begin(), world.objects.end(), [&](const Entry& entry) {
     if (entry.object->key.kind != api::Kind::kJob) return false;
     const api::Job& job = entry.object->As<api::Job>();
