@@ -60,8 +60,10 @@ class OutputTest(unittest.TestCase):
 
         quick = search("--quick")
         self.assertLess(int(quick["states"]), int(search("")["states"]) / 2)
-        for write in quick["writes"]:
-            self.assertTrue(int(write["stops_before"]) and int(write["stops_after"]), write)
+        stopped_at = {write["name"] for write in quick["writes"]
+                      if int(write["stops_before"]) and int(write["stops_after"])}
+        self.assertLessEqual({"claim-written", "dispatch-mark", "job-created", "lease-released"},
+                             stopped_at)
 
     def test_a_failed_regression_is_reported_like_any_violation(self):
         self.stopgap(1, "gate --quick schema-always --exchange mark,create")

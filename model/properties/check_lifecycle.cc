@@ -450,7 +450,7 @@ void CheckLifecycleEnded(const PassContext& context, Findings& findings) {
 }
 
 void CheckReleaseStart(const sim::World& world, const api::Configuration& release,
-                          Findings& findings) {
+                       Findings& findings) {
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
     if (view.key == nullptr) continue;

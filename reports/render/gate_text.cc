@@ -53,6 +53,11 @@ size_t CountRegressions(const GateReport& report, const char* verdict) {
                           [&](const RegressionReport& one) { return one.verdict() == verdict; });
 }
 
+bool IsFollowed(const CoverageItem& rule) { return rule.reached() > 0; }
+bool IsStoppedAt(const CoverageItem& write) {
+  return write.stops_before() > 0 && write.stops_after() > 0;
+}
+
 bool IsSwarm(const GateReport& report) {
   return !report.scenarios().empty() && report.scenarios(0).has_walks();
 }
@@ -234,8 +239,10 @@ std::string DepthText(const GateReport& report) {
     unbounded += scenario.covers() == kAnyNumberOfFaults ? 1 : 0;
   }
   if (unbounded == report.scenarios_size()) return kAnyNumberOfFaults;
-  if (report.quick() && report.verdict() == kReadable)
-    return "a stop at each kind of write reached";
+  if (report.quick()) {
+    const auto writes = absl::c_count_if(report.coverage().writes(), IsStoppedAt);
+    return absl::StrCat("stops around ", Plural(writes, "kind"), " of write");
+  }
   if (bounds.empty()) return "a part of their faults";
   const std::string least = bounds.size() > 1 ? absl::StrCat(*bounds.begin()) : "up";
   return absl::StrCat(least, " to ", Plural(*bounds.rbegin(), "fault"), " deep",
@@ -280,6 +287,18 @@ std::vector<std::string> SkippedGoals(const GateReport& report) {
   return goals;
 }
 
+std::vector<std::string> UnreachedItems(
+    const google::protobuf::RepeatedPtrField<CoverageItem>& items,
+    bool is_reached(const CoverageItem&)) {
+  std::vector<std::string> names;
+  for (const CoverageItem& item : items) {
+    if (is_reached(item)) continue;
+    names.push_back(absl::StrCat(item.name(), " (", item.family(), ")",
+                                 item.exempt().empty() ? "" : ": ", item.exempt()));
+  }
+  return names;
+}
+
 // Counts what the search cut, skipped or did not reach.
 std::string GapsText(const GateReport& report) {
   std::string text;
@@ -299,7 +318,7 @@ std::string GapsText(const GateReport& report) {
     if (count > 0) unreached.push_back(absl::StrCat(count, " of ", all, " ", what));
   };
   const CoverageReport& coverage = report.coverage();
-  add(coverage.writes_size() - coverage.writes_reached(), coverage.writes_size(), "writes");
+  add(UnreachedItems(coverage.writes(), IsStoppedAt).size(), coverage.writes_size(), "writes");
   add(coverage.rules_size() - coverage.rules_reached(), coverage.rules_size(), "rules");
   add(UnreachedProperties(report).size(), report.properties_size(), "properties");
   if (const size_t goals = SkippedGoals(report).size(); goals > 0)
@@ -319,23 +338,13 @@ std::string BoundsText(const GateReport& report) {
   return SummaryLine("bounds", absl::StrJoin(parts, "; "));
 }
 
-std::vector<std::string> UnreachedItems(
-    const google::protobuf::RepeatedPtrField<CoverageItem>& items) {
-  std::vector<std::string> names;
-  for (const CoverageItem& item : items) {
-    if (item.reached() > 0) continue;
-    names.push_back(absl::StrCat(item.name(), " (", item.family(), ")",
-                                 item.exempt().empty() ? "" : ": ", item.exempt()));
-  }
-  return names;
-}
-
 // Returns the lines that only --verbose prints.
 std::string SearchDetails(const GateReport& report) {
   constexpr GateTextOptions kAll = {.verbose = true};
   return absl::StrCat(
-      "\n", ShortList("unreached write: ", UnreachedItems(report.coverage().writes()), kAll),
-      ShortList("unreached rule: ", UnreachedItems(report.coverage().rules()), kAll),
+      "\n",
+      ShortList("unreached write: ", UnreachedItems(report.coverage().writes(), IsStoppedAt), kAll),
+      ShortList("unreached rule: ", UnreachedItems(report.coverage().rules(), IsFollowed), kAll),
       ShortList("unreached property: ", UnreachedProperties(report), kAll),
       ShortList("unreached goal: ", SkippedGoals(report), kAll), BoundsText(report),
       SummaryLine(
