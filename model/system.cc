@@ -70,6 +70,11 @@ bool IsInReading(const sim::World& world) {
   return reading;
 }
 
+sim::Handle ObjectAt(const sim::World& world, const api::Key& key) {
+  const sim::Entry* entry = world.Find(key);
+  return entry == nullptr ? nullptr : entry->object;
+}
+
 bool StoredAWrite(const PassRecord& record) {
   return std::any_of(record.writes.begin(), record.writes.end(),
                      [](const SentWrite& write) { return write.stored; });
@@ -304,8 +309,11 @@ sim::World OperatorSystem::TakeWorldStep(const State& state, const Step& step,
     }
   }
   if (observer_ != nullptr) observer_->OnStep(state, *step.world, next);
+  const bool is_refused = step.world->Is(sim::Act::kAlter) &&
+                          ObjectAt(state, step.world->target) == ObjectAt(next, step.world->target);
   sim::EndStep(next, options_.digest);
   run.Wrote();
+  if (is_refused) return next;  // An edit that the API server has refused reaches no goal.
   run.Reach(goals_.OfStep(step.world->kind()));
   const std::string name = sim::StepName(*step.world);
   if (const auto goal = goals_.OfText("act", name)) run.Reach(*goal);

@@ -157,6 +157,10 @@ engine::Timeline TimelineOf(const engine::Replayed<sim::World>& replayed) {
     described->set_about(step.about);
     described->set_at_ms(now - began);
     Append(step.events, described->mutable_events());
+    // A write is recorded before its crash points are offered, because they are named after it.
+    const bool is_last_write_unsent =
+        absl::StartsWith(step.entry.crash_point.label, "stop before ");
+    if (is_last_write_unsent && !step.events.empty()) described->mutable_events()->RemoveLast();
     const uint32_t injected = static_cast<uint32_t>(step.entry.choices.size()) +
                               (step.entry.crash_point.ordinal != 0 ? 1 : 0);
     for (std::string& fault : FaultsOf(step.entry, step.events, step.faults > faults + injected)) {

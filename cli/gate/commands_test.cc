@@ -493,6 +493,15 @@ TEST(WitnessTest, AnEarlierGoalDoesNotRuleOutALaterOne) {
   EXPECT_EQ(code("verdict record", "verdict withdraw"), base::kExitFailed);
 }
 
+TEST(WitnessTest, AWriteThatAStopPreventsIsNotReached) {
+  const std::string shown = Printed([] {
+    EXPECT_EQ(Witness({"schema-slow-restart", "approval-spent", "claim-discarded", "--faults-max=1",
+                       "--schedule-dir", Temporary("prevented")}),
+              base::kExitOk);
+  });
+  EXPECT_THAT(shown, testing::HasSubstr("stops right after it spends"));
+}
+
 TEST(WitnessTest, ReportsUnreachableGoals) {
   const std::string shown = Printed([] {
     EXPECT_EQ(Witness({"schema-always", "act suspend", "--faults-max", "1"}), base::kExitFailed);

@@ -207,7 +207,7 @@ WriteFault FaultInjector::ChooseWriteFault(const sim::World& world, const api::R
   return faults[picked];
 }
 
-void FaultInjector::OfferCrashes(const SentWrite& sent) {
+void FaultInjector::OfferCrashes(SentWrite& sent) {
   if (run_ == nullptr) return;
   const size_t process = sent.trace.id.process;
   const api::Key& resource = sent.trace.resource;
@@ -221,6 +221,7 @@ void FaultInjector::OfferCrashes(const SentWrite& sent) {
           return absl::StrCat("stop ", after ? "after " : "before ", WriteNames(sent.writes), " ",
                               api::ShortName(sent.request.key));
         });
+    if (!after) sent.position.fresh = run_->Fresh();
   }
 }
 

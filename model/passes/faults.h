@@ -66,7 +66,9 @@ class FaultInjector {
   // Returns the fault for `request`; kNone if a persistent rejection already applies to it.
   WriteFault ChooseWriteFault(const sim::World& world, const lifecycle::api::Request& request);
   // Offers a crash before and after a stored write.
-  void OfferCrashes(const SentWrite& sent);
+  // If a replay stops before the write, clears `sent.position.fresh`, so that it counts for
+  // nothing.
+  void OfferCrashes(SentWrite& sent);
   // Returns whether the pass pauses at a stored write. After a pause, no more faults are injected.
   PausePoint ChoosePause(const SentWrite& sent);
 
