@@ -5,6 +5,7 @@
 
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/migration.pb.h"
+#include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
 
 namespace ptah::manager {
@@ -24,11 +25,20 @@ bool HasStatus(Kind kind, const google::protobuf::Message& resource) {
              : static_cast<const api::PtahMigration&>(resource).status().has_execution_binding();
 }
 
+bool ShowsSuspension(Kind kind, const google::protobuf::Message& resource) {
+  const std::string& phase =
+      kind == Kind::kPtahSchema ? static_cast<const api::PtahSchema&>(resource).status().phase()
+                                : static_cast<const api::PtahMigration&>(resource).status().phase();
+  return phase == api::phase::kSuspended;
+}
+
 bool TriggersItself(const runtime::Change& change) {
   if (change.before == nullptr || change.after == nullptr) return true;
-  // A suspended resource has no requeue that would restore its status.
-  if (HasStatus(change.key.kind, *change.before) && !HasStatus(change.key.kind, *change.after))
-    return true;
+  // A suspended resource has no requeue that would restore its status, or finish what a deposed
+  // manager has begun.
+  const Kind kind = change.key.kind;
+  if (HasStatus(kind, *change.before) && !HasStatus(kind, *change.after)) return true;
+  if (ShowsSuspension(kind, *change.before) && !ShowsSuspension(kind, *change.after)) return true;
   const api::ObjectMeta& before = api::MetaOf(*change.before);
   const api::ObjectMeta& after = api::MetaOf(*change.after);
   if (before.uid() != after.uid() || before.generation() != after.generation() ||

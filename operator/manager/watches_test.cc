@@ -60,6 +60,12 @@ TEST_F(WatchesTest, ALostStatusTriggersItsResource) {
   EXPECT_EQ(Put(Kind::kPtahSchema, "{}"), "schema/x");
 }
 
+TEST_F(WatchesTest, LeavingThePhaseSuspendedTriggersTheResource) {
+  Put(Kind::kPtahSchema, "{}");
+  EXPECT_EQ(Put(Kind::kPtahSchema, R"({"status":{"phase":"Suspended"}})"), "");
+  EXPECT_EQ(Put(Kind::kPtahSchema, R"({"status":{"phase":"Pending"}})"), "schema/x");
+}
+
 TEST_F(WatchesTest, PoliciesAndRealmsTriggerTheirDependents) {
   Put(Kind::kPtahSchema, R"({"spec":{"desired":{"verificationPolicyFrom":{"name":"x"}}}})");
   Put(Kind::kPtahMigration, "{}");
