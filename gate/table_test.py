@@ -50,7 +50,7 @@ class TableTest(unittest.TestCase):
         pages = self.directory / "docs/gate"
         pages.mkdir(parents=True)
         (pages / "all-writes.md").write_text((TREE / "docs/gate/all-writes.md").read_text())
-        (pages / "durable-writes.md").write_text(PAGE.replace("the create window", "a while"))
+        (pages / "durable-writes.md").write_text(PAGE.replace("a late create", "a while"))
         stale = self.stopgap("table", "--check", code=4, root=self.directory).splitlines()
         self.assertEqual(len(stale), 2, "\n".join(["run ./stopgap table --write", *stale]))
         self.assertIn("durable-writes.md is out of date", stale[0])

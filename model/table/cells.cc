@@ -190,9 +190,11 @@ std::string StoredText(const std::vector<Fact>& asked, const std::set<Facts>& st
       } else if (absl::c_any_of(stops, at(value)) && absl::c_none_of(stops, at(!value))) {
         const bool of_schemas = absl::c_all_of(
             stops, [&](const Facts& stop) { return at(value)(stop) == stop.Has({Fact::kSchema}); });
-        if (of_schemas || fact == Fact::kApprovalSpent)
-          clauses.push_back(
-              absl::StrCat(PhraseOf({fact, value}), of_schemas ? " (schema)" : " (if required)"));
+        if (of_schemas) {
+          clauses.push_back(absl::StrCat("for a schema, ", PhraseOf({fact, value})));
+        } else if (fact == Fact::kApprovalSpent) {
+          clauses.push_back(absl::StrCat(PhraseOf({fact, value}), " (if required)"));
+        }
       }
     }
   }
@@ -429,7 +431,8 @@ class RecoveryText {
   std::vector<Case> cases_;
 };
 
-// Describes the two families together or one after the other, whichever is shorter.
+// Describes the two families one after the other if their usual recoveries differ, or if that is
+// shorter.
 std::vector<RecoveryText> TextsOf(const std::vector<Observed>& observed) {
   std::vector<Observed> schema, migration;
   for (const Observed& one : observed)
@@ -438,6 +441,7 @@ std::vector<RecoveryText> TextsOf(const std::vector<Observed>& observed) {
   if (schema.empty() || migration.empty()) return together;
   const std::vector<RecoveryText> apart = {RecoveryText(schema, "schema: "),
                                            RecoveryText(migration, "migration: ")};
+  if (schema.front().course != migration.front().course) return apart;
   const auto length = [](const std::vector<RecoveryText>& texts) {
     WriteTable::Row draft;
     for (const RecoveryText& text : texts) text.AddTo(draft, /*examples=*/false);
@@ -515,7 +519,7 @@ void AddUserActions(const RowSpec& spec, const RowScope& scope, const std::vecto
   for (const std::string& act : acts) row.add_user_actions(act);
   if (spec.names_user_actions && blocks_migration)
     row.add_if_stopped()->set_text(
-        "An unknown or partial run can block the migration until a person acts.");
+        "An `unresolvedRun` can block the migration until a person acts.");
 }
 
 TableObservations::Facts ToProto(const Facts& facts) {

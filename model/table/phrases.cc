@@ -41,6 +41,11 @@ FactPhrases PhrasesOf(Fact fact) {
       return {"the Job exists", "no Job exists"};
     case Fact::kJobAltered:
       return {"the Job was altered", "the Job is unaltered"};
+    case Fact::kNoResult:
+      return {"the executor left no definite result", "the executor left a definite result"};
+    case Fact::kRunMayWrite:
+      return {"the Lease is left to expire because an executor may still write (`mayWriteUntil`)",
+              "no unresolved run keeps the Lease"};
     case Fact::kJobFailed:
       return {"the Job failed", "the Job has not failed"};
     case Fact::kJobFinished:
@@ -48,7 +53,8 @@ FactPhrases PhrasesOf(Fact fact) {
     case Fact::kMarked:
       return {"`dispatchStarted` is set", "`dispatchStarted` is not set"};
     case Fact::kExpired:
-      return {"the claim has expired (`dispatchNotAfter`)", "the claim has not expired"};
+      return {"the claim has expired undispatched (`dispatchNotAfter`)",
+              "the claim has not expired"};
     case Fact::kSqlMayHaveStarted:
       return {"SQL may have started", "no SQL has run"};
     case Fact::kLeaseHeld:
@@ -166,6 +172,14 @@ void SetJobFacts(const sim::World& world, const api::Key& resource, const std::s
     facts.Set(Fact::kJobAltered, !WhyNotJobOfClaim(world, resource, job.metadata().uid()).empty());
 }
 
+// Whether the log of a migration's Apply has a frame that says what was applied.
+bool HasDefiniteResult(const sim::World& world, const api::ActiveOperation& claim) {
+  const std::optional<api::FramePayload> frame =
+      FrameOf(world, world.truth.operations.Get(claim.id()));
+  return frame && frame->has_migration_run() &&
+         frame->migration_run().outcome() != api::report_outcome::kUnknown;
+}
+
 void SetClaimFacts(const sim::World& world, const ResourceView& view, Facts& facts) {
   const api::ActiveOperation& claim = *view.claim;
   facts.Set(Fact::kMarked, claim.dispatch_started());
@@ -177,6 +191,8 @@ void SetClaimFacts(const sim::World& world, const ResourceView& view, Facts& fac
   if (const api::Lease* lease = LeaseOf(world, claim.coordination_digest()))
     facts.Set(Fact::kEpochRecorded, EpochOf(*lease) == claim.lease_epoch());
   SetJobFacts(world, *view.key, claim.job_name(), facts);
+  if (view.migration != nullptr && IsApply(claim) && facts.Has({Fact::kJobFailed}))
+    facts.Set(Fact::kNoResult, !HasDefiniteResult(world, claim));
 }
 
 // Returns whether `object` is an approval with the condition Consumed.
@@ -354,13 +370,19 @@ Facts FactsOf(const sim::World& world, const api::Key& resource) {
   SetObjectFacts(world, view, facts);
   facts.Set(Fact::kLeftToExpire, facts.Has({Fact::kLeaseHeld}) && view.claim == nullptr &&
                                      view.proof == nullptr && view.release == nullptr);
+  if (view.unresolved != nullptr)
+    facts.Set(Fact::kRunMayWrite,
+              facts.Has({Fact::kLeftToExpire}) && view.unresolved->may_write_until_ms() != 0);
   return facts;
 }
 
 std::string DeadlineOf(const sim::World& world, const api::Key& resource) {
   const ResourceView view = ViewIn(world, resource);
   if (view.key == nullptr) return "";
-  if (view.claim != nullptr) return AwaitsItsCreate(world, view) ? "the create window" : "";
+  if (view.claim != nullptr) {
+    if (!AwaitsItsCreate(world, view)) return "";
+    return absl::StrCat("a late create (", api::Timing{}.create_window_ms / 1000, " s)");
+  }
   if (view.proof != nullptr)
     return view.proof->observe_after_ms() > world.now_ms ? "`observeAfter`" : "";
   return NextTimeOf(view) > world.now_ms ? "`nextReconciliationTime`" : "";
@@ -393,7 +415,7 @@ Action ActionOf(const SentWrite& sent) {
         after.proof != nullptr && after.claim->type() == api::operation::kObserve;
     if (starts_proof) return {kDecisive, "starts the proof"};
     if (after.claim->type() == api::operation::kResolve && after.proof == nullptr)
-      return {kDecisive, "starts a new round of readings"};
+      return {kDecisive, "reads the artifact and the database again"};
     return {kDecisive,
             absl::StrCat(after.proof != nullptr ? "claims the proof's " : "claims the next ",
                          after.claim->type())};
@@ -425,7 +447,7 @@ absl::string_view SentenceOf(Hazard hazard, bool occurs) {
   switch (hazard) {
     case Hazard::kCreate:
       return occurs ? "Recovery sometimes creates the Job."
-                    : "Recovery never creates a Job for this claim.";
+                    : "After such a stop, the manager never creates a Job for this claim.";
     case Hazard::kApprovalReused:
       return occurs ? "Another claim sometimes uses the spent approval."
                     : "Another claim can never use the approval: if this one is dropped, a person "
@@ -448,12 +470,14 @@ absl::string_view SentenceOf(Hazard hazard, bool occurs) {
                     : "The record is never cleared before the Lease is released or lost.";
     case Hazard::kWorkDuringRetirement:
       return occurs ? "A claim or another rotation sometimes starts meanwhile."
-                    : "A claim or another rotation never starts meanwhile.";
-    case Hazard::kRetirementLeavesWork:
-      return occurs ? "The record is sometimes cleared although an old approval is usable, or the "
-                      "Job has neither a TTL nor a Warning."
-                    : "The record is never cleared before the old plan's unspent approvals are "
-                      "marked stale, and the Job has a TTL, is gone or is named in a Warning.";
+                    : "Until then, it never starts a claim or another rotation.";
+    case Hazard::kRetiredApprovalIsLeft:
+      return occurs ? "An unspent approval of the old plan sometimes outlasts the record."
+                    : "Before it clears the record, the manager always marks the old plan's "
+                      "unspent approvals stale.";
+    case Hazard::kRetiredJobIsLeft:
+      return occurs ? "The old Job sometimes gets neither a TTL nor a Warning."
+                    : "It also always gives the old Job a TTL, or warns that it cannot.";
     case Hazard::kRelease:
       return occurs ? "Recovery sometimes releases the Lease."
                     : "Recovery never releases the Lease.";
@@ -488,9 +512,9 @@ uint32_t HazardsOf(const SentWrite& sent) {
   add(Hazard::kWorkDuringRetirement, claims || sent.writes.Has(Write::kSchemaBindingRotated));
   if (after.schema == nullptr) return hazards;
   const api::PendingBindingRetirement left = api::RetirementOf(after.schema->status());
-  add(Hazard::kRetirementLeavesWork,
+  add(Hazard::kRetiredApprovalIsLeft,
       !left.has_plan() && HasUsableOldApproval(*sent.world_before, before));
-  add(Hazard::kRetirementLeavesWork, !left.has_job() && LeavesRetiredJob(sent, before));
+  add(Hazard::kRetiredJobIsLeft, !left.has_job() && LeavesRetiredJob(sent, before));
   return hazards;
 }
 

@@ -34,6 +34,7 @@ enum class Fact : uint8_t {
   kExpired,
   kJobExists,
   kJobAltered,
+  kNoResult,
   kJobFailed,
   kJobFinished,
   kLeaseHeld,
@@ -41,6 +42,7 @@ enum class Fact : uint8_t {
   kLeaseLost,
   kEpochRecorded,
 
+  kRunMayWrite,
   kLeftToExpire,
   kReleasePending,
   kProofPending,
@@ -138,7 +140,8 @@ enum class Hazard : uint8_t {
   kBothOrNeither,
   kReleaseForgotten,
   kWorkDuringRetirement,
-  kRetirementLeavesWork,
+  kRetiredApprovalIsLeft,
+  kRetiredJobIsLeft,
   kRelease,
 };
 

@@ -41,7 +41,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .matches = OfApply(Write::kClaimWritten),
        .stored = {kSqlMayHaveStarted}},
       {.id = "epoch",
-       .title = "`leaseEpoch`, after the Lease was taken",
+       .title = "`leaseEpoch`, after the Lease was taken, or taken again after its loss",
        .matches = OfApply(WriteSet(Write::kLeaseEpochRecorded) | Write::kLeaseLossRecorded),
        .before = true,
        .covers = {kDeletedLease},
@@ -95,6 +95,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
            OfApply(WriteSet(Write::kApplySucceeded) | Write::kApplyUnknown | Write::kRunAccounted),
        .covers = {kKilledPod},
        .names_user_actions = true,
+       .stored = {kProofPending},
        .invariant = Hazard::kBothOrNeither,
        .scenarios = {"schema-pod-killed", "migration-unattended"}},
       {.id = "release",
@@ -108,7 +109,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .title = absl::StrCat(contract.has_retirement_record
                                  ? "A schema's `pendingBindingRetirement`"
                                  : "A schema's retirement record, a condition's reason",
-                             ", written at an upgrade after `dispatchStarted`"),
+                             ", when the execution binding changes after `dispatchStarted`"),
        // The patch that retires an unmarked Apply stages a release, so it is in the previous row.
        .matches =
            [](const StoredWrite& write) {
@@ -118,7 +119,8 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .covers = {kNewBinding, kDeletedJob},
        .needs_a_fault = true,
        .stored = {kClaim, kOutcomeUnknown, kProofPending},
-       .anywhere = {Hazard::kRetirementLeavesWork, Hazard::kWorkDuringRetirement},
+       .anywhere = {Hazard::kRetiredApprovalIsLeft, Hazard::kRetiredJobIsLeft,
+                    Hazard::kWorkDuringRetirement},
        .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"},
        .hazard_scenarios = {"schema-rolled-back"}},
   };

@@ -37,8 +37,8 @@ TEST(DeriveTableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {
   const LoadedScenario scenario = *LoadNamedScenario("scenarios", "schema-always");
   ASSERT_TRUE(CheckAndObserve(scenario, options, request.observed.emplace_back()).ok());
   EXPECT_THAT(DeriveTable(request)->counterexamples(),
-              testing::Contains(HasSubstr(
-                  "row mark says \"if no Job exists, recovery waits for the create window")));
+              testing::Contains(
+                  HasSubstr("row mark says \"if no Job exists, recovery waits for a late create")));
 }
 
 TEST(DeriveTableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {
