@@ -613,16 +613,23 @@ class ProgressTest(unittest.TestCase):
         out = self.shown("Loading: 3 packages loaded", "[1 / 9] Compiling sim/clock.cc", *error,
                          "INFO: Elapsed time: 9s", "Target //cli:stopgap up-to-date:",
                          "  bazel-bin/cli/stopgap")
-        self.assertEqual(out, "building: starting\n" + "".join(line + "\n" for line in error))
+        self.assertRegex(out, r"^building \(0:0\d\)\n")
+        self.assertEqual(tuple(out.splitlines()[1:]), error)
 
-    def test_estimate_depends_on_remaining_steps(self):
-        for done_steps, left in ((0, "about 20 minutes left"), (900, "a few seconds left")):
-            with self.subTest(done_steps):
-                script = f"LINE_EVERY_S=0; . <(sed 's/^readonly LINE_EVERY_S=.*//' " \
-                         f"'{TREE}/tools/progress') building"
-                run = subprocess.run(["bash", "-c", script], text=True, stderr=subprocess.PIPE,
-                                     input=f"[{done_steps} / 1,000] Compiling\n", check=True)
-                self.assertIn(f"building: {done_steps} of 1000 steps, {left}\n", run.stderr)
+    def test_a_terminal_shows_the_elapsed_time_while_the_input_is_silent(self):
+        terminal, device = os.openpty()
+        self.addCleanup(os.close, terminal)
+        with subprocess.Popen(["timeout", "30", os.path.join(TREE, "tools/progress"), "building"],
+                              stdin=subprocess.PIPE, stderr=device, bufsize=0) as process:
+            os.close(device)
+            for written, expected in (
+                    (b"[9 / 1,000] Compiling\nhalf", rb"building \(0:0[2-9]\): 9 steps done"),
+                    (b" a line\n", rb"half a line"),
+                    (b"go: compiling os\ngo: compiling fmt\n", rb"compiling package 2")):
+                process.stdin.write(written)
+                shown = b""
+                while not re.search(expected, shown):
+                    shown += os.read(terminal, 1000)  # Fails after the timeout.
 
 
 if __name__ == "__main__":
