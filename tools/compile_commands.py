@@ -22,8 +22,8 @@ Unit = collections.namedtuple("Unit", "file sources options")
 
 
 def bazel(command, *arguments):
-    run = subprocess.run(["bazel", command, "--config=release", *arguments], cwd=TREE, text=True,
-                         capture_output=True, check=False)
+    run = subprocess.run(["tools/run_bazel", command, "--config=release", *arguments], cwd=TREE,
+                         text=True, capture_output=True, check=False)
     if run.returncode != 0:
         sys.stderr.write(run.stderr)
         sys.exit(2)

@@ -38,7 +38,8 @@ def run(command, directory):
 def bazel(root, command, *arguments):
     """Runs Bazel in the configuration of ./stopgap. Returns its output or raises BuildError."""
     configs = ["release", *os.environ.get("STOPGAP_CONFIG", "").split()]
-    return run(["bazel", command, *(f"--config={one}" for one in configs), *arguments], root)
+    flags = [f"--config={one}" for one in configs]
+    return run(["tools/run_bazel", command, *flags, *arguments], root)
 
 
 def value_of(command, option):

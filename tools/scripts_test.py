@@ -96,12 +96,13 @@ class ScriptTestCase(unittest.TestCase):
         self.clone = os.path.join(self.tmp, "a clone")
         for name in ("stopgap", "tools/install", "tools/test", "tools/progress", "tools/component",
                      "tools/build", "tools/count_tests.py", "tools/api_recording",
-                     "tools/install_kubernetes.py"):
+                     "tools/install_kubernetes.py", "tools/run_bazel"):
             os.makedirs(os.path.dirname(os.path.join(self.clone, name)), exist_ok=True)
             shutil.copy(os.path.join(TREE, name), os.path.join(self.clone, name))
         for name in ("bin", "elsewhere"):
             os.mkdir(os.path.join(self.tmp, name))
-        for name, text in (("bazel", BAZEL), ("dpkg-query", DPKG_QUERY), ("apt-get", APT_GET),
+        for name, text in (("debian-bazel", BAZEL), ("bazel", "echo the wrong Bazel >&2; exit 1"),
+                           ("dpkg-query", DPKG_QUERY), ("apt-get", APT_GET),
                            ("pip", PIP), ("id", "echo 0\n"), ("uname", "echo x86_64\n")):
             self.add_fake(name, text)
         self.write("missing", "")
@@ -138,6 +139,7 @@ class ScriptTestCase(unittest.TestCase):
     def start(self, script, *arguments, config=""):
         environment = dict(os.environ, LOG=self.tmp, STOPGAP_CONFIG=config,
                            STOPGAP_OS_RELEASE=os.path.join(self.tmp, "os-release"),
+                           STOPGAP_DEBIAN_BAZEL="debian-bazel",
                            STOPGAP_PIP="pip", KUBEBUILDER_ASSETS=self.assets,
                            PATH=os.path.join(self.tmp, "bin") + ":" + os.environ["PATH"])
         return subprocess.Popen([os.path.join(self.clone, script), *arguments], env=environment,
