@@ -1,4 +1,4 @@
-# The build downloads nothing: all libraries are system packages (see tools/install).
+# The build downloads nothing: tools/install provides all libraries.
 workspace(name = "stopgap")
 
 load("//third_party:pkg_config.bzl", "pkg_config")
@@ -16,7 +16,7 @@ pkg_config(
     ],
 )
 
-# Linked statically, because reflection calls are frequent and slower through the PLT.
+# Linked statically if possible, because reflection calls are frequent and slower through the PLT.
 pkg_config(
     name = "protobuf",
     archives = ["protobuf"],
@@ -32,13 +32,11 @@ pkg_config(
     ],
 )
 
-# Its header calls OpenSSL.
+# Debian compiles it into a library, whose header calls OpenSSL. conda-forge has only the header.
 pkg_config(
     name = "httplib",
-    modules = [
-        "cpp-httplib",
-        "openssl",
-    ],
+    modules = ["openssl"],
+    optional_modules = ["cpp-httplib"],
 )
 
 pkg_config(
@@ -71,11 +69,10 @@ local_repository(
     path = "third_party/rules_cc",
 )
 
-# Installed by the package bazel-rules-java; Bazel's embedded tools load it although no Java is
-# built here.
+# The same for Java.
 local_repository(
     name = "rules_java",
-    path = "/usr/share/bazel/rules/java",
+    path = "third_party/rules_java",
 )
 
 # Every cc_test depends on a coverage merger, whether or not coverage is enabled.

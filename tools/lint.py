@@ -405,8 +405,10 @@ def _findings_of(command, paths, root):
     """Runs a program that prints `path:line:column: message` and fails if it finds something."""
     if not paths:
         return []
+    search_path = os.pathsep.join([f"{TREE}/.stopgap/conda/env/bin", *os.get_exec_path()])
     try:
         run = subprocess.run([*command, *paths], cwd=root, stdout=subprocess.PIPE,
+                             env=dict(os.environ, PATH=search_path),
                              stderr=subprocess.STDOUT, text=True, check=False)
     except FileNotFoundError:
         return [Finding(command[0], 1, "missing; run tools/install test")]

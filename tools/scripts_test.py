@@ -64,6 +64,20 @@ PIP = """\
 echo "$*" >>"$LOG/pip"
 [[ ! -e $LOG/offline ]]
 """
+# A Python with the fake pip, and with a conda_environment.py that installs the fake Bazel.
+PYTHON = f"""\
+case $* in
+  -c*) ;;
+  "-m pip "*) exec pip "$@" ;;
+  *conda_environment.py*)
+    echo "$3" >>"$LOG/environment"
+    prefix=$(dirname "$1")/../.stopgap/conda/env
+    mkdir -p "$prefix/bin" "$prefix/share/bazel/install/key"
+    [[ ! -e $LOG/offline ]] && cp "$LOG/bin/debian-bazel" "$prefix/bin/bazel-real"
+    ;;
+  *) exec "{sys.executable}" "$@" ;;
+esac
+"""
 # Stands in for py-rattler. The package's checksum is the contents of $LOG/checksum.
 RATTLER = """\
 import os, pathlib, sys, types
@@ -103,6 +117,7 @@ class ScriptTestCase(unittest.TestCase):
             os.mkdir(os.path.join(self.tmp, name))
         for name, text in (("debian-bazel", BAZEL), ("bazel", "echo the wrong Bazel >&2; exit 1"),
                            ("dpkg-query", DPKG_QUERY), ("apt-get", APT_GET),
+                           ("python", PYTHON), ("getconf", "echo glibc 2.28\n"),
                            ("pip", PIP), ("id", "echo 0\n"), ("uname", "echo x86_64\n")):
             self.add_fake(name, text)
         self.write("missing", "")
@@ -140,7 +155,7 @@ class ScriptTestCase(unittest.TestCase):
         environment = dict(os.environ, LOG=self.tmp, STOPGAP_CONFIG=config,
                            STOPGAP_OS_RELEASE=os.path.join(self.tmp, "os-release"),
                            STOPGAP_DEBIAN_BAZEL="debian-bazel",
-                           STOPGAP_PIP="pip", KUBEBUILDER_ASSETS=self.assets,
+                           STOPGAP_PYTHONS="python", KUBEBUILDER_ASSETS=self.assets,
                            PATH=os.path.join(self.tmp, "bin") + ":" + os.environ["PATH"])
         return subprocess.Popen([os.path.join(self.clone, script), *arguments], env=environment,
                                 cwd=os.path.join(self.tmp, "elsewhere"), text=True,
@@ -379,40 +394,104 @@ class InstallTest(ScriptTestCase):
         self.assertEqual(self.run_script("stopgap").returncode, 7)
         self.assertEqual(self.calls("sudo"), ["apt-get update", "apt-get install"])
 
-    def test_lists_missing_packages_without_root_or_sudo(self):
-        self.add_fake("id", "echo 1000\n")
-        self.add_fake("sudo", "exit 1\n")
-        self.write("missing", "g++\nlibssl-dev\n")
-        run = self.run_script("stopgap")
-        self.assertEqual((run.returncode, run.out), (2, ""))
-        self.assertIn("g++ libssl-dev", run.err)
-        self.assertEqual(self.calls("apt-get") + self.calls("bazel"), [])
-
-    def test_lists_missing_packages_on_unsupported_systems(self):
-        for release in ("ID=fedora\nVERSION_ID=40\n", 'ID=ubuntu\nVERSION_ID="22.04"\n',
-                        'ID=debian\nVERSION_ID="11"\n'):
-            with self.subTest(release):
-                self.write("os-release", release)
-                self.write("missing", "g++\n")
-                run = self.run_script("stopgap")
-                self.assertEqual((run.returncode, run.out), (2, ""))
-                self.assertIn("missing here: g++", run.err)
-                self.assertIn("docs/install.md#the-archive", run.err)
-        self.assertEqual(self.calls("apt-get") + self.calls("bazel"), [])
-
-    def test_installs_on_later_debians_and_with_a_warning_on_ubuntu(self):
-        for release in ('ID=debian\nVERSION_ID="13"\n', "ID=debian\n",
-                        'ID=ubuntu\nVERSION_ID="24.04"\n'):
+    def test_installs_on_later_debians(self):
+        for release in ('ID=debian\nVERSION_ID="13"\n', "ID=debian\n"):
             with self.subTest(release):
                 self.write("os-release", release)
                 self.write("missing", "g++\n")
                 run = self.run_script("tools/install", "build")
                 self.assertEqual((run.returncode, self.calls("missing")), (0, []))
-                self.assertEqual("not tested" in run.err, "ubuntu" in release)
 
     def test_runs_without_root_if_nothing_is_missing(self):
         self.add_fake("id", "echo 1000\n")
         self.assertEqual(self.run_script("stopgap").returncode, 7)
+
+
+class CondaTest(ScriptTestCase):
+    def setUp(self):
+        super().setUp()
+        self.move_clone("clone")
+        self.write("clone/third_party/conda.lock", "first")
+        self.write("os-release", 'ID=ubuntu\nVERSION_ID="24.04"\n')
+        self.write("missing", "g++\npython3-pip\nredis-tools\n")
+
+    def move_clone(self, name):
+        self.clone = shutil.move(self.clone, os.path.join(self.tmp, name))
+
+    def assert_builds_with_conda(self):
+        run = self.run_script("stopgap")
+        self.assertEqual((run.returncode, self.calls("apt-get")), (7, []), run.err)
+        self.assertIn(f"--output_user_root={self.clone}/.stopgap/", self.calls("bazel")[-1])
+        return run.err
+
+    def assert_refused(self, group, message):
+        run = self.run_script("tools/install", group)
+        self.assertEqual((run.returncode, self.calls("environment")), (2, []))
+        self.assertIn(message, run.err)
+
+    def test_other_systems_use_it_even_as_root(self):
+        for name, version in (("fedora", 40), ("ubuntu", 24), ("debian", 11)):
+            self.write("os-release", f"ID={name}\nVERSION_ID={version}\n")
+            self.assertIn(f"this system is '{name} {version}'", self.assert_builds_with_conda())
+            shutil.rmtree(f"{self.clone}/.stopgap")
+
+    def test_debian_uses_it_without_sudo_and_then_keeps_it(self):
+        self.write("os-release", "ID=debian\nVERSION_ID=12\n")
+        self.add_fake("id", "echo 1000\n")
+        self.add_fake("sudo", "exit 1\n")
+        self.assertIn("needs root or sudo", self.assert_builds_with_conda())
+        self.add_fake("id", "echo 0\n")
+        self.write("clone/sim/clock.cc", "again")
+        self.assert_builds_with_conda()
+
+    def test_each_group_is_installed_once(self):
+        for group in ("build", "build", "test", "build", "operator"):
+            self.assertEqual(self.run_script("tools/install", group).returncode, 0)
+        self.assertEqual(self.calls("environment"), ["build", "test"])
+
+    def test_a_new_lock_or_path_installs_and_builds_again(self):
+        self.assert_builds_with_conda()
+        self.assert_builds_with_conda()
+        self.write("clone/third_party/conda.lock", "second")
+        self.assert_builds_with_conda()
+        self.move_clone("moved")
+        self.assert_builds_with_conda()
+        self.assertEqual((len(self.calls("environment")), len(self.calls("bazel"))), (3, 3))
+
+    def test_a_failed_installation_keeps_only_its_downloads(self):
+        self.run_script("tools/install", "rattler")
+        self.write("offline", "")
+        self.assertEqual(self.run_script("stopgap").returncode, 2)
+        files = [f"{self.clone}/.stopgap/conda/{name}" for name in ("packages/whole", "env/half")]
+        for file in files:
+            self.write(file, "")
+        os.remove(f"{self.tmp}/offline")
+        self.assert_builds_with_conda()
+        self.assertEqual(list(map(os.path.exists, files)), [True, False])
+
+    def test_named_tests_run_without_the_full_set_up(self):
+        self.run_script("tools/test", "//sim/...")
+        self.assertTrue(self.calls("bazel")[-1].endswith(" -- //sim/..."))
+
+    def test_a_python_without_pip_gets_it_from_venv(self):
+        self.add_fake("python-with-pip", PYTHON)
+        self.add_fake("python", '[[ $2 != *pip ]] || exit\n[[ $2 != venv ]] ||\n'
+                                '  install -D "$LOG/bin/python-with-pip" "$4/bin/python3"\n')
+        self.assert_builds_with_conda()
+
+    def test_names_the_unmet_requirement(self):
+        self.assert_refused("redis", "not Debian 12 or later: redis-tools")
+        self.assert_refused("full-test", "need Debian's packages")
+        self.add_fake("python", "exit 1\n")
+        self.assert_refused("build", "needs Python 3.8 or later with pip or venv")
+        self.move_clone("a clone")
+        self.assert_refused("build", "a path with ' '")
+        for machine, getconf, found in (("x86_64", "echo glibc 2.9", "glibc 2.9"),
+                                        ("x86_64", "exit 1", "no version of glibc"),
+                                        ("aarch64", "echo glibc 2.39", "glibc 2.39")):
+            self.add_fake("uname", f"echo {machine}")
+            self.add_fake("getconf", getconf)
+            self.assert_refused("build", f"found {machine} and {found}")
 
 
 class TestScriptTest(ScriptTestCase):

@@ -4,7 +4,7 @@ set -euo pipefail
 
 # Versions of yaml-cpp quote different strings.
 normalize() {
-  /usr/bin/python3 -c 'import sys, yaml; yaml.dump_all(yaml.safe_load_all(sys.stdin), sys.stdout)'
+  python3 -c 'import sys, yaml; yaml.dump_all(yaml.safe_load_all(sys.stdin), sys.stdout)'
 }
 
 cd operator
