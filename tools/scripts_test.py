@@ -110,7 +110,7 @@ class ScriptTestCase(unittest.TestCase):
         self.clone = os.path.join(self.tmp, "a clone")
         for name in ("stopgap", "tools/install", "tools/test", "tools/progress", "tools/component",
                      "tools/build", "tools/count_tests.py", "tools/api_recording",
-                     "tools/install_kubernetes.py", "tools/run_bazel"):
+                     "tools/install_kubernetes.py", "tools/run_bazel", "tools/prefetch"):
             os.makedirs(os.path.dirname(os.path.join(self.clone, name)), exist_ok=True)
             shutil.copy(os.path.join(TREE, name), os.path.join(self.clone, name))
         for name in ("bin", "elsewhere"):
@@ -223,6 +223,26 @@ class ComponentTest(ScriptTestCase):
         self.assertEqual((run.returncode, run.out), (2, ""))
         self.assertIn("expected SHA-256", run.err)
         self.assertFalse(os.path.exists(self.server))
+
+
+class PrefetchTest(ScriptTestCase):
+    def test_the_sandbox_is_downloaded_while_try_compiles(self):
+        # Each side fails unless the other one starts before it ends.
+        meet = 'touch "$LOG/{}"; timeout 20 sh -c \'until [ -e "$LOG/{}" ]; do sleep 0.1; done\''
+        self.add_fake("debian-bazel", meet.format("compiles", "fetches") + " || exit\n" + BAZEL)
+        self.add_fake("pip", meet.format("fetches", "compiles"))
+        self.assertEqual(self.run_script("tools/component", "try").returncode, 0)
+        self.assertEqual(len(self.calls("conda")), 1)
+
+    def test_only_the_step_that_needs_a_failed_download_fails(self):
+        self.write("offline", "")
+        self.assertEqual(self.run_script("tools/component", "try").returncode, 0)
+        self.assertIn("could not fetch", self.run_script("tools/component", "kubernetes").err)
+
+    def test_the_gate_on_debian_needs_only_apt(self):
+        self.write("missing", "g++\n")
+        self.assertEqual(self.run_script("tools/component", "gate").returncode, 0)
+        self.assertEqual(self.calls("pip") + self.calls("conda"), [])
 
 
 class ApiRecordingTest(ScriptTestCase):
