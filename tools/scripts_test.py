@@ -275,6 +275,13 @@ class StopgapTest(ScriptTestCase):
         self.assertEqual(run.out, f"first: gate a b, in {self.tmp}/elsewhere\n")
         self.assertEqual(run.returncode, 7)
 
+    def test_the_command_and_its_program_are_one_build(self):
+        for builds, name in enumerate(("gate", "try"), start=1):
+            self.write("a clone/sim/clock.cc", name)
+            self.run_script("stopgap", name)
+            self.run_script("tools/component", name)
+            self.assertEqual(len(self.calls("bazel")), builds)
+
     def test_unchanged_tree_skips_bazel(self):
         self.run_script("stopgap")
         run = self.run_script("stopgap")
