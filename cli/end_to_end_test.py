@@ -66,6 +66,7 @@ class GateTest(EndToEndTestCase):
         self.assertIn("verdict: readable", self.stopgap("merge 1.json 2.json", 0))
 
 
+@cases.needs_namespaces
 class TryTest(EndToEndTestCase):
     @classmethod
     def setUpClass(cls):
@@ -75,6 +76,14 @@ class TryTest(EndToEndTestCase):
         self.assert_as_in_readme("try --example", 1)
         self.assertIn("verdict: 1 bug; reproduced exactly",
                       self.stopgap("replay schedules/latest/1.schedule --example=buggy", 1))
+
+    def test_denied_namespaces_are_reported_with_the_remedies(self):
+        # A user without a mapped ID can create no further namespaces.
+        run = subprocess.run(["unshare", "--user", TRY, "try", "--example"], cwd=self.directory,
+                             env=dict(os.environ, STOPGAP_ROOT=str(TREE)), text=True, check=False,
+                             capture_output=True)
+        self.assertEqual(run.returncode, 2, run.stdout + run.stderr)
+        self.assertRegex(run.stderr, r"(?s)restrict_unprivileged_userns=0.*--allow-host-network")
 
     def test_the_fixed_example_passes_as_a_shard(self):
         self.stopgap("try --example fixed --shard 1/1 --json 1.json", 3)  # No verdict yet.

@@ -65,6 +65,7 @@ class PackageTest(unittest.TestCase):
         self.assertIn("BUG 1  Job default/backup-* was run more than once", run.stdout)
         return run.stdout
 
+    @cases.needs_namespaces
     def test_try_runs_in_an_empty_root(self):
         for directory in ("dev", "proc", "tmp"):
             (self.root / directory).mkdir()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Counts the test cases of one `bazel test` run.
 
-Prints `N passed, M failed`, and exits with 1 if anything failed or nothing ran.
+Prints `N passed, M failed[, K skipped]`, and exits with 1 if anything failed or nothing ran.
 
     tools/count_tests.py --bazel_exit_code N EVENTS
 
@@ -18,14 +18,15 @@ import xml.etree.ElementTree as ElementTree
 
 
 def cases_of(xml_text):
-    """Returns (name, passed) for each case of one test.xml that ran."""
+    """Returns "passed", "failed" or "skipped" for each case of one test.xml."""
     cases = []
     for case in ElementTree.fromstring(xml_text).iter("testcase"):
-        name = f"{case.get('classname', '')}.{case.get('name', '')}"
         if case.find("failure") is not None or case.find("error") is not None:
-            cases.append((name, False))
-        elif case.get("status") != "notrun" and case.find("skipped") is None:
-            cases.append((name, True))
+            cases.append("failed")
+        elif case.get("status") == "notrun" or case.find("skipped") is not None:
+            cases.append("skipped")
+        else:
+            cases.append("passed")
     return cases
 
 
@@ -38,7 +39,7 @@ def result_of(test_result):
             uri = urllib.parse.urlparse(output["uri"])
             cases = read_cases(urllib.parse.unquote(uri.path))
     # The test may have crashed between two cases.
-    complete = test_result.get("status") == "PASSED" or not all(passed for _, passed in cases)
+    complete = test_result.get("status") == "PASSED" or "failed" in cases
     return cases, complete
 
 
@@ -67,14 +68,14 @@ def results_of(events):
 
 
 def count(events, bazel_exit_code):
-    """Returns (passed, failed) over all events, given as an iterable of decoded JSON objects."""
+    """Returns (passed, failed, skipped) over all events, given as decoded JSON objects."""
     results, never_ran = results_of(events)
-    passed = sum(ok for cases, _ in results for _, ok in cases)
-    failed = sum(not ok for cases, _ in results for _, ok in cases)
+    outcomes = [outcome for cases, _ in results for outcome in cases]
+    failed = outcomes.count("failed")
     failed += sum(not complete for _, complete in results) + len(never_ran)
     if bazel_exit_code != 0 and failed == 0:
         failed = 1
-    return passed, failed
+    return outcomes.count("passed"), failed, outcomes.count("skipped")
 
 
 def main():
@@ -84,8 +85,8 @@ def main():
     arguments = parser.parse_args()
     with open(arguments.events, encoding="utf-8") as lines:
         events = [json.loads(line) for line in lines if line.strip()]
-    passed, failed = count(events, arguments.bazel_exit_code)
-    print(f"{passed} passed, {failed} failed")
+    passed, failed, skipped = count(events, arguments.bazel_exit_code)
+    print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
     return 0 if failed == 0 and passed > 0 else 1
 
 

@@ -39,6 +39,7 @@ def outcomes(events):
 def run_tagged(tag, flags, *, suite):
     """Tests the package TAGtest, which has a build tag because it needs programs from Bazel.
     Reports the results as `suite`, and returns the exit code."""
+    cases.skip_script_without_namespaces()
     # Concurrent Go commands would each compile the packages that they share.
     subprocess.run([os.path.join(TREE, "tools/build_go"), "sandbox"], check=True)
     test = subprocess.run(
@@ -53,6 +54,7 @@ def run_tagged(tag, flags, *, suite):
 
 
 def main():
+    cases.skip_script_without_namespaces()
     os.environ["STOPGAP_CLOCK"] = os.path.abspath(sys.argv[1])
     go = [os.path.join(TREE, "tools/go")]
     where = {"cwd": os.path.join(TREE, MODULE), "text": True, "check": False}

@@ -117,7 +117,7 @@ class ScriptTestCase(unittest.TestCase):
             os.mkdir(os.path.join(self.tmp, name))
         for name, text in (("debian-bazel", BAZEL), ("bazel", "echo the wrong Bazel >&2; exit 1"),
                            ("dpkg-query", DPKG_QUERY), ("apt-get", APT_GET),
-                           ("python", PYTHON), ("getconf", "echo glibc 2.28\n"),
+                           ("python", PYTHON), ("unshare", ""), ("getconf", "echo glibc 2.28\n"),
                            ("pip", PIP), ("id", "echo 0\n"), ("uname", "echo x86_64\n")):
             self.add_fake(name, text)
         self.write("missing", "")
@@ -543,6 +543,28 @@ class TestScriptTest(ScriptTestCase):
         run = self.run_tests(events=[self.result()], exit_code=1)
         self.assertEqual(run.out.splitlines()[-1], "1 passed, 1 failed")
         self.assertEqual(run.returncode, 1)
+
+    def test_cases_that_need_denied_namespaces_are_skipped_and_counted(self):
+        self.write("script.py", textwrap.dedent("""\
+            import sys, unittest, cases
+            class Test(unittest.TestCase):
+                def test_plain(self): pass
+                @cases.needs_namespaces
+                def test_isolated(self): pass
+            if sys.argv[1] == "whole": cases.skip_script_without_namespaces()
+            cases.main()"""))
+        for unshare, extent, expected in (
+                ("[[ $1 == --user ]]", "whole", "2 passed, 0 failed"),
+                ("echo denied >&2; false", "case", "1 passed, 0 failed, 1 skipped"),
+                ("echo denied >&2; false", "whole", "0 passed, 0 failed, 2 skipped")):
+            self.add_fake("unshare", unshare)
+            self.add_fake("debian-bazel", textwrap.dedent(f"""\
+                env -i $(grep -oP -- '--test_env=\\K\\S+' <<<"$*") PYTHONPATH="{TREE}/tools" \\
+                  XML_OUTPUT_FILE="$LOG/test.xml" "{sys.executable}" -B "$LOG/script.py" {extent}
+                """) + BAZEL)
+            run = self.run_tests(events=[self.result()])
+            self.assertEqual(run.out.splitlines()[-1], expected)
+            self.assertEqual("namespaces (denied)" in run.err, "skipped" in expected)
 
     def test_fails_if_no_test_ran(self):
         run = self.run_tests()

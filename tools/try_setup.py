@@ -5,14 +5,18 @@ import os
 import pathlib
 import subprocess
 
+import cases
+
 TREE = pathlib.Path(__file__).resolve().parent.parent
 
 
 def prepare(clock, *programs):
     """Installs Kubernetes, builds the sandbox and other Go `programs`, and updates os.environ.
 
-    `clock` is the path of //try/clock. Raises CalledProcessError if a step fails.
+    `clock` is the path of //try/clock. Raises CalledProcessError if a step fails. Skips the whole
+    script if the system denies namespaces.
     """
+    cases.skip_script_without_namespaces()
     subprocess.run([TREE / "tools/install", "kubernetes"], check=True)
     for program in ("sandbox", *programs):
         subprocess.run([TREE / "tools/build_go", program], check=True)
