@@ -673,20 +673,26 @@ class FreshDebianTest(ScriptTestCase):
         self.add_fake("debootstrap", 'echo "$*" >>"$LOG/debootstrap"\nmkdir -p "$3/usr/sbin"\n')
         self.add_fake("apt-get", "echo file:/mirror\n")
         self.add_fake("unshare", '[[ $2 == debootstrap ]] && exec "${@:2}"\n'
-                                 'printf "%s\\n" "${@:8:2}" >"$LOG/entered"\nexit 7\n')
+                                 'printf "%s\\n" "${@:8:3}" >"$LOG/entered"\nexit 7\n')
 
     def test_runs_the_readme_commands_and_removes_the_system(self):
         self.assertEqual(self.run_script("tools/fresh_debian", "trixie").returncode, 7)
-        system, command = self.calls("entered")
+        system, command, _ = self.calls("entered")
         self.assertEqual(self.calls("debootstrap"),
                          [f"--variant=minbase trixie {system} file:/mirror"])
-        self.assertEqual(command, "./stopgap gate && ./tools/test")
+        self.assertRegex(command, r"^./stopgap gate.* && ./tools/test && .* try --example")
         self.assertFalse(os.path.exists(system))
+
+    def test_a_rootless_system_has_only_pip_and_runs_as_nobody(self):
+        self.add_fake("debootstrap", 'echo "$2" >"$LOG/debootstrap"\nmkdir -p "$4/usr/sbin"\n')
+        self.run_script("tools/fresh_debian", "--rootless", "bookworm", "kept", "true")
+        self.assertEqual(self.calls("debootstrap"), ["--include=python3-pip"])
+        self.assertEqual(self.calls("entered"), ["kept", "true", "nobody"])
 
     def test_a_named_directory_is_reused(self):
         for _ in range(2):
             self.run_script("tools/fresh_debian", "bookworm", "kept", "true")
-        self.assertEqual(self.calls("entered"), ["kept", "true"])
+        self.assertEqual(self.calls("entered"), ["kept", "true", "root"])
         self.assertEqual(len(self.calls("debootstrap")), 1)
 
     def test_a_failed_bootstrap_runs_nothing(self):
