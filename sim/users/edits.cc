@@ -618,10 +618,9 @@ class EditOffers {
       Offer(Act::kDropStatus, key, 1);
     }
     if (world_.Find(PolicyKeyOf(entry)) != nullptr) {
-      const bool is_editable =
-          !world_.Find(PolicyKeyOf(entry))->object->As<api::ConfigMap>().immutable();
-      if (is_editable) Offer(Act::kMovePolicy, key, 1);
-      Offer(Act::kRecreatePolicy, key, 1);
+      const auto& policy = world_.Find(PolicyKeyOf(entry))->object->As<api::ConfigMap>();
+      if (!policy.immutable()) Offer(Act::kMovePolicy, key, 1);
+      if (policy.metadata().finalizers().empty()) Offer(Act::kRecreatePolicy, key, 1);
       Offer(Act::kDeletePolicy, key, 1);
     } else if (!parts.policy.name().empty()) {
       Offer(Act::kRestorePolicy, key, 0);

@@ -135,7 +135,8 @@ void Replace(const ApiServer& server, World& world, const api::Key& key) {
   const OperationTruth* operation = OperationOfJobName(world, key.namespace_, key.name);
   const std::string id = operation == nullptr ? "" : operation->id;
   const Count created = operation == nullptr ? Count::kNone : operation->created;
-  if (!Delete(server, world, kPersonUser, key).status.ok()) return;
+  Delete(server, world, kPersonUser, key);
+  if (world.Find(key) != nullptr) return;  // Admission or a finalizer keeps the Job.
   CheckSucceeded(Create(server, world, kPersonUser, std::move(copy)));
   if (OperationTruth* known = EditOperation(world, id)) known->created = created;
 }
