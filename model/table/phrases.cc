@@ -176,8 +176,9 @@ void SetJobFacts(const sim::World& world, const api::Key& resource, const std::s
 bool HasDefiniteResult(const sim::World& world, const api::ActiveOperation& claim) {
   const std::optional<api::FramePayload> frame =
       FrameOf(world, world.truth.operations.Get(claim.id()));
-  return frame && frame->has_migration_run() &&
-         frame->migration_run().outcome() != api::report_outcome::kUnknown;
+  if (!frame) return false;
+  if (!frame->has_migration_run()) return !frame->uncertain();  // The runner refused to start.
+  return frame->migration_run().outcome() != api::report_outcome::kUnknown;
 }
 
 void SetClaimFacts(const sim::World& world, const ResourceView& view, Facts& facts) {
