@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import textwrap
 import unittest
 
 sys.dont_write_bytecode = True
@@ -35,14 +36,17 @@ class OutputTest(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout
 
-    def test_a_pass_fits_in_20_lines_and_counts_what_it_left_out(self):
-        printed = self.stopgap(0, "gate --quick", self.root)
+    def test_the_quick_gate_prints_what_the_readme_says_and_counts_what_it_left_out(self):
+        printed = self.stopgap(0, "gate --quick")
+        quoted = re.search(r"\$ \./stopgap gate --quick\n(.*?)    \.\.\.",
+                           (TREE / "README.md").read_text(), re.S)[1]
+        self.assertTrue(printed.startswith(textwrap.dedent(quoted)), printed)
+        self.assertNotRegex(printed, "not reached: .* writes")
         self.assertLessEqual(len(printed.splitlines()), 20, printed)
         self.assertLessEqual(max(map(len, printed.splitlines())), 100, printed)
-        for line in (r"\Averdict: readable \(quick", "holds .*never both, never neither",
-                     "holds +once faults stop", "searched: +2 scenarios",
+        for line in (r"searched: +\d+ scenarios",
                      r"skipped: +the faults at [1-9]\d* steps; the table's [1-9]\d sentences",
-                     r"cut: +\d+ runs", r"not reached: .* \d+ of \d+ rules",
+                     r"cut: +\d+ runs", r"not reached: \d+ of \d+ rules",
                      "assumes: +executor-stops-on-time"):
             self.assertRegex(printed, line)
 
