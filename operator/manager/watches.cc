@@ -5,7 +5,6 @@
 
 #include "lifecycle/api/fields.h"
 #include "lifecycle/api/migration.pb.h"
-#include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
 
 namespace ptah::manager {
@@ -19,26 +18,22 @@ bool SameTexts(const api::Texts& a, const api::Texts& b) {
          });
 }
 
-bool HasStatus(Kind kind, const google::protobuf::Message& resource) {
+// Returns the epoch of the resource's execution binding, or "" if it has no status.
+const std::string& BindingEpochOf(Kind kind, const google::protobuf::Message& resource) {
   return kind == Kind::kPtahSchema
-             ? static_cast<const api::PtahSchema&>(resource).status().has_execution_binding()
-             : static_cast<const api::PtahMigration&>(resource).status().has_execution_binding();
-}
-
-bool ShowsSuspension(Kind kind, const google::protobuf::Message& resource) {
-  const std::string& phase =
-      kind == Kind::kPtahSchema ? static_cast<const api::PtahSchema&>(resource).status().phase()
-                                : static_cast<const api::PtahMigration&>(resource).status().phase();
-  return phase == api::phase::kSuspended;
+             ? static_cast<const api::PtahSchema&>(resource).status().execution_binding().epoch()
+             : static_cast<const api::PtahMigration&>(resource)
+                   .status()
+                   .execution_binding()
+                   .epoch();
 }
 
 bool TriggersItself(const runtime::Change& change) {
   if (change.before == nullptr || change.after == nullptr) return true;
-  // A suspended resource has no requeue that would restore its status, or finish what a deposed
-  // manager has begun.
-  const Kind kind = change.key.kind;
-  if (HasStatus(kind, *change.before) && !HasStatus(kind, *change.after)) return true;
-  if (ShowsSuspension(kind, *change.before) && !ShowsSuspension(kind, *change.after)) return true;
+  // The status was lost, or a manager, perhaps a deposed one, has rotated the binding. A resource
+  // that is suspended or has an unsupported engine has no requeue that would notice.
+  const std::string& epoch = BindingEpochOf(change.key.kind, *change.before);
+  if (!epoch.empty() && epoch != BindingEpochOf(change.key.kind, *change.after)) return true;
   const api::ObjectMeta& before = api::MetaOf(*change.before);
   const api::ObjectMeta& after = api::MetaOf(*change.after);
   if (before.uid() != after.uid() || before.generation() != after.generation() ||

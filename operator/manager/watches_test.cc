@@ -60,10 +60,10 @@ TEST_F(WatchesTest, ALostStatusTriggersItsResource) {
   EXPECT_EQ(Put(Kind::kPtahSchema, "{}"), "schema/x");
 }
 
-TEST_F(WatchesTest, LeavingThePhaseSuspendedTriggersTheResource) {
+TEST_F(WatchesTest, AReplacedBindingTriggersItsResource) {
   Put(Kind::kPtahSchema, "{}");
-  EXPECT_EQ(Put(Kind::kPtahSchema, R"({"status":{"phase":"Suspended"}})"), "");
-  EXPECT_EQ(Put(Kind::kPtahSchema, R"({"status":{"phase":"Pending"}})"), "schema/x");
+  EXPECT_EQ(Put(Kind::kPtahSchema, R"({"status":{"executionBinding":{"epoch":"e"}}})"), "");
+  EXPECT_EQ(Put(Kind::kPtahSchema, R"({"status":{"executionBinding":{"epoch":"f"}}})"), "schema/x");
 }
 
 TEST_F(WatchesTest, PoliciesAndRealmsTriggerTheirDependents) {

@@ -8,7 +8,6 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/migration.pb.h"
-#include "lifecycle/api/names.h"
 #include "lifecycle/api/realm.pb.h"
 #include "lifecycle/api/schema.pb.h"
 #include "sim/state/world.h"
@@ -28,28 +27,22 @@ bool SameMap(const google::protobuf::Map<std::string, std::string>& a,
   return true;
 }
 
-bool HasStatus(Handle resource) {
+// Returns the epoch of the resource's execution binding, or "" if it has no status.
+const std::string& BindingEpochOf(Handle resource) {
   return resource->key.kind == api::Kind::kPtahSchema
-             ? resource->As<api::PtahSchema>().status().has_execution_binding()
-             : resource->As<api::PtahMigration>().status().has_execution_binding();
-}
-
-bool ShowsSuspension(Handle resource) {
-  const std::string& phase = resource->key.kind == api::Kind::kPtahSchema
-                                 ? resource->As<api::PtahSchema>().status().phase()
-                                 : resource->As<api::PtahMigration>().status().phase();
-  return phase == api::phase::kSuspended;
+             ? resource->As<api::PtahSchema>().status().execution_binding().epoch()
+             : resource->As<api::PtahMigration>().status().execution_binding().epoch();
 }
 
 // The event predicate for the resource itself, as in operator/manager/watches.cc. It filters out
-// status writes, unless they erase the status or end the phase Suspended.
+// status writes, unless they erase or replace the execution binding.
 bool PassesFilter(Handle before, Handle after) {
   if (before == nullptr || after == nullptr) return true;
   const api::ObjectMeta& was = api::MetaOf(*before->message);
   const api::ObjectMeta& is = api::MetaOf(*after->message);
   if (was.generation() != is.generation()) return true;
-  if (HasStatus(before) && !HasStatus(after)) return true;
-  if (ShowsSuspension(before) && !ShowsSuspension(after)) return true;
+  const std::string& epoch = BindingEpochOf(before);
+  if (!epoch.empty() && epoch != BindingEpochOf(after)) return true;
   if (was.deletion_timestamp_ms() == 0 && is.deletion_timestamp_ms() != 0) return true;
   return after->key.kind == api::Kind::kPtahMigration &&
          (!SameMap(was.labels(), is.labels()) || !SameMap(was.annotations(), is.annotations()));
