@@ -15,6 +15,8 @@ namespace api = lifecycle::api;
 
 namespace {
 
+constexpr int64_t kLongestOutageMs = int64_t{100} * 24 * 3'600'000;
+
 // Tracks the minimum of a set of future times.
 class Earliest {
  public:
@@ -151,6 +153,13 @@ void TakeClockStep(const KubeContext& context, World& world,
   if (const auto timeout = polls ? polls(world, target) : std::nullopt) target = timeout;
   STOPGAP_CHECK(target.has_value(), "no deadline to advance to");
   world.now_ms = *target;
+  // A state's key does not tell how long ago its last deadline passed, so an outage takes the worst
+  // case.
+  const bool is_outage =
+      std::all_of(world.processes.begin(), world.processes.end(),
+                  [](const Process& one) { return !one.running || one.is_down; });
+  if (is_outage && !NextDeadline(context.process, world, other_deadlines_ms))
+    world.now_ms += kLongestOutageMs;
   // A poll may depend on the time.
   WakeParked(world);
   EndOverdueRuns(context, world);
