@@ -56,8 +56,7 @@ class AssumptionsTest(unittest.TestCase):
     def test_each_has_a_replayable_counterexample(self):
         for name, properties in VIOLATES.items():
             with self.subTest(name):
-                printed = self.stopgap(1, "gate", "--drop-assumption", name, "--json=json",
-                                       "--quick")
+                printed = self.stopgap(1, "gate", "--drop-assumption", name, "--json=json")
                 self.assertRegex(printed, f"dropped: +{name}")
                 result = self.result()
                 for scenario in result["gate"]["scenarios"]:

@@ -66,6 +66,8 @@ std::string ExploreOne(const ExploreRequest& request, const model::LoadedScenari
                        Position position, std::optional<Instant> deadline,
                        const std::shared_ptr<model::Caches>& caches) {
   model::CheckOptions options = request.options;
+  const bool starts_too_late = deadline && std::chrono::steady_clock::now() >= *deadline;
+  if (starts_too_late) options.ask_every_states = 1;
   Instant shown;
   options.keep_going = [&](const engine::Statistics& statistics) {
     const Instant now = std::chrono::steady_clock::now();

@@ -110,10 +110,10 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
 
   reports::Result result = reports::ResultOf(report);
   result.set_revision(base::Revision());
+  if (shard) (*result.mutable_shard() = *options.shard).set_interrupted(report.interrupted());
   reports::Print(reports::GateText(result, {.verbose = options.verbose}));
   if (shard) {
     *result.mutable_gate() = *std::move(shard);
-    (*result.mutable_shard() = *options.shard).set_interrupted(report.interrupted());
   } else {
     reports::PrintAnnotations(result);
   }

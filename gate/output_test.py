@@ -50,6 +50,15 @@ class OutputTest(unittest.TestCase):
                      "assumes: +executor-stops-on-time"):
             self.assertRegex(printed, line)
 
+    def test_a_quick_result_never_passes_for_a_complete_one(self):
+        formats = ("json", "junit", "sarif", "summary", "html")
+        self.stopgap(0, "gate --quick schema-always " + " ".join(f"--{f} {f}" for f in formats))
+        for name in formats:
+            self.assertIn("quick search", (self.root / name).read_text(), name)
+        self.stopgap(2, "report guarantees --from json")
+        self.stopgap(2, "gate --quick --drop-assumption job-runs-once")
+        self.assertIn("only one shard", self.stopgap(0, "gate schema-always --shard 2/2 --json s"))
+
     def test_only_a_checked_guarantee_holds(self):
         self.assertRegex(self.stopgap(0, "gate schema-always --quick"),
                          "untested +two executors")

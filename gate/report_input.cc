@@ -35,6 +35,9 @@ absl::StatusOr<GateInput> ReadInput(const ReportOptions& options) {
                             ": expected the output of `gate --json`, but it has no scenarios");
   if (!reports::HasThisBuildsProperties(input.report))
     return base::UsageError(file, ": was written by a build that checks different properties");
+  if (input.report.quick())
+    return base::UsageError(file,
+                            ": is the result of --quick, and a report needs a complete search");
   if (input.report.interrupted()) return base::UsageError(file, ": the gate run was interrupted");
   for (const reports::ScenarioReport& scenario : input.report.scenarios()) {
     if (scenario.error().empty() && scenario.design() != options.explore.design) {

@@ -54,7 +54,8 @@ void AddGate(const Parser& parser, Invocation& parsed) {
       .AddSwitch(
           "--quick", options.quick,
           "Stop before and after every kind of write, but inject only a sample of the other faults")
-      .Excludes("--exhaustive");
+      .Excludes("--exhaustive")
+      .Excludes("--faults-max");
   command.AddNumber("--states-max", options.states_max, 0, 1'000'000'000,
                     "Explore at most N states per scenario (default: set by the scenario)");
   command.AddDuration("--timeout", options.timeout, absl::ZeroDuration(), absl::Hours(300),
@@ -75,7 +76,8 @@ void AddGate(const Parser& parser, Invocation& parsed) {
           "--drop-assumption", "NAME", options.drop_assumption,
           "Show a counterexample without one of the assumptions listed with the verdict, such as "
           "lease-is-not-removed. Checks the scenarios that depend on it, unless others are named")
-      .Excludes("--swarm");
+      .Excludes("--swarm")
+      .Excludes("--quick");
   command.AddText(
       "--exchange", "A,B", options.exchange,
       "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "

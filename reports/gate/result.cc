@@ -137,8 +137,7 @@ std::string HeadlineOf(const GateReport& report) {
   if (!report.causes().empty()) {
     return absl::StrCat(Plural(report.causes_size(), "violation"), ": ", report.causes(0).title());
   }
-  if (report.verdict() == kReadable && report.quick())
-    return "A quick search, with a sample of the faults, found no violation.";
+
   if (report.verdict() == kReadable && !report.admitted().empty()) {
     return absl::StrCat("Every window is readable, except for ", report.admitted_size(),
                         " that the design admits.");
@@ -160,7 +159,10 @@ std::string HeadlineOf(const GateReport& report) {
 Result ResultOf(const GateReport& report) {
   Result result = NewResult(kGateCommand);
   result.set_verdict(report.verdict());
-  result.set_headline(HeadlineOf(report));
+  constexpr char kQuick[] = "This was a quick search, with only a sample of the faults.";
+  result.set_headline(report.quick() ? absl::StrCat(HeadlineOf(report), " ", kQuick)
+                                     : HeadlineOf(report));
+  if (report.quick()) result.add_notes(kQuick);
   AddAssumptions(report, result);
   uint64_t stops = 0, write_faults = 0, states = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {

@@ -122,11 +122,11 @@ std::string GateVerdict(const GateReport& report) {
   return line;
 }
 
-// Counts the properties that some run exercised, other than those with a line of their own.
-size_t CountSupporting(const GateReport& report) {
+// Counts the properties whose `count` is not 0, other than those with a line of their own.
+size_t CountSupporting(const GateReport& report, uint64_t (PropertyReport::*count)() const) {
   return absl::c_count_if(report.properties(), [&](const PropertyReport& property) {
     const auto is_it = [&](const GuaranteeReport& one) { return one.name() == property.name(); };
-    return property.premises() > 0 && absl::c_none_of(report.guarantees(), is_it);
+    return (property.*count)() > 0 && absl::c_none_of(report.guarantees(), is_it);
   });
 }
 
@@ -143,8 +143,11 @@ std::string GuaranteesText(const GateReport& report) {
                           is_violated ? absl::AsciiStrToUpper(status) : status,
                           guarantee.promise());
   }
+  if (const size_t violated = CountSupporting(report, &PropertyReport::violations); violated > 0)
+    absl::StrAppendFormat(&text, "  %-11s%d of the supporting properties\n", "VIOLATED", violated);
   if (!is_decided) return text;
-  absl::StrAppendFormat(&text, "  %-11s%d supporting properties", "hold", CountSupporting(report));
+  absl::StrAppendFormat(&text, "  %-11s%d supporting properties", "hold",
+                        CountSupporting(report, &PropertyReport::premises));
   if (!report.admitted().empty()) text += ", outside the admitted windows";
   if (!report.regressions().empty())
     absl::StrAppend(&text, " and ", Plural(CountRegressions(report, kHolds), "saved regression"));
@@ -243,7 +246,7 @@ std::string DepthText(const GateReport& report) {
     const auto writes = absl::c_count_if(report.coverage().writes(), IsStoppedAt);
     return absl::StrCat("stops around ", Plural(writes, "kind"), " of write");
   }
-  if (bounds.empty()) return "a part of their faults";
+  if (bounds.empty()) return "the search ended early";
   const std::string least = bounds.size() > 1 ? absl::StrCat(*bounds.begin()) : "up";
   return absl::StrCat(least, " to ", Plural(*bounds.rbegin(), "fault"), " deep",
                       unbounded > 0 ? absl::StrCat(", unbounded in ", unbounded) : "");
@@ -410,9 +413,10 @@ std::string ScenarioLine(const ScenarioReport& scenario) {
 std::string GateText(const Result& result, GateTextOptions options) {
   const GateReport& report = result.gate();
   std::string text = options.verbose ? SearchDetails(report) : "";
-  absl::StrAppend(&text, ViolationsText(result, options), "verdict: ", GateVerdict(report), "\n",
-                  GuaranteesText(report), ProblemsText(result, options), AdmittedText(report),
-                  SearchedText(report), DroppedText(result));
+  absl::StrAppend(&text, ViolationsText(result, options), "verdict: ", GateVerdict(report),
+                  result.has_shard() ? "; this is only one shard\n" : "\n", GuaranteesText(report),
+                  ProblemsText(result, options), AdmittedText(report), SearchedText(report),
+                  DroppedText(result));
   if (report.exhaustive()) text += ExhaustiveSummary(report);
   // Gaps and assumptions qualify a guarantee that holds, and would only distract from a failure.
   const bool has_failed = report.verdict() == kUnreadable || report.verdict() == kUndecided;
