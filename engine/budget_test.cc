@@ -28,10 +28,11 @@ DrawnGraph ChainOfPasses() {
 
 TEST(BudgetTest, SkipsRepeatedFaultsAndCountsThem) {
   DrawnGraph graph = ChainOfPasses();
-  const Exploration result = Explorer(graph, {.budget = Budget{}}).Explore();
+  const Exploration result = Explorer(graph, {.budget = Budget{.states = 1}}).Explore();
   EXPECT_EQ(result.ended, Ended::kBudget);
   EXPECT_EQ(result.statistics.states_by_faults[0], kPassesInChain + 1u);
-  EXPECT_EQ(result.statistics.crash_points, 2u) << "the first of its tag, and one step of its kind";
+  EXPECT_EQ(result.statistics.crash_points, 2u)
+      << "the first of its tag, and one within the budget";
   EXPECT_EQ(result.statistics.beyond_budget, kPassesInChain - 2u);
 }
 
@@ -52,7 +53,8 @@ TEST(BudgetTest, FollowsARecoveryToItsEnd) {
     for (int at = 0; at < 50; ++at)
       graph.Edge(std::to_string(at), std::to_string(at + 1), {.recovers = true});
     if (recovers) graph.Settle("50");
-    EXPECT_EQ(Explorer(graph, {.budget = Budget{}}).Explore().recovery.stuck.empty(), recovers);
+    EXPECT_EQ(Explorer(graph, {.budget = Budget{.states = 1}}).Explore().recovery.stuck.empty(),
+              recovers);
   }
 }
 

@@ -38,13 +38,12 @@ struct Statistics {
 
 // Makes a search inject only a sample of the faults within its bound.
 //
-// Whatever the budget, the search explores every fault-free state, injects a crash with each
-// CrashTraits::tag that it meets, and injects the faults of each kind of step in a fault-free run.
-// It then injects the faults of one step at a time (deferred_steps.h). It follows every fault to
-// the end of all its recoveries, so the liveness analysis stays exact. Paths need not be the
-// shortest.
+// Whatever the budget, the search explores every fault-free state, and injects a crash with each
+// CrashTraits::tag that it meets within the bound. It then injects the faults of one step at a time
+// (deferred_steps.h). It follows every fault to the end of all its recoveries, so the liveness
+// analysis stays exact. Paths need not be the shortest.
 struct Budget {
-  uint64_t states = 0;  // No further fault is injected once this many states are expanded,
+  uint64_t states = 0;  // No further fault is injected once this many more states are expanded,
   std::function<bool(const Ledger&)> needs_more = {};  // unless this returns true.
 };
 

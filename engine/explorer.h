@@ -122,8 +122,9 @@ class Explorer final : private CrashSink<typename System::State> {
 
   void Search();
   bool ExpandFrontier();
-  bool HasBudgetLeft() const;
+  bool HasBudgetLeft(uint64_t states_spent) const;
   void Defer(const State& state, const Step& step);
+  std::string KindOf(const State& state, const Step& step);
   void TakeDeferredStep();
   bool IsOver();
   bool HasFirstViolation() const;
@@ -173,6 +174,7 @@ class Explorer final : private CrashSink<typename System::State> {
   bool takes_deferred_step_ = false;
   bool has_skipped_fault_ = false;           // In the current step.
   std::string offered_tags_;                 // Of the current step's crash points, such as "4 5 ".
+  std::string tags_of_state_;                // Those of the current state's steps so far.
   std::shared_ptr<const State> kept_state_;  // A copy of the current state, if a step needs it.
 };
 
@@ -194,7 +196,8 @@ Exploration Explorer<System>::Explore() {
 template <Explorable System>
 void Explorer<System>::Search() {
   if (!ExpandFrontier()) return;
-  while (deferred_.size() > 0 && HasBudgetLeft()) {
+  const uint64_t required_states = result_.statistics.states;
+  while (deferred_.size() > 0 && HasBudgetLeft(result_.statistics.states - required_states)) {
     if (IsOver()) return;
     TakeDeferredStep();
     if (!ExpandFrontier()) return;
@@ -230,26 +233,36 @@ bool Explorer<System>::ExpandFrontier() {
 }
 
 template <Explorable System>
-bool Explorer<System>::HasBudgetLeft() const {
+bool Explorer<System>::HasBudgetLeft(uint64_t states_spent) const {
   const Budget& budget = options_.budget.value();
-  return result_.statistics.states < budget.states || deferred_.HasUntriedFirstFault() ||
-         (budget.needs_more && budget.needs_more(ledger_));
+  return states_spent < budget.states || (budget.needs_more && budget.needs_more(ledger_));
 }
 
-// The kind of a pass is its sequence of crash points, and that of another step is its label.
+// The kind of a pass is its sequence of crash points. That of another step is its label and the
+// moment: the passes and the fault-free steps that could happen instead.
+template <Explorable System>
+std::string Explorer<System>::KindOf(const State& state, const Step& step) {
+  if (step.traits.pass) return offered_tags_;
+  const auto label_of = [&](const Step& one) -> std::string {
+    if constexpr (requires { system_.CanonicalLabel(state, one); }) {
+      return system_.CanonicalLabel(state, one);
+    } else {
+      return system_.Label(state, one);
+    }
+  };
+  std::string kind = label_of(step) + "; " + tags_of_state_;
+  for (const Step& other : steps_) {
+    if (!other.traits.pass && other.traits.faults == 0) kind += "; " + label_of(other);
+  }
+  return kind;
+}
+
 template <Explorable System>
 void Explorer<System>::Defer(const State& state, const Step& step) {
-  std::string kind;
-  if (step.traits.pass) {
-    kind = offered_tags_;
-  } else if constexpr (requires { system_.CanonicalLabel(state, step); }) {
-    kind = system_.CanonicalLabel(state, step);
-  } else {
-    kind = system_.Label(state, step);
-  }
   if (kept_state_ == nullptr) kept_state_ = std::make_shared<const State>(state);
   // Ordering by key spreads the faults of one kind over the whole run.
-  deferred_.Add(here_.rank.faults, kind, nodes_.KeyOf(here_.node).lo, {kept_state_, step, here_});
+  deferred_.Add({step.traits.pass, KindOf(state, step)}, here_.rank.faults,
+                nodes_.KeyOf(here_.node).lo, {kept_state_, step, here_});
 }
 
 template <Explorable System>
@@ -313,6 +326,7 @@ void Explorer<System>::Expand(const State& state) {
   system_.Steps(state, steps_);
   if (!TakesSample()) steps_.clear();
   kept_state_ = nullptr;
+  tags_of_state_.clear();
   graph_.Open(here_.node);
   for (uint32_t position = 0; position < steps_.size(); ++position)
     TakeStep(state, steps_[position], position);
@@ -348,6 +362,7 @@ void Explorer<System>::TakeStep(const State& state, const Step& step, uint32_t p
     PlanFurtherRuns(planned);
   }
   if (has_skipped_fault_) Defer(state, step);
+  tags_of_state_ += offered_tags_;
 }
 
 template <Explorable System>
@@ -407,6 +422,7 @@ void Explorer<System>::PlanFurtherRuns(const Planned& done) {
 
 template <Explorable System>
 bool Explorer<System>::Take(const CrashOffer<State>& offer) {
+  if (DefersFaults()) offered_tags_ += std::to_string(offer.tag) + " ";
   const bool crashed = here_.crashed || (HasExtraCrash() && offer.faults > run_.faults());
   const bool repeats = here_.minor && offer.faults > 1 && first_crashes_.contains(offer.tag);
   if (offer.faults > FaultsMax(crashed) || repeats) {
@@ -417,7 +433,7 @@ bool Explorer<System>::Take(const CrashOffer<State>& offer) {
   hop.crash_point = offer.ordinal;
   const std::pair place(here_.node, hop);
   const auto [first, is_first] = first_crashes_.try_emplace(offer.tag, place);
-  if (DefersFaults()) offered_tags_ += std::to_string(offer.tag) + " ";
+
   if (!is_first) {
     has_skipped_fault_ |= DefersFaults();
     const bool was_injected = first->second == place;
