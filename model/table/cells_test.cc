@@ -128,8 +128,9 @@ TEST_F(CellsTest, EveryRowCoversAnOutage) {
   Step(1, 2, Edge::Kind::kEnvironment).disturbance = Disturbance::kOutage;
   graph_.nodes[2].facts.Set(Fact::kExpired, true);
   Pass(2, 7, "gives up");
-  EXPECT_THAT(Cell(),
-              testing::EndsWith("has expired (`dispatchNotAfter`), the next pass gives up."));
+  EXPECT_THAT(
+      Cell(),
+      testing::EndsWith("has expired undispatched (`dispatchNotAfter`), the next pass gives up."));
 }
 
 TEST_F(CellsTest, AnOutageThatOutlastsAWaitIsNoOtherCase) {
@@ -148,9 +149,9 @@ TEST_F(CellsTest, NeverIncludesLaterFaultsAndStops) {
   spec_.afterwards = {Hazard::kCreate};
   Pass(1, 7, "adopts");
   Pass(4, 7, "creates").writes[0].hazards = 1u << static_cast<int>(Hazard::kCreate);
-  EXPECT_EQ(
-      Cell(),
-      "The next pass adopts before anything else. Recovery never creates a Job for this claim.");
+  EXPECT_EQ(Cell(),
+            "The next pass adopts before anything else. After such a stop, the manager never "
+            "creates a Job for this claim.");
   AsFault(Pass(1, 7, "adopts")).writes[0].before = {.ordinal = 1, .node = 4};
   EXPECT_EQ(Cell(),
             "The next pass adopts before anything else. Recovery sometimes creates the Job.");
@@ -185,7 +186,7 @@ TEST_F(CellsTest, EveryStatementOfARowIsChecked) {
   graph_.nodes[0].edges[0].writes.emplace_back().action = {Action::Role::kDecisive, "creates"};
   refutes("says \"The pass ends.\"");
   graph_.nodes[1].edges[0].writes[0].hazards = 1u << static_cast<int>(Hazard::kCreate);
-  refutes("says \"Recovery never creates");
+  refutes("says \"After such a stop, the manager never creates");
   std::vector<StoredWrite>& writes = graph_.nodes[1].edges[0].writes;
   writes.emplace(writes.begin())->action = {Action::Role::kUnnamed, "renews"};
   refutes("says \"the next pass adopts before anything else\"");

@@ -78,9 +78,10 @@ TEST(ExternalEditTest, AReplacementIsTheSameButForItsUidAndCanRun) {
   EXPECT_EQ(at.TheOperation().created, Count::kOne) << "the manager made one";
   EXPECT_EQ(at.TheOperation().job_uids.size(), 2u);
   EXPECT_TRUE(at.TheOperation().disturbed);
-  EXPECT_TRUE(CanRun(at.world, at.TheOperation()));
+  EXPECT_FALSE(CanRun(at.world, at.TheOperation())) << "admission must refuse its Pod";
   at.Take(StepKind::kStartPod);
   EXPECT_EQ(at.world.runs.size(), 1u);
+  EXPECT_TRUE(CanRun(at.world, at.TheOperation())) << "this world has no webhook";
 }
 
 TEST(ExternalEditTest, JobKeepsRunningAfterMetadataEdits) {
