@@ -102,6 +102,7 @@ class OutputTest(unittest.TestCase):
     def test_a_replay_shows_warnings_and_the_end_state(self):
         printed = self.stopgap(0, f"replay {TREE}/docs/gate/killed-migration.schedule")
         self.assertIn("EVENT  Warning ", printed)
+        self.assertIn("HARM  A migration whose run was recorded as unknown", printed)
         self.assertRegex(printed, r"\n  database +file 1: 1 of 2 .*\n  Lease +held .*\n"
                                   r"  migration/a +gone\n")
 

@@ -34,6 +34,13 @@ void PrintEndState(const model::ReplayResult& result) {
   std::puts("\nat the end of the schedule");
   for (const engine::Fact& fact : result.end_state)
     std::printf("  %-12s %s\n", fact.of().c_str(), fact.is().c_str());
+  for (const model::AdmittedWindow window : result.admitted) {
+    const model::AdmittedWindowInfo& info = model::InfoOf(window);
+    std::puts("");
+    for (const std::string& line :
+         reports::Wrapped(absl::StrCat("HARM  ", info.text, " ", info.harm), /*columns=*/100))
+      std::puts(line.c_str());
+  }
 }
 
 // Adds the trace as a cause, even if it passes, because the HTML report displays only causes.
