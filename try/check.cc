@@ -91,7 +91,8 @@ absl::StatusOr<std::vector<std::string>> Confirm(Search& search, const Environme
 bool CoversAll(const std::vector<std::string>& expectations, const Success& success) {
   return !expectations.empty() && absl::c_all_of(success.unproven, [&](const Unproven& sample) {
     const std::string prefix = sample.object.kind + ": ";
-    return absl::c_any_of(expectations, [&](const auto& one) { return one.starts_with(prefix); });
+    return !sample.follows_final_deletion &&
+           absl::c_any_of(expectations, [&](const auto& one) { return one.starts_with(prefix); });
   });
 }
 

@@ -729,6 +729,13 @@ class ConfirmTest(ProjectTestCase):
                                  [self.EXPECTED])
                 self.assertIn("# Kept.", self.read())
 
+    def test_a_replay_needs_evidence_too(self):
+        self.stopgap(1, "try", "--faults=crash", "--", "two-leaks", "silent")
+        self.write({"stopgap.yaml": self.SILENT})
+        self.assertNotIn("gone", self.stopgap(3, "replay", "schedules/1/1.schedule"))
+        self.stopgap(0, "check", "--confirm")
+        self.assertIn("is gone", self.stopgap(0, "replay", "schedules/1/1.schedule"))
+
     def test_a_command_needs_no_file(self):
         self.stopgap(0, "check", "--confirm", "--", "good", "silent")
         self.stopgap(0, "try", "--", "good", "silent")

@@ -165,6 +165,24 @@ class CheckTest(ReferenceTestCase):
             self.assertIn(expected, self.read())
             self.stopgap(0, "check")
 
+    def test_only_the_controllers_own_result_is_confirmed(self):
+        self.write("web.yaml", """
+            apiVersion: apps/v1
+            kind: Deployment
+            metadata: {name: web}
+            spec:
+              selector: {matchLabels: {a: b}}
+              template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: b}]}}""")
+        self.configure("sh", "-c", "kubectl set env deployment/web A=1; exec sleep infinity",
+                       apply=["web.yaml"])
+        self.stopgap(0, "check", "--confirm")
+        expected, = yaml.safe_load(self.read())["expect"]
+        self.assertIn("object.metadata.generation > 1", expected)
+        self.stopgap(0, "check")
+        self.configure("sh", "-c", "kubectl create configmap a; exec sleep infinity",
+                       steps=[{"apply": "web.yaml"}], expect=["Pod: true"])
+        self.assertIn("also holds without a controller", self.stopgap(3, "check"))
+
     def test_names_what_the_controller_could_not_reach(self):
         calls = """
             getent hosts kubernetes.default.svc

@@ -35,8 +35,10 @@ Environment EnvironmentOf(const config::Campaign& campaign) {
   return Environment({campaign.env().begin(), campaign.env().end()});
 }
 
-// Replaces all settings of `local` other than the host settings.
+// Replaces all settings of `local` other than the host settings and its evidence of success, which
+// may have been confirmed since the recording.
 void TakeFaultsAndChecks(config::Campaign recorded, config::Campaign& local) {
+  if (!local.expect().empty()) *recorded.mutable_expect() = local.expect();
   std::vector<const config::Field*> fields = config::FieldsOf(*config::Campaign::descriptor());
   std::erase_if(fields,
                 [](const config::Field* one) { return IsHostSetting(config::KeyOf(*one)); });
@@ -62,9 +64,10 @@ void TakeDigests(const config::Campaign& recorded, config::Campaign& local) {
   }
 }
 
-// Returns the settings without digests and `expect` steps, and with inherited values in one form.
+// Returns the settings without digests and expectations, and with inherited values in one form.
 config::Settings ComparableSettings(config::Campaign campaign, const Environment& environment) {
   for (config::Image& image : *campaign.mutable_images()) image.clear_digest();
+  campaign.clear_expect();
   const std::vector<config::Step> changes = config::ChangesOf(campaign);
   campaign.mutable_steps()->Assign(changes.begin(), changes.end());
   config::Settings settings = config::SettingsOf(campaign);

@@ -225,7 +225,7 @@ absl::StatusOr<int> ReplayTry(const ReplayOptions& replay) {
                           environment.Redact(std::string(seeds.status().message())));
     }
     Result result = tester.Collect(search, environment, /*schedules=*/{});
-    if (*seeds > 0 && search.causes().empty()) {
+    if (*seeds > 0 && search.causes().empty() && search.success().IsProven()) {
       result.mutable_campaign()->add_limits(
           absl::StrCat("the finding is gone with ", reports::Plural(*seeds, "seed")));
     }

@@ -116,8 +116,8 @@ class ClusterFaultTest(unittest.TestCase):
         code, report, output = try_controller([CONTROLLERS, "random-name"],
                                               {"cluster-fault": ["job-lost"]})
         self.assertEqual(code, 1, output)
-        self.assertEqual([bug["title"] for bug in report["causes"]],
-                         ["Job default/backup was run more than once"])
+        # The first Job is lost before it starts a Pod, so only the second one runs.
+        self.assertEqual([bug["title"] for bug in report["causes"]], ["Extra Job default/backup"])
 
 
 class InconclusiveTest(unittest.TestCase):

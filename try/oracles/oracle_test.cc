@@ -357,6 +357,16 @@ TEST_F(OracleTest, RecreationMattersForStorageAndJobs) {
   }
 }
 
+TEST_F(OracleTest, AJobHasRunOnlyIfItStartedAPod) {
+  const auto job = [](int parallelism, int uid) {
+    return State{absl::StrCat("{'kind':'Job','metadata':{'name':'a','uid':'job", uid,
+                              "'},'spec':{'parallelism':", parallelism, "}}")};
+  };
+  Learn(Script{{job(1, 1)}});
+  EXPECT_EQ(Errors(Script{{job(0, 1), job(1, 2)}}), Kinds());
+  EXPECT_EQ(Errors(Script{{job(0, 1), job(1, 1), job(1, 2)}}), Kinds{kRepeated});
+}
+
 TEST_F(OracleTest, StatesWithOtherFieldOwnersAreNeverMerged) {
   const auto owned_by = [](const std::string& manager) {
     return Only("{'kind':'Pod','metadata':{'name':'a','managedFields':'" + manager + "'}}");

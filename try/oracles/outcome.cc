@@ -1,6 +1,7 @@
 #include "try/oracles/outcome.h"
 
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -160,22 +161,38 @@ const ClusterView* ViewBeforeFinalDeletions(const RunRecord& run) {
   return last;
 }
 
-// Returns the expressions that hold in all runs.
+// The facts about a sample in one run.
+struct Levels {
+  OutcomeFacts states, others, currency;
+  int64_t generation = 0;
+};
+
+// Returns nothing if the sample is gone before the final deletions.
+std::optional<Levels> LevelsOf(const Subject& subject, const RunRecord& run) {
+  const ClusterView* view = ViewBeforeFinalDeletions(run);
+  if (view == nullptr) return std::nullopt;
+  const auto sample = absl::c_find_if(
+      view->objects(), [&](const ObjectView& object) { return SubjectOf(object) == subject; });
+  if (sample == view->objects().end()) return std::nullopt;
+  const StatusFacts status = StatusFactsOf(*sample);
+  return Levels{status.states, Joined(status.values, ChildOrNamesakeFactsOf(*sample, *view, run)),
+                status.currency, sample->generation()};
+}
+
+// Returns the expressions that hold in all runs, but not without the controller.
 std::vector<std::string> ExpressionsAbout(const Subject& subject,
-                                          const std::vector<const RunRecord*>& runs) {
-  struct Levels {
-    OutcomeFacts states, others, currency;
-  };
+                                          const std::vector<const RunRecord*>& runs,
+                                          const RunRecord& without_controller) {
+  const std::optional<Levels> unaided = LevelsOf(subject, without_controller);
+  const bool has_all_steps = unaided && !without_controller.observations.has_blocked_step();
   std::vector<Levels> all;
   for (const RunRecord* run : runs) {
-    const ClusterView* view = ViewBeforeFinalDeletions(*run);
-    if (view == nullptr) return {};
-    const auto sample = absl::c_find_if(
-        view->objects(), [&](const ObjectView& object) { return SubjectOf(object) == subject; });
-    if (sample == view->objects().end()) return {};
-    const OutcomeFacts children = ChildOrNamesakeFactsOf(*sample, *view, *run);
-    const StatusFacts status = StatusFactsOf(*sample);
-    all.push_back({status.states, Joined(status.values, children), status.currency});
+    std::optional<Levels> levels = LevelsOf(subject, *run);
+    if (!levels) return {};
+    if (has_all_steps && levels->generation > unaided->generation)
+      levels->others.push_back(
+          {"", absl::StrCat("object.metadata.generation > ", unaided->generation)});
+    all.push_back(*std::move(levels));
   }
   OutcomeFacts common;
   const auto add_common = [&](OutcomeFacts Levels::* level) {
@@ -184,6 +201,7 @@ std::vector<std::string> ExpressionsAbout(const Subject& subject,
         return one.expression == fact.expression;
       };
       const auto has_it = [&](const Levels& run) { return absl::c_any_of(run.*level, is_same); };
+      if (unaided && has_it(*unaided)) continue;
       if (!fact.expression.empty() && absl::c_all_of(all, has_it)) common.push_back(fact);
     }
   };
@@ -211,11 +229,13 @@ std::string DescribeOutcome(const ObjectView& sample, const ClusterView& view,
 }
 
 std::vector<std::string> ExpectationsOf(const std::set<Subject>& samples,
-                                        const std::vector<const RunRecord*>& runs) {
+                                        const std::vector<const RunRecord*>& runs,
+                                        const RunRecord& without_controller) {
   STOPGAP_CHECK(!runs.empty(), "an outcome needs a run");
   const ClusterView* view = ViewBeforeFinalDeletions(*runs[0]);
   std::map<Subject, std::vector<std::string>> expressions;
-  for (const Subject& sample : samples) expressions[sample] = ExpressionsAbout(sample, runs);
+  for (const Subject& sample : samples)
+    expressions[sample] = ExpressionsAbout(sample, runs, without_controller);
   // `KIND:` applies to every object of the kind, also to those that Kubernetes creates.
   const auto holds_for_whole_kind = [&](const std::string& kind, const std::string& expression) {
     return absl::c_all_of(view->objects(), [&](const ObjectView& object) {

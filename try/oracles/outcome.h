@@ -3,8 +3,8 @@
 //
 // The facts have two levels:
 //   1. Its conditions, and the Booleans and words in its status: "Running", but not "10.0.0.1".
-//   2. The other values in its status, and its children. These count only if the first level is
-//      empty or merely repeats words of the spec.
+//   2. The other values in its status, its children, and whether the controller has changed its
+//      spec. These count only if the first level is empty or merely repeats words of the spec.
 
 #ifndef TRY_ORACLES_OUTCOME_H_
 #define TRY_ORACLES_OUTCOME_H_
@@ -24,9 +24,10 @@ std::string DescribeOutcome(const protocol::ObjectView& sample, const protocol::
 
 // Returns values of `expect` that state the outcome of `samples` before the final deletions, or
 // none for a sample that is gone by then. They hold in all `runs`, which must not be empty, have
-// converged, and differ only in their random numbers.
+// converged, and differ only in their random numbers. None of them holds in `without_controller`.
 std::vector<std::string> ExpectationsOf(const std::set<Subject>& samples,
-                                        const std::vector<const RunRecord*>& runs);
+                                        const std::vector<const RunRecord*>& runs,
+                                        const RunRecord& without_controller = {});
 
 }  // namespace try_
 

@@ -30,6 +30,7 @@ struct Object : Content {
   bool is_garbage = false;       // An owner, direct or not, no longer exists.
   bool is_deleting = false;      // It has a deletionTimestamp.
   bool is_one_off = false;       // See protocol::Facts.
+  bool has_no_pods = false;      // See protocol::Facts.
   base::Hash128 pod_template;    // Including timestamps and random values.
   base::Hash128 hash;            // Of `fields`.
   base::Hash128 field_owners;    // See protocol::Facts.

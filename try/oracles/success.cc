@@ -26,7 +26,19 @@ struct Generation {
 // The generations of each given object, oldest first. One that is created again continues its list.
 using GivenObjects = std::map<Subject, std::vector<Generation>>;
 
-// Ignores what follows a deletion, which may rightly undo the success of other objects.
+// An object that outlives the final deletions, and loses its success through them, needs new
+// evidence just as after a change of its spec.
+void AddLostSuccess(const ClusterView& last, GivenObjects& given) {
+  for (const ObjectView& object : last.objects()) {
+    const auto known = given.find(SubjectOf(object));
+    if (known == given.end() || object.is_terminating()) continue;
+    if (StatesSuccess(*known->second.back().object) && !StatesSuccess(object))
+      known->second.push_back({.object = &object, .view = &last, .first_step = last.step()});
+  }
+}
+
+// A deletion may undo the success of other objects until a later step, so of the views that follow
+// a deletion only the last one counts.
 GivenObjects GivenObjectsIn(const ClusterViews& views) {
   GivenObjects given;
   for (const ClusterView& view : views) {
@@ -41,6 +53,7 @@ GivenObjects GivenObjectsIn(const ClusterViews& views) {
       all.back().view = &view;
     }
   }
+  if (!views.empty()) AddLostSuccess(*views.rbegin(), given);
   return given;
 }
 
@@ -126,17 +139,56 @@ GivenObjects TouchedSamples(const GivenObjects& given, const std::set<Subject>& 
   return custom.empty() ? built_in : custom;
 }
 
+// An expectation that holds after `step` because of the controller.
+struct Achievement {
+  int32_t step;
+  std::string kind;  // As in protocol::MetExpectation.
+};
+
+// The user's checks that fail without the controller, and pass with it.
+struct Achievements {
+  std::vector<Achievement> expectations = {};
+  bool has_verify = false;
+};
+
+bool IsMetAfter(int32_t step, const std::string& expectation, const RunRecord& run) {
+  return absl::c_any_of(run.observations.views(), [&](const ClusterView& view) {
+    return view.step() == step &&
+           absl::c_any_of(view.met(), [&](const auto& met) { return met.text() == expectation; });
+  });
+}
+
+bool FailsVerify(const RunRecord& run) {
+  return absl::c_any_of(run.converged,
+                        [](const auto& point) { return !point.verify_failure().empty(); });
+}
+
+// Adds the other expectations that hold to `vacuous`. A run without the controller may not reach
+// every step, so an expectation must also have become true during `run`.
+Achievements AchievementsOf(const RunRecord& run, const RunRecord& without_controller,
+                            std::set<std::string>& vacuous) {
+  Achievements all = {.has_verify = FailsVerify(without_controller) && !FailsVerify(run)};
+  for (const ClusterView& view : run.observations.views()) {
+    for (const protocol::MetExpectation& met : view.met()) {
+      if (met.is_achieved() && !IsMetAfter(view.step(), met.text(), without_controller)) {
+        all.expectations.push_back({view.step(), met.kind()});
+      } else {
+        vacuous.insert(met.text());
+      }
+    }
+  }
+  return all;
+}
+
 // An expectation speaks for the steps up to its own. One about the kind of a sample speaks only for
 // that kind.
 bool IsExpected(const Generation& generation, const GivenObjects& samples,
-                const ClusterViews& views) {
-  const auto speaks_for_it = [&](const protocol::MetExpectation& met) {
+                const Achievements& achievements) {
+  return absl::c_any_of(achievements.expectations, [&](const Achievement& met) {
     const bool is_about_sample =
-        absl::c_any_of(samples, [&](const auto& one) { return one.first.kind == met.kind(); });
-    return met.is_achieved() && (!is_about_sample || met.kind() == generation.object->kind());
-  };
-  return absl::c_any_of(views, [&](const ClusterView& view) {
-    return view.step() >= generation.first_step && absl::c_any_of(view.met(), speaks_for_it);
+        absl::c_any_of(samples, [&](const auto& one) { return one.first.kind == met.kind; });
+    return met.step >= generation.first_step &&
+           (!is_about_sample || met.kind == generation.object->kind());
   });
 }
 
@@ -164,13 +216,19 @@ Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges
   } else if (const auto cause = StuckDependentOf(object, *generation.view)) {
     text += "; it " + *cause;
   }
-  return {SubjectOf(object), OneLine(text)};
+  const bool follows_deletion = generation.view->follows_deletion();
+  return {.object = SubjectOf(object),
+          .text = OneLine(text) +
+                  (follows_deletion
+                       ? "; if the deletion should cause that, add an `expect` step after it"
+                       : ""),
+          .follows_final_deletion = follows_deletion};
 }
 
 // Adds the last generation without evidence, and each earlier one with another outcome.
 void AddSample(const std::vector<Generation>& generations, const GivenObjects& samples,
-               const RunRecord& run, const OwnChanges& changes, Success& success) {
-  const ClusterViews& views = run.observations.views();
+               const RunRecord& run, const OwnChanges& changes, const Achievements& achievements,
+               Success& success) {
   std::vector<Unproven> unproven;
   std::set<std::string> outcomes;
   for (size_t at = generations.size(); at-- > 0;) {
@@ -181,10 +239,9 @@ void AddSample(const std::vector<Generation>& generations, const GivenObjects& s
     const bool has_condition = StatesSuccess(*one.object) && !is_left_over &&
                                IsConditionOfController(*one.object, changes) &&
                                !FailedWorkOf(*one.object, *one.view);
-    if (has_condition || IsExpected(one, samples, views)) {
-      success.has_evidence = true;
+    if (has_condition) success.evidence.insert(SuccessConditionOf(*one.object)->type() + "=True");
+    if (has_condition || achievements.has_verify || IsExpected(one, samples, achievements))
       continue;
-    }
     if (outcomes.insert(DescribeOutcome(*one.object, *one.view, run)).second)
       unproven.push_back(UnprovenAt(one, /*is_last=*/at + 1 == generations.size(), changes, run));
   }
@@ -193,25 +250,19 @@ void AddSample(const std::vector<Generation>& generations, const GivenObjects& s
 
 }  // namespace
 
-Success SuccessOf(const RunRecord& run) {
+Success SuccessOf(const RunRecord& run, const RunRecord& without_controller) {
   const ClusterViews& views = run.observations.views();
   const GivenObjects given = GivenObjectsIn(views);
   const OwnChanges changes(run);
   Success success;
   const GivenObjects samples =
       TouchedSamples(given, TouchedObjects(given, views, changes), success.untouched);
-  for (const auto& [subject, generations] : samples)
-    AddSample(generations, samples, run, changes, success);
   std::set<std::string> vacuous;
-  for (const ClusterView& view : views) {
-    for (const protocol::MetExpectation& met : view.met()) {
-      if (met.is_achieved()) {
-        success.has_evidence = true;
-      } else {
-        vacuous.insert(met.text());
-      }
-    }
-  }
+  const Achievements achievements = AchievementsOf(run, without_controller, vacuous);
+  if (!achievements.expectations.empty()) success.evidence.insert(kExpectEvidence);
+  if (achievements.has_verify) success.evidence.insert(kVerifyEvidence);
+  for (const auto& [subject, generations] : samples)
+    AddSample(generations, samples, run, changes, achievements, success);
   success.vacuous.assign(vacuous.begin(), vacuous.end());
   const std::set<int32_t> ignored(success.ignored_steps.begin(), success.ignored_steps.end());
   success.ignored_steps.assign(ignored.begin(), ignored.end());

@@ -152,6 +152,32 @@ TEST(SuccessTest, AConditionOfTheSimulatedClusterIsNoEvidence) {
   EXPECT_THAT(Missing(RunWith(view, {"kind: 'Secret'"})), SizeIs(1));
 }
 
+TEST(SuccessTest, ASampleThatOutlivesADeletionMustKeepItsSuccess) {
+  const auto missing = [](const std::string& end) {
+    return Missing(
+        RunWith(View(0, App(kReady) + kAchieved) + View(1, "follows_deletion: true " + end)));
+  };
+  const std::string unready = App("conditions {type: 'Ready' status: 'False'}");
+  EXPECT_THAT(missing(App(kReady)), IsEmpty());
+  EXPECT_THAT(missing(unready), ElementsAre(HasSubstr("ended with  Ready=False")));
+  EXPECT_THAT(missing(unready + kAchieved), IsEmpty());
+}
+
+TEST(SuccessTest, AnExpectationIsEvidenceOnlyIfItFailsWithoutTheController) {
+  const RunRecord run = RunWith(View(0, App("") + kAchieved));
+  EXPECT_FALSE(SuccessOf(run, run).IsProven());
+  EXPECT_TRUE(SuccessOf(run, RunWith(View(0, App("")))).IsProven());
+}
+
+TEST(SuccessTest, VerifyIsEvidenceOnlyIfItFailsWithoutTheController) {
+  const RunRecord passes = RunWith(View(0, App("")));
+  RunRecord fails = passes;
+  fails.converged.emplace_back().set_verify_failure("connection refused");
+  EXPECT_TRUE(SuccessOf(passes, fails).IsProven());
+  EXPECT_FALSE(SuccessOf(passes, passes).IsProven());
+  EXPECT_FALSE(SuccessOf(fails, fails).IsProven());
+}
+
 std::vector<std::string> Proposed(const std::vector<std::string>& views) {
   std::vector<RunRecord> runs;
   for (const std::string& view : views) runs.push_back(RunWith(View(0, view)));

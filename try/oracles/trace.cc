@@ -28,9 +28,10 @@ void AddLosses(const Object& object, const Snapshot& after, Changes& changes) {
     add(kRollout, "", object.uid);
 }
 
-// A Job for a deleted owner is collected at once. Any controller with a cache can create one.
-void AddCreation(const Object& object, Changes& changes) {
-  if (!object.is_one_off || object.is_garbage) return;
+// A Job has run only once it has started a Pod. A Job for a deleted owner is collected at once. Any
+// controller with a cache can create one.
+void AddStart(const Object& object, Changes& changes) {
+  if (!object.is_one_off || object.has_no_pods || object.is_garbage) return;
   std::string containers;
   for (const auto& [path, value] : object.fields) {
     if (absl::StrContains(path, "spec.containers[")) absl::StrAppend(&containers, path, value.text);
@@ -46,8 +47,9 @@ Changes ChangesBetween(const Snapshot& before, const Snapshot& after,
     if (after.Find(subject) != object) AddLosses(*object, after, changes);
   }
   for (const auto& [subject, object] : after.objects) {
-    if (before.Find(subject) != object && before.FindUid(object->uid) == nullptr)
-      AddCreation(*object, changes);
+    if (before.Find(subject) == object) continue;
+    const Object* earlier = before.FindUid(object->uid);
+    if (earlier == nullptr || earlier->has_no_pods) AddStart(*object, changes);
   }
   for (size_t i = before.commands.size(); i < after.commands.size(); ++i) {
     const Subject& command = after.commands[i];

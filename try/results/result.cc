@@ -247,11 +247,6 @@ void AddHealth(const Search& search, reports::Result& result) {
 // Adds a failed check if nothing shows that the reference run has succeeded.
 void AddMissingEvidence(const Search& search, reports::Result& result) {
   if (search.success().IsProven()) return;
-  // A replay only asks whether one finding is gone, and cannot see a later confirmation.
-  if (search.is_replay()) {
-    result.mutable_campaign()->add_limits(reports::kNoEvidence);
-    return;
-  }
   result.mutable_campaign()->set_lacks_evidence(true);
   for (const std::string& line : MissingEvidence(search.success())) result.add_inconclusive(line);
   reports::Check* check = result.add_checks();

@@ -304,6 +304,10 @@ TEST_F(SearchResultTest, AStepThatIsNotEarlyNeedsAnObservedObstacle) {
   Run("misses");
   EXPECT_EQ(result_.verdict(), "undecided");
   Run("hindered");
+  EXPECT_THAT(result_.headline(), HasSubstr("inconclusive; no fault fired: the road is closed"));
+  EXPECT_EQ(ExitCodeOf({result_}), 3);
+  CampaignIn(options_).add_faults("crash");
+  Run("hindered");
   EXPECT_EQ(result_.verdict(), "passed");
   EXPECT_THAT(text_, testing::ContainsRegex("not injected: .* runs: the road is closed"));
 }

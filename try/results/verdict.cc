@@ -143,6 +143,21 @@ Remarks RemarksOn(const Result& result) {
   return remarks;
 }
 
+// A fault that the controller's client makes impossible is skipped, but some fault must fire.
+void RequireAFault(Result& result) {
+  const auto skipped = absl::c_find_if(result.checks(), [](const reports::Check& check) {
+    return check.status() == reports::Check::skipped;
+  });
+  if (RunsIn(result) > 0 || skipped == result.checks().end()) return;
+  const std::string reason = "inconclusive; no fault fired: " + skipped->message();
+  result.add_incomplete(reason);
+  reports::Check& check = *result.add_checks();
+  check.set_group(reports::kControllerGroup);
+  check.set_name("a fault fires");
+  check.set_status(reports::Check::incomplete);
+  check.set_message(reason);
+}
+
 // A verdict and the start of its headline.
 struct Conclusion {
   CampaignReport::Verdict verdict;
@@ -161,12 +176,8 @@ Conclusion ConclusionOf(const Result& result) {
   }
   if (!result.incomplete().empty()) return {CampaignReport::undecided, result.incomplete(0)};
   if (!lacks_evidence) return {CampaignReport::passed, "no bugs"};
-  uint64_t runs = 0;
-  for (const reports::Figure& figure : result.figures()) {
-    if (figure.name() == reports::kRunsFigure) runs += figure.value();
-  }
   return {CampaignReport::inconclusive,
-          absl::StrCat("inconclusive; no bugs in ", Plural(runs, "run"), ", but ",
+          absl::StrCat("inconclusive; no bugs in ", Plural(RunsIn(result), "run"), ", but ",
                        reports::kNoEvidence)};
 }
 
@@ -250,8 +261,17 @@ Result Labelled(Result result, const Result& all) {
 
 }  // namespace
 
+uint64_t RunsIn(const Result& result) {
+  uint64_t runs = 0;
+  for (const reports::Figure& figure : result.figures()) {
+    if (figure.name() == reports::kRunsFigure) runs += figure.value();
+  }
+  return runs;
+}
+
 void Conclude(Result& result) {
   Sort(result);
+  if (!result.has_shard()) RequireAFault(result);
   if (!result.has_shard()) DropWeakerFindings(result);
   LinkChecks(result);
   for (reports::CauseReport* finding : reports::FindingsOf(result)) {

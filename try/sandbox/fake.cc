@@ -515,6 +515,12 @@ void Serve() {
       command[0] = command[2].substr(command[2].rfind(' ') + 1);  // An old version.
       command.DeleteSubrange(1, 2);
     }
+    if (request.run().without_controller()) {
+      Response response;  // Nothing is achieved.
+      response.mutable_ended()->set_reason(Ended::FINISHED);
+      Respond(response);
+      continue;
+    }
     FakeRun(request.run(), steps, expectations).Execute();
   }
 }

@@ -67,6 +67,7 @@ inline void SaveFakeObject(const std::string& directory, const std::string& dige
     facts.set_address(value.value("/status/podIP"_json_pointer, ""));
     facts.set_field_owners(metadata.value("managedFields", ""));
     facts.set_is_one_off(facts.kind() == "Job");
+    facts.set_has_no_pods(value.value("/spec/parallelism"_json_pointer, 1) == 0);
   }
   AddFakeFields("", value, facts);
   for (const char* part : {"/objects", "/facts"})

@@ -237,11 +237,27 @@ absl::Status Search::Open() {
   return absl::OkStatus();
 }
 
+// Returns null if interrupted.
+const RunRecord* Search::RunWithoutController() {
+  RunRequest request = RunWithoutFaults();
+  request.without_controller = true;
+  return pool_.Run(request);
+}
+
+// Executes the run without the controller only if it can change the evidence.
+Success Search::EvidenceIn(const RunRecord& without_faults) {
+  const Success success = SuccessOf(without_faults);
+  const bool may_need_verify = campaign().has_verify() && !success.IsProven();
+  if (!may_need_verify && !success.evidence.contains(kExpectEvidence)) return success;
+  const RunRecord* without_controller = RunWithoutController();
+  return without_controller == nullptr ? Success() : SuccessOf(without_faults, *without_controller);
+}
+
 // Keeps the problems and the missing evidence that make the result inconclusive. `without_faults`
 // has no cluster faults either.
 void Search::SetHealth(Health health, const RunRecord& without_faults) {
   const bool has_converged = without_faults.end == RunRecord::End::kConverged;
-  success_ = has_converged ? SuccessOf(without_faults) : Success();
+  success_ = has_converged ? EvidenceIn(without_faults) : Success();
   Append(success_.untouched, health.problems);
   const Rules rules(RulesOf(campaign()));
   const auto is_accepted = [&](const Problem& problem) {
@@ -290,7 +306,9 @@ RunRequest Search::RunWithoutFaults() const {
 
 std::vector<std::string> Search::ProposeExpectations() {
   std::set<Subject> samples;
-  for (const Unproven& one : success_.unproven) samples.insert(one.object);
+  for (const Unproven& one : success_.unproven) {
+    if (!one.follows_final_deletion) samples.insert(one.object);
+  }
   if (samples.empty()) return {};
   // These are the seeds with which the oracles look for a random choice. See Alternatives::Orders.
   std::vector<const RunRecord*> runs;
@@ -300,7 +318,9 @@ std::vector<std::string> Search::ProposeExpectations() {
     if (run == nullptr) return {};
     if (run->end == RunRecord::End::kConverged) runs.push_back(run);
   }
-  return runs.empty() ? std::vector<std::string>() : ExpectationsOf(samples, runs);
+  const RunRecord* without_controller = RunWithoutController();
+  if (runs.empty() || without_controller == nullptr) return {};
+  return ExpectationsOf(samples, runs, *without_controller);
 }
 
 absl::Status Search::Begin() {
@@ -685,7 +705,6 @@ absl::Status Search::Repeat(const schedule::Schedule& schedule) {
 }
 
 absl::StatusOr<uint32_t> Search::Replay(const schedule::Schedule& schedule) {
-  is_replay_ = true;
   const RunResult baseline = ResultOf({WholeRun({.snapshot = opened_.snapshot()}, *reference_)});
   Replayer replayer(pool_, snapshots_, PlannerOptionsOf());
   absl::Status error;

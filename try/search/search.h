@@ -141,9 +141,6 @@ class Search {
   // Whether Begin has succeeded.
   bool has_begun() const { return reference_ != nullptr; }
 
-  // Whether Replay was called.
-  bool is_replay() const { return is_replay_; }
-
   const SearchOptions& options() const { return options_; }
   const config::Campaign& campaign() const { return options_.pool.open.campaign(); }
 
@@ -194,6 +191,8 @@ class Search {
   std::optional<History> RunUntilFired(const Pending& next);
   void SetHealth(Health health, const RunRecord& without_faults);
   RunRequest RunWithoutFaults() const;
+  const RunRecord* RunWithoutController();
+  Success EvidenceIn(const RunRecord& without_faults);
   bool Check(const History& history, const std::vector<uint32_t>& position);
   bool NeedsWholeRun(const History& history);
   bool MayExtend(const RunResult& result) const;
@@ -228,7 +227,6 @@ class Search {
   std::optional<LateWrite> late_write_;
   Health health_;
   Success success_;
-  bool is_replay_ = false;
   std::set<size_t> reference_rules_;
 };
 

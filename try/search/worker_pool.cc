@@ -351,6 +351,7 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
     run.mutable_longest_wait_ms()->Assign(longest_wait_ms_.begin(), longest_wait_ms_.end());
     run.mutable_locks()->Assign(locks_.begin(), locks_.end());
   }
+  run.set_without_controller(request.without_controller);
   run.set_may_be_cut(request.may_be_cut());
   run.set_avoids_long_jumps(request.shortcuts < Shortcuts::kLongJumps ||
                             config::HasWholeRuns(campaign));

@@ -114,6 +114,7 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 		f.IsHistory = text("spec", "replicas") == "0"
 	case kind == "Job.batch":
 		f.IsOneOff = true
+		f.HasNoPods = !countsPods(o)
 	case kind == "Pod":
 		f.Address = text("status", "podIP")
 		f.IsOneOff = text("spec", "restartPolicy") != "Always" && owner != "Job"
@@ -272,4 +273,15 @@ func (f *flattener) keysOf(items []any, keyFields []string) (keys []string) {
 		keys = append(keys, key)
 	}
 	return keys
+}
+
+// countsPods reports whether the status of a Job shows that the Job has started a Pod.
+func countsPods(job *unstructured.Unstructured) bool {
+	for _, field := range []string{"active", "terminating", "succeeded", "failed"} {
+		if count, _, _ := unstructured.NestedNumberAsFloat64(job.Object, "status", field); count > 0 {
+			return true
+		}
+	}
+	uncounted, _, _ := unstructured.NestedMap(job.Object, "status", "uncountedTerminatedPods")
+	return len(uncounted) > 0
 }

@@ -69,6 +69,17 @@ func TestNoCustomNameHasAMeaning(t *testing.T) {
 	}
 }
 
+func TestAJobHasNoPodsUntilItsStatusCountsOne(t *testing.T) {
+	for status, want := range map[string]bool{
+		"{}": true, "{terminating: 0, uncountedTerminatedPods: {}}": true,
+		"{active: 1}": false, "{failed: 1}": false, "{uncountedTerminatedPods: {succeeded: [a]}}": false,
+	} {
+		if f := OfObject(parse(t, "{apiVersion: batch/v1, kind: Job, status: "+status+"}"), nil, today); f.HasNoPods != want {
+			t.Errorf("%s: HasNoPods is %v", status, f.HasNoPods)
+		}
+	}
+}
+
 func TestGeneratedNames(t *testing.T) {
 	for text, want := range map[string]string{
 		`v1, kind: Pod, metadata: {name: a-x7k2p, generateName: a-}`:                                                   "a-*",

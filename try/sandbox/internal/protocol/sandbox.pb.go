@@ -1279,8 +1279,10 @@ type RunRequest struct {
 	MayBeCut bool `protobuf:"varint,10,opt,name=may_be_cut,json=mayBeCut,proto3" json:"may_be_cut,omitempty"`
 	// Do not let jumps grow, whatever `longest_wait_ms` and `may_be_cut` permit.
 	AvoidsLongJumps bool `protobuf:"varint,11,opt,name=avoids_long_jumps,json=avoidsLongJumps,proto3" json:"avoids_long_jumps,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Do not start `command`. The run shows what the workload and the cluster achieve on their own.
+	WithoutController bool `protobuf:"varint,12,opt,name=without_controller,json=withoutController,proto3" json:"without_controller,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *RunRequest) Reset() {
@@ -1386,6 +1388,13 @@ func (x *RunRequest) GetMayBeCut() bool {
 func (x *RunRequest) GetAvoidsLongJumps() bool {
 	if x != nil {
 		return x.AvoidsLongJumps
+	}
+	return false
+}
+
+func (x *RunRequest) GetWithoutController() bool {
+	if x != nil {
+		return x.WithoutController
 	}
 	return false
 }
@@ -4966,9 +4975,10 @@ type Facts struct {
 	Stem      string `protobuf:"bytes,8,opt,name=stem,proto3" json:"stem,omitempty"`                         // The name with "*" for each part that looks numbered or random.
 	OwnerUid  string `protobuf:"bytes,9,opt,name=owner_uid,json=ownerUid,proto3" json:"owner_uid,omitempty"` // Of the first owner.
 	OwnerName string `protobuf:"bytes,10,opt,name=owner_name,json=ownerName,proto3" json:"owner_name,omitempty"`
-	Address   string `protobuf:"bytes,11,opt,name=address,proto3" json:"address,omitempty"`                       // A Pod's IP or a Service's cluster IP.
-	IsHistory bool   `protobuf:"varint,12,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"` // A revision that a built-in controller keeps only for a rollback.
-	IsOneOff  bool   `protobuf:"varint,13,opt,name=is_one_off,json=isOneOff,proto3" json:"is_one_off,omitempty"`  // A Job, or a Pod that runs to completion and does not belong to one.
+	Address   string `protobuf:"bytes,11,opt,name=address,proto3" json:"address,omitempty"`                         // A Pod's IP or a Service's cluster IP.
+	IsHistory bool   `protobuf:"varint,12,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"`   // A revision that a built-in controller keeps only for a rollback.
+	IsOneOff  bool   `protobuf:"varint,13,opt,name=is_one_off,json=isOneOff,proto3" json:"is_one_off,omitempty"`    // A Job, or a Pod that runs to completion and does not belong to one.
+	HasNoPods bool   `protobuf:"varint,15,opt,name=has_no_pods,json=hasNoPods,proto3" json:"has_no_pods,omitempty"` // A Job whose status counts no Pod, whether running or ended.
 	// The object's metadata.managedFields as sorted lines, without times and the keys of list items.
 	// They decide what a later server-side apply removes.
 	FieldOwners   string `protobuf:"bytes,14,opt,name=field_owners,json=fieldOwners,proto3" json:"field_owners,omitempty"`
@@ -5093,6 +5103,13 @@ func (x *Facts) GetIsHistory() bool {
 func (x *Facts) GetIsOneOff() bool {
 	if x != nil {
 		return x.IsOneOff
+	}
+	return false
+}
+
+func (x *Facts) GetHasNoPods() bool {
+	if x != nil {
+		return x.HasNoPods
 	}
 	return false
 }
@@ -5337,7 +5354,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd4\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x83\x04\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -5353,7 +5370,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"may_be_cut\x18\n" +
 	" \x01(\bR\bmayBeCut\x12*\n" +
-	"\x11avoids_long_jumps\x18\v \x01(\bR\x0favoidsLongJumps\x1a>\n" +
+	"\x11avoids_long_jumps\x18\v \x01(\bR\x0favoidsLongJumps\x12-\n" +
+	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
@@ -5785,7 +5803,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\acommand\x18\x02 \x01(\tR\acommand\x12 \n" +
 	"\vcalled_kind\x18\xa0\x01 \x01(\tR\n" +
 	"calledKind\x12\x14\n" +
-	"\x05times\x18\x03 \x03(\tR\x05times\"\xa3\x04\n" +
+	"\x05times\x18\x03 \x03(\tR\x05times\"\xc3\x04\n" +
 	"\x05Facts\x122\n" +
 	"\x06fields\x18\x01 \x03(\v2\x1a.try_.protocol.Facts.FieldR\x06fields\x12\x14\n" +
 	"\x05times\x18\x02 \x03(\tR\x05times\x12\x12\n" +
@@ -5803,7 +5821,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"is_history\x18\f \x01(\bR\tisHistory\x12\x1c\n" +
 	"\n" +
-	"is_one_off\x18\r \x01(\bR\bisOneOff\x12!\n" +
+	"is_one_off\x18\r \x01(\bR\bisOneOff\x12\x1e\n" +
+	"\vhas_no_pods\x18\x0f \x01(\bR\thasNoPods\x12!\n" +
 	"\ffield_owners\x18\x0e \x01(\tR\vfieldOwners\x1a\x8f\x01\n" +
 	"\x05Field\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +

@@ -30,12 +30,13 @@ var stageDurations = map[stage]time.Duration{allKindsStale: 45 * time.Second, cu
 
 // staleness tracks the reads that permit a stale response.
 type staleness struct {
-	stage    stage
-	only     string          // if not empty, no other GROUP/KIND is stale
-	version  int64           // the resourceVersion of the older state
-	readable map[string]bool // kinds that were read at any resourceVersion
-	served   map[string]bool // kinds that were served from the older state
-	streams  bool
+	stage     stage
+	only      string          // if not empty, no other GROUP/KIND is stale
+	version   int64           // the resourceVersion of the older state
+	readable  map[string]bool // kinds that were read at any resourceVersion
+	served    map[string]bool // kinds that were served from the older state
+	streams   bool
+	tolerated bool // some read has permitted the older state
 }
 
 func (s *staleness) affects(kind string) bool {
@@ -81,8 +82,13 @@ func (s *Session) staleVersionFor(q *request) int64 {
 	if !s.stale.affects(q.kind) || oldest > s.stale.version {
 		return 0
 	}
+	s.stale.tolerated = true
 	return s.stale.version
 }
+
+// HadStaleTolerantRead reports whether any read has permitted the state of a STALE_STATE fault. A client that is
+// refused a streaming list may fall back on a consistent list, which does not.
+func (s *Session) HadStaleTolerantRead() bool { return s.stale.tolerated }
 
 // refuseStreamingList returns the response of a cluster without that feature during a STALE_STATE
 // fault, and otherwise nil. A streaming list is consistent, but client-go then falls back on a list

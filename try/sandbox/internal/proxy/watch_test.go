@@ -57,7 +57,7 @@ func TestOnlyPermittedReadsAreStale(t *testing.T) {
 		list := must(f.proxied.List(t.Context(), metav1.ListOptions{ResourceVersion: version}))
 		must(f.proxied.Get(t.Context(), "old", metav1.GetOptions{ResourceVersion: version}))
 		_, err := f.proxied.Get(t.Context(), "new", metav1.GetOptions{ResourceVersion: version})
-		if signs := []bool{len(list.Items) == 1, err != nil, f.fired(), len(inTurn(f.session.StaleReadable)) == 1}; slices.Contains(signs, version != "0") {
+		if signs := []bool{len(list.Items) == 1, err != nil, f.fired(), inTurn(f.session.HadStaleTolerantRead), len(inTurn(f.session.StaleReadable)) == 1}; slices.Contains(signs, version != "0") {
 			t.Errorf("resourceVersion %q: signs of staleness: %v", version, signs)
 		}
 	}

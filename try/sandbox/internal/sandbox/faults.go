@@ -98,6 +98,10 @@ func (in *injector) obstacle() string {
 		}
 	case protocol.Fault_KILLED_CONTAINER, protocol.Fault_DELETED_POD:
 		return in.podObstacle()
+	case protocol.Fault_STALE_STATE:
+		if !r.session.HadStaleTolerantRead() {
+			return "no read of the restarted controller permitted a stale response"
+		}
 	case protocol.Fault_FAILED_READ:
 		if !r.session.HadReadToFail() {
 			return fmt.Sprintf("the controller made no such read of %s", kind)

@@ -325,10 +325,21 @@ func (r *run) admin(method, uri, contentType string, body []byte) (code int, res
 	return r.sandbox.upstream.Admin(method, uri, contentType, body)
 }
 
-// isReference reports whether the run starts at the initial snapshot and has no fault.
+// isReference reports whether the run starts at the initial snapshot, with the controller and no fault.
 func (r *run) isReference() bool {
-	return r.request.Snapshot == r.sandbox.start && r.request.Fault.GetKind() == protocol.Fault_NONE
+	q := r.request
+	return q.Snapshot == r.sandbox.start && q.Fault.GetKind() == protocol.Fault_NONE && !q.WithoutController
 }
+
+// absentProcess takes the controller's place for RunRequest.without_controller. It never acts or exits.
+type absentProcess struct{}
+
+func (absentProcess) Exited() bool   { return false }
+func (absentProcess) ExitCode() int  { return -1 }
+func (absentProcess) Terminate()     {}
+func (absentProcess) Kill()          {}
+func (absentProcess) Paused() bool   { return false }
+func (absentProcess) SetPaused(bool) {}
 
 // launch implements replicas.Config.Launch.
 func (r *run) launch(l replicas.Launch) (replicas.Process, error) {
@@ -344,6 +355,10 @@ func (r *run) launch(l replicas.Launch) (replicas.Process, error) {
 		r.activity = convergence.NewActivity()
 	}
 	r.activity.Changed(false)
+	if r.request.WithoutController {
+		r.replicas.Read() // the run must not wait for a first request
+		return absentProcess{}, nil
+	}
 	given := deployment.CommandLine{Words: r.request.Command, Variables: r.request.Environment}
 	line, err := s.pods.CommandLine(given, l.Replica, s.snapshots.Objects())
 	if err != nil {
