@@ -13,7 +13,7 @@
 namespace reports {
 
 // The format version of Result. Increment it when a field is renamed, removed or changes meaning.
-inline constexpr uint32_t kResultVersion = 7;
+inline constexpr uint32_t kResultVersion = 8;
 
 // The gate's verdicts: all checks passed; a check failed; the search is incomplete.
 inline constexpr char kReadable[] = "readable";

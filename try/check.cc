@@ -157,7 +157,7 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   std::puts("\n== Summary");
   for (const reports::Result& result : results)
     reports::Print(absl::StrCat(result.workload(), ": ", result.headline(), "\n"));
-  for (const std::string& line : CostOf(plans, /*may_sample=*/true)) reports::Print(line + "\n");
+  for (const std::string& line : CostOf(plans, /*may_shorten=*/true)) reports::Print(line + "\n");
   return ExitCodeOf(results);
 }
 

@@ -76,7 +76,7 @@ class DeterminismTest(unittest.TestCase):
         program = self.directory / "manager"
         program.write_text(f'#!/bin/sh\nexec {" ".join(GO)} --with-bug')
         program.chmod(0o755)
-        output = self.check([program], "--sample=11",
+        output = self.check([program], "--max-runs=11",
                             {"env": ["PRODUCTION=1"], "apply": [str(EXAMPLES / "webhook.yaml")]})
         self.assertIn("1 paused leader", output)
         program.write_text(f'#!/bin/sh\nexec {" ".join(GO)}')

@@ -26,8 +26,8 @@ struct TryOptions {
 
   bool allow_host_network = false;  // No file can grant this.
   std::optional<uint32_t> parallel = {};
-  std::string shard = {};               // "K/N".
-  std::optional<uint32_t> sample = {};  // The number of runs, for all workloads together.
+  std::string shard = {};                 // "K/N".
+  std::optional<uint32_t> runs_max = {};  // Planned runs, for all workloads together.
   absl::Duration time_budget = absl::InfiniteDuration();
   std::string table = {};
   std::string schedule_dir = reports::kDefaultScheduleDir;

@@ -78,7 +78,7 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
   const size_t all = project.workloads_.size();
   RETURN_IF_ERROR(config::Select(options.workloads, project.workloads_));
   project.tests_all_ = project.workloads_.size() == all && options.flags.focus().empty() &&
-                       options.flags.faults().empty() && options.shard.empty() && !options.sample;
+                       options.flags.faults().empty() && options.shard.empty() && !options.runs_max;
   ASSIGN_OR_RETURN(project.bundle_, config::RenderBundle(file, directory));
   if (!project.bundle_.note.empty()) base::Warn(project.bundle_.note);
   project.file_ = std::move(file);

@@ -225,8 +225,7 @@ class FileTest(ProjectTestCase):
         for key, schema in SCHEMA["properties"].items():
             self.assertTrue(schema["description"], key)
             self.assertIn(f"| `{key}` |", page)
-            if key != "sample":  # The flag of that name is a number of runs.
-                self.assertEqual(f"  --{key} " in flags, f"Flag: `--{key}`" in page, key)
+            self.assertEqual(f"  --{key} " in flags, f"Flag: `--{key}`" in page, key)
 
     def test_a_schedule_holds_the_whole_campaign(self):
         self.write({"task.yaml": TASK, "stopgap.yaml": """
@@ -315,7 +314,7 @@ class FileTest(ProjectTestCase):
     def test_a_chart_for_a_newer_kubernetes_is_rendered_with_a_note(self):
         self.write({**CHART, "chart/Chart.yaml": CHART["chart/Chart.yaml"].replace("34", "36"),
                     "stopgap.yaml": GOOD + "install: {helm: chart}"})
-        self.assertRegex(self.stopgap(0, "try", "--sample=1"), "note: the chart .* for 1.36;")
+        self.assertRegex(self.stopgap(0, "try", "--max-runs=1"), "note: the chart .* for 1.36;")
         self.assertIn("kind: Deployment", self.read(".bundle"))
 
     def test_helm_needs_no_download_of_subcharts(self):
@@ -618,9 +617,9 @@ class WorkloadsTest(ProjectTestCase):
         self.write({"stopgap.yaml": "processes: [{command: [random-name]}]\n"
                     "workloads: {a: {}, b: {steps: [delete: Task/a]}}\n"})
         self.assertRegex(self.stopgap(1, "try"),
-                         r"(?s)a: plan: .*b: plan: .*all 2 plans: \d+ runs \(\d+ shared\), about "
+                         r"(?s)a: plan: .*b: plan: .*stopgap: plan: \d+ runs \(\d+ shared\), about "
                          r".*a: found: .*b: found: .*== Workload a")
-        self.assertIn("all 2 plans: ", self.stopgap(0, "check"))
+        self.assertIn("shared), about", self.stopgap(0, "check"))
 
 
 class ReplayTest(ProjectTestCase):

@@ -193,7 +193,7 @@ class CheckTest(ReferenceTestCase):
             """
         self.configure("sh", "-c", calls + WAITING, apply=["task.yaml"],
                        env=["POD={containers: [{name: a, image: b}]}"])
-        for command in ["check"], ["try", "--sample=1"]:
+        for command in ["check"], ["try", "--max-runs=1"]:
             self.assertIn("reach absolute.example, example.org, port 80 of Service default/web; ",
                           self.stopgap(3, *command))
 

@@ -25,10 +25,26 @@ constexpr char kTrustRemedy[] = "to run the schedule's own commands, read it and
 // This lists the harmless keys, so that a new setting is safe by default. `steps` is not among
 // them: even a patch can change a variable of the controller or the input of a stub.
 bool IsHostSetting(const std::string& key) {
-  return !IsOneOf(key, {"thorough", "whole-runs", "faults", "seed", "focus", "cluster-fault",
-                        "states-max", "invariant", "converged-invariant", "expect", "at-most-once",
-                        "rules", "horizon", "date", "real-time", "real-horizon", "timeout",
-                        "service-account", "disable-controller"});
+  return !IsOneOf(key, {"thorough",
+                        "whole-runs",
+                        "faults",
+                        "seed",
+                        "focus",
+                        "cluster-fault",
+                        "states-max",
+                        "judging-runs-max",
+                        "invariant",
+                        "converged-invariant",
+                        "expect",
+                        "at-most-once",
+                        "rules",
+                        "horizon",
+                        "date",
+                        "real-time",
+                        "real-horizon",
+                        "timeout",
+                        "service-account",
+                        "disable-controller"});
 }
 
 Environment EnvironmentOf(const config::Campaign& campaign) {

@@ -137,8 +137,8 @@ absl::Status Tester::Prepare(config::File file) {
   }
   if (scratch_.name().empty() || shared_.name().empty()) return NoDirectory();
   ASSIGN_OR_RETURN(project_, Project::Prepare(std::move(file), options_, scratch_.name()));
-  if (options_.sample && *options_.sample < project_.workloads().size())
-    return base::UsageError("--sample: expected at least one run for each workload");
+  if (options_.runs_max && *options_.runs_max < project_.workloads().size())
+    return base::UsageError("--max-runs: expected at least one run for each workload");
   ASSIGN_OR_RETURN(pool_, PoolOptionsFor(options_, project_));
   ASSIGN_OR_RETURN(const std::vector<protocol::FetchedImage> images,
                    FetchImages(project_.file(), pool_.sandbox.at(0), scratch_.name()));
@@ -187,10 +187,14 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
     base::Warn(absl::StrCat(prefix, WithSecretsOf(*trial.search, trial.environment).Redact(line),
                             replay.empty() ? "" : "; saved until the report: ", replay));
   };
-  if (options_.sample) {  // An equal part of what the earlier workloads have left.
-    settings.sample_offset = tested_;
+  settings.suspect = [this, &trial](const std::string& title) {
+    if (!suspected_.insert(title).second) return;
+    ClearProgress();
+    base::Warn("unconfirmed: " + WithSecretsOf(*trial.search, trial.environment).Redact(title));
+  };
+  if (options_.runs_max) {  // An equal part of what the earlier workloads have left.
     const size_t left = project_.workloads().size() - tested_++;
-    settings.sample = (sample_left_ + left - 1) / left;
+    settings.runs_max = (runs_left_ + left - 1) / left;
   }
   settings.pool.on_progress = [this, &trial, prefix] {
     ShowProgress(prefix + trial.search->Progress(RemainingMsExcept(trial)));
@@ -275,13 +279,13 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(
     if (!trial.result && trial.search->has_begun()) {
       plans.push_back(trial.plan = trial.search->Prepare());
       planned_.push_back(&trial);
-      sample_left_ -= std::min(sample_left_, trial.search->planned().size());
+      runs_left_ -= std::min(runs_left_, trial.search->planned().size());
       ClearProgress();
       if (trial.plan.runs > 0) base::Warn(prefix + "plan: " + trial.plan.Text());
     }
     if (takes_turns) trial.search->Suspend();
   }
-  for (const std::string& line : CostOf(plans, !options_.sample && !shard_)) base::Warn(line);
+  for (const std::string& line : CostOf(plans, !options_.runs_max && !shard_)) base::Warn(line);
   absl::c_stable_sort(planned_, [](const Trial* a, const Trial* b) {
     return a->plan.highest_risk > b->plan.highest_risk;
   });

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,7 +33,7 @@ class Tester {
   using BugSaver = std::function<std::string(Search&, const Environment&)>;
 
   explicit Tester(const TryOptions& options)
-      : options_(options), sample_left_(options.sample.value_or(0)) {}
+      : options_(options), runs_left_(options.runs_max.value_or(0)) {}
 
   // Builds the operator and installs the sandbox. Errors: InvalidArgument.
   absl::Status Prepare(config::File file);
@@ -86,7 +87,8 @@ class Tester {
   WorkerPoolOptions pool_;
   std::vector<Trial*> planned_;  // The unfinished ones of TestAll that have a plan.
   BugSaver save_bug_;
-  size_t sample_left_;
+  std::set<std::string> suspected_;  // The titles of the unconfirmed differences so far.
+  size_t runs_left_;
   size_t tested_ = 0;  // Workloads.
   bool includes_failures_ = false;
 };

@@ -1,4 +1,4 @@
-# Crash-tests the controller of this repository with a sample of the runs in each pull request, and
+# Crash-tests the controller of this repository with the riskiest runs in each pull request, and
 # with all of them each night.
 #
 # It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
@@ -23,7 +23,7 @@ jobs:
           go-version-file: go.mod
       - uses: OWNER/stopgap@v0.1.0
       - run: >
-          stopgap try ${{ github.event_name == 'pull_request' && '--sample 60' || '' }}
+          stopgap try ${{ github.event_name == 'pull_request' && '--max-runs 60' || '' }}
           --json crash-test.json --sarif crash-test.sarif --html crash-test.html
           --summary "$GITHUB_STEP_SUMMARY"
       - uses: github/codeql-action/upload-sarif@v3

@@ -224,6 +224,7 @@ Oracle::Oracle(const RunRecord& reference, Runner& runner, SnapshotStore& snapsh
     : reference_(reference),
       snapshots_(snapshots),
       rules_(options.rules),
+      on_suspicion_(std::move(options.on_suspicion)),
       alternatives_(runner, options.start),
       bookkeeping_(WholeRun({.snapshot = options.start}, reference), alternatives_, snapshots),
       tracer_(snapshots, options.start, options.at_most_once) {
@@ -369,8 +370,15 @@ Differences Oracle::CompareWithOtherRuns(const Stage& stage, const History& hist
     if (one.when.contains(Qualifier::kFailover) && HasMoved(one, *expected->state, *stage.state))
       one.when.insert(Qualifier::kMoved);
   }
+  const auto error =
+      absl::c_find_if(differences, [&](const auto& one) { return rules_.Fails(one, around); });
+  // Most controllers do not repair another actor's write, and need not.
+  if (error != differences.end() && !HasInterference(history)) on_suspicion_(*error);
   if (is_open(Severity::kError)) qualify(alternatives_.LongerRun(history, stage.last, reference_));
-  if (is_open(Severity::kError)) qualify(alternatives_.Orders(reference_));
+  const auto may_vary = [&](const auto& one) {
+    return WouldExcuse(Qualifier::kVaries, one, around);
+  };
+  if (absl::c_any_of(differences, may_vary)) qualify(alternatives_.Orders(reference_));
   if (stage.converged == nullptr) return differences;
   const Comparison compared = {history, stage, *expected, differences};
   MarkRecords(

@@ -6,6 +6,7 @@
 #define TRY_ORACLES_ORACLE_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -22,6 +23,8 @@ struct OracleOptions {
   std::string start;                           // ID of the initial snapshot.
   std::vector<std::string> at_most_once = {};  // Substrings of commands that must not repeat.
   std::vector<config::Rule> rules = {};        // The user's.
+  // Receives a difference that is an error unless the runs that Check executes next excuse it.
+  std::function<void(const Difference&)> on_suspicion = [](const Difference&) {};
 };
 
 struct Verdict {
@@ -83,6 +86,7 @@ class Oracle {
   const RunRecord& reference_;
   SnapshotStore& snapshots_;
   const Rules rules_;
+  const std::function<void(const Difference&)> on_suspicion_;
   Alternatives alternatives_;
   Bookkeeping bookkeeping_;
   Tracer tracer_;

@@ -270,8 +270,8 @@ void AddLateWrite(const LateWrite& write, reports::Result& result) {
 // Reports how far the settings and the machine have narrowed the checks.
 void AddRestrictions(const Search& search, reports::Result& result) {
   reports::CampaignReport& campaign = *result.mutable_campaign();
-  if (search.options().sample) {
-    campaign.set_sampled_runs(search.planned().size());
+  if (search.options().runs_max) {
+    campaign.set_selected_runs(search.planned().size());
     campaign.set_planned_runs(search.plan_size());
   }
   std::vector<std::string> kinds;  // The file and a flag may name the same one.

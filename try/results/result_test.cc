@@ -82,9 +82,9 @@ TEST_F(SearchResultTest, NamesEachKindOfFaultThatIsNotPlanned) {
         "paused-leader, lost-lease, second-process: no work under a leader election lock",
         "busy-cluster: only with --thorough", "upgrade: `upgrade-from` is not set"})
     EXPECT_THAT(text_, HasSubstr(absl::StrCat("not planned: ", line)));
-  options_.sample = 1;
+  options_.runs_max = 1;
   Run("good");
-  EXPECT_THAT(text_, testing::ContainsRegex("not planned: lost-response, .*: not in the sample"));
+  EXPECT_THAT(text_, testing::ContainsRegex("not planned: lost-response, .*: beyond --max-runs"));
 }
 
 TEST_F(SearchResultTest, ListsWhatAnUpgradeWithoutFaultsDeletes) {
@@ -323,13 +323,13 @@ TEST_F(SearchResultTest, WriteTableListsOtherFaults) {
   EXPECT_THAT(table_, HasSubstr("if the user applies step 1 (apply edit)"));
 }
 
-TEST_F(SearchResultTest, VerdictStatesASampleAndNondeterminism) {
+TEST_F(SearchResultTest, VerdictStatesAPrefixAndNondeterminism) {
   Run("noisy");
   EXPECT_EQ(result_.headline(), "no bugs; the runs are not deterministic");
-  options_.sample = 5;
+  options_.runs_max = 5;
   Run("good");
   EXPECT_EQ(result_.verdict(), "passed");
-  EXPECT_THAT(result_.headline(), testing::MatchesRegex("no bugs; a sample of 5 of [0-9]+ runs"));
+  EXPECT_THAT(result_.headline(), testing::MatchesRegex("no bugs; the first 5 of [0-9]+ runs"));
 }
 
 TEST_F(SearchResultTest, ABugDoesNotHideThatTheSearchIsIncomplete) {

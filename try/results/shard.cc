@@ -173,7 +173,7 @@ void DescribeShard(const Search& search, const Environment& environment, reports
   reports::AddInput("clock", search.opened().virtual_clock() ? "virtual" : "real", shard);
 
   shard.set_interrupted(search.was_interrupted());
-  reports::AddInput("sample", absl::StrCat(search.options().sample.value_or(0)), shard);
+  reports::AddInput("--max-runs", absl::StrCat(search.options().runs_max.value_or(0)), shard);
   for (const std::string& label : search.taken()) shard.add_taken(environment.Redact(label));
   for (const std::string& label : search.planned()) shard.add_planned(environment.Redact(label));
 }

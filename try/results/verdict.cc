@@ -95,8 +95,8 @@ void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
       combined[0], more == 0 ? "" : absl::StrCat(", or ", more, " more with several faults")));
 }
 
-std::string SampleText(const reports::CampaignReport& campaign) {
-  return absl::StrCat("a sample of ", campaign.sampled_runs(), " of ",
+std::string SelectionText(const reports::CampaignReport& campaign) {
+  return absl::StrCat("the first ", campaign.selected_runs(), " of ",
                       Plural(campaign.planned_runs(), "run"));
 }
 
@@ -131,7 +131,7 @@ void AddRuleCounts(const Result& result, Remarks& remarks) {
 Remarks RemarksOn(const Result& result) {
   const CampaignReport& campaign = result.campaign();
   Remarks remarks;
-  if (campaign.planned_runs() > 0) remarks.push_back(SampleText(campaign));
+  if (campaign.planned_runs() > 0) remarks.push_back(SelectionText(campaign));
   remarks.insert(remarks.end(), campaign.limits().begin(), campaign.limits().end());
   if (!result.warnings().empty()) remarks.push_back(Plural(result.warnings_size(), "warning"));
   if (!campaign.untested().empty())
@@ -303,18 +303,18 @@ void Conclude(Result& result) {
 Result CombineWorkloads(const std::vector<Result>& workloads,
                         const std::vector<reports::RuleUse>& unused) {
   Result all = reports::NewResult(reports::kTryCommand);
-  size_t sampled = 0, planned = 0;
+  size_t selected = 0, planned = 0;
   for (const Result& workload : workloads) {
-    sampled += workload.campaign().sampled_runs();
+    selected += workload.campaign().selected_runs();
     planned += workload.campaign().planned_runs();
     all.MergeFrom(Labelled(workload, all));
   }
   all.mutable_rules()->Add(unused.begin(), unused.end());
   reports::AddUp(all);
-  all.mutable_campaign()->set_sampled_runs(sampled);
+  all.mutable_campaign()->set_selected_runs(selected);
   all.mutable_campaign()->set_planned_runs(planned);
   Remarks remarks;
-  if (planned > 0) remarks.push_back(SampleText(all.campaign()));
+  if (planned > 0) remarks.push_back(SelectionText(all.campaign()));
   AddRuleCounts(all, remarks);
   SetConclusion(ConclusionOf(workloads, all), remarks, all);
   return all;

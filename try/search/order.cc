@@ -1,11 +1,11 @@
 #include "try/search/order.h"
 
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "base/hash.h"
 #include "try/search/targets.h"
 
 namespace try_ {
@@ -107,18 +107,14 @@ Risk RiskOf(const PlannedRun& run, std::optional<size_t> target, const Segment& 
 }
 
 // Returns a key for each run. Smaller ones come first.
-std::vector<uint64_t> KeysOf(const std::vector<RatedRun>& runs, std::optional<uint64_t> seed) {
+std::vector<uint64_t> KeysOf(const std::vector<RatedRun>& runs) {
   constexpr int kRoundBits = 32;
   std::vector<uint64_t> keys;
   std::map<std::pair<Fault::Kind, Risk>, uint64_t> rounds;
   for (const RatedRun& run : runs) {
     const auto level = static_cast<uint64_t>(run.risk);
-    if (seed) {
-      keys.push_back(base::Hasher().Int(*seed).Int(keys.size()).Finish().lo >> 2 * level);
-    } else {
-      const uint64_t rank = static_cast<uint64_t>(Risk::kHighest) - level;
-      keys.push_back(rank << kRoundBits | rounds[{run.kind, run.risk}]++);
-    }
+    const uint64_t rank = static_cast<uint64_t>(Risk::kHighest) - level;
+    keys.push_back(rank << kRoundBits | rounds[{run.kind, run.risk}]++);
   }
   return keys;
 }
@@ -139,9 +135,8 @@ std::vector<RatedRun> Rate(const std::vector<PlannedRun>& runs, const Segment& r
   return rated;
 }
 
-std::vector<size_t> ExecutionOrder(const std::vector<RatedRun>& runs,
-                                   std::optional<uint64_t> seed) {
-  const std::vector<uint64_t> keys = KeysOf(runs, seed);
+std::vector<size_t> ExecutionOrder(const std::vector<RatedRun>& runs) {
+  const std::vector<uint64_t> keys = KeysOf(runs);
   const auto definition_of = [&](size_t i) { return &DefinitionOf(runs[i].kind); };
   std::vector<size_t> order(runs.size());
   absl::c_iota(order, 0);

@@ -7,7 +7,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "try/search/planner.h"
@@ -28,9 +27,8 @@ std::vector<RatedRun> Rate(const std::vector<PlannedRun>& runs, const Segment& r
 
 // Returns the indexes of `runs` in the order in which to execute them. The riskiest run of each
 // kind comes first, so that a prefix covers all kinds. The others follow by risk, with the kinds in
-// turn. With a `seed` the order is random instead, and each level of risk makes a run four times as
-// likely to come early.
-std::vector<size_t> ExecutionOrder(const std::vector<RatedRun>& runs, std::optional<uint64_t> seed);
+// turn.
+std::vector<size_t> ExecutionOrder(const std::vector<RatedRun>& runs);
 
 }  // namespace try_
 

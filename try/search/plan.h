@@ -1,5 +1,5 @@
 // The runs of a campaign. The plan follows from the reference run alone, and the runs that follow
-// one of them depend only on its result, so shards and samples can divide the plan exactly.
+// one of them depend only on its result, so shards can divide the plan exactly.
 
 #ifndef TRY_SEARCH_PLAN_H_
 #define TRY_SEARCH_PLAN_H_

@@ -199,26 +199,35 @@ std::string PlanSummary::Size() const {
                       Approximately(estimate_ms));
 }
 
-std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_sample) {
-  constexpr int64_t kSampleMs = 120'000;
+std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_shorten) {
+  constexpr int64_t kShortMs = 120'000;
+  if (plans.empty()) return {};
   PlanSummary all;
   for (const PlanSummary& plan : plans) {
     all.runs += plan.runs;
     all.shared += plan.shared;
     all.estimate_ms += plan.estimate_ms;
+    all.judging_ms = std::max(all.judging_ms, plan.judging_ms);
   }
-  std::vector<std::string> lines;
-  if (plans.size() > 1) lines.push_back(absl::StrCat("all ", plans.size(), " plans: ", all.Size()));
-  if (may_sample && all.estimate_ms > 2 * kSampleMs) {
-    const size_t runs = (all.runs - all.shared) * kSampleMs / all.estimate_ms;
-    lines.push_back(
-        absl::StrCat("a sample of about 2m: stopgap try --sample ", std::max(runs, plans.size())));
+  std::vector<std::string> lines = {absl::StrCat(
+      "plan: ", all.Size(), "; judging a difference adds up to ", Approximately(all.judging_ms))};
+  if (may_shorten && all.estimate_ms > 2 * kShortMs) {
+    const size_t runs = (all.runs - all.shared) * kShortMs / all.estimate_ms;
+    lines.push_back(absl::StrCat("for the riskiest runs in about 2m: stopgap try --max-runs ",
+                                 std::max(runs, plans.size())));
   }
   return lines;
 }
 
 Search::Search(SearchOptions options)
-    : options_(std::move(options)), snapshots_(options_.pool.directory), pool_(options_.pool) {}
+    : options_(std::move(options)),
+      snapshots_(options_.pool.directory),
+      pool_(options_.pool),
+      judge_(pool_, {.is_out_of_time = [this] { return options_.is_out_of_time(); },
+                     .before_new_run =
+                         [this] {
+                           if (!suspicion_.empty()) options_.suspect(suspicion_);
+                         }}) {}
 
 absl::Status Search::Open() {
   for (const config::Rule& rule : campaign().rules()) {
@@ -342,10 +351,13 @@ absl::Status Search::Begin() {
   RETURN_IF_ERROR(CheckReference(reference));
   if (!has_cluster_faults) RETURN_IF_ERROR(CheckHealth(health_));
   oracle_ = std::make_unique<Oracle>(
-      *reference, pool_, snapshots_,
+      *reference, judge_, snapshots_,
       OracleOptions{opened_.snapshot(),
                     {campaign().at_most_once().begin(), campaign().at_most_once().end()},
-                    RulesOf(campaign())});
+                    RulesOf(campaign()),
+                    [this](const Difference& one) {
+                      if (suspicion_.empty()) suspicion_ = TitleOf(one);
+                    }});
   if (was_interrupted()) return absl::CancelledError("interrupted");
   const Planner lags(snapshots_, {.start = opened_.snapshot(),
                                   .faults = {DefinitionOf(Fault::Kind::kDelayedWatch).key,
@@ -411,17 +423,17 @@ void Search::CheckDeterminism() {
   }
 }
 
-// `sample` has the runs of `plan` that are executed.
-void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& sample) {
+// `selected` has the runs of `plan` that are executed.
+void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& selected) {
   const Planner planner(snapshots_, PlannerOptionsOf());
   std::vector<std::string> reasons;  // In the order of their first kind.
   std::map<std::string, std::vector<std::string>> kinds;
   for (const FaultDefinition& definition : FaultDefinitions()) {
     const auto has_kind = [&](const PlannedRun& run) { return KindOf(run) == definition.kind; };
     const bool is_fault = definition.kind != Fault::Kind::kNoClusterFaults;
-    if (!is_fault || absl::c_any_of(sample, has_kind)) continue;
+    if (!is_fault || absl::c_any_of(selected, has_kind)) continue;
     const std::string reason = absl::c_any_of(plan.first(), has_kind)
-                                   ? "not in the sample"
+                                   ? "beyond --max-runs"
                                    : planner.WhyUnplanned(definition.kind, *reference_);
     if (!kinds.contains(reason)) reasons.push_back(reason);
     kinds[reason].emplace_back(definition.key);
@@ -430,7 +442,7 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   for (const std::string& reason : reasons)
     unplanned_.push_back(absl::StrCat(absl::StrJoin(kinds[reason], ", "), ": ", reason));
   const bool has_cuts =
-      absl::c_any_of(sample, [](const PlannedRun& run) { return run.request.may_be_cut(); });
+      absl::c_any_of(selected, [](const PlannedRun& run) { return run.request.may_be_cut(); });
   std::vector<std::string> cut;
   if (has_cuts && !planner.options().workload.empty()) cut.emplace_back("later steps");
   if ((has_cuts && reference_->polls_when_idle) || reference_->has_silent_timers)
@@ -460,20 +472,18 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   if (old_version_ == nullptr) unplanned_.emplace_back("upgrade: `upgrade-from` is not set");
 }
 
-// Queues this shard's part of the plan or of its sample.
+// Queues this shard's part of the plan or of its prefix.
 PlanSummary Search::Select(const Plan& plan) {
   plan_size_ = plan.first().size();
-  const uint32_t seed = campaign().seed() + options_.sample_offset;
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
   const std::vector<RatedRun> rated = Rate(plan.first(), reference, snapshots_);
   std::vector<PlannedRun> runs;
   std::vector<Risk> risks;
-  for (const size_t i :
-       ExecutionOrder(rated, options_.sample ? std::optional(seed) : std::nullopt)) {
+  for (const size_t i : ExecutionOrder(rated)) {
     runs.push_back(plan.first()[i]);
     risks.push_back(rated[i].risk);
   }
-  runs.resize(std::min(runs.size(), options_.sample.value_or(runs.size())));
+  runs.resize(std::min(runs.size(), options_.runs_max.value_or(runs.size())));
   ExplainUnplanned(plan, runs);
   // Dealing the runs out by kind gives each shard its part of the slow and the fast ones.
   std::vector<uint32_t> by_kind(runs.size()), shards(runs.size());
@@ -485,6 +495,7 @@ PlanSummary Search::Select(const Plan& plan) {
   PlanSummary summary;
   for (uint32_t i = 0; i < runs.size(); ++i) {
     planned_.push_back(Describe(runs[i]));
+    judge_.AddPlanned(runs[i].request);
     if (shards[i] != options_.shard.number) continue;
     taken_.push_back(planned_.back());
     const bool is_first_of_kind = ++counts[KindOf(runs[i])] == 1;
@@ -502,6 +513,7 @@ PlanSummary Search::Select(const Plan& plan) {
   }
   summary.runs = pending_.size();
   summary.estimate_ms = pool_.EstimateMs(summary.runs - summary.shared);
+  summary.judging_ms = pool_.EstimateMs(campaign().judging_runs_max());
   summary.kinds = absl::StrJoin(parts, ", ");
   return summary;
 }
@@ -521,13 +533,13 @@ void Search::Enqueue(Pending next) {
 }
 
 // Returns whether to inject further faults into a history. In one with a new or known bug, they
-// would only find that bug again. A sample has only first faults.
+// would only find that bug again. A prefix of the plan has only first faults.
 bool Search::MayExtend(const RunResult& result) const {
-  const bool is_sample = planned_.size() != plan_size_;
+  const bool is_prefix = planned_.size() != plan_size_;
   const bool has_known_bug = absl::c_any_of(result.rules, [&](size_t rule) {
     return NamesFault(campaign().rules(static_cast<int>(rule)));
   });
-  return !is_sample && !HasError(result.differences) && !has_known_bug;
+  return !is_prefix && !HasError(result.differences) && !has_known_bug;
 }
 
 // Returns whether a shortcut in the last run of a history may have hidden or caused a difference.
@@ -573,6 +585,7 @@ void Search::ExploreDownTo(Risk risk) {
 
 // Executes and checks a run, and queues those that continue it.
 void Search::Inject(const Pending& next) {
+  judge_.Allow(campaign().judging_runs_max());
   std::optional<History> history = RunUntilFired(next);
   if (history && NeedsWholeRun(*history)) {
     Pending whole = next;
@@ -612,7 +625,7 @@ void Search::Explore() {
         return one.reason == UntestedFault::Reason::kOutOfTime;
       })) {
     incomplete_.push_back(
-        "the time budget ran out; raise --time-budget, or use --sample or --shard");
+        "the time budget ran out; raise --time-budget, or use --max-runs or --shard");
   } else if (opened_.virtual_clock() && campaign().images().empty()) {
     LookBeyondHorizon();
   }
@@ -652,6 +665,13 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
   return skip(UntestedFault::Reason::kNeverFired);
 }
 
+// Makes the differences warnings, and the search incomplete.
+void Search::WithholdVerdict(const std::string& reason, Differences& differences) {
+  for (Difference& one : differences) one.severity = Severity::kWarning;
+  const std::string line = "a difference is unconfirmed, because " + reason;
+  if (!absl::c_linear_search(incomplete_, line)) incomplete_.push_back(line);
+}
+
 RunResult Search::ResultOf(const History& history) {
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
   const InjectedFaults faults =
@@ -659,16 +679,21 @@ RunResult Search::ResultOf(const History& history) {
   runs_before_check_ = pool_.runs_done();
   Verdict verdict = oracle_->Check(history, faults);
   runs_before_check_.reset();
+  suspicion_.clear();
+  // A missing run may have excused a difference, or have failed to.
+  if (const std::optional<JudgingRunner::Refusal> refusal = judge_.TakeRefusal()) {
+    WithholdVerdict(refusal == JudgingRunner::Refusal::kOutOfTime
+                        ? "the time budget ran out"
+                        : absl::StrCat("judging it takes more than ", campaign().judging_runs_max(),
+                                       " runs; raise judging-runs-max in stopgap.yaml"),
+                    verdict.differences);
+  }
   // The preemption itself may have caused a difference, by the time that it let pass or used up.
   const bool was_preempted =
       reference_->was_preempted ||
       absl::c_any_of(history, [](const Segment& one) { return one.record->was_preempted; });
-  if (was_preempted && HasError(verdict.differences)) {
-    for (Difference& one : verdict.differences) one.severity = Severity::kWarning;
-    const std::string reason = absl::StrCat("a run that differs has no verdict, because ",
-                                            kPreemption, "; see the warnings");
-    if (!absl::c_linear_search(incomplete_, reason)) incomplete_.push_back(reason);
-  }
+  if (was_preempted && HasError(verdict.differences))
+    WithholdVerdict(kPreemption, verdict.differences);
   return {.history = history,
           .differences = verdict.differences,
           .rules = verdict.rules,
@@ -716,6 +741,7 @@ absl::StatusOr<uint32_t> Search::Replay(const schedule::Schedule& schedule) {
     if (!histories.ok()) continue;
     ++executions;
     for (size_t i = 0; i < histories->size() && !has_bug; ++i) {
+      judge_.Allow(campaign().judging_runs_max());
       const RunResult result = ResultOf((*histories)[i]);
       if (!results_.empty() && result.differences.empty()) continue;
       results_ = {baseline, result};
@@ -728,7 +754,8 @@ absl::StatusOr<uint32_t> Search::Replay(const schedule::Schedule& schedule) {
 }
 
 int64_t Search::RemainingMs() const {
-  return pending_.empty() ? 0 : pool_.EstimateMs(pending_.size());
+  if (pending_.empty()) return 0;
+  return pool_.EstimateMs(pending_.size() + (runs_before_check_ ? judge_.runs_left() : 0));
 }
 
 std::string Search::Progress(int64_t others_ms) const {

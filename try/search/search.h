@@ -21,6 +21,7 @@
 #include "try/oracles/success.h"
 #include "try/search/cause.h"
 #include "try/search/horizon.h"
+#include "try/search/judging_runner.h"
 #include "try/search/order.h"
 #include "try/search/plan.h"
 #include "try/search/schedule.pb.h"
@@ -37,13 +38,15 @@ struct ShardOptions {
 struct SearchOptions {
   WorkerPoolOptions pool;  // Its OpenRequest has the campaign.
   ShardOptions shard = {};
-  std::optional<size_t> sample = {};  // The number of planned runs to execute, at most.
-  uint32_t sample_offset = 0;  // Added to its seed, so that similar workloads draw different runs.
+  std::optional<size_t> runs_max = {};  // Execute only this many runs from the start of the plan.
   FirstSteps* first_steps =
       nullptr;  // If set, runs are shared with the other searches that use it.
   // Receives a line for each new bug.
   std::function<void(const std::string&)> announce = [](const std::string&) {};
-  // Called before each run of the search. Once it returns true, the remaining runs are untested.
+  // Receives the title of a difference before the oracles execute further runs to judge it.
+  std::function<void(const std::string&)> suspect = [](const std::string&) {};
+  // Called before each run of the search or of the oracles. Once it returns true, the remaining
+  // runs are untested.
   std::function<bool()> is_out_of_time = [] { return false; };
 };
 
@@ -65,6 +68,7 @@ struct PlanSummary {
   size_t runs = 0;
   size_t shared = 0;        // Those of them that an earlier workload has planned too.
   int64_t estimate_ms = 0;  // The real time for the others.
+  int64_t judging_ms = 0;   // The most that the oracles add to judge the differences of one run.
   Risk highest_risk = Risk::kLow;
   std::string kinds = {};  // "3 crashes, 9 races".
 
@@ -72,9 +76,9 @@ struct PlanSummary {
   std::string Text() const { return kinds.empty() ? Size() : Size() + ": " + kinds; }
 };
 
-// Returns the size of several workloads' plans together. If they take long and `may_sample` is set,
-// a second line suggests a sample.
-std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_sample);
+// Returns a line with the size of the workloads' plans together, unless there is no plan. If they
+// take long and `may_shorten` is set, a second line suggests --max-runs.
+std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_shorten);
 
 class Search {
  public:
@@ -122,7 +126,7 @@ class Search {
   // requires a successful Begin.
   RunResult ResultOf(const History& history);
 
-  // Estimates the real time that the queued runs take.
+  // Estimates the real time that the queued runs take, and the rest of a judgement in progress.
   int64_t RemainingMs() const;
 
   // Returns a one-line progress message. `others_ms` is RemainingMs of the other workloads.
@@ -185,7 +189,7 @@ class Search {
   void CheckDeterminism();
   absl::Status CheckReference(const RunRecord* reference);
   PlanSummary Select(const Plan& plan);
-  void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& sample);
+  void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& selected);
   void Enqueue(Pending next);
   void Inject(const Pending& next);
   std::optional<History> RunUntilFired(const Pending& next);
@@ -194,6 +198,7 @@ class Search {
   const RunRecord* RunWithoutController();
   Success EvidenceIn(const RunRecord& without_faults);
   bool Check(const History& history, const std::vector<uint32_t>& position);
+  void WithholdVerdict(const std::string& reason, Differences& differences);
   bool NeedsWholeRun(const History& history);
   bool MayExtend(const RunResult& result) const;
   void LookBeyondHorizon();
@@ -201,6 +206,8 @@ class Search {
   SearchOptions options_;
   SnapshotStore snapshots_;
   WorkerPool pool_;
+  JudgingRunner judge_;
+  std::string suspicion_;  // The title of the first difference that the oracles are judging.
   protocol::Opened opened_;
   std::unique_ptr<Oracle> oracle_;
   const RunRecord* attempt_ = nullptr;

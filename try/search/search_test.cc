@@ -83,14 +83,14 @@ class SearchTest : public testing::Test {
   std::unique_ptr<Search> search_;
 };
 
-TEST(CostOfTest, AddsUpThePlansAndSuggestsASampleOnlyForALongCampaign) {
-  const PlanSummary first = {.runs = 200, .estimate_ms = 200'000};
+TEST(CostOfTest, AddsUpThePlansAndSuggestsAPrefixOnlyForALongCampaign) {
+  const PlanSummary first = {.runs = 200, .estimate_ms = 200'000, .judging_ms = 16'000};
   const PlanSummary second = {.runs = 300, .shared = 100, .estimate_ms = 200'000};
-  const char* total = "all 2 plans: 500 runs (100 shared), about 7m";
-  EXPECT_THAT(CostOf({first, second}, /*may_sample=*/true),
-              ElementsAre(total, "a sample of about 2m: stopgap try --sample 120"));
-  EXPECT_THAT(CostOf({first, second}, /*may_sample=*/false), ElementsAre(total));
-  EXPECT_THAT(CostOf({first}, /*may_sample=*/true), IsEmpty());
+  const char* total = "plan: 500 runs (100 shared), about 7m; judging a difference adds up to 16s";
+  EXPECT_THAT(CostOf({first, second}, /*may_shorten=*/true),
+              ElementsAre(total, "for the riskiest runs in about 2m: stopgap try --max-runs 120"));
+  EXPECT_THAT(CostOf({first, second}, /*may_shorten=*/false), ElementsAre(total));
+  EXPECT_THAT(CostOf({first}, /*may_shorten=*/true), testing::SizeIs(1));
 }
 
 TEST_F(SearchTest, FindsNothingInAGoodController) {
@@ -122,7 +122,7 @@ TEST_F(SearchTest, ProgressCountsTheReferenceRuns) {
 }
 
 TEST_F(SearchTest, ProgressCountsTheRunsOfTheOracles) {
-  SearchOptions options = Options("random-name");
+  SearchOptions options = Options("counter");
   std::string lines;
   options.pool.on_progress = [&] { lines += search_->Progress() + "\n"; };
   Explore(options);
@@ -350,18 +350,36 @@ TEST_F(SearchTest, AnExitIsExplainedByTheErrorBeforeIt) {
               testing::StartsWith("the controller panicked: boom\n  the controller exited"));
 }
 
-TEST_F(SearchTest, ASampleDependsOnlyOnItsSeed) {
-  const auto sample = [&](uint32_t seed, uint32_t offset = 0) {
-    SearchOptions options = Options("many", 1);
-    options.sample = 4;
-    options.sample_offset = offset;
-    CampaignIn(options).set_seed(seed);
-    EXPECT_EQ(Explore(options).results().size(), 1u + 4u);
-    return search_->planned();
+TEST_F(SearchTest, ALimitTakesAPrefixOfTheDefaultOrder) {
+  SearchOptions options = Options("many", 1);
+  const std::vector<std::string> all = Explore(options).planned();
+  options.runs_max = 4;
+  EXPECT_EQ(Explore(options).planned(), std::vector(all.begin(), all.begin() + 4));
+  EXPECT_EQ(search_->results().size(), 1u + 4u);
+}
+
+TEST_F(SearchTest, ADifferenceIsShownBeforeItIsJudgedWithinTheLimits) {
+  SearchOptions options = Options("counter");
+  options.runs_max = 1;
+  std::optional<uint64_t> runs_at_suspicion;
+  options.suspect = [&](const std::string& title) {
+    EXPECT_THAT(title, HasSubstr("status.starts"));
+    if (!runs_at_suspicion) runs_at_suspicion = search_->pool().runs_done();
   };
-  EXPECT_EQ(sample(1), sample(1));
-  EXPECT_NE(sample(1), sample(2));
-  EXPECT_NE(sample(1), sample(1, /*offset=*/1));
+  const auto further_runs = [&] {
+    runs_at_suspicion.reset();
+    const uint64_t all = Explore(options).pool().runs_done();
+    EXPECT_THAT(Bugs(), IsEmpty());
+    return all - runs_at_suspicion.value() - 1;  // One run looks beyond the horizon.
+  };
+  EXPECT_GT(further_runs(), 2u);
+  EXPECT_THAT(search_->incomplete(), IsEmpty());
+  CampaignIn(options).set_judging_runs_max(2);
+  EXPECT_EQ(further_runs(), 2u);
+  EXPECT_THAT(search_->incomplete(), ElementsAre(HasSubstr("more than 2 runs")));
+  options.is_out_of_time = [&] { return runs_at_suspicion.has_value(); };
+  EXPECT_EQ(further_runs(), 0u);
+  EXPECT_THAT(search_->incomplete(), ElementsAre(HasSubstr("the time budget ran out")));
 }
 
 TEST_F(SearchTest, FindsARaceWithoutAnotherFault) {
@@ -464,9 +482,9 @@ TEST_F(SearchTest, AnEmptyPlanIsIncomplete) {
   EXPECT_THAT(Explore(options).incomplete(), ElementsAre(HasSubstr("none of the selected")));
 }
 
-TEST_F(SearchTest, ASampleOfTheWholePlanIncludesSecondCrashes) {
+TEST_F(SearchTest, ALimitBeyondThePlanIncludesSecondCrashes) {
   SearchOptions options = Options("second-crash");
-  options.sample = 1000;
+  options.runs_max = 1000;
   Explore(options);
   EXPECT_EQ(Bugs().size(), 1u);
 }

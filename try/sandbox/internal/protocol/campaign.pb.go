@@ -216,8 +216,8 @@ type Campaign struct {
 	WholeRuns *bool `protobuf:"varint,71,opt,name=whole_runs,json=wholeRuns" json:"whole_runs,omitempty"`
 	// The kinds of fault to inject. By default, all but `busy-cluster`, which `thorough` adds.
 	Faults []string `protobuf:"bytes,25,rep,name=faults" json:"faults,omitempty"`
-	// Decides all random choices: those of the controller, the stubs and the API server, the orders
-	// in races, and a sample. The same seed gives the same runs.
+	// Decides all random choices: those of the controller, the stubs and the API server, and the
+	// orders in races. The same seed gives the same runs.
 	Seed *uint32 `protobuf:"varint,27,opt,name=seed,def=1" json:"seed,omitempty"`
 	// CEL expressions. Faults are injected only at writes to an object for which one of them holds.
 	Focus []string `protobuf:"bytes,21,rep,name=focus" json:"focus,omitempty"`
@@ -231,6 +231,10 @@ type Campaign struct {
 	UpgradeFrom *string `protobuf:"bytes,23,opt,name=upgrade_from,json=upgradeFrom" json:"upgrade_from,omitempty"`
 	// The number of distinct states from which to restart the controller, at most.
 	StatesMax *uint32 `protobuf:"varint,24,opt,name=states_max,json=statesMax,def=2000" json:"states_max,omitempty"`
+	// The number of further runs with which to judge the differences of one run, at most.
+	//
+	// A difference that needs more stays unconfirmed, and prevents a pass.
+	JudgingRunsMax *uint32 `protobuf:"varint,28,opt,name=judging_runs_max,json=judgingRunsMax,def=16" json:"judging_runs_max,omitempty"`
 	// CEL expressions that must hold after every write.
 	Invariant []string `protobuf:"bytes,30,rep,name=invariant" json:"invariant,omitempty"`
 	// CEL expressions that must hold whenever the cluster has converged.
@@ -304,15 +308,16 @@ type Campaign struct {
 
 // Default values for Campaign fields.
 const (
-	Default_Campaign_Namespace   = string("default")
-	Default_Campaign_Kubernetes  = string("1.34")
-	Default_Campaign_Name        = string("default")
-	Default_Campaign_Seed        = uint32(1)
-	Default_Campaign_StatesMax   = uint32(2000)
-	Default_Campaign_Horizon     = string("15m")
-	Default_Campaign_Date        = string("2027-01-04")
-	Default_Campaign_RealHorizon = string("10s")
-	Default_Campaign_Timeout     = string("1m")
+	Default_Campaign_Namespace      = string("default")
+	Default_Campaign_Kubernetes     = string("1.34")
+	Default_Campaign_Name           = string("default")
+	Default_Campaign_Seed           = uint32(1)
+	Default_Campaign_StatesMax      = uint32(2000)
+	Default_Campaign_JudgingRunsMax = uint32(16)
+	Default_Campaign_Horizon        = string("15m")
+	Default_Campaign_Date           = string("2027-01-04")
+	Default_Campaign_RealHorizon    = string("10s")
+	Default_Campaign_Timeout        = string("1m")
 )
 
 func (x *Campaign) Reset() {
@@ -504,6 +509,13 @@ func (x *Campaign) GetStatesMax() uint32 {
 		return *x.StatesMax
 	}
 	return Default_Campaign_StatesMax
+}
+
+func (x *Campaign) GetJudgingRunsMax() uint32 {
+	if x != nil && x.JudgingRunsMax != nil {
+		return *x.JudgingRunsMax
+	}
+	return Default_Campaign_JudgingRunsMax
 }
 
 func (x *Campaign) GetInvariant() []string {
@@ -1815,7 +1827,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\xc5\x14\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\x82\x15\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1854,7 +1866,8 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\rcluster_fault\x18\x16 \x03(\tB9\x82\xb5\x185R\tpod-failsR\vpod-evictedR\bjob-lostR\vjobs-prunedR\x04busyR\fclusterFault\x12!\n" +
 	"\fupgrade_from\x18\x17 \x01(\tR\vupgradeFrom\x125\n" +
 	"\n" +
-	"states_max\x18\x18 \x01(\r:\x042000B\x10\x82\xb5\x18\fZ\x011b\a1000000R\tstatesMax\x12\x1c\n" +
+	"states_max\x18\x18 \x01(\r:\x042000B\x10\x82\xb5\x18\fZ\x011b\a1000000R\tstatesMax\x12;\n" +
+	"\x10judging_runs_max\x18\x1c \x01(\r:\x0216B\r\x82\xb5\x18\tZ\x011b\x041000R\x0ejudgingRunsMax\x12\x1c\n" +
 	"\tinvariant\x18\x1e \x03(\tR\tinvariant\x12/\n" +
 	"\x13converged_invariant\x18\x1f \x03(\tR\x12convergedInvariant\x12\x16\n" +
 	"\x06expect\x18  \x03(\tR\x06expect\x12 \n" +
