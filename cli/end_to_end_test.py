@@ -48,6 +48,7 @@ class EndToEndTestCase(unittest.TestCase):
         lines = iter(output.splitlines())
         for quoted in quoted_output(command):
             self.assertTrue(any(line == quoted for line in lines), f"no '{quoted}' in\n{output}")
+        return output
 
 
 class GateTest(EndToEndTestCase):
@@ -73,7 +74,7 @@ class TryTest(EndToEndTestCase):
         try_setup.prepare(CLOCK, "example-controllers")
 
     def test_the_buggy_example_fails_and_is_replayed(self):
-        self.assert_as_in_readme("try --example", 1)
+        self.assertLessEqual(self.assert_as_in_readme("try --example", 1).count("\n"), 20)
         self.assertIn("verdict: 1 bug; reproduced exactly",
                       self.stopgap("replay schedules/latest/1.schedule --example=buggy", 1))
 

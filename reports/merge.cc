@@ -176,6 +176,7 @@ Result PartOf(Result part) {
     part.mutable_campaign()->clear_writes();
     part.mutable_campaign()->clear_conditions();
     part.mutable_campaign()->clear_unplanned();
+    part.mutable_campaign()->clear_unplanned_kinds();
     erase(*part.mutable_figures(), [](const Figure& one) { return one.name() == kWritesFigure; });
   }
   if (part.has_campaign()) part.mutable_campaign()->clear_verdict();

@@ -72,7 +72,7 @@ def first_runs(result):
         checks = [check for check in result["checks"] if bug["number"] in check["cause"]]
         first = min(checks, key=lambda check: check["position"])
         number = first["position"][0] + 1 if first["position"] else 0
-        title = bug["title"].removeprefix(f"{first['group']}: ")
+        title = bug["title"]
         lines.append(f"  run {number} of {first['group']}: {title}, when {first['name']}")
     return lines
 

@@ -8,11 +8,12 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "reports/render/colour.h"
-#include "reports/render/terminal.h"
+#include "reports/render/details.h"
 #include "reports/result.h"
 #include "try/config/edit.h"
 #include "try/pause.h"
 #include "try/results/evidence.h"
+#include "try/results/screen.h"
 #include "try/results/verdict.h"
 #include "try/search/timeline.h"
 #include "try/tester.h"
@@ -20,14 +21,13 @@
 namespace try_ {
 namespace {
 
-// Prints the reference run, and returns a result with only a verdict and a headline. These assume
-// that there is evidence of success. Adds the plan to `plans`, if there is one.
-reports::Result ShowReference(Search& search, const Environment& environment,
-                              const History& history, std::vector<PlanSummary>& plans) {
+// Prints the reference run and the details of its redacted `result`.
+void PrintDetails(Search& search, const Environment& environment, const History& history,
+                  const reports::Result& result) {
+  reports::Print(absl::StrCat("== Workload ", result.workload(), "\n"));
   PrintHistory({.history = history, .differences = {}}, search, environment);
   std::string text;
-  for (const std::string& condition : search.health().conditions)
-    absl::StrAppend(&text, "condition: ", condition, "\n");
+  for (const std::string& line : reports::NoticesOf(result)) absl::StrAppend(&text, line, "\n");
   const protocol::Observations& observed = search.attempt()->observations;
   for (const std::string& image : observed.real_images())
     absl::StrAppend(&text, "image: ", image, " runs\n");
@@ -40,27 +40,8 @@ reports::Result ShowReference(Search& search, const Environment& environment,
     absl::StrAppend(&text, "verify: passes at ", passes, " of ",
                     reports::Plural(points.size(), "convergence point"), "\n");
   }
-  for (const Problem& problem : search.health().problems)
-    absl::StrAppend(&text, "problem: ", problem.text, "\n");
-  reports::Result result;
-  result.set_workload(search.campaign().name());
-  if (search.is_inconclusive()) {
-    reports::SetVerdict(reports::CampaignReport::inconclusive,
-                        "inconclusive; " + search.health().problems[0].text, result);
-  } else if (search.has_begun()) {
-    const PlanSummary& plan = plans.emplace_back(search.Preview());
-    absl::StrAppend(&text, "plan: ", plan.Text(), "\n");
-    for (const std::string& line : search.unplanned())
-      absl::StrAppend(&text, "not planned: ", line, "\n");
-    const std::string writes = reports::Plural(search.labels().size(), "write");
-    reports::SetVerdict(reports::CampaignReport::passed,
-                        absl::StrCat("ready; ", writes, "; ", plan.Size()), result);
-  }
-  const Environment redactor = WithSecretsOf(search, environment);
-  redactor.RedactFields(result);
-  reports::Print(redactor.Redact(text));
+  reports::Print(WithSecretsOf(search, environment).Redact(text + "\n"));
   std::fflush(stdout);
-  return result;
 }
 
 // Adds the outcome of the samples without evidence to the project file as `expect` of the workload
@@ -96,15 +77,25 @@ bool CoversAll(const std::vector<std::string>& expectations, const Success& succ
   });
 }
 
-// Makes `result` inconclusive, and prints why. `page` is that of the saved run.
-void ShowMissingEvidence(Search& search, const Environment& environment, const std::string& page,
-                         reports::Result& result) {
-  reports::SetVerdict(reports::CampaignReport::inconclusive,
-                      absl::StrCat("inconclusive; ", reports::kNoEvidence), result);
-  for (const std::string& line : MissingEvidence(search.success())) result.add_inconclusive(line);
-  result.mutable_campaign()->set_reference_file(page);
-  WithSecretsOf(search, environment).RedactFields(result);
-  reports::Print(absl::StrCat(result.headline(), ".\n", reports::MissingEvidenceText(result)));
+// `planned` is the number of runs in the workload's plan.
+void SetReadiness(size_t planned, reports::Result& result) {
+  if (result.inconclusive().empty()) {
+    reports::SetVerdict(reports::CampaignReport::passed,
+                        "ready for " + reports::Plural(planned, "run"), result);
+    return;
+  }
+  const char* reason =
+      result.campaign().lacks_evidence() ? reports::kNoEvidence : "the reference run has a problem";
+  reports::SetVerdict(reports::CampaignReport::inconclusive, absl::StrCat("inconclusive; ", reason),
+                      result);
+}
+
+std::string ReadinessText(const std::vector<reports::Result>& results) {
+  if (results.size() == 1) return results[0].headline();
+  const size_t ready = absl::c_count_if(results, [](const reports::Result& one) {
+    return one.campaign().verdict() == reports::CampaignReport::passed;
+  });
+  return absl::StrCat("ready in ", ready, " of ", results.size(), " workloads");
 }
 
 }  // namespace
@@ -126,21 +117,30 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   const auto show = [&](Search& search,
                         const Environment& environment) -> absl::StatusOr<reports::Result> {
     const History history = {WholeRun({.snapshot = search.opened().snapshot()}, *search.attempt())};
-    reports::Result result = ShowReference(search, environment, history, plans);
-    if (result.campaign().verdict() == reports::CampaignReport::passed) {
-      bool is_proven = search.success().IsProven();
-      if (!is_proven && options.confirms) {
-        ASSIGN_OR_RETURN(const std::vector<std::string> added,
-                         Confirm(search, environment, tester.project().file().name, current.entry));
-        absl::c_copy(added, std::back_inserter(confirmed[current.entry]));
-        is_proven = CoversAll(added, search.success());
-        if (!is_proven) base::Warn("found no state to confirm; write `expect` yourself");
-      }
-      const std::string page =
-          tester.Save(search, environment, is_proven ? result.headline() : reports::kNoEvidence);
-      if (!is_proven) ShowMissingEvidence(search, environment, page, result);
-      std::fflush(stdout);
+    if (search.has_begun()) {
+      plans.push_back(search.Preview());
+      if (options.test.is_verbose)
+        base::Warn(current.campaign.name() + ": plan: " + plans.back().Text());
     }
+    reports::Result result = tester.Collect(search, environment, /*schedules=*/{});
+    if (options.test.is_verbose || options.pauses)
+      PrintDetails(search, environment, history, result);
+    reports::CampaignReport& campaign = *result.mutable_campaign();
+    if (campaign.lacks_evidence() && options.confirms) {
+      ASSIGN_OR_RETURN(const std::vector<std::string> added,
+                       Confirm(search, environment, tester.project().file().name, current.entry));
+      absl::c_copy(added, std::back_inserter(confirmed[current.entry]));
+      if (CoversAll(added, search.success())) {
+        result.clear_inconclusive();
+        campaign.clear_lacks_evidence();
+        campaign.set_evidence(kExpectEvidence);
+      } else {
+        base::Warn("found no state to confirm; write `expect` yourself");
+      }
+    }
+    SetReadiness(search.planned().size(), result);
+    if (search.has_begun())
+      campaign.set_reference_file(tester.Save(search, environment, result.headline()));
     const uint32_t last = StepsOf(history, search.snapshots()).size() - 1;
     if (options.pauses)
       RETURN_IF_ERROR(PauseAt(options.pause_at.value_or(last), history, environment, search));
@@ -148,16 +148,13 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   };
   std::vector<reports::Result> results;
   for (const config::Workload& workload : workloads) {
-    reports::Print(WorkloadHeading(workload.campaign.name(), results.empty()));
-    std::fflush(stdout);
     current = workload;
     for (const std::string& one : confirmed[workload.entry]) current.campaign.add_expect(one);
     ASSIGN_OR_RETURN(results.emplace_back(), tester.Test(current, show));
   }
-  std::puts("\n== Summary");
-  for (const reports::Result& result : results)
-    reports::Print(absl::StrCat(result.workload(), ": ", result.headline(), "\n"));
-  for (const std::string& line : CostOf(plans, /*may_shorten=*/true)) reports::Print(line + "\n");
+  for (const std::string& line : CostOf(plans, /*may_shorten=*/true)) base::Warn(line);
+  reports::Print(absl::StrCat(WorkloadsText(results), OmissionsText(results),
+                              "verdict: ", ReadinessText(results), "\n"));
   return ExitCodeOf(results);
 }
 

@@ -70,7 +70,7 @@ class DeterminismTest(unittest.TestCase):
             self.assertEqual(self.reports("merge", "1.json", "2.json"), first)
         replay = self.stopgap("replay", "schedules/1/1.schedule")
         self.assertIn("verdict: 1 bug; reproduced exactly", replay.stdout, replay.stderr)
-        return first["output"]
+        return first["junit.xml"]
 
     def test_controller_runtime_with_a_webhook_and_leader_election(self):
         program = self.directory / "manager"
@@ -78,7 +78,7 @@ class DeterminismTest(unittest.TestCase):
         program.chmod(0o755)
         output = self.check([program], "--max-runs=11",
                             {"env": ["PRODUCTION=1"], "apply": [str(EXAMPLES / "webhook.yaml")]})
-        self.assertIn("1 paused leader", output)
+        self.assertIn("the leader is paused", output)
         program.write_text(f'#!/bin/sh\nexec {" ".join(GO)}')
         replay = self.stopgap("replay", "schedules/1/1.schedule")
         self.assertRegex(replay.stderr, r"differs from the recording at request \d+, ")

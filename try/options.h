@@ -30,6 +30,7 @@ struct TryOptions {
   std::optional<uint32_t> runs_max = {};  // Planned runs, for all workloads together.
   absl::Duration time_budget = absl::InfiniteDuration();
   std::string table = {};
+  bool is_verbose = false;
   std::string schedule_dir = reports::kDefaultScheduleDir;
   reports::OutputFiles outputs = {};
 };

@@ -68,6 +68,8 @@ class Fixture(unittest.TestCase):
         self.program, self.environment = STOPGAP, dict(os.environ)
 
     def stopgap(self, code, *arguments, **user):
+        if arguments[0] in ("try", "check"):
+            arguments += ("--verbose",)
         run = subprocess.run([self.program, *arguments], cwd=self.directory, text=True, check=False,
                              capture_output=True, env=self.environment, **user)
         self.assertEqual(run.returncode, code, run.stdout + run.stderr)

@@ -111,16 +111,10 @@ std::vector<reports::RuleUse> Project::UnusedRules(
   return unused;
 }
 
-absl::Status Project::Accept(const std::vector<reports::Result>& results,
-                             const std::string& reason) const {
+absl::Status Project::Accept(const reports::Result& result, const std::string& reason) const {
   std::vector<std::string> matches;
-  for (const reports::Result& result : results) {
-    for (const reports::CauseReport& bug : result.causes()) {
-      for (const std::string& match : bug.matches()) {
-        if (!absl::c_linear_search(matches, match)) matches.push_back(match);
-      }
-    }
-  }
+  for (const reports::CauseReport& bug : result.causes())
+    matches.insert(matches.end(), bug.matches().begin(), bug.matches().end());
   if (matches.empty()) return absl::OkStatus();
   std::fflush(stdout);
   ASSIGN_OR_RETURN(std::string text, base::ReadFile(file_.name));

@@ -37,8 +37,8 @@ class Project {
   // Returns the rules that are not in `results`, if these come from a complete test.
   std::vector<reports::RuleUse> UnusedRules(const std::vector<reports::Result>& results) const;
 
-  // Adds rules for the bugs in `results` to the file.
-  absl::Status Accept(const std::vector<reports::Result>& results, const std::string& reason) const;
+  // Adds rules for the bugs in `result` to the file.
+  absl::Status Accept(const reports::Result& result, const std::string& reason) const;
 
  private:
   config::File file_;

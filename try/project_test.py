@@ -314,7 +314,8 @@ class FileTest(ProjectTestCase):
     def test_a_chart_for_a_newer_kubernetes_is_rendered_with_a_note(self):
         self.write({**CHART, "chart/Chart.yaml": CHART["chart/Chart.yaml"].replace("34", "36"),
                     "stopgap.yaml": GOOD + "install: {helm: chart}"})
-        self.assertRegex(self.stopgap(0, "try", "--max-runs=1"), "note: the chart .* for 1.36;")
+        self.assertRegex(self.stopgap(0, "try", "--max-runs=1", "--verbose"),
+                         "note: the chart .* for 1.36;")
         self.assertIn("kind: Deployment", self.read(".bundle"))
 
     def test_helm_needs_no_download_of_subcharts(self):
@@ -516,25 +517,24 @@ class RulesTest(ProjectTestCase):
         output = self.stopgap(1, "try", "--accept", "It's: #1", "--json=r.json", "--junit=r.xml")
         self.assertIn("verdict: 1 bug in 2 of 2 workloads", output)
         self.assertIn("# Kept.", self.read())
-        saved = yaml.safe_load(self.read(re.search(r"copy the rules in (\S+)", output)[1]))["rules"]
+        saved = yaml.safe_load(self.read("schedules/1/1.rules.yaml"))["rules"]
         added = yaml.safe_load(self.read())["rules"]
         self.assertIn(saved[0]["match"], [one["match"] for one in added])
         causes = json.loads(self.read("r.json"))["causes"]
-        self.assertEqual([(one["number"], one["title"][:8]) for one in causes],
-                         [(1, "a: Job d"), (2, "b: Job d")])
+        self.assertEqual([one["workloads"] for one in causes], [["a", "b"]])
         for suite in junitparser.JUnitXml.fromfile(str(self.root / "r.xml")):
-            messages = {one.message[:2] for case in suite for one in case.result}
-            self.assertEqual(messages, {suite.name + ":"})
-        self.assertIn("BUG 1", self.stopgap(1, "replay", causes[1]["schedule_file"]))
+            messages = {one.message for case in suite for one in case.result}
+            self.assertEqual(messages, {causes[0]["title"]})
+        self.assertIn("BUG 1", self.stopgap(1, "replay", causes[0]["schedule_file"]))
 
-        output = self.stopgap(0, "try", "--table=t.md", "--junit=r.xml")
+        output = self.stopgap(0, "try", "--table=t.md", "--verbose", "--junit=r.xml")
         self.assertRegex(output, r"rule used in \d+ runs: It's: #1\n\n"
                          r"verdict: no bugs in 2 workloads; .*\d rules? used\n")
         self.assertIn("accepted: It's", self.read("t.a.md"))
         self.assertNotIn("<failure", self.read("r.xml"))
 
         self.edit("random-name", "good")
-        self.assertIn("unused rule: It's", self.stopgap(0, "try"))
+        self.assertIn("unused rule: It's", self.stopgap(0, "try", "--verbose"))
         self.assertNotIn("unused", self.stopgap(0, "try", "--workload=a"))
         self.edit("good", "misses")
         self.assertNotIn("unused", self.stopgap(3, "try"))
@@ -616,10 +616,24 @@ class WorkloadsTest(ProjectTestCase):
     def test_all_are_planned_and_their_riskiest_faults_tried_before_any_report(self):
         self.write({"stopgap.yaml": "processes: [{command: [random-name]}]\n"
                     "workloads: {a: {}, b: {steps: [delete: Task/a]}}\n"})
-        self.assertRegex(self.stopgap(1, "try"),
+        self.assertRegex(self.stopgap(1, "try", "--verbose"),
                          r"(?s)a: plan: .*b: plan: .*stopgap: plan: \d+ runs \(\d+ shared\), about "
-                         r".*a: found: .*b: found: .*== Workload a")
+                         r".*a: found: .*BUG 1")
         self.assertIn("shared), about", self.stopgap(0, "check"))
+
+    def test_a_campaign_fits_one_screen_and_the_page_has_the_rest(self):
+        self.write({"stopgap.yaml": "processes: [{command: [two-leaks]}]\n"
+                    "workloads: {a: {}, b: {steps: [delete: Task/a]}}\n"})
+        output = self.stopgap(1, "try")
+        self.assertLessEqual(output.count("\n"), 20, output)
+        self.assertEqual((output.count("found: "), output.count("BUG ")), (1, 1), output)
+        self.assertIn(r"logged      ERROR \x1b[2Kleaked", output)
+        self.assertRegex(output, r"b: 1 bug; \d+ runs; wrote Job \(1\), Task \(1\); evidence: "
+                         r"Ready=True\nskipped: [1-9]\d* kinds .*\nreport: .*\nverdict: .*\n$")
+        reason = "no read permits a stale response"
+        self.assertIn(reason, self.read("schedules/1/report.html"))
+        self.assertNotIn(reason, output + self.stopgap(0, "check"))
+        self.assertIn(reason, self.stopgap(0, "check", "--verbose"))
 
 
 class ReplayTest(ProjectTestCase):
@@ -743,7 +757,7 @@ class ConfirmTest(ProjectTestCase):
         self.write({"stopgap.yaml": self.SILENT})
         for k in (1, 2):
             self.stopgap(3, "try", f"--shard={k}/2", f"--json={k}.json")
-        verdicts = [re.search("verdict: .*\n.*", self.stopgap(3, *command))[0]
+        verdicts = [re.findall("verdict: .*|ended with.*", self.stopgap(3, *command))
                     for command in (["try"], ["merge", "1.json", "2.json"])]
         self.assertEqual(*verdicts)
 
@@ -776,7 +790,8 @@ class RealTestCase(ProjectTestCase):
 class KustomizeTest(RealTestCase):
     def test_from_a_repository_to_a_passing_gate(self):
         self.init(KUBEBUILDER)
-        output = self.stopgap(1, "try", "--workload=task-create", "--accept=See issue 123.")
+        output = self.stopgap(1, "try", "--workload=task-create", "--accept=See issue 123.",
+                              "--verbose")
         self.assertIn("RBAC of ServiceAccount tasks/task-operator", output)
         documented = (TREE / "docs/try/project.md").read_text("utf-8")
         self.assertIn(self.read()[self.read().index("rules:"):], documented)
@@ -789,14 +804,16 @@ class KustomizeTest(RealTestCase):
 
     def test_a_workload_has_the_same_report_alone_and_with_shared_runs(self):
         self.init(KUBEBUILDER)
-        flags = ["try", "--faults=crash,lost-request", "--workload=task-recreate"]
+        flags = ["try", "--faults=crash,lost-request", "--workload=task-recreate", "--verbose"]
         reports = [subprocess.run([STOPGAP, *flags, *more], cwd=self.root, env=self.environment,
                                   text=True, check=False, capture_output=True)
-                   for more in ([], ["--workload=task-create"])]
+                   for more in (["--json=1.json"], ["--json=2.json", "--workload=task-create"])]
         self.assertRegex(reports[1].stderr, r"task-recreate: plan: \d+ runs \(\d+ shared\)")
-        alone, shared = (re.sub(r"schedules/\S*", "", one.stdout) for one in reports)
-        self.assertIn("BUG 1", alone)
-        self.assertIn(alone, shared)
+        alone, shared = ([(one["name"], one["status"])
+                          for one in json.loads(self.read(name))["checks"]
+                          if one["group"] != "task-create"] for name in ("1.json", "2.json"))
+        self.assertIn("BUG 1", reports[0].stdout)
+        self.assertEqual(alone, shared)
 
     def test_steps_that_apply_files_prevent_sharing_only_with_a_webhook(self):
         self.init(KUBEBUILDER)
@@ -814,7 +831,7 @@ class KustomizeTest(RealTestCase):
         project["workloads"] = {name: {"steps": [{"apply": f"{name}.yaml"}]}
                                 for name in ("task", "map", "hook")}
         self.write({"stopgap.yaml": yaml.safe_dump(project, sort_keys=False)})
-        output = self.stopgap(1, "try", "--faults=crash")
+        output = self.stopgap(1, "try", "--faults=crash", "--verbose")
         self.assertRegex(output, r"map: plan: \d+ runs \(\d+ shared\)")
         self.assertRegex(output, r"hook: plan: \d+ runs, ")
 
@@ -914,8 +931,8 @@ class VerifiedInitTest(RealTestCase):
             workloads: {a: {sample: task.yaml, generate: [delete]}}
             """.replace("CONTROLLERS", CONTROLLERS),
                     "task.yaml": TASK.replace("name: backup", "name: backup, namespace: default")})
-        run = subprocess.run([STOPGAP, "check"], cwd=self.root, env=self.environment, text=True,
-                             check=False, capture_output=True)
+        run = subprocess.run([STOPGAP, "check", "--verbose"], cwd=self.root, env=self.environment,
+                             text=True, check=False, capture_output=True)
         self.assertRegex(run.stdout, "delete Task backup", run.stderr)
 
 
@@ -926,7 +943,7 @@ class NightlyTest(RealTestCase):
         self.assertIn("verdict: no bugs in 3 workloads", self.stopgap(0, "try"))
         self.edit("helm: chart", "helm: chart\n  set: ['args={early-release,--with-bug}']")
         output = self.stopgap(1, "try", "--accept=later")
-        self.assertRegex(output, "task-create +no bugs.*\ntask-delete +1 bug")
+        self.assertRegex(output, "task-create: no bugs.*\ntask-delete: 1 bug")
         schedule = re.search(r"replay (\S+/\d+\.schedule)", output)[1]
         self.assertIn("Extra ConfigMap", self.stopgap(1, "replay", schedule))
         for _ in range(5):
@@ -943,7 +960,7 @@ class NightlyTest(RealTestCase):
     - advance: 1h""")
         self.assertIn("verdict: no bugs\n", self.stopgap(0, "try"))
         self.edit("unreported", "unreported,--with-bug")
-        self.assertIn("Task default/backup: status", self.stopgap(1, "try"))
+        self.assertIn("Task default/backup: ", self.stopgap(1, "try"))
 
 
 def load_tests(loader, tests, _):

@@ -113,14 +113,13 @@ class CheckTest(ReferenceTestCase):
                 while "Ctrl-C" not in output and (line := check.stdout.readline()):
                     output += line
                 self.assertIn("create Job default/backup-", output)
-                self.assertRegex(output, r"plan: \d+ runs, about \w+: \d+ crashes")
                 self.assertEqual(subprocess.check_output(
                     ["kubectl", "--kubeconfig", re.search("KUBECONFIG=(.*)", output)[1],
                      "--cache-dir", self.root, "get", "jobs", "-o=jsonpath={..status.succeeded}"],
                     text=True), "1")
             finally:
                 check.send_signal(signal.SIGINT)
-            self.assertRegex(check.stdout.read(), r"default: ready; \d+ writes; \d+ runs, about")
+            self.assertRegex(check.stdout.read(), r"verdict: ready for \d+ runs")
         self.assertEqual(check.returncode, 0)
 
     def test_an_unready_resource_leads_to_the_object_that_is_stuck(self):

@@ -1,6 +1,7 @@
 #include "try/tester.h"
 
 #include <sched.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -37,14 +38,17 @@ uint32_t DefaultParallelism() {
   return static_cast<uint32_t>(std::clamp(CPU_COUNT(&cores), 1, 4));
 }
 
-// Updates one line on a terminal; otherwise logs a line every 15 seconds.
+// Updates one line on a terminal; otherwise logs a line every minute.
 void ShowProgress(const std::string& line) {
   static const bool is_terminal = isatty(STDERR_FILENO) == 1;
   if (is_terminal) {
-    std::fprintf(stderr, "\r\033[K%s", line.c_str());
+    winsize size = {};  // A line that wraps could not be replaced.
+    const int columns =
+        ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
+    std::fprintf(stderr, "\r\033[K%.*s", columns - 1, reports::Printable(line).c_str());
     return;
   }
-  constexpr std::chrono::seconds kEvery(15);
+  constexpr std::chrono::seconds kEvery(60);
   static auto last = std::chrono::steady_clock::now();
   const auto now = std::chrono::steady_clock::now();
   if (now - last < kEvery) return;
@@ -157,6 +161,13 @@ std::shared_ptr<Tester::Installation> Tester::InstallationFor(const config::Camp
   return last_installation_;
 }
 
+// Prints a line that several workloads may have.
+void Tester::WarnOnce(const std::string& line) {
+  if (!warned_.insert(line).second) return;
+  ClearProgress();
+  base::Warn(line);
+}
+
 int64_t Tester::RemainingMsExcept(const Trial& current) const {
   int64_t total_ms = 0;
   for (const Trial* trial : planned_) {
@@ -176,21 +187,22 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
   if (trial.installation->directory.name().empty()) return NoDirectory();
   for (const std::string& entry : entries) {
     if (!trial.environment.variables().contains(entry.substr(0, entry.find('='))))
-      base::Warn("env: cannot inherit " + entry + ", because it is not set");
+      WarnOnce("env: cannot inherit " + entry + ", because it is not set");
   }
   SearchOptions settings = SearchOptionsFor(workload.campaign, trial.environment);
   settings.pool.directory = trial.installation->directory.name();
   if (project_.workloads().size() > 1) settings.first_steps = &trial.installation->first_steps;
   settings.announce = [this, &trial, prefix](const std::string& line) {
+    const Roots& roots = trial.search->results().back().roots;
+    if (absl::c_any_of(roots, [&](const Root& root) { return announced_.contains(root); })) return;
+    announced_.insert(roots.begin(), roots.end());
     ClearProgress();
     const std::string replay = save_bug_ ? save_bug_(*trial.search, trial.environment) : "";
     base::Warn(absl::StrCat(prefix, WithSecretsOf(*trial.search, trial.environment).Redact(line),
                             replay.empty() ? "" : "; saved until the report: ", replay));
   };
   settings.suspect = [this, &trial](const std::string& title) {
-    if (!suspected_.insert(title).second) return;
-    ClearProgress();
-    base::Warn("unconfirmed: " + WithSecretsOf(*trial.search, trial.environment).Redact(title));
+    WarnOnce("unconfirmed: " + WithSecretsOf(*trial.search, trial.environment).Redact(title));
   };
   if (options_.runs_max) {  // An equal part of what the earlier workloads have left.
     const size_t left = project_.workloads().size() - tested_++;
@@ -234,23 +246,24 @@ void Tester::ReportReference(const config::Workload& workload, const absl::Statu
   }
   for (const auto& skipped : search.opened().skipped()) {
     if (skipped.unusable() && status.ok()) continue;  // The report lists it.
-    base::Warn(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
+    WarnOnce(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
   }
   if (!status.ok()) {
     const std::string message =
         WithSecretsOf(search, environment).Redact(std::string(status.message()));
     // Not Warn: the message may include several lines of the controller's output.
-    std::fprintf(stderr, "stopgap: %s\n", project_.file().Locate(workload.entry, message).c_str());
+    std::fprintf(stderr, "stopgap: %s\n",
+                 reports::Printable(project_.file().Locate(workload.entry, message)).c_str());
     untested.set_headline(message.substr(0, message.find('\n')));
     Save(search, environment, untested.headline());
     trial.has_failed = !search.is_inconclusive();
     if (trial.has_failed) trial.result = untested;
     return;
   }
-  for (const std::string& limit : search.opened().limits()) base::Warn(limit);
+  for (const std::string& limit : search.opened().limits()) WarnOnce(limit);
   if (workload.campaign.has_horizon() && !search.opened().virtual_clock()) {
-    base::Warn("horizon has no effect in real time; real-horizon is " +
-               workload.campaign.real_horizon());
+    WarnOnce("horizon has no effect in real time; real-horizon is " +
+             workload.campaign.real_horizon());
   }
 }
 
@@ -264,8 +277,7 @@ absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
   return *trial->result;
 }
 
-absl::StatusOr<std::vector<Result>> Tester::TestAll(
-    absl::FunctionRef<void(const config::Workload&)> introduce, Body finish) {
+absl::StatusOr<std::vector<Result>> Tester::TestAll(Body finish) {
   const std::vector<config::Workload>& workloads = project_.workloads();
   const bool takes_turns = workloads.size() > 1;
   std::vector<std::unique_ptr<Trial>> trials;
@@ -273,7 +285,6 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(
   std::vector<PlanSummary> plans;
   for (const config::Workload& workload : workloads) {
     const std::string prefix = takes_turns ? workload.campaign.name() + ": " : "";
-    if (takes_turns) base::Warn(prefix + "executing the reference runs");
     ASSIGN_OR_RETURN(trials.emplace_back(), Begin(workload, prefix, nullptr));
     Trial& trial = *trials.back();
     if (!trial.result && trial.search->has_begun()) {
@@ -281,7 +292,7 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(
       planned_.push_back(&trial);
       runs_left_ -= std::min(runs_left_, trial.search->planned().size());
       ClearProgress();
-      if (trial.plan.runs > 0) base::Warn(prefix + "plan: " + trial.plan.Text());
+      if (options_.is_verbose) base::Warn(prefix + "plan: " + trial.plan.Text());
     }
     if (takes_turns) trial.search->Suspend();
   }
@@ -302,7 +313,6 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(
   for (size_t i = 0; i < trials.size(); ++i) {
     const std::unique_ptr<Trial> trial = std::move(trials[i]);
     std::erase(planned_, trial.get());
-    introduce(workloads[i]);
     if (!trial->result) {
       ASSIGN_OR_RETURN(trial->result, finish(*trial->search, trial->environment));
     }
@@ -366,7 +376,7 @@ void PrintHistory(const RunResult& run, Search& search, const Environment& envir
   redactor.RedactFields(timeline);
   reports::Print(reports::TimelineText(timeline));
   for (const std::string& line : LastOutput(run))
-    std::printf("     | %s\n", redactor.Redact(line).c_str());
+    reports::Print("     | " + redactor.Redact(line) + "\n");
   std::puts("");
 }
 

@@ -44,10 +44,9 @@ class Tester {
   absl::StatusOr<reports::Result> Test(const config::Workload& workload, Body body,
                                        const Shortcut& shortcut = nullptr);
   // Tests all workloads: first their reference runs, then the riskiest faults of each, and then the
-  // rest. For each workload in the project's order, calls `introduce` and then `finish`, which must
+  // rest. For each workload in the project's order, calls `finish`, which must
   // explore what is left. As with Test, some workloads end without `finish`.
-  absl::StatusOr<std::vector<reports::Result>> TestAll(
-      absl::FunctionRef<void(const config::Workload&)> introduce, Body finish);
+  absl::StatusOr<std::vector<reports::Result>> TestAll(Body finish);
   // Makes each search call `save` before it announces a bug.
   void SaveBugsWith(BugSaver save) { save_bug_ = std::move(save); }
   // Makes Test call `body` for any reference run that has failed.
@@ -68,6 +67,7 @@ class Tester {
   struct Trial;
 
   std::shared_ptr<Installation> InstallationFor(const config::Campaign& campaign);
+  void WarnOnce(const std::string& line);
   int64_t RemainingMsExcept(const Trial& current) const;
   absl::StatusOr<std::unique_ptr<Trial>> Begin(const config::Workload& workload,
                                                const std::string& prefix, const Shortcut& shortcut);
@@ -87,7 +87,8 @@ class Tester {
   WorkerPoolOptions pool_;
   std::vector<Trial*> planned_;  // The unfinished ones of TestAll that have a plan.
   BugSaver save_bug_;
-  std::set<std::string> suspected_;  // The titles of the unconfirmed differences so far.
+  std::set<std::string> warned_;
+  Roots announced_;  // Of the bugs of all workloads so far.
   size_t runs_left_;
   size_t tested_ = 0;  // Workloads.
   bool includes_failures_ = false;

@@ -1,9 +1,7 @@
 #include "try/try.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
-#include <map>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -11,11 +9,10 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "reports/merge.h"
-#include "reports/render/colour.h"
-#include "reports/render/terminal.h"
 #include "reports/result.h"
 #include "try/pause.h"
 #include "try/project.h"
+#include "try/publish.h"
 #include "try/replay_settings.h"
 #include "try/results/evidence.h"
 #include "try/results/result.h"
@@ -72,33 +69,6 @@ std::string ScheduleOfLastBug(Search& search, const Environment& environment,
   return finding.schedule();
 }
 
-// Concludes a workload's result, saves its schedules and prints its report.
-void Publish(FindingFiles files, Result& result) {
-  Conclude(result);
-  for (reports::CauseReport* finding : reports::FindingsOf(result)) AddFindingToSchedule(*finding);
-  files.SaveAll(result);
-  reports::Print(reports::RenderTerminal(result));
-  if (!result.has_shard()) reports::PrintAnnotations(result);
-}
-
-// Prints the summary of several published workloads, writes the files and returns the exit code.
-int Finish(const std::vector<Result>& results, const reports::OutputFiles& outputs,
-           const std::vector<reports::RuleUse>& unused = {},
-           const std::optional<reports::Shard>& shard = std::nullopt) {
-  const int code = ExitCodeOf(results);
-  if (results.size() == 1) {
-    return base::FinalExitCode(
-        code, results[0].checks().empty() || reports::WriteOutputs(outputs, results[0]));
-  }
-  Result all = CombineWorkloads(results, unused);
-  reports::Print(SummaryText(results, all));
-  if (shard) {
-    (*all.mutable_shard() = *shard).set_interrupted(all.campaign().interrupted());
-    all.mutable_workloads()->Assign(results.begin(), results.end());
-  }
-  return base::FinalExitCode(code, reports::WriteOutputs(outputs, all));
-}
-
 // Executes a schedule's recording. If every request and response is the same, so is the finding.
 // Errors: as Search::Repeat.
 absl::StatusOr<Result> RepeatExactly(const ReplaySettings& settings, Search& search,
@@ -150,12 +120,9 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   const bool is_single = project.workloads().size() == 1;
   bool has_tables = true;
 
-  std::map<std::string, FindingFiles> files;  // By workload.
-  for (const config::Workload& workload : project.workloads())
-    files.emplace(workload.campaign.name(), options.schedule_dir);
+  FindingFiles files(options.schedule_dir);
   tester.SaveBugsWith([&](Search& search, const Environment& environment) {
-    return files.at(search.campaign().name())
-        .SaveEarly(ScheduleOfLastBug(search, environment, options), search);
+    return files.SaveEarly(ScheduleOfLastBug(search, environment, options), search);
   });
   const auto explore = [&](Search& search, const Environment& environment) {
     std::vector<std::string> schedules;
@@ -164,30 +131,25 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
     for (const Cause& cause : search.causes())
       schedules.push_back(ScheduleTextOf(search, cause, environment, options));
     Result result = tester.Collect(search, environment, schedules);
-    if (is_single) {
-      for (const reports::RuleUse& rule : project.UnusedRules({result})) *result.add_rules() = rule;
-    }
     // A finding has its own copy of the reference run, and a shard's files stay on its machine.
     if (result.campaign().lacks_evidence() && result.causes().empty() && !result.has_shard()) {
       result.mutable_campaign()->set_reference_file(
           tester.Save(search, environment, reports::kNoEvidence));
     }
-    Publish(std::move(files.at(search.campaign().name())), result);
     if (std::filesystem::path table = options.table; !table.empty() && search.has_begun()) {
       if (!is_single) table.replace_extension(result.workload() + table.extension().string());
       has_tables &= reports::WriteOrWarn(table, environment.Redact(WriteTable(search)));
     }
     return result;
   };
-  const auto introduce = [&](const config::Workload& workload) {
-    const bool is_first = &workload == &project.workloads()[0];
-    if (!is_single) reports::Print(WorkloadHeading(workload.campaign.name(), is_first));
-    std::fflush(stdout);
-  };
-  ASSIGN_OR_RETURN(const std::vector<Result> results, tester.TestAll(introduce, explore));
-  const int code = Finish(results, options.outputs, project.UnusedRules(results), tester.shard());
-  if (!options.accept.empty()) RETURN_IF_ERROR(project.Accept(results, options.accept));
-  return base::FinalExitCode(code, has_tables);
+  ASSIGN_OR_RETURN(const std::vector<Result> results, tester.TestAll(explore));
+  const Published published = Publish(results, {.outputs = options.outputs,
+                                                .files = &files,
+                                                .is_verbose = options.is_verbose,
+                                                .unused_rules = project.UnusedRules(results),
+                                                .shard = tester.shard()});
+  if (!options.accept.empty()) RETURN_IF_ERROR(project.Accept(published.all, options.accept));
+  return base::FinalExitCode(published.exit_code, has_tables);
 }
 
 absl::StatusOr<int> ReplayTry(const ReplayOptions& replay) {
@@ -199,9 +161,8 @@ absl::StatusOr<int> ReplayTry(const ReplayOptions& replay) {
   const auto publish = [&](Result result, Search& search,
                            const Environment& environment) -> absl::StatusOr<Result> {
     if (!search.results().empty()) PrintHistory(search.results().back(), search, environment);
-    result.clear_workload();  // A replay has only one.
-    Publish(FindingFiles(options.schedule_dir), result);
-    code = Finish({result}, options.outputs);  // Before a pause, which lasts until Ctrl-C.
+    // Before a pause, which lasts until Ctrl-C.
+    code = Publish({result}, {.outputs = options.outputs}).exit_code;
     if (pause_at && !search.results().empty())
       RETURN_IF_ERROR(PauseAt(*pause_at, search.results().back().history, environment, search));
     return result;
@@ -241,13 +202,8 @@ int FinishMerged(const reports::MergeOptions& options, Result merged) {
   if (results.empty()) results.push_back(std::move(merged));
   if (std::any_of(results.begin(), results.end(), HasReplayArguments))
     base::Warn("the arguments of the replay commands come from the shards; read them before use");
-  for (Result& result : results) {
-    if (results.size() > 1)
-      reports::Print(WorkloadHeading(result.workload(), &result == &results[0]));
-    RegroupFindings(result);
-    Publish(FindingFiles(options.schedule_dir), result);
-  }
-  return Finish(results, options.outputs);
+  FindingFiles files(options.schedule_dir);
+  return Publish(std::move(results), {.outputs = options.outputs, .files = &files}).exit_code;
 }
 
 }  // namespace try_

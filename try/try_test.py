@@ -50,9 +50,9 @@ IN_GO = (
     ("stale-cache", {}, "Task default/backup: status.phase is Cancelled instead of Done",
      "are delayed"),
     ("stale-start", {}, TWICE, "on a cluster without streaming lists"),
-    ("exists-is-enough", CHANGED, "ConfigMap default/backup: data.command differs",
+    ("exists-is-enough", CHANGED, "ConfigMap default/backup: data.command is ",
      "while the controller is down"),
-    ("unreported", CHANGED, "Task default/backup: status", CRASH),
+    ("unreported", CHANGED, "Task default/backup: ", CRASH),
     ("early-release", DELETED, "Extra ConfigMap scripts/backup", CRASH),
     ("noted-too-early", {}, "sh -c save --all", CRASH),
     ("left-to-others", {}, "Missing ConfigMap default/backup", "; then "),
@@ -61,7 +61,7 @@ IN_GO = (
 OTHERS = (
     ("left-behind", {**DELETED, **KOPF_BUG, **NO_CERTIFICATES}, "Extra ConfigMap scripts/backup",
      CRASH, ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER"),
-    ("missed-events", {}, "Task default/backup: status", "watch on Job is disconnected",
+    ("missed-events", {}, "Task default/backup: ", "watch on Job is disconnected",
      ["/usr/bin/node", "missed_events.js"], "LISTS_ONCE"),
 )
 
@@ -78,7 +78,7 @@ def try_controller(command, workload, **variables):
             [STOPGAP, "try", "--parallel=1", "--crds", "crds.yaml", "--apply", "scripts.yaml",
              "--apply", "task.yaml", *[f"--env={name}" for name in variables],
              try_setup.write_config(directory, HAS_CHILD, workload),
-             "--schedule-dir", directory, "--json", report, "--", *command],
+             "--schedule-dir", directory, "--verbose", "--json", report, "--", *command],
             cwd=EXAMPLES, env=environment, text=True, check=False,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         try:

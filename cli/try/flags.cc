@@ -93,6 +93,9 @@ void AddTry(const Parser& parser, Invocation& parsed) {
   AddAllowHostNetwork(command, options.allow_host_network);
 
   AddOutputs(command, options.outputs, options.schedule_dir);
+  command.AddSwitch(
+      "--verbose", options.is_verbose,
+      "Print the plans, all details of the findings, and each fault or field that is left out");
   command.AddText("--table", "FILE", options.table,
                   "Write a Markdown table of each write and the result of a crash after it");
 }
@@ -118,7 +121,8 @@ void AddInit(const Parser& parser, Invocation& parsed) {
 void AddCheck(const Parser& parser, Invocation& parsed) {
   const Command command = AddCommand(
       parser, "check",
-      {"For each workload, prints the writes of the reference run and the cost of the campaign. It "
+      {"For each workload, prints the kinds that the controller writes and the size of the plan. "
+       "It "
        "saves that run's log, objects, Events and an HTML trace. As with `try`, a controller's "
        "command may follow --.",
        "A pass needs evidence that the workload succeeded: a true and current Ready, Available, "
@@ -134,6 +138,8 @@ void AddCheck(const Parser& parser, Invocation& parsed) {
   command.AddSwitch("--confirm", options.confirms,
                     "Where nothing shows success, add the state that is reached to the file as "
                     "`expect`");
+  command.AddSwitch("--verbose", options.test.is_verbose,
+                    "Print each write, the conditions, the images and the plans");
   command.AddSwitch("--pause", options.pauses,
                     "Then serve the cluster, and print a kubeconfig for kubectl");
   command

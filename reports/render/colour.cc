@@ -5,6 +5,8 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/string_view.h"
 
 namespace reports {
@@ -55,8 +57,18 @@ std::string Coloured(const std::string& text) {
   return coloured;
 }
 
+std::string Printable(const std::string& text) {
+  std::string printable;
+  for (const char c : text) {
+    const bool is_control = absl::ascii_iscntrl(c) && c != '\n' && c != '\t';
+    printable += is_control ? absl::CHexEscape(std::string(1, c)) : std::string(1, c);
+  }
+  return printable;
+}
+
 void Print(const std::string& text) {
-  std::fputs(WantsColour() ? Coloured(text).c_str() : text.c_str(), stdout);
+  const std::string printable = Printable(text);
+  std::fputs(WantsColour() ? Coloured(printable).c_str() : printable.c_str(), stdout);
 }
 
 }  // namespace reports

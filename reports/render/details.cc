@@ -91,6 +91,8 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   add("faults",
       cause.injected_faults().empty() ? "none" : absl::StrJoin(cause.injected_faults(), "; then "));
   for (const std::string& trigger : cause.other_triggers()) add("also when", trigger);
+  add("logged", cause.logged_error());
+  add("workloads", absl::StrJoin(cause.workloads(), ", "));
   add("risk", cause.risk());
   if (!cause.scenario().empty()) add("seen in", ScenarioList(cause));
   add(cause.id().empty() ? "also fails" : "elsewhere",

@@ -133,7 +133,8 @@ def parse_arguments():
     options = parser.parse_intermixed_args(sys.argv[1:end])
     if unknown := set(options.names) - set(by_name):
         parser.error(f"unknown case {min(unknown)}; --help lists the cases")
-    options.command = [options.stopgap.absolute(), "try", "--parallel=1", *sys.argv[end + 1:]]
+    options.command = [options.stopgap.absolute(), "try", "--parallel=1", "--verbose",
+                       *sys.argv[end + 1:]]
     options.cases = [by_name[name] for name in options.names] or cases.shard_of(table.CASES)
     if not options.nightly:
         options.cases = [narrowed(case) for case in options.cases]

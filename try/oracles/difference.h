@@ -96,8 +96,9 @@ struct Difference {
   std::optional<Subject> stem = {};  // See Object::stem. Set if a compared state has the object.
   std::set<Qualifier> when = {};
   Severity severity = Severity::kError;
-  std::string reason = {};  // Of the rule that has made it a warning.
-  int64_t step = 0;         // Workload steps applied when the difference first appeared.
+  std::string reason = {};            // Of the rule that has made it a warning.
+  int64_t step = 0;                   // Workload steps applied when the difference first appeared.
+  std::string condition_status = {};  // If `field` is a whole condition, its status in the history.
 };
 using Differences = std::vector<Difference>;
 

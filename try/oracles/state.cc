@@ -141,6 +141,8 @@ void CompareFields(const Subject& subject, const Object& expected, const Object&
                            .field = path,
                            .expected = Shortened(wanted, value),
                            .found = Shortened(value, wanted)});
+    if (MatchesGlob("*.conditions[*]", path))
+      differences.back().condition_status = found.Text(path + ".status");
     if (IsFalseOrAbsent(path, expected, found))
       differences.back().when.insert(Qualifier::kFalseCondition);
   }

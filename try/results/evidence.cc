@@ -309,6 +309,7 @@ SavedReference SaveReference(const std::string& schedule_dir, Search& search,
   page.set_verdict("reference run");
   for (const std::string& line : search.health().conditions)
     page.mutable_campaign()->add_conditions(line);
+  for (const std::string& line : search.unplanned()) page.mutable_campaign()->add_unplanned(line);
   for (const Problem& problem : search.health().problems) page.add_inconclusive(problem.text);
   for (const Unproven& one : search.success().unproven) page.add_inconclusive(one.text);
   reports::CauseReport& trace = *page.add_causes();
@@ -345,6 +346,10 @@ std::string FindingFiles::SaveEarly(const std::string& schedule, const Search& s
   return ReplayCommandOf({.file = saved,
                           .text = schedule,
                           .has_host_network = search.options().pool.open.allow_host_network()});
+}
+
+std::string FindingFiles::SavePage(const reports::Result& result) {
+  return directory_.Save("report.html", reports::RenderHtml(result));
 }
 
 void FindingFiles::SaveAll(reports::Result& result) {

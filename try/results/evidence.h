@@ -34,7 +34,7 @@ SavedReference SaveReference(const std::string& schedule_dir, Search& search,
 // Prints the hosts and ports that the controller could not reach in the reference run, if any.
 void WarnOfUnreachable(Search& search, const Environment& environment);
 
-// Saves the findings of one workload in a new directory. Prints a warning for a file that cannot be
+// Saves the findings of one campaign in a new directory. Prints a warning for a file that cannot be
 // written.
 class FindingFiles {
  public:
@@ -49,6 +49,9 @@ class FindingFiles {
   // command. Only a shard's result keeps the contents. If all bugs are saved, removes the early
   // files.
   void SaveAll(reports::Result& result);
+
+  // Saves the HTML report. Returns its path, or "" on failure.
+  std::string SavePage(const reports::Result& result);
 
  private:
   reports::ScheduleDirectory directory_;

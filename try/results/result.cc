@@ -80,6 +80,7 @@ reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
     added->set_text(LineOf(difference));
   }
   for (const std::string& fault : FaultsIn(run.history)) report.add_injected_faults(fault);
+  report.set_logged_error(FirstNewError(run.history, search.reference()));
   report.set_faults(report.injected_faults_size());
   return report;
 }
@@ -146,6 +147,22 @@ void AddUntested(Search& search, reports::Result& result) {
   }
 }
 
+// Counts the controller's changes by their kind, in the order of the first of each.
+std::string WrittenIn(const RunRecord& run) {
+  constexpr size_t kListedMax = 5;
+  std::vector<std::string> kinds;
+  std::map<std::string, size_t> counts;
+  for (const WriteRecord& write : run.writes) {
+    const bool is_own =
+        write.by() == WriteRecord::CONTROLLER && write.changed() && !write.election();
+    if (is_own && ++counts[write.kind()] == 1 && kinds.size() < kListedMax)
+      kinds.push_back(write.kind());
+  }
+  for (std::string& kind : kinds) absl::StrAppend(&kind, " (", counts[kind], ")");
+  if (counts.size() > kListedMax) kinds.push_back(Plural(counts.size() - kListedMax, "more kind"));
+  return absl::StrJoin(kinds, ", ");
+}
+
 void AddCounts(const Search& search, reports::Result& result) {
   reports::CampaignReport& report = *result.mutable_campaign();
   for (const std::string& label : search.labels()) report.add_writes(label);
@@ -178,7 +195,8 @@ void AddCounts(const Search& search, reports::Result& result) {
   }
   add(upgrades, "upgrade", "upgrades");
   reports::AddFigure(reports::kWritesFigure, report.writes_size(), result);
-  reports::AddFigure(reports::kRunsFigure, search.results().size() - 1, result);
+  reports::AddFigure(reports::kRunsFigure, std::max<size_t>(search.results().size(), 1) - 1,
+                     result);
 }
 
 void AddUpgradeNotes(const UpgradeEffects& effects, reports::Result& result) {
@@ -196,6 +214,8 @@ void AddUpgradeNotes(const UpgradeEffects& effects, reports::Result& result) {
 
 void AddNotes(Search& search, reports::Result& result) {
   for (const std::string& line : search.unplanned()) result.mutable_campaign()->add_unplanned(line);
+  for (const std::string& kind : search.unplanned_kinds())
+    result.mutable_campaign()->add_unplanned_kinds(kind);
   if (search.upgrade_effects()) AddUpgradeNotes(*search.upgrade_effects(), result);
   for (const auto& [label, write] : RejectedWrites(search.reference(), search.snapshots())) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",
@@ -244,9 +264,12 @@ void AddHealth(const Search& search, reports::Result& result) {
   check->set_message("inconclusive: " + absl::StrJoin(result.inconclusive(), "\n"));
 }
 
-// Adds a failed check if nothing shows that the reference run has succeeded.
-void AddMissingEvidence(const Search& search, reports::Result& result) {
-  if (search.success().IsProven()) return;
+// Adds the evidence that the reference run has succeeded, or else a failed check.
+void AddSuccess(const Search& search, reports::Result& result) {
+  if (search.success().IsProven()) {
+    result.mutable_campaign()->set_evidence(absl::StrJoin(search.success().evidence, ", "));
+    return;
+  }
   result.mutable_campaign()->set_lacks_evidence(true);
   for (const std::string& line : MissingEvidence(search.success())) result.add_inconclusive(line);
   reports::Check* check = result.add_checks();
@@ -334,6 +357,8 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   result.set_revision(base::Revision());
   result.mutable_campaign()->set_interrupted(search.was_interrupted());
   result.mutable_campaign()->set_host_network(search.options().pool.open.allow_host_network());
+  if (search.attempt() != nullptr)
+    result.mutable_campaign()->set_written(WrittenIn(*search.attempt()));
   if (!search.has_begun()) {
     result.add_incomplete("no faults were injected, because the reference run failed");
     AddHealth(search, result);
@@ -358,7 +383,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   if (search.was_interrupted()) result.add_incomplete("interrupted; the results are partial");
   for (const std::string& reason : search.incomplete()) result.add_incomplete(reason);
   AddHealth(search, result);
-  AddMissingEvidence(search, result);
+  AddSuccess(search, result);
   AddRestrictions(search, result);
   AddSkipped(search, result);
   AddRules(search, result);

@@ -178,11 +178,11 @@ TEST_F(SearchResultTest, AlignsTheFailingRunWithTheReferenceRun) {
         absl::StrCat(row.reference(), " ", step.label(), ": ", absl::StrJoin(step.log(), "; ")));
   }
   // The log of the first process ends at its crash.
-  EXPECT_THAT(
-      rows, testing::ElementsAre("0 starts: ", "1 create Job default/a-*: about to create Job",
-                                 "-1 restarts: ", "-1 create Job default/a-*: about to create Job",
-                                 "2 update Task default/a (status): about to update Task",
-                                 "3 converges: idle"));
+  EXPECT_THAT(rows, testing::ElementsAre(
+                        "0 starts: ", "1 create Job default/a-*: about to create Job",
+                        "-1 restarts: ", "-1 create Job default/a-*: about to create Job",
+                        "2 update Task default/a (status) [status.job]: about to update Task",
+                        "3 converges: idle"));
   EXPECT_EQ(result_.causes(0).timeline().steps_size(), runs.failing_size());
   ASSERT_EQ(runs.failing(4).changes_size(), 1);
   EXPECT_EQ(runs.failing(4).changes(0).fields(0).path(), "status.job");

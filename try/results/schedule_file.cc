@@ -168,7 +168,8 @@ void AddFindingToSchedule(reports::CauseReport& finding) {
 
   google::protobuf::FieldMask description;
   FieldMaskUtil::FromString(
-      "title,id,severity,property,expected,differences,injected_faults,faults", &description);
+      "title,id,severity,property,expected,differences,injected_faults,faults,logged_error",
+      &description);
   schedule.clear_finding();
   FieldMaskUtil::MergeMessageTo(finding, description, {}, schedule.mutable_finding());
   finding.set_schedule(PrintWithDigest(std::move(schedule)));

@@ -73,6 +73,7 @@ Texts RootIdsOf(const CauseReport& finding) {
 }
 
 void Regroup(Findings& findings) {
+  if (findings.size() < 2) return;  // The finding of an exact replay has no roots.
   std::vector<CauseReport> all(findings.begin(), findings.end());
   absl::c_stable_sort(all, [](const CauseReport& a, const CauseReport& b) {
     return absl::c_lexicographical_compare(a.shard().complexity(), b.shard().complexity());
@@ -83,12 +84,21 @@ void Regroup(Findings& findings) {
   for (const std::vector<size_t>& component : Components(sets)) {
     CauseReport& finding = *findings.Add();
     finding = all[component[0]];
-    finding.set_number(static_cast<uint32_t>(findings.size()));
     for (const size_t i : absl::MakeSpan(component).subspan(1)) {
       finding.mutable_seen_in()->MergeFrom(all[i].seen_in());
       finding.mutable_shard()->MergeFrom(all[i].shard());
+      for (const std::string& name : all[i].workloads()) {
+        if (!absl::c_linear_search(finding.workloads(), name)) finding.add_workloads(name);
+      }
     }
+    const reports::ShardFinding& shown = all[component[0]].shard();
+    *finding.mutable_shard()->mutable_complexity() = shown.complexity();
+    finding.mutable_shard()->set_harm(shown.harm());
   }
+  std::stable_sort(
+      findings.pointer_begin(), findings.pointer_end(),
+      [](const auto* a, const auto* b) { return a->shard().harm() < b->shard().harm(); });
+  for (int at = 0; at < findings.size(); ++at) findings[at].set_number(at + 1);
 }
 
 Root RedactedRoot(Root root, const Environment& redactor) {
@@ -114,6 +124,7 @@ void AddRoots(const Search& search, const Cause& cause, const Environment& redac
   finding.mutable_titles()->Assign(titles.begin(), titles.end());
   for (const uint32_t part : ComplexityOf(search.results()[cause.results[0]]))
     finding.add_complexity(part);
+  finding.set_harm(static_cast<uint32_t>(search.results()[cause.results[0]].lead.harm));
   AddSymptoms(search.results(), cause, finding);
 }
 

@@ -24,7 +24,8 @@ void DropWeakerFindings(reports::Result& result);
 // Adds the search's campaign, the digests of the files that it names, and its first faults.
 void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard);
 
-// Joins and renumbers the findings of merged shards, as GroupByCause groups the runs of one search.
+// Joins the findings of merged shards or workloads, as GroupByCause groups the runs of one search,
+// and numbers them with the gravest first.
 void RegroupFindings(reports::Result& merged);
 
 }  // namespace try_

@@ -48,7 +48,6 @@ class TryShardsTest : public testing::Test {
   static absl::StatusOr<reports::Result> MergeShards(const std::vector<ShardFile>& shards) {
     absl::StatusOr<reports::Result> merged = reports::MergeShards(shards);
     if (!merged.ok()) return merged;
-    RegroupFindings(*merged);
     Conclude(*merged);
     return merged;
   }
@@ -84,6 +83,15 @@ TEST_F(TryShardsTest, MergedReportsAreThoseOfOneCampaign) {
     for (const auto render : {reports::RenderTerminal, reports::RenderJunit})
       EXPECT_EQ(render(*merged), render(whole));
   }
+}
+
+TEST_F(TryShardsTest, WorkloadsShareAFindingAndTheGravestComesFirst) {
+  std::vector<reports::Result> workloads = {Run("racy"), Run("random-name"), Run("random-name")};
+  for (size_t i = 0; i < workloads.size(); ++i) workloads[i].set_workload(absl::StrCat(i));
+  const reports::Result all = CombineWorkloads(workloads);
+  ASSERT_EQ(all.causes_size(), 2);
+  EXPECT_THAT(all.causes(0).workloads(), testing::ElementsAre("1", "2"));
+  EXPECT_EQ(all.causes(1).title(), "Extra ConfigMap default/a");
 }
 
 TEST_F(TryShardsTest, AFaultThatNeverFiresInAShardPreventsAPass) {

@@ -1,15 +1,12 @@
 #include "try/results/verdict.h"
 
 #include <algorithm>
-#include <set>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "base/command.h"
 #include "reports/merge.h"
-#include "reports/render/details.h"
 #include "reports/result.h"
 #include "try/results/shard.h"
 #include "try/sandbox/fault.h"
@@ -64,13 +61,18 @@ std::string TextOf(const AlikeFaults& group) {
                       more == 0 ? "" : absl::StrCat(", or ", more, " more"));
 }
 
+// Returns the check's name as an item of the finding's `seen_in`.
+std::string HistoryName(const reports::Check& check, const reports::CauseReport& finding) {
+  return finding.workloads().empty() ? check.name() : check.group() + ": " + check.name();
+}
+
 // Sorts a finding's histories, and summarizes all but the first with one line per kind of fault.
 void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
   if (finding.seen_in().empty()) return;
   std::vector<const reports::Check*> others;
   for (const reports::Check& check : result.checks()) {
-    const bool is_shown = check.name() == finding.seen_in(0);
-    if (!is_shown && absl::c_linear_search(finding.seen_in(), check.name()))
+    const std::string name = HistoryName(check, finding);
+    if (name != finding.seen_in(0) && absl::c_linear_search(finding.seen_in(), name))
       others.push_back(&check);
   }
   absl::c_stable_sort(others, [](const reports::Check* a, const reports::Check* b) {
@@ -80,7 +82,7 @@ void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
   std::vector<AlikeFaults> groups;
   std::vector<std::string> combined;  // The histories with several faults.
   for (const reports::Check* check : others) {
-    finding.add_seen_in(check->name());
+    finding.add_seen_in(HistoryName(*check, finding));
     if (check->has_only_fault()) {
       AddFault(check->only_fault(), groups);
     } else {
@@ -105,15 +107,26 @@ void LinkChecks(Result& result) {
     check.clear_cause();
     check.clear_warning();
     for (const reports::CauseReport& bug : result.causes()) {
-      if (absl::c_linear_search(bug.seen_in(), check.name())) check.add_cause(bug.number());
+      if (absl::c_linear_search(bug.seen_in(), HistoryName(check, bug)))
+        check.add_cause(bug.number());
     }
     for (const reports::CauseReport& warning : result.warnings()) {
-      if (absl::c_linear_search(warning.seen_in(), check.name()))
+      if (absl::c_linear_search(warning.seen_in(), HistoryName(check, warning)))
         check.add_warning(warning.number());
     }
     if (check.cause().empty()) continue;
     check.set_status(reports::Check::failed);
     check.clear_message();
+  }
+}
+
+void SettleFindings(Result& result) {
+  RegroupFindings(result);
+  if (!result.has_shard()) DropWeakerFindings(result);
+  LinkChecks(result);
+  for (reports::CauseReport* finding : reports::FindingsOf(result)) {
+    SummarizeTriggers(result, *finding);
+    Summarize(*finding);
   }
 }
 
@@ -195,10 +208,8 @@ Conclusion ConclusionOf(const std::vector<Result>& workloads, const Result& all)
   }
   const std::string total = Plural(workloads.size(), "workload");
   if (failed > 0) {
-    std::set<std::string> bugs;
-    for (const reports::CauseReport& cause : all.causes()) bugs.insert(cause.id());
     return {CampaignReport::failed,
-            absl::StrCat(Plural(bugs.size(), "bug"), " in ", failed, " of ", total,
+            absl::StrCat(Plural(all.causes_size(), "bug"), " in ", failed, " of ", total,
                          undecided > 0 ? absl::StrCat("; ", undecided, " without a verdict") : "")};
   }
   if (undecided > 0) {
@@ -218,8 +229,8 @@ void SetConclusion(const Conclusion& conclusion, const Remarks& remarks, Result&
   reports::SetVerdict(conclusion.verdict, headline, result);
 }
 
-// Returns a workload's result with its name in all texts, and numbers that follow those of `all`.
-Result Labelled(Result result, const Result& all) {
+// Returns a workload's result with its name in all texts.
+Result Labelled(Result result) {
   const std::string name = result.workload(), prefix = name + ": ";
   if (result.checks().empty()) {
     result.add_incomplete(result.headline());
@@ -235,23 +246,19 @@ Result Labelled(Result result, const Result& all) {
         campaign.mutable_unplanned()}) {
     for (std::string& line : *lines) line.insert(0, prefix);
   }
-  for (const auto& [findings, earlier] :
-       {std::pair(result.mutable_causes(), all.causes_size()),
-        std::pair(result.mutable_warnings(), all.warnings_size())}) {
-    for (reports::CauseReport& finding : *findings) {
-      finding.set_number(finding.number() + earlier);
-      finding.mutable_title()->insert(0, prefix);
-      finding.clear_files();
-    }
+  for (reports::CauseReport* finding : reports::FindingsOf(result)) {
+    finding->add_workloads(name);
+    for (std::string& history : *finding->mutable_seen_in()) history.insert(0, prefix);
   }
   for (reports::MaskedField& masked : *result.mutable_masked_fields())
     masked.mutable_object()->insert(0, prefix);
   for (reports::Check& check : *result.mutable_checks()) {
     check.set_group(name);
-    for (uint32_t& number : *check.mutable_cause()) number += all.causes_size();
-    for (uint32_t& number : *check.mutable_warning()) number += all.warnings_size();
     if (!check.write().empty()) check.mutable_write()->insert(0, prefix);
   }
+  campaign.clear_unplanned_kinds();
+  campaign.clear_written();
+  campaign.clear_evidence();
   campaign.clear_lacks_evidence();
   campaign.clear_reference_file();
   result.clear_workload();
@@ -272,12 +279,7 @@ uint64_t RunsIn(const Result& result) {
 void Conclude(Result& result) {
   Sort(result);
   if (!result.has_shard()) RequireAFault(result);
-  if (!result.has_shard()) DropWeakerFindings(result);
-  LinkChecks(result);
-  for (reports::CauseReport* finding : reports::FindingsOf(result)) {
-    SummarizeTriggers(result, *finding);
-    Summarize(*finding);
-  }
+  SettleFindings(result);
   Remarks remarks = RemarksOn(result);
   // Without a bug, the summary itself gives the reason why a search is incomplete.
   const bool may_have_more_bugs =
@@ -307,10 +309,11 @@ Result CombineWorkloads(const std::vector<Result>& workloads,
   for (const Result& workload : workloads) {
     selected += workload.campaign().selected_runs();
     planned += workload.campaign().planned_runs();
-    all.MergeFrom(Labelled(workload, all));
+    all.MergeFrom(Labelled(workload));
   }
   all.mutable_rules()->Add(unused.begin(), unused.end());
   reports::AddUp(all);
+  SettleFindings(all);
   all.mutable_campaign()->set_selected_runs(selected);
   all.mutable_campaign()->set_planned_runs(planned);
   Remarks remarks;
@@ -334,22 +337,6 @@ int ExitCodeOf(const std::vector<Result>& workloads) {
   if (absl::c_any_of(workloads, has_invalid_input)) return base::kExitUsage;
   if (!absl::c_all_of(workloads, has_passed)) return base::kExitIncomplete;
   return base::kExitOk;
-}
-
-std::string WorkloadHeading(const std::string& name, bool is_first) {
-  return absl::StrCat(is_first ? "" : "\n", "== Workload ", name, "\n");
-}
-
-std::string SummaryText(const std::vector<Result>& workloads, const Result& combined) {
-  int width = 0;
-  for (const Result& one : workloads) width = std::max<int>(width, one.workload().size());
-  std::string text = "\n== Summary\n";
-  for (const Result& one : workloads)
-    absl::StrAppendFormat(&text, "%-*s  %s\n", width, one.workload(), one.headline());
-  Result rules;
-  *rules.mutable_rules() = combined.rules();
-  for (const std::string& line : reports::NoticesOf(rules)) absl::StrAppend(&text, line, "\n");
-  return absl::StrCat(text, "\nverdict: ", combined.headline(), "\n");
 }
 
 }  // namespace try_

@@ -19,20 +19,13 @@ uint64_t RunsIn(const reports::Result& result);
 // the verdict's limits, because many users read only that line. Call it once.
 void Conclude(reports::Result& result);
 
-// Returns one concluded result for several, in which each finding and line names its workload.
-// `unused` lists further rules, which never matched.
+// Returns one concluded result for several, in which each line names its workload, and each cause
+// is one finding. `unused` lists further rules, which never matched.
 reports::Result CombineWorkloads(const std::vector<reports::Result>& workloads,
                                  const std::vector<reports::RuleUse>& unused = {});
 
 // Returns the exit code that matters most: a bug, then invalid input, then an incomplete search.
 int ExitCodeOf(const std::vector<reports::Result>& workloads);
-
-// Returns the line that precedes a workload's report.
-std::string WorkloadHeading(const std::string& name, bool is_first);
-
-// Returns a line for each workload and each rule, and the verdict of `combined`.
-std::string SummaryText(const std::vector<reports::Result>& workloads,
-                        const reports::Result& combined);
 
 }  // namespace try_
 

@@ -216,6 +216,15 @@ class FakeRun {
       *observed.mutable_hot_loop()->mutable_write() = NewWrite("update", "Task", objects_[kTask]);
       observed.mutable_hot_loop()->add_paths("status.seen");
     }
+    if (variant_ == "two-leaks") {  // The first error also occurs without faults.
+      observed.add_logged_errors()->mutable_first()->set_text("ERROR no metrics");
+      if (objects_.contains("/a")) {
+        LoggedError& error = *observed.add_logged_errors();
+        error.set_number(1);
+        error.set_pattern(1);
+        error.mutable_first()->set_text("ERROR \033[2Kleaked");
+      }
+    }
     ended.set_fault_fired(HasFired());
     if (variant_ == "hindered" && !HasFired()) ended.set_fault_obstacle("the road is closed");
     ended.add_watched("/Job");

@@ -7,16 +7,36 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 
 namespace try_ {
 namespace {
 
-// Returns the word in a JSON string such as "Failed", or "" for any other value.
-std::string WordIn(const std::string& value) {
-  if (value.size() < 2 || value.front() != '"' || value.back() != '"') return "";
+// Returns a value for a title, without the quotes of a word. Returns "" for one that is too long.
+std::string ShortValue(const std::string& value) {
+  constexpr size_t kBytesMax = 32;
+  if (value.size() > kBytesMax) return "";
+  if (value.size() <= 2 || value.front() != '"' || value.back() != '"') return value;
   const std::string text = value.substr(1, value.size() - 2);
   const auto is_part = [](char c) { return absl::ascii_isalpha(c) || c == '_'; };
-  return absl::c_all_of(text, is_part) ? text : "";
+  return absl::c_all_of(text, is_part) ? text : value;
+}
+
+// States the wrong result in a field, such as "Degraded stays True".
+std::string WrongValueText(const Difference& one) {
+  const size_t item = one.field.find("[#");
+  const std::string field = FieldTitle(one.field.substr(0, item));
+  if (one.kind == Difference::Kind::kOrder) return field + " is in the wrong order";
+  if (item != std::string::npos) return field + " has wrong items";
+  if (one.found.empty()) return field + " is not set";
+  const std::string found =
+      HoldsSecretValues(one.object.kind, one.field)
+          ? ""
+          : ShortValue(one.condition_status.empty() ? one.found : one.condition_status);
+  if (one.expected.empty()) return absl::StrCat(field, " stays ", found.empty() ? "set" : found);
+  const std::string expected = ShortValue(one.expected);
+  if (found.empty() || expected.empty()) return field + " has a wrong value";
+  return absl::StrCat(field, " is ", found, " instead of ", expected);
 }
 
 }  // namespace
@@ -39,13 +59,15 @@ std::string TitleOf(const Difference& difference) {
                    .field = kind == Kind::kLate ? "" : difference.field,
                    .expected = kind == Kind::kCopy ? "its copy" : ""});
   }
-  if (family == ExternalState()) return "The external state differs";
-  const std::string field = difference.field.substr(0, difference.field.find("[#"));
-  const std::string found = WordIn(difference.found), expected = WordIn(difference.expected);
-  if (IsInStatus(difference) && !found.empty() && !expected.empty())
-    return absl::StrCat(TitleOf(family), ": ", field, " is ", found, " instead of ", expected);
-  const bool is_unset = difference.found.empty() && field == difference.field;
-  return absl::StrCat(TitleOf(family), ": ", field, is_unset ? " is not set" : " differs");
+  return absl::StrCat(TitleOf(family), ": ", WrongValueText(difference));
+}
+
+std::string FieldTitle(const std::string& path) {
+  absl::string_view type = path;
+  const bool is_condition =
+      absl::ConsumePrefix(&type, "status.conditions[") &&
+      (absl::ConsumeSuffix(&type, "].status") || absl::ConsumeSuffix(&type, "]"));
+  return is_condition ? std::string(type) : path;
 }
 
 std::vector<uint32_t> ComplexityOf(const RunResult& result) {

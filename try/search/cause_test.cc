@@ -35,6 +35,22 @@ TEST(CauseTest, ShowsTheMostSeriousEffect) {
   EXPECT_EQ(causes.at(0).results, (std::vector<size_t>{1, 0}));
 }
 
+TEST(CauseTest, ATitleStatesTheWrongResult) {
+  const Subject app = ObjectNamed("App", "", "a");
+  EXPECT_EQ(TitleOf(Difference{.object = app,
+                               .field = "status.conditions[Degraded]",
+                               .found = "{...}",
+                               .condition_status = "True"}),
+            "App a: Degraded stays True");
+  EXPECT_EQ(TitleOf(Difference{.object = app, .field = "spec.size", .expected = "3", .found = "2"}),
+            "App a: spec.size is 2 instead of 3");
+  EXPECT_EQ(TitleOf(Difference{.object = ObjectNamed("Secret", "", "a"),
+                               .field = "data.pin",
+                               .expected = "1",
+                               .found = "2"}),
+            "Secret a: data.pin has a wrong value");
+}
+
 TEST(CauseTest, AWarningHidesNoBug) {
   const std::vector<Cause> causes =
       GroupByCause({After(1, {"a"}, {.severity = Severity::kWarning}), After(2, {"a"})});

@@ -33,7 +33,7 @@ TEST(HarmTest, TheTitleIsTheGravestDifference) {
   view.add_unmet()->set_invariant("App: object.status.conditions.exists(c, c.type == 'Synced')");
   all.push_back(in_status("App", "conditions[Synced]"));
   all.back().found.clear();
-  EXPECT_EQ(title(), "App a: status.conditions[Synced] is not set");
+  EXPECT_EQ(title(), "App a: Synced is not set");
   all.pop_back();
   all.push_back({.kind = Difference::Kind::kRepeated, .object = ObjectNamed("Job", "", "a")});
   EXPECT_EQ(title(), "Job a was run more than once");

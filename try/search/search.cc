@@ -437,6 +437,7 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
                                    : planner.WhyUnplanned(definition.kind, *reference_);
     if (!kinds.contains(reason)) reasons.push_back(reason);
     kinds[reason].emplace_back(definition.key);
+    unplanned_kinds_.emplace_back(definition.key);
   }
   unplanned_.clear();
   for (const std::string& reason : reasons)

@@ -173,6 +173,7 @@ class Search {
   const std::vector<std::string>& taken() const { return taken_; }
   // After Preview or Explore, the kinds of fault that no shard injects: "KIND, KIND: REASON".
   const std::vector<std::string>& unplanned() const { return unplanned_; }
+  const std::vector<std::string>& unplanned_kinds() const { return unplanned_kinds_; }
   // After Explore, what an upgrade without faults does, if there is one and it converges.
   const std::optional<UpgradeEffects>& upgrade_effects() const { return upgrade_effects_; }
   bool was_interrupted() const;
@@ -220,7 +221,7 @@ class Search {
   std::optional<Plan> plan_;
   std::string nondeterminism_;
   size_t plan_size_ = 0;
-  std::vector<std::string> planned_, taken_, unplanned_;
+  std::vector<std::string> planned_, taken_, unplanned_, unplanned_kinds_;
   std::optional<UpgradeEffects> upgrade_effects_;
   std::deque<Pending> pending_;
   size_t done_ = 0;

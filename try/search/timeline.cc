@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
@@ -54,6 +56,40 @@ Event EventOf(const HistoryStep& step) {
   return event;
 }
 
+// A timeline shows the order and the steps itself.
+std::string LabelInTimeline(WriteTarget write) {
+  write.occurrence = 0;
+  write.step = 0;
+  return LabelWithoutWriter(write);
+}
+
+// Returns the first fields that differ, such as "Ready=True, status.job". The only values are the
+// words of a status, which come first.
+std::string ChangesText(const Object& before, const Object& after) {
+  constexpr size_t kListedMax = 3;
+  std::vector<std::string> changes, others;
+  for (const std::string& path : ChangedPaths(before.fields, after.fields)) {
+    if (after.Text(path) == "outdated" && path.ends_with(".observedGeneration"))
+      continue;  // The spec has changed.
+    const std::string word = after.Text(path);
+    const bool is_word =
+        IsWithin(path, "status") && !word.empty() && absl::c_all_of(word, absl::ascii_isalpha);
+    const std::string list = path.substr(0, path.find('['));
+    if (is_word && (list == path || FieldTitle(path) != path)) {
+      changes.push_back(absl::StrCat(FieldTitle(path), "=", word));
+    } else if (!absl::c_linear_search(others, list)) {
+      others.push_back(list);
+    }
+  }
+  if (!changes.empty()) std::erase(others, "status.conditions");  // Reasons and messages.
+  changes.insert(changes.end(), others.begin(), others.end());
+  if (changes.size() > kListedMax) {
+    changes.resize(kListedMax);
+    changes.emplace_back("...");
+  }
+  return absl::StrJoin(changes, ", ");
+}
+
 // Summarizes consecutive writes by a writer other than the controller. Lists the first few
 // creations, deletions and user writes, and counts the rest.
 std::string SummaryOfWrites(absl::Span<const WriteTarget> writes) {
@@ -63,7 +99,7 @@ std::string SummaryOfWrites(absl::Span<const WriteTarget> writes) {
     const bool is_major =
         write.by == WriteRecord::USER || IsOneOf(write.verb, {"create", "delete"});
     const bool is_notable = write.verb == "kill" || (is_major && write.subresource.empty());
-    if (is_notable && listed.size() < kListedMax) listed.push_back(LabelWithoutWriter(write));
+    if (is_notable && listed.size() < kListedMax) listed.push_back(LabelInTimeline(write));
   }
   if (const size_t more = writes.size() - listed.size(); more > 0) {
     listed.push_back(
@@ -89,10 +125,10 @@ class RunSteps {
         point.snapshot(), point.log_lines());
   }
 
-  void AddOwnWrite(const WriteRecord& write, const WriteTarget& target) {
+  void AddOwnWrite(const WriteRecord& write, const WriteTarget& target, const std::string& label) {
     const std::string response = ResponseTo(write);
     Add({.type = Type::kWrites, .writes = WithoutOccurrence({target}), .response = response},
-        WhoOf(write), LabelWithoutWriter(target), write.snapshot(), write.log_lines());
+        WhoOf(write), label, write.snapshot(), write.log_lines());
     steps_.back().is_own_write = true;
     steps_.back().response = response;
   }
@@ -162,7 +198,7 @@ void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
     const WriteRecord& write = record.writes[at];
     if (write.periodic() && !IsPoll(write)) continue;
     if (IsControllers(write)) {
-      run.AddOwnWrite(write, targets[at]);
+      run.AddOwnWrite(write, targets[at], LabelWithChanges(segment, at, snapshots));
     } else {
       run.AddOtherWrite(write, targets[at]);
     }
@@ -175,6 +211,39 @@ void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
 }
 
 }  // namespace
+
+std::string LabelWithChanges(const Segment& segment, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = segment.record->writes[index];
+  const std::string label = LabelInTimeline(TargetOf(write, snapshots));
+  if (write.snapshot().empty() || !IsOneOf(write.verb(), {"update", "patch", "apply"}))
+    return label;
+  const Subject family = snapshots.SubjectOf(write);
+  for (const auto& [subject, after] : snapshots.Get(write.snapshot()).objects) {
+    if (after->family != family || after->name != write.name()) continue;
+    const Object* before = snapshots.Get(StateBefore(segment, index)).FindUid(after->uid);
+    const std::string changes = before == nullptr ? "" : ChangesText(*before, *after);
+    if (!changes.empty()) return absl::StrCat(label, " [", changes, "]");
+  }
+  return label;
+}
+
+std::string FirstNewError(const History& history, const RunRecord& reference) {
+  for (const Segment& segment : history) {
+    if (segment.crashed) continue;  // Its observations go beyond the crash.
+    const protocol::Observations& observed = segment.record->observations;
+    if (reference.observations.panics().empty() && !observed.panics().empty())
+      return observed.panics(0);
+    const protocol::LoggedError* first = nullptr;
+    for (const protocol::LoggedError& error : observed.logged_errors()) {
+      const bool is_new =
+          absl::c_none_of(reference.observations.logged_errors(),
+                          [&](const auto& usual) { return usual.pattern() == error.pattern(); });
+      if (is_new && (first == nullptr || error.number() < first->number())) first = &error;
+    }
+    if (first != nullptr) return first->first().text();
+  }
+  return "";
+}
 
 std::vector<HistoryStep> StepsOf(const History& history, SnapshotStore& snapshots) {
   std::vector<HistoryStep> steps;

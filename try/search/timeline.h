@@ -37,6 +37,13 @@ struct HistoryStep {
   size_t log_lines = 0;  // The lines of the run's log up to the end of the step; may exceed it.
 };
 
+// Describes the write with this index and the fields that it has changed:
+// "update Task default/a (status) [Ready=True, status.job]".
+std::string LabelWithChanges(const Segment& segment, size_t index, SnapshotStore& snapshots);
+
+// Returns a panic or else the first error line of `history` that `reference` does not have, or "".
+std::string FirstNewError(const History& history, const RunRecord& reference);
+
 // Returns the steps of `history`. Reports and `replay --pause-at` number them from 0.
 std::vector<HistoryStep> StepsOf(const History& history, SnapshotStore& snapshots);
 

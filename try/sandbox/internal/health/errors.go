@@ -4,6 +4,7 @@ package health
 
 import (
 	"cmp"
+	"hash/crc32"
 	"maps"
 	"net/http"
 	"slices"
@@ -91,7 +92,7 @@ func (e *Errors) Logged(line string) bool {
 		e.lastError = parseErrorLine(line)
 		pattern := patternOf(line)
 		if e.logged[pattern] == nil {
-			e.logged[pattern] = &protocol.LoggedError{First: e.lastError}
+			e.logged[pattern] = &protocol.LoggedError{First: e.lastError, Number: uint32(len(e.logged)), Pattern: crc32.ChecksumIEEE([]byte(pattern))}
 		}
 		e.logged[pattern].Streaks = e.withOccurrence(e.logged[pattern].Streaks)
 	default:

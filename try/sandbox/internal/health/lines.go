@@ -81,7 +81,7 @@ func topicOf(line string) protocol.ErrorLine_Topic {
 // clip returns valid UTF-8 of at most lineBytesMax bytes. It omits the middle of a longer text, because a
 // traceback ends with its cause.
 func clip(text string) string {
-	const gap, endBytes = " ... ", 200
+	const gap, endBytes = "...", 200 // redaction recognizes a value that these dots have cut
 	if len(text) > lineBytesMax {
 		text = text[:lineBytesMax-len(gap)-endBytes] + gap + text[len(text)-endBytes:]
 	}

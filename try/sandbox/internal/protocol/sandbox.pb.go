@@ -3517,7 +3517,9 @@ func (x *ErrorLine) GetTopic() ErrorLine_Topic {
 type LoggedError struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	First         *ErrorLine             `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
-	Streaks       []*Streak              `protobuf:"bytes,2,rep,name=streaks,proto3" json:"streaks,omitempty"` // Oldest first.
+	Streaks       []*Streak              `protobuf:"bytes,2,rep,name=streaks,proto3" json:"streaks,omitempty"`  // Oldest first.
+	Number        uint32                 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`   // Counts the run's errors by their first lines, from 0.
+	Pattern       uint32                 `protobuf:"varint,4,opt,name=pattern,proto3" json:"pattern,omitempty"` // A checksum of the line without times and IDs.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3564,6 +3566,20 @@ func (x *LoggedError) GetStreaks() []*Streak {
 		return x.Streaks
 	}
 	return nil
+}
+
+func (x *LoggedError) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *LoggedError) GetPattern() uint32 {
+	if x != nil {
+		return x.Pattern
+	}
+	return 0
 }
 
 // The occurrences of an error between two relevant changes in the cluster. A streak of conflicts
@@ -5633,10 +5649,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x05OTHER\x10\x00\x12\x10\n" +
 	"\fUNSERVED_API\x10\x01\x12\f\n" +
 	"\bCONFLICT\x10\x02\x12\r\n" +
-	"\tEXISTENCE\x10\x03\"n\n" +
+	"\tEXISTENCE\x10\x03\"\xa0\x01\n" +
 	"\vLoggedError\x12.\n" +
 	"\x05first\x18\x01 \x01(\v2\x18.try_.protocol.ErrorLineR\x05first\x12/\n" +
-	"\astreaks\x18\x02 \x03(\v2\x15.try_.protocol.StreakR\astreaks\"\xca\x01\n" +
+	"\astreaks\x18\x02 \x03(\v2\x15.try_.protocol.StreakR\astreaks\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\rR\x06number\x12\x18\n" +
+	"\apattern\x18\x04 \x01(\rR\apattern\"\xca\x01\n" +
 	"\x06Streak\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\rR\x05count\x12\x19\n" +
 	"\btimes_ns\x18\x02 \x03(\x03R\atimesNs\x12+\n" +

@@ -1,0 +1,133 @@
+#include "try/results/screen.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "reports/render/details.h"
+#include "reports/render/terminal.h"
+#include "reports/render/timeline.h"
+#include "reports/result.h"
+#include "try/oracles/problem.h"
+#include "try/results/verdict.h"
+
+namespace try_ {
+namespace {
+
+using reports::Plural;
+using reports::Result;
+
+// Returns a row of a finding. A long text keeps its first lines and its last one.
+std::string Row(const char* label, const std::string& text, size_t lines_max = 3) {
+  constexpr size_t kColumns = 106;
+  if (text.empty()) return "";
+  std::vector<std::string> lines = reports::Wrapped(OneLine(text), kColumns);
+  if (lines.size() > lines_max) {
+    lines[lines_max - 1] = "... " + lines.back();
+    lines.resize(lines_max);
+  }
+  return absl::StrFormat("  %-12s%s\n", label, absl::StrJoin(lines, "\n              "));
+}
+
+std::string BugText(const reports::CauseReport& bug) {
+  std::string text = absl::StrCat("BUG ", bug.number(), "  ", bug.title(), "\n");
+  if (!bug.differences().empty()) {
+    const int more = bug.differences_size() - 1;
+    text += Row("actual", bug.differences(0).text() +
+                              (more == 0 ? "" : "; " + Plural(more, "more difference")));
+  }
+  text +=
+      Row("faults",
+          bug.injected_faults().empty() ? "none" : absl::StrJoin(bug.injected_faults(), "; then "),
+          /*lines_max=*/6);
+  text += Row("logged", bug.logged_error(), /*lines_max=*/2);
+  text += Row("id", absl::StrCat(bug.id(), "; seen in ", Plural(bug.seen_in_size(), "run"),
+                                 bug.workloads().empty() ? "" : " of ",
+                                 absl::StrJoin(bug.workloads(), ", ")));
+  if (!bug.replay().empty()) return absl::StrCat(text, "  replay      ", bug.replay(), "\n");
+  if (bug.schedule().empty()) return text;
+  return absl::StrCat(text, "\nThe schedule could not be saved:\n", bug.schedule());
+}
+
+// The verdict follows the line of an only workload, which therefore omits it.
+std::string WorkloadSummary(const Result& workload, bool is_only) {
+  const reports::CampaignReport& campaign = workload.campaign();
+  std::vector<std::string> parts;
+  if (campaign.verdict() == reports::CampaignReport::inconclusive) {
+    parts.push_back(workload.verdict());
+  } else if (!is_only) {
+    parts.push_back(workload.headline());
+  }
+  if (RunsIn(workload) > 0 && campaign.planned_runs() == 0)
+    parts.push_back(Plural(RunsIn(workload), "run"));
+  if (!campaign.written().empty()) parts.push_back("wrote " + campaign.written());
+  if (!campaign.evidence().empty()) parts.push_back("evidence: " + campaign.evidence());
+  if (campaign.lacks_evidence()) parts.emplace_back("no evidence of success");
+  return absl::StrJoin(parts, "; ");
+}
+
+// Counts the kinds of fault that no workload has planned.
+size_t CountUnplannedKinds(const std::vector<Result>& workloads) {
+  std::map<std::string, size_t> counts;
+  size_t plans = 0;
+  for (const Result& workload : workloads) {
+    if (!workload.campaign().writes().empty()) ++plans;
+    for (const std::string& kind : workload.campaign().unplanned_kinds()) ++counts[kind];
+  }
+  return absl::c_count_if(counts, [&](const auto& kind) { return kind.second == plans; });
+}
+
+}  // namespace
+
+std::string FindingsText(const Result& result) {
+  constexpr int kWarningsMax = 5;
+  std::string text;
+  for (const reports::CauseReport& bug : result.causes()) text += BugText(bug) + "\n";
+  for (int at = 0; at < std::min(result.warnings_size(), kWarningsMax); ++at)
+    absl::StrAppend(&text, "WARNING ", at + 1, "  ", result.warnings(at).title(), "\n");
+  if (result.warnings_size() > kWarningsMax)
+    absl::StrAppend(&text, "and ", Plural(result.warnings_size() - kWarningsMax, "more warning"),
+                    "\n");
+  return result.warnings().empty() ? text : text + "\n";
+}
+
+std::string WorkloadsText(const std::vector<Result>& workloads) {
+  std::string text;
+  std::set<std::string> shown;  // The workloads of one sample often have the same problem.
+  for (const Result& workload : workloads) {
+    const std::string summary = WorkloadSummary(workload, /*is_only=*/workloads.size() == 1);
+    if (!summary.empty()) absl::StrAppend(&text, workload.workload(), ": ", summary, "\n");
+    if (!shown.insert(absl::StrJoin(workload.inconclusive(), "\n")).second) continue;
+    if (workload.campaign().lacks_evidence()) {
+      text += reports::MissingEvidenceText(workload);
+      continue;
+    }
+    for (const std::string& line : workload.inconclusive())
+      absl::StrAppend(&text, "  problem: ", line, "\n");
+  }
+  return text;
+}
+
+std::string OmissionsText(const std::vector<Result>& workloads) {
+  size_t runs = 0;
+  std::set<std::string> masked, notes;
+  for (const Result& workload : workloads) {
+    const reports::CampaignReport& campaign = workload.campaign();
+    runs += campaign.planned_runs() - campaign.selected_runs();
+    runs += absl::c_count_if(workload.checks(), [](const auto& check) { return check.untested(); });
+    for (const reports::MaskedField& one : workload.masked_fields())
+      masked.insert(one.object() + " " + one.field());
+    notes.insert(workload.notes().begin(), workload.notes().end());
+    notes.insert(campaign.unplanned().begin(), campaign.unplanned().end());
+  }
+  if (runs == 0 && masked.empty() && notes.empty()) return "";
+  return absl::StrCat("skipped: ", Plural(CountUnplannedKinds(workloads), "kind"), " of fault, ",
+                      Plural(runs, "planned run"), "; masked: ", Plural(masked.size(), "field"),
+                      "; ", Plural(notes.size(), "note"), "\n");
+}
+
+}  // namespace try_

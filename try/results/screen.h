@@ -1,0 +1,28 @@
+// The default output of `try`, `check`, `replay` and `merge`, which is meant to fit one screen.
+// reports::RenderTerminal has the details for --verbose. See: docs/try/findings.md
+
+#ifndef TRY_RESULTS_SCREEN_H_
+#define TRY_RESULTS_SCREEN_H_
+
+#include <string>
+#include <vector>
+
+#include "reports/result.pb.h"
+
+namespace try_ {
+
+// Returns about ten lines for each bug of a concluded result, and one for each of its first
+// warnings.
+std::string FindingsText(const reports::Result& result);
+
+// Returns a line for each workload with the controller's writes and the evidence of success. The
+// reasons for an inconclusive result follow it.
+std::string WorkloadsText(const std::vector<reports::Result>& workloads);
+
+// Returns a line that counts the faults that were skipped, the masked fields and the notes, or ""
+// if there are none.
+std::string OmissionsText(const std::vector<reports::Result>& workloads);
+
+}  // namespace try_
+
+#endif  // TRY_RESULTS_SCREEN_H_
