@@ -690,6 +690,14 @@ class ReplayTest(ProjectTestCase):
             "random-name", "", "`a`\n\\1"))
         self.assert_printed_replay_is_exact(self.stopgap(1, "merge", "1.json"))
 
+    def test_every_format_has_the_current_place_in_the_code(self):
+        output = self.stopgap(1, "try", "--faults=crash", "--sarif=r.sarif", "--", "two-callers")
+        self.assertRegex(output, 'main.go:10: the harmful write "create ConfigMap default/a"\n'
+                         ' +main.go:10: the faulted write "create Job default/a"')
+        self.assertIn('"startLine": 10', self.read("r.sarif"))
+        self.assertIn("main.go:10, recover", self.read("schedules/1/report.html"))
+        self.assertNotIn("where", self.stopgap(1, "try", "--faults=crash", "--", "two-leaks"))
+
     def test_the_verdict_names_changed_settings(self):
         self.write_hostile("")
         self.write({"stopgap.yaml": self.BUGGY + "env: [A=1]"})

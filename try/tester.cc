@@ -56,7 +56,7 @@ void ShowProgress(const std::string& line) {
   std::fprintf(stderr, "stopgap: %s\n", line.c_str());
 }
 
-// Returns the file that CI annotates, since the controller's source is unknown.
+// Returns the file that CI annotates for a finding without a place in the code.
 std::string InputFile(const config::File& file, const config::Campaign& campaign) {
   if (!file.name.empty()) return file.name;
   if (!campaign.apply().empty()) return campaign.apply(0);

@@ -16,6 +16,7 @@
 #include "try/config/campaign.h"
 #include "try/config/edit.h"
 #include "try/results/evidence.h"
+#include "try/results/places.h"
 #include "try/results/position.h"
 #include "try/results/shard.h"
 #include "try/search/targets.h"
@@ -59,7 +60,7 @@ std::optional<Clause> OnlyFaultOf(const History& history, SnapshotStore& snapsho
   return ClauseOf({.write = TargetAt(*first.record, first.writes - 1, snapshots)});
 }
 
-reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
+reports::CauseReport SummaryOf(Search& search, const Cause& cause) {
   reports::CauseReport report;
   const RunResult& run = search.results()[cause.results[0]];
   Differences differences = run.differences;
@@ -80,6 +81,7 @@ reports::CauseReport SummaryOf(const Search& search, const Cause& cause) {
     added->set_text(LineOf(difference));
   }
   for (const std::string& fault : FaultsIn(run.history)) report.add_injected_faults(fault);
+  AddPlaces(run, search, report);
   report.set_logged_error(FirstNewError(run.history, search.reference()));
   report.set_faults(report.injected_faults_size());
   return report;
@@ -391,7 +393,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   return result;
 }
 
-reports::CauseReport DescriptionOf(const Search& search, const Cause& cause,
+reports::CauseReport DescriptionOf(Search& search, const Cause& cause,
                                    const Environment& redactor) {
   reports::CauseReport report = SummaryOf(search, cause);
   AddRoots(search, cause, redactor, report);

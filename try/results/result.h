@@ -21,8 +21,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
 
 // Returns the redacted description of a cause, with its id but without evidence. The search may
 // still be running.
-reports::CauseReport DescriptionOf(const Search& search, const Cause& cause,
-                                   const Environment& redactor);
+reports::CauseReport DescriptionOf(Search& search, const Cause& cause, const Environment& redactor);
 
 // Returns the Markdown for --table: each write of the reference run and the bugs that a crash after
 // it exposes. Writes that change nothing are omitted.

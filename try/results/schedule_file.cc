@@ -168,7 +168,7 @@ void AddFindingToSchedule(reports::CauseReport& finding) {
 
   google::protobuf::FieldMask description;
   FieldMaskUtil::FromString(
-      "title,id,severity,property,expected,differences,injected_faults,faults,logged_error",
+      "title,id,severity,property,expected,differences,injected_faults,faults,logged_error,where",
       &description);
   schedule.clear_finding();
   FieldMaskUtil::MergeMessageTo(finding, description, {}, schedule.mutable_finding());

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "reports/render/details.h"
 #include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
@@ -44,6 +43,8 @@ std::string BugText(const reports::CauseReport& bug) {
       Row("faults",
           bug.injected_faults().empty() ? "none" : absl::StrJoin(bug.injected_faults(), "; then "),
           /*lines_max=*/6);
+  for (int at = 0; at < bug.where_size(); ++at)
+    text += Row(at == 0 ? "where" : "", bug.where(at).source() + ": " + bug.where(at).what());
   text += Row("logged", bug.logged_error(), /*lines_max=*/2);
   text += Row("id", absl::StrCat(bug.id(), "; seen in ", Plural(bug.seen_in_size(), "run"),
                                  bug.workloads().empty() ? "" : " of ",

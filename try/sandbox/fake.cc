@@ -11,6 +11,8 @@
 //   slow-status      after a crash, corrects the status only after five minutes
 //   unlucky          after a crash, writes a wrong status with an odd seed
 //   two-leaks        leaks one ConfigMap after a lost response, and two after a crash
+//   two-callers      is like two-leaks, with stacks: two functions call one that writes
+//   moved-lines      is the same, with other line numbers
 //   leaky-edit       leaks a ConfigMap if it crashes right after a workload step
 //   racy             leaks a ConfigMap if events are reordered
 //   noisy            is correct but not deterministic, and its first fault misses
@@ -159,8 +161,7 @@ class FakeRun {
     if (recovering) Recover();
     for (;;) {
       while (variant_ != "idle" && !HasStatus("job") && !IsTerminated()) Reconcile();
-      if (variant_ == "two-leaks" && fired_ && fault_.kind() == Fault::LOST_RESPONSE)
-        CreateAll("a");
+      if (HasTwoLeaks() && fired_ && fault_.kind() == Fault::LOST_RESPONSE) CreateAll("a", "retry");
       if (variant_ == "leaky-edit" && steps_done_ > SeenSteps()) SetStatus("seen", steps_done_);
       RestartJob();
       const bool is_stuck = recovering && (variant_ == "stuck" || variant_ == "preempted");
@@ -248,6 +249,8 @@ class FakeRun {
     const bool is_due = steps_done_ > fault_.write().step() || fault_.kind() != Fault::MISSED_STEPS;
     return fired_ || (fault_.write().occurrence() == 0 && is_due);
   }
+  bool HasStacks() const { return variant_ == "two-callers" || variant_ == "moved-lines"; }
+  bool HasTwoLeaks() const { return variant_ == "two-leaks" || HasStacks(); }
   bool IsTerminated() const { return fired_ && fault_.kind() == Fault::TERMINATION; }
 
   // Retries the write until it receives a response.
@@ -316,14 +319,16 @@ class FakeRun {
     SetStatus("phase", "Ready");
   }
 
-  void CreateAll(const std::string& names) {
+  void CreateAll(const std::string& names, const char* caller = "reconcile") {
+    const char* outer = std::exchange(caller_, caller);
     for (const char name : names) Store("create", {'/', name}, NewObject("ConfigMap", {name}, {}));
+    caller_ = outer;
   }
 
   void Recover() {
     if (variant_ == "slow-status" || (variant_ == "unlucky" && seed_ % 2 == 1))
       SetStatus("phase", "Waiting");
-    if (variant_ == "two-leaks") CreateAll("ab");
+    if (HasTwoLeaks()) CreateAll("ab", "recover");
     if (variant_ == "second-crash" && !HasStatus("phase")) {
       SetStatus("phase", "Adopting");
       SetStatus("phase", nullptr);
@@ -391,6 +396,13 @@ class FakeRun {
              const Json& object) {
     log_.push_back("about to " + verb + " " + kind);
     WriteRecord write = NewWrite(verb, kind, object);
+    for (const char* function : {"apply", caller_}) {
+      if (!HasStacks()) break;
+      Frame& frame = *write.add_stack();
+      frame.set_function(function);
+      frame.set_file("main.go");
+      frame.set_line(variant_ == "moved-lines" ? 20 : 10);
+    }
     if (kind == "Status") write.set_code(404);
     if (variant_ == "invalid-job" && kind == "Job") write.set_code(422);
     if (write.code() != 200) write.set_message("no image");
@@ -471,6 +483,7 @@ class FakeRun {
   const std::vector<std::string> expectations_;
   std::string snapshot_;
   Objects objects_;
+  const char* caller_ = "reconcile";  // The outer frame of the next write.
   std::vector<std::string> log_;
   int steps_done_ = 0;
   uint32_t writes_ = 0, records_ = 0, matches_ = 0;

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "base/sha256.h"
 #include "base/status_macros.h"
 #include "try/search/replayer.h"
 #include "try/search/schedule.h"
@@ -43,6 +44,19 @@ std::vector<std::string> StatesOf(const Segment& run) {
   std::vector<std::string> states = {run.request.snapshot};
   for (const WriteRecord& write : run.record->writes) states.push_back(write.snapshot());
   return states;
+}
+
+// Returns the value of Schedule.stacks.
+std::string DigestOfStacks(History history, const RunRecord& reference) {
+  history.push_back(WholeRun({}, reference));
+  std::string lines;
+  for (const Segment& segment : history) {
+    for (const WriteRecord& write : segment.record->writes) {
+      for (const protocol::Frame& frame : write.stack())
+        absl::StrAppend(&lines, frame.function(), frame.file(), frame.line());
+    }
+  }
+  return lines.empty() ? "" : base::Sha256Hex(lines);
 }
 
 absl::Status Differs(const std::string& what) {
@@ -116,6 +130,7 @@ schedule::Schedule RecordedScheduleOf(const History& history, const RunRecord& r
   schedule.mutable_longest_wait_ms()->Assign(pool.longest_wait_ms().begin(),
                                              pool.longest_wait_ms().end());
   schedule.mutable_locks()->Assign(pool.locks().begin(), pool.locks().end());
+  schedule.set_stacks(DigestOfStacks(history, reference));
   if (history[0].record != &reference)
     schedule.set_reference_trace(DigestsOf(snapshots.TraceOf(reference)));
   return schedule;
@@ -139,6 +154,7 @@ absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const Planner
     }
     history.push_back(std::move(segment));
   }
+  const RunRecord* without_faults = history[0].record;
   if (schedule.has_reference_trace()) {  // The finding is a difference from it.
     ASSIGN_OR_RETURN(const Segment reference,
                      Execute({.snapshot = options.start, .repetition = kExactRepetition}, pool));
@@ -146,7 +162,10 @@ absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const Planner
             FirstDifferenceFrom(schedule.reference_trace(), snapshots.TraceOf(*reference.record))) {
       return Differs(*difference + ", in the run without faults");
     }
+    without_faults = reference.record;
   }
+  if (DigestOfStacks(history, *without_faults) != schedule.stacks())
+    return Differs("the source lines of its writes");
   return history;
 }
 

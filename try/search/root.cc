@@ -178,6 +178,18 @@ Departures DeparturesOf(const Differences& differences, const Course& failing,
   return departures;
 }
 
+// Returns whether a write changes the part of the state that a difference is about.
+bool Affects(const Segment& segment, size_t index, Difference one, SnapshotStore& snapshots) {
+  const WriteRecord& write = segment.record->writes[index];
+  const bool is_object = one.object.type == Subject::Type::kObject;
+  if (is_object && FamilyOf(snapshots.SubjectOf(write)) != FamilyOf(one.object)) return false;
+  if (one.kind == kDeleted && write.verb() != "delete") return false;
+  if ((one.kind == kRepeated || one.kind == kOmitted) && write.verb() == "delete") return false;
+  if (!one.condition_status.empty()) one.field += ".status";  // Later writes may reword it.
+  return Probe(snapshots.Get(StateBefore(segment, index)), one) !=
+         Probe(snapshots.Get(write.snapshot()), one);
+}
+
 // Returns the value of Root::subject.
 Subject GeneralSubjectOf(const Difference& one) {
   Subject subject = FamilyOf(one.stem.value_or(one.object));
@@ -265,6 +277,25 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
   }
   STOPGAP_CHECK(!roots.empty(), "a difference has no root");
   return roots;
+}
+
+std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const History& history,
+                                           const History& reference, SnapshotStore& snapshots) {
+  const OracleKind oracle = OracleOf(difference);
+  if (oracle != OracleKind::kState && oracle != OracleKind::kEffects) return std::nullopt;
+  const bool is_omitted = DepartureOf(difference, CourseOf(history, difference.step, snapshots),
+                                      CourseOf(reference, difference.step, snapshots))
+                              .is_omitted();
+  std::optional<HarmfulWrite> last;
+  for (const Segment& segment : is_omitted ? reference : history) {
+    for (size_t i = 0; i < segment.writes; ++i) {
+      const WriteRecord& write = segment.record->writes[i];
+      if (write.step() > difference.step || !write.changed() || write.snapshot().empty()) continue;
+      if (write.by() == WriteRecord::CONTROLLER && Affects(segment, i, difference, snapshots))
+        last = {&segment, i, is_omitted};
+    }
+  }
+  return last;
 }
 
 std::string IdOf(const Root& root) {

@@ -42,6 +42,19 @@ using Roots = std::set<Root>;
 Roots RootsOf(const History& history, const Differences& differences, const History& reference,
               SnapshotStore& snapshots);
 
+struct HarmfulWrite {
+  const Segment* segment;  // Of the history, or of the reference run if `is_omitted`.
+  size_t index;
+  bool is_omitted;
+
+  const WriteRecord& record() const { return segment->record->writes[index]; }
+};
+
+// Returns the controller's write that has caused a difference of `history`, or the write of
+// `reference` whose absence has. There is none for a crash loop, or for a Pod of a Deployment.
+std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const History& history,
+                                           const History& reference, SnapshotStore& snapshots);
+
 // Returns a name such as "job-1f0c2a9b": the subject's kind and a digest of all members.
 std::string IdOf(const Root& root);
 

@@ -476,6 +476,17 @@ TEST_F(SearchTest, ARecordingIsNotExactIfTheRunWithoutFaultsDiffers) {
   }
 }
 
+TEST_F(SearchTest, ARecordingIsNotExactIfItsLinesHaveMoved) {
+  Search& search = Explore(Options("two-callers"));
+  const schedule::Schedule schedule =
+      RecordedScheduleOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
+  for (const std::string controller : {"two-callers", "moved-lines"}) {
+    Search again(Options(controller));
+    ASSERT_TRUE(again.Open().ok());
+    EXPECT_EQ(again.Repeat(schedule).ok(), controller == "two-callers");
+  }
+}
+
 TEST_F(SearchTest, AnEmptyPlanIsIncomplete) {
   SearchOptions options = Options("good");
   CampaignIn(options).add_faults("paused-leader");

@@ -166,6 +166,16 @@ func (t *tracer) send(message, rights []byte) {
 	}
 }
 
+// StoppedPIDs returns the IDs of the processes of all programs. None of them runs between turns. In real time it
+// returns nil, because no process is stopped.
+func (w *World) StoppedPIDs() []int {
+	t, isTraced := w.machine.(*tracer)
+	if !isTraced {
+		return nil
+	}
+	return process.WithDescendants(t.command.Process.Pid)[1:]
+}
+
 func (t *tracer) abort() { t.command.Process.Kill() }
 
 // stop relies on the tracer, which kills its programs and waits for them, so that their ports are free.

@@ -303,7 +303,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -356,7 +356,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type Streak_End int32
@@ -405,7 +405,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type Ended_Reason int32
@@ -463,7 +463,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
 }
 
 type Failure_Source int32
@@ -518,7 +518,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41, 0}
 }
 
 type Facts_Field_Type int32
@@ -567,7 +567,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45, 0, 0}
 }
 
 type Request struct {
@@ -2125,9 +2125,12 @@ type WriteRecord struct {
 	Conditional bool   `protobuf:"varint,24,opt,name=conditional,proto3" json:"conditional,omitempty"` // Whether the request names the resourceVersion that it replaces.
 	// The groups in which it leaves one ready Pod fewer, as they are after it. Empty for the user's
 	// writes, for injected ones, and for the replacement of Pods that a workload's spec declares.
-	Disrupted     []*PodGroup   `protobuf:"bytes,60,rep,name=disrupted,proto3" json:"disrupted,omitempty"`
-	AwaitsPod     bool          `protobuf:"varint,61,opt,name=awaits_pod,json=awaitsPod,proto3" json:"awaits_pod,omitempty"`      // Whether a Pod is in its start-up or termination period.
-	RunningPods   []*RunningPod `protobuf:"bytes,62,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"` // As in Converged.
+	Disrupted   []*PodGroup   `protobuf:"bytes,60,rep,name=disrupted,proto3" json:"disrupted,omitempty"`
+	AwaitsPod   bool          `protobuf:"varint,61,opt,name=awaits_pod,json=awaitsPod,proto3" json:"awaits_pod,omitempty"`      // Whether a Pod is in its start-up or termination period.
+	RunningPods []*RunningPod `protobuf:"bytes,62,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"` // As in Converged.
+	// The calls in the controller's own Go module that have led to the write, innermost first. Empty
+	// for a leader election lock, and if they cannot be read with certainty.
+	Stack         []*Frame `protobuf:"bytes,25,rep,name=stack,proto3" json:"stack,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2365,6 +2368,73 @@ func (x *WriteRecord) GetRunningPods() []*RunningPod {
 	return nil
 }
 
+func (x *WriteRecord) GetStack() []*Frame {
+	if x != nil {
+		return x.Stack
+	}
+	return nil
+}
+
+type Frame struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Function      string                 `protobuf:"bytes,1,opt,name=function,proto3" json:"function,omitempty"` // "controller.(*Reconciler).apply".
+	File          string                 `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`         // Relative to the module's root.
+	Line          uint32                 `protobuf:"varint,3,opt,name=line,proto3" json:"line,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Frame) Reset() {
+	*x = Frame{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Frame) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Frame) ProtoMessage() {}
+
+func (x *Frame) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Frame.ProtoReflect.Descriptor instead.
+func (*Frame) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Frame) GetFunction() string {
+	if x != nil {
+		return x.Function
+	}
+	return ""
+}
+
+func (x *Frame) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+func (x *Frame) GetLine() uint32 {
+	if x != nil {
+		return x.Line
+	}
+	return 0
+}
+
 // Long-running Pods that stand in for each other: those that a PodDisruptionBudget selects, those
 // of a workload, or those of another owner whose first containers have one name. Without an owner,
 // their names must also be alike.
@@ -2383,7 +2453,7 @@ type PodGroup struct {
 
 func (x *PodGroup) Reset() {
 	*x = PodGroup{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2465,7 @@ func (x *PodGroup) String() string {
 func (*PodGroup) ProtoMessage() {}
 
 func (x *PodGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2478,7 @@ func (x *PodGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodGroup.ProtoReflect.Descriptor instead.
 func (*PodGroup) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PodGroup) GetGroupKind() string {
@@ -2481,7 +2551,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2493,7 +2563,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2506,7 +2576,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -2622,7 +2692,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2634,7 +2704,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2647,7 +2717,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -2690,7 +2760,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2702,7 +2772,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2715,7 +2785,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Question) GetViews() []*ClusterView {
@@ -2734,7 +2804,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2746,7 +2816,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2759,7 +2829,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Answer) GetHasWorkLeft() bool {
@@ -2808,7 +2878,7 @@ type Observations struct {
 
 func (x *Observations) Reset() {
 	*x = Observations{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2820,7 +2890,7 @@ func (x *Observations) String() string {
 func (*Observations) ProtoMessage() {}
 
 func (x *Observations) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2833,7 +2903,7 @@ func (x *Observations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observations.ProtoReflect.Descriptor instead.
 func (*Observations) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Observations) GetViews() []*ClusterView {
@@ -2967,7 +3037,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +3049,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +3062,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -3033,7 +3103,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3045,7 +3115,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3058,7 +3128,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -3115,7 +3185,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3127,7 +3197,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3140,7 +3210,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -3188,7 +3258,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3270,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3283,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -3328,7 +3398,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3340,7 +3410,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3353,7 +3423,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Condition) GetType() string {
@@ -3403,7 +3473,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3415,7 +3485,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3428,7 +3498,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -3464,7 +3534,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3476,7 +3546,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3489,7 +3559,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -3526,7 +3596,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3538,7 +3608,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3551,7 +3621,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -3596,7 +3666,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3608,7 +3678,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3621,7 +3691,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -3666,7 +3736,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3678,7 +3748,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3691,7 +3761,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -3728,7 +3798,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3740,7 +3810,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3753,7 +3823,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -3802,7 +3872,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3814,7 +3884,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3827,7 +3897,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -3904,7 +3974,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3916,7 +3986,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3929,7 +3999,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -3996,7 +4066,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4008,7 +4078,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4021,7 +4091,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -4197,7 +4267,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4209,7 +4279,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4222,7 +4292,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -4274,7 +4344,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4286,7 +4356,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4299,7 +4369,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -4436,7 +4506,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4448,7 +4518,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4461,7 +4531,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -4535,7 +4605,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4547,7 +4617,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4560,7 +4630,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -4618,7 +4688,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4630,7 +4700,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4643,7 +4713,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -4705,7 +4775,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4717,7 +4787,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4730,7 +4800,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -4851,7 +4921,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4863,7 +4933,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4876,7 +4946,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Origin) GetRequest() *RunRequest {
@@ -4913,7 +4983,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4925,7 +4995,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4938,7 +5008,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -5004,7 +5074,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5016,7 +5086,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5029,7 +5099,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -5149,7 +5219,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5161,7 +5231,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5174,7 +5244,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -5203,7 +5273,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5215,7 +5285,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5228,7 +5298,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -5263,7 +5333,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5275,7 +5345,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[54]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5288,7 +5358,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -5484,7 +5554,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bunusable\x18d \x01(\bR\bunusable\"\xcc\a\n" +
+	"\bunusable\x18d \x01(\bR\bunusable\"\xf8\a\n" +
 	"\vWriteRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x121\n" +
 	"\x02by\x18\x02 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x14\n" +
@@ -5519,13 +5589,18 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\tdisrupted\x18< \x03(\v2\x17.try_.protocol.PodGroupR\tdisrupted\x12\x1d\n" +
 	"\n" +
 	"awaits_pod\x18= \x01(\bR\tawaitsPod\x12<\n" +
-	"\frunning_pods\x18> \x03(\v2\x19.try_.protocol.RunningPodR\vrunningPods\"=\n" +
+	"\frunning_pods\x18> \x03(\v2\x19.try_.protocol.RunningPodR\vrunningPods\x12*\n" +
+	"\x05stack\x18\x19 \x03(\v2\x14.try_.protocol.FrameR\x05stack\"=\n" +
 	"\x06Writer\x12\x0e\n" +
 	"\n" +
 	"CONTROLLER\x10\x00\x12\v\n" +
 	"\aCLUSTER\x10\x01\x12\b\n" +
 	"\x04USER\x10\x02\x12\f\n" +
-	"\bEXTERNAL\x10\x03\"\xab\x01\n" +
+	"\bEXTERNAL\x10\x03\"K\n" +
+	"\x05Frame\x12\x1a\n" +
+	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x12\n" +
+	"\x04file\x18\x02 \x01(\tR\x04file\x12\x12\n" +
+	"\x04line\x18\x03 \x01(\rR\x04line\"\xab\x01\n" +
 	"\bPodGroup\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
@@ -5865,7 +5940,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -5891,130 +5966,132 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Opened)(nil),                 // 21: try_.protocol.Opened
 	(*SkippedInput)(nil),           // 22: try_.protocol.SkippedInput
 	(*WriteRecord)(nil),            // 23: try_.protocol.WriteRecord
-	(*PodGroup)(nil),               // 24: try_.protocol.PodGroup
-	(*Converged)(nil),              // 25: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 26: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 27: try_.protocol.Question
-	(*Answer)(nil),                 // 28: try_.protocol.Answer
-	(*Observations)(nil),           // 29: try_.protocol.Observations
-	(*HotLoop)(nil),                // 30: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 31: try_.protocol.ClusterView
-	(*MetExpectation)(nil),         // 32: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 33: try_.protocol.ObjectView
-	(*Condition)(nil),              // 34: try_.protocol.Condition
-	(*Obstacle)(nil),               // 35: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 36: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 37: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 38: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 39: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 40: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 41: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 42: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 43: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 44: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 45: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 46: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 47: try_.protocol.Controlled
-	(*Failure)(nil),                // 48: try_.protocol.Failure
-	(*Snapshot)(nil),               // 49: try_.protocol.Snapshot
-	(*Origin)(nil),                 // 50: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 51: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 52: try_.protocol.Facts
-	nil,                            // 53: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 54: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 55: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 56: try_.protocol.ControlRequest.Cluster
-	nil,                            // 57: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 58: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 59: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 60: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 61: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 62: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 63: try_.config.Campaign
-	(*Step)(nil),                   // 64: try_.config.Step
+	(*Frame)(nil),                  // 24: try_.protocol.Frame
+	(*PodGroup)(nil),               // 25: try_.protocol.PodGroup
+	(*Converged)(nil),              // 26: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 27: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 28: try_.protocol.Question
+	(*Answer)(nil),                 // 29: try_.protocol.Answer
+	(*Observations)(nil),           // 30: try_.protocol.Observations
+	(*HotLoop)(nil),                // 31: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 32: try_.protocol.ClusterView
+	(*MetExpectation)(nil),         // 33: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 34: try_.protocol.ObjectView
+	(*Condition)(nil),              // 35: try_.protocol.Condition
+	(*Obstacle)(nil),               // 36: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 37: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 38: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 39: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 40: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 41: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 42: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 43: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 44: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 45: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 46: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 47: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 48: try_.protocol.Controlled
+	(*Failure)(nil),                // 49: try_.protocol.Failure
+	(*Snapshot)(nil),               // 50: try_.protocol.Snapshot
+	(*Origin)(nil),                 // 51: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 52: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 53: try_.protocol.Facts
+	nil,                            // 54: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 55: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 56: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 57: try_.protocol.ControlRequest.Cluster
+	nil,                            // 58: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 59: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 60: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 61: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 62: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 63: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 64: try_.config.Campaign
+	(*Step)(nil),                   // 65: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	13, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	14, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	45, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	46, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	16, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	28, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	29, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
 	21, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
 	23, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	25, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	27, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	43, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	48, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	47, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	26, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	28, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	44, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	49, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	48, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	17, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	15, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	11, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	12, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	63, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	53, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	64, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	54, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	12, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	54, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	55, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	19, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	64, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	65, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	0,  // 23: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
 	18, // 24: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
 	22, // 25: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 26: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	44, // 27: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	24, // 28: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	45, // 27: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	25, // 28: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
 	20, // 29: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
-	44, // 30: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	26, // 31: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	24, // 32: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	20, // 33: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	31, // 34: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	31, // 35: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	37, // 36: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	36, // 37: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	39, // 38: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	40, // 39: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	41, // 40: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	41, // 41: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	42, // 42: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	30, // 43: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	23, // 44: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	33, // 45: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	44, // 46: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	41, // 47: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	32, // 48: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	34, // 49: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	35, // 50: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 51: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 52: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	36, // 53: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	38, // 54: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 55: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	38, // 56: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 57: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	29, // 58: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	55, // 59: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	46, // 60: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	46, // 61: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	56, // 62: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	46, // 63: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	46, // 64: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	57, // 65: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	58, // 66: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 67: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	59, // 68: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	60, // 69: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	51, // 70: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	61, // 71: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	50, // 72: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	14, // 73: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	62, // 74: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 75: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	76, // [76:76] is the sub-list for method output_type
-	76, // [76:76] is the sub-list for method input_type
-	76, // [76:76] is the sub-list for extension type_name
-	76, // [76:76] is the sub-list for extension extendee
-	0,  // [0:76] is the sub-list for field type_name
+	24, // 30: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
+	45, // 31: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	27, // 32: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	25, // 33: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	20, // 34: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
+	32, // 35: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	32, // 36: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	38, // 37: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	37, // 38: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	40, // 39: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	41, // 40: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	42, // 41: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	42, // 42: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	43, // 43: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	31, // 44: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	23, // 45: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	34, // 46: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	45, // 47: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	42, // 48: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	33, // 49: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	35, // 50: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	36, // 51: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 52: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 53: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	37, // 54: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	39, // 55: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 56: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	39, // 57: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 58: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	30, // 59: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	56, // 60: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	47, // 61: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	47, // 62: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	57, // 63: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	47, // 64: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	47, // 65: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	58, // 66: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	59, // 67: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 68: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	60, // 69: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	61, // 70: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	52, // 71: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	62, // 72: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	51, // 73: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	14, // 74: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	63, // 75: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 76: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	77, // [77:77] is the sub-list for method output_type
+	77, // [77:77] is the sub-list for method input_type
+	77, // [77:77] is the sub-list for extension type_name
+	77, // [77:77] is the sub-list for extension extendee
+	0,  // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -6048,7 +6125,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[37].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[38].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -6063,7 +6140,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   55,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

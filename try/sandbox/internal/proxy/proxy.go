@@ -16,6 +16,7 @@ import (
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
 
 	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/gostack"
 	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/upstream"
@@ -31,6 +32,8 @@ type Proxy struct {
 	User     string             // whose permissions the controller has; empty for an administrator
 	// Session serves the controller's requests. If it is nil, they are only forwarded.
 	Session *Session
+
+	programs gostack.Programs
 }
 
 // request is one request that is being served.

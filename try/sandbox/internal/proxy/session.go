@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"stopgap.dev/sandbox/internal/gostack"
 	"stopgap.dev/sandbox/internal/health"
+	"stopgap.dev/sandbox/internal/lockstep"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/upstream"
 )
@@ -99,6 +101,8 @@ type Session struct {
 	reads             directReads
 	disconnection     disconnection
 
+	senders map[*lockstep.Conn][]gostack.Process // the Go programs at the time of a connection's first write
+
 	readsEvents bool
 	events      map[string]*response // those that are not stored, by name
 	deferred    []*upstream.Request  // their writes
@@ -120,6 +124,7 @@ func (p *Proxy) NewSession(c Config) *Session {
 		hold:     hold{repeats: map[string]int{}},
 		reads:    directReads{kinds: map[string]bool{}, listed: map[string]bool{}, failed: map[string]bool{}},
 		stale:    staleness{only: c.Fault.GetGroupKind(), version: c.StaleVersion, readable: map[string]bool{}, served: map[string]bool{}},
+		senders:  map[*lockstep.Conn][]gostack.Process{},
 		events:   map[string]*response{},
 	}
 	switch c.Fault.GetKind() {

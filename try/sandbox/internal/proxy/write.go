@@ -74,6 +74,9 @@ func (s *Session) admit(a *attempt) *metav1.Status {
 	a.Step = s.host.Step()
 	a.isLock = s.host.IsLock(a.groupKind(), a.Namespace, a.Name)
 	a.matches = s.target.matches(a.WriteRecord)
+	if !a.isLock {
+		a.Stack = s.stackOf(a.exchange)
+	}
 	if s.Takeover != nil && !s.Takeover.admit(a) {
 		return timeout()
 	}

@@ -1,0 +1,22 @@
+// Finds the lines of a Go controller that a finding is about.
+// See: docs/try/findings.md#the-place-in-the-code
+
+#ifndef TRY_RESULTS_PLACES_H_
+#define TRY_RESULTS_PLACES_H_
+
+#include "reports/report.pb.h"
+#include "try/search/search.h"
+
+namespace try_ {
+
+// Returns the index of the write that the segment's fault has hit, or else of the write that its
+// crash follows. There is none for a fault such as a race.
+std::optional<size_t> FaultedWriteIn(const Segment& segment);
+
+// Adds the harmful write of `run` to `finding.where`, and then its faulted writes. It omits a write
+// without a stack.
+void AddPlaces(const RunResult& run, Search& search, reports::CauseReport& finding);
+
+}  // namespace try_
+
+#endif  // TRY_RESULTS_PLACES_H_

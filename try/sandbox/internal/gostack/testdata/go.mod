@@ -1,0 +1,3 @@
+module example.dev/operator
+
+go 1.22
