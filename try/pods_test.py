@@ -142,7 +142,7 @@ class PodsTest(Fixture):
         self.stopgap(0, "try", self.mover(), *ONLY_COMMANDS)
         output = self.stopgap(1, "try", self.mover("--with-bug"), *ONLY_COMMANDS)
         self.assertIn('the controller crashes after "send GETDEL', output)
-        self.assertIn("GETDEL", (self.directory / "schedules/latest/1.rules.yaml").read_text())
+        self.assertIn("GETDEL", (self.directory / "schedules/latest/1.schedule").read_text())
         replay = self.stopgap(1, "replay", "schedules/latest/1.schedule")
         self.assertRegex(replay, r"(?m)^ +\d+ .*send GETDEL")
         self.assertIn("reproduced exactly", replay)

@@ -113,8 +113,7 @@ std::vector<reports::RuleUse> Project::UnusedRules(
 
 absl::Status Project::Accept(const reports::Result& result, const std::string& reason) const {
   std::vector<std::string> matches;
-  for (const reports::CauseReport& bug : result.causes())
-    matches.insert(matches.end(), bug.matches().begin(), bug.matches().end());
+  for (const reports::CauseReport& bug : result.causes()) matches.push_back(bug.match());
   if (matches.empty()) return absl::OkStatus();
   std::fflush(stdout);
   ASSIGN_OR_RETURN(std::string text, base::ReadFile(file_.name));

@@ -199,6 +199,7 @@ class FileTest(ProjectTestCase):
                 ("a: &a [*a]", "2: invalid YAML"),
                 ("build: exit 1", "2: build: the command failed"),
                 ("rules:\n- {match: {}, action: warn, reason: Why not}", "3: .* needs `check` or"),
+                ("rules:\n- {match: {id: [a]}, action: warn, reason: Why not}", "3: .* `ignore`"),
                 (NEVER % "{kind: [crash], at: idle, verb: create}", "3: .* `at` has no write"),
                 (NEVER % "{kind: [crash], then: {kind: [race], code: 403}}", "3: .* has a `code`"),
                 ("apply: [absent]", "2: apply[0]: absent does not exist"),
@@ -539,11 +540,8 @@ class RulesTest(ProjectTestCase):
         self.edit("good", "misses")
         self.assertNotIn("unused", self.stopgap(3, "try"))
 
-    def test_another_fault_or_bug_fails(self):
-        self.stopgap(1, "try", "--accept=later", "--workload=a")
-        self.edit("lost-response", "lost-request")
-        self.assertRegex(self.stopgap(1, "try", "--accept=also", "--workload=a"),
-                         "faults +the response to")
+    def test_another_bug_fails(self):
+        self.stopgap(1, "try", "--accept=later", "--workload=a", "--max-runs=1")
         self.stopgap(0, "try", "--workload=a")
         self.edit("random-name", "second-crash")
         self.assertIn("BUG 1  Task default/a", self.stopgap(1, "try", "--workload=a"))

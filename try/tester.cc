@@ -201,6 +201,11 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
     base::Warn(absl::StrCat(prefix, WithSecretsOf(*trial.search, trial.environment).Redact(line),
                             replay.empty() ? "" : "; saved until the report: ", replay));
   };
+  settings.id_of = [&trial, known = std::map<Root, std::string>()](const Root& root) mutable {
+    std::string& id = known[root];
+    if (id.empty()) id = RedactedIdOf(root, WithSecretsOf(*trial.search, trial.environment));
+    return id;
+  };
   settings.suspect = [this, &trial](const std::string& title) {
     WarnOnce("unconfirmed: " + WithSecretsOf(*trial.search, trial.environment).Redact(title));
   };

@@ -52,7 +52,7 @@ std::string ScheduleTextOf(Search& search, const Cause& cause, const Environment
   // A replay shows known bugs too.
   for (int at = campaign.rules_size(); at-- > 0;) {
     const config::Rule& rule = campaign.rules(at);
-    if (NamesFault(rule) && ActionOf(rule) == Action::kIgnore)
+    if (IsForKnownBug(rule) && ActionOf(rule) == Action::kIgnore)
       campaign.mutable_rules()->DeleteSubrange(at, 1);
   }
   return FormatSchedule(std::move(schedule), environment);

@@ -104,7 +104,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   if (!cause.rules_file().empty()) {
     const bool is_bug = cause.severity() == CauseReport::error;  // --accept leaves warnings.
     add("to accept",
-        absl::StrCat(is_bug ? "pass --accept REASON, or " : "", "copy the rules in ",
+        absl::StrCat(is_bug ? "pass --accept REASON, or " : "", "copy the rule in ",
                      cause.rules_file()),
         /*is_command=*/true);
   }

@@ -49,9 +49,9 @@ bool HasMatch(const config::FaultMatch& match, const InjectedFaults& faults);
 // Returns the reason why no fault can fit `match`, if its keys exclude each other.
 std::optional<std::string> ContradictionIn(const config::FaultMatch& match);
 
-// Returns the match with which a known bug is accepted. It has the step, because the same write in
-// another step may come from other code. It omits the occurrence, which can depend on a race. All
-// rejections of a write count as one, and a shutdown counts as a crash.
+// Returns the match for the faults that count as the same trigger. It has the step, because the
+// same write in another step may come from other code. It omits the occurrence, which can depend on
+// a race. All rejections of a write count as one, and a shutdown counts as a crash.
 config::FaultMatch MatchFor(const InjectedFault& fault);
 
 }  // namespace try_

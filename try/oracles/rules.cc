@@ -23,6 +23,8 @@ bool SelectsField(const std::string& pattern, const std::string& field) {
          MatchesGlob(pattern + "[*", field);
 }
 
+}  // namespace
+
 bool Matches(const config::Match& match, const Difference& one, const Circumstances& around) {
   const auto fits_check = [&](const std::string& name) {
     return name == CheckOf(one.kind).name || name == NameOf(OracleOf(one));
@@ -44,13 +46,13 @@ bool Matches(const config::Match& match, const Difference& one, const Circumstan
   const auto fits_state = [&](const std::string& expression) {
     return around.point != nullptr && absl::c_linear_search(around.point->states(), expression);
   };
-  return AnyFits(match.check(), fits_check) && AnyFits(match.when(), fits_when) &&
-         AnyFits(match.object(), fits_object) && AnyFits(match.owner(), fits_owner) &&
-         AnyFits(match.field(), fits_field) && AnyFits(match.value(), fits_value) &&
-         AnyFits(match.fault(), fits_fault) && AnyFits(match.state(), fits_state);
+  const auto fits_id = [&](const std::string& id) { return around.ids.contains(id); };
+  return AnyFits(match.id(), fits_id) && AnyFits(match.check(), fits_check) &&
+         AnyFits(match.when(), fits_when) && AnyFits(match.object(), fits_object) &&
+         AnyFits(match.owner(), fits_owner) && AnyFits(match.field(), fits_field) &&
+         AnyFits(match.value(), fits_value) && AnyFits(match.fault(), fits_fault) &&
+         AnyFits(match.state(), fits_state);
 }
-
-}  // namespace
 
 Action ActionOf(const config::Rule& rule) {
   if (rule.action() == "ignore") return Action::kIgnore;

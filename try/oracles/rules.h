@@ -20,6 +20,7 @@ namespace try_ {
 struct Circumstances {
   InjectedFaults faults = {};
   const protocol::Converged* point = nullptr;
+  std::set<std::string> ids = {};  // Of the run's roots. They are known only after the other rules.
 };
 
 enum class Action : uint8_t { kIgnore, kNote, kWarn, kFail };
@@ -28,7 +29,12 @@ enum class Action : uint8_t { kIgnore, kNote, kWarn, kFail };
 Action ActionOf(const config::Rule& rule);
 
 // Returns whether the rule is about a known bug, as opposed to a difference that is always correct.
-inline bool NamesFault(const config::Rule& rule) { return !rule.match().fault().empty(); }
+inline bool IsForKnownBug(const config::Rule& rule) {
+  return !rule.match().fault().empty() || !rule.match().id().empty();
+}
+
+// Returns whether the difference fits each key of `match`.
+bool Matches(const config::Match& match, const Difference& one, const Circumstances& around);
 
 class Rules {
  public:

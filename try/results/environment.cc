@@ -105,7 +105,7 @@ void Environment::RedactFields(google::protobuf::Message& message) const {
   for (const Field* field : fields) {
     const std::string& name = field->name();
     const bool is_word =
-        IsOneOf(name, {"verdict", "group", "actor", "change", "fault", "property"});
+        IsOneOf(name, {"verdict", "group", "actor", "change", "fault", "property", "id"});
     if (is_word || name == "schedule" || name == "files" || name.ends_with("_file")) continue;
     const bool is_text = field->cpp_type() == Field::CPPTYPE_STRING;
     const bool is_message = field->cpp_type() == Field::CPPTYPE_MESSAGE;

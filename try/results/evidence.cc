@@ -194,12 +194,10 @@ std::string ObjectsFile(const std::vector<std::string>& texts, const Environment
   return list.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
-// Returns the rules that would accept a finding, as a part of stopgap.yaml.
+// Returns the rule that would accept a finding, as a part of stopgap.yaml.
 std::string RulesFileOf(const reports::CauseReport& finding) {
-  std::string text = "rules:\n";
-  for (const std::string& match : finding.matches())
-    absl::StrAppend(&text, "  - match: ", match, "\n    action: ignore\n    reason: WHY\n");
-  return text;
+  return absl::StrCat("rules:\n  - match: ", finding.match(),
+                      "\n    action: ignore\n    reason: WHY\n");
 }
 
 // Returns the values inside the `secrets`. A configuration file also names objects, kinds and
@@ -372,7 +370,7 @@ void FindingFiles::SaveAll(reports::Result& result) {
           if (reports::WriteOrWarn(path, file.content())) finding.add_saved_file(path);
         }
         const std::string rules = std::filesystem::path(saved).replace_extension(".rules.yaml");
-        if (!finding.matches().empty() && reports::WriteOrWarn(rules, RulesFileOf(finding)))
+        if (!finding.match().empty() && reports::WriteOrWarn(rules, RulesFileOf(finding)))
           finding.set_rules_file(rules);
       }
       if (result.has_shard()) continue;

@@ -48,6 +48,13 @@ class SearchResultTest : public testing::Test {
     text_ = reports::RenderTerminal(result_);
   }
 
+  void AcceptBugs() {
+    for (const reports::CauseReport& bug : result_.causes()) {
+      const std::string rules = "rules: [{match: " + bug.match() + ", action: ignore, reason: R}]";
+      CampaignIn(options_).MergeFrom(config::ParseFile(rules, "").value().campaign);
+    }
+  }
+
   std::string Outcome(const std::string& write, const std::string& fault) const {
     const reports::Matrix matrix = reports::MatrixOf(result_);
     for (const reports::Matrix::Row& row : matrix.rows()) {
@@ -118,47 +125,47 @@ TEST_F(SearchResultTest, ReportsABugWithItsFault) {
   EXPECT_THAT(result_.checks(), testing::Contains(testing::Property(&reports::Check::status,
                                                                     reports::Check::failed)));
   EXPECT_THAT(text_, HasSubstr("BUG 1  Job default/a-* was run more than once\n"));
-  EXPECT_THAT(result_.causes(0).matches(0),
-              HasSubstr("{check: [extra, repeated], object: [Job default/a-*], fault: ["));
-  EXPECT_THAT(text_, testing::Not(HasSubstr("fault: [")));
+  EXPECT_THAT(result_.causes(0).match(),
+              HasSubstr("check: [progress, repeated, state], object: [Job default/a-*]"));
   EXPECT_THAT(table_,
               HasSubstr("| create Job default/a-* | Job default/a-* was run more than once; "));
 }
 
-TEST_F(SearchResultTest, ARuleNamesOnlyTheFaultsOfItsOwnSymptom) {
-  CampaignIn(options_).add_faults("crash");
-  Run("phases-worse");
-  std::vector<std::string> rules;
-  for (const auto& bug : result_.causes())
-    rules.insert(rules.end(), bug.matches().begin(), bug.matches().end());
-  EXPECT_THAT(rules,
-              testing::ElementsAre(HasSubstr("sets: status.phase=Copying, in-step: initial}]}"),
-                                   HasSubstr("sets: status.phase=Copied, in-step: initial}]}")));
+TEST_F(SearchResultTest, AnIdAndItsAcceptanceSurviveALongerCampaign) {
+  options_.runs_max = 1;
+  Run("random-name");
+  const reports::Result first = result_;
+  options_.runs_max.reset();
+  AddStep(options_);
+  Run("random-name");
+  EXPECT_EQ(result_.causes().at(0).id(), first.causes().at(0).id());
+  result_ = first;
+  AcceptBugs();
+  Run("random-name");
+  EXPECT_EQ(result_.verdict(), "passed") << text_;
 }
 
-TEST_F(SearchResultTest, AnAcceptedRuleFollowsItsStepAndCoversNoOther) {
-  // Returns the rules for the bugs of a workload, which the earlier rules do not accept.
-  const auto rules_for = [&](const std::string& steps, const std::string& earlier) {
-    CampaignIn(options_) =
-        config::ParseFile(
-            absl::StrCat("faults: [crash]\nsteps: ", steps, "\nrules: [", earlier, "]"), "")
-            .value()
-            .campaign;
-    Run("leaky-edit");
-    std::string rules;
-    for (const reports::CauseReport& bug : result_.causes()) {
-      for (const std::string& match : bug.matches())
-        absl::StrAppend(&rules, "{match: ", match, ", action: ignore, reason: Known.},");
-    }
-    return rules;
-  };
-  const std::string known = rules_for("[apply: a]", "");
-  EXPECT_THAT(known, HasSubstr("in-step: apply a}"));
-  EXPECT_EQ(rules_for("[apply: a]", known), "");
-  const std::string inserted = rules_for("[apply: b, apply: a]", known);
-  EXPECT_THAT(inserted, HasSubstr("in-step: apply b}"));
-  EXPECT_THAT(inserted, testing::Not(HasSubstr("apply a")));
-  EXPECT_THAT(rules_for("[apply: a, apply: a]", known), HasSubstr("apply a (2)"));
+TEST_F(SearchResultTest, CallersSeparateCausesWhoseLinesMayMove) {
+  Run("two-leaks");
+  EXPECT_EQ(result_.causes_size(), 1);
+  Run("two-callers");
+  ASSERT_EQ(result_.causes_size(), 2);
+  const std::string other = result_.causes(1).id();
+  result_.mutable_causes()->RemoveLast();
+  AcceptBugs();
+  Run("moved-lines");
+  ASSERT_EQ(result_.causes_size(), 1);
+  EXPECT_EQ(result_.causes(0).id(), other);
+}
+
+TEST_F(SearchResultTest, AnAcceptedBugHidesNoHarmToAnotherObject) {
+  CampaignIn(options_).add_faults("lost-response");
+  Run("two-leaks");
+  AcceptBugs();
+  CampaignIn(options_).add_faults("crash");
+  Run("two-leaks");
+  ASSERT_EQ(result_.causes_size(), 1);
+  EXPECT_EQ(result_.causes(0).title(), "Extra ConfigMap default/b");
 }
 
 TEST_F(SearchResultTest, SummarizesTheOtherFaultsOfABug) {

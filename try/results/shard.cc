@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -21,7 +22,6 @@
 #include "try/config/edit.h"
 #include "try/config/file.h"
 #include "try/oracles/text.h"
-#include "try/results/acceptance.h"
 #include "try/results/result.h"
 
 namespace try_ {
@@ -101,23 +101,59 @@ void Regroup(Findings& findings) {
   for (int at = 0; at < findings.size(); ++at) findings[at].set_number(at + 1);
 }
 
-Root RedactedRoot(Root root, const Environment& redactor) {
-  Subject& subject = root.subject;
-  for (std::string* text : {&subject.name_space, &subject.name, &subject.receiver, &root.path,
-                            &root.value, &root.write})
-    *text = redactor.Redact(*text);
-  return root;
+void AddSymptoms(const std::vector<RunResult>& results, const Cause& cause,
+                 reports::ShardFinding& finding) {
+  // Other faults leave the same objects wrong in other fields, or for a time. Any graver harm, such
+  // as a deletion, is accepted only if it has been seen.
+  Texts checks = {NameOf(OracleKind::kState), NameOf(OracleKind::kProgress)}, objects;
+  for (const size_t at : cause.results) {
+    for (const Difference& one : results[at].differences) {
+      if (one.severity != cause.severity) continue;
+      if (!checks.contains(NameOf(OracleOf(one)))) checks.insert(CheckOf(one.kind).name);
+      objects.insert(SelectorOf(FamilyOf(one.stem.value_or(one.object))));
+    }
+  }
+  finding.mutable_checks()->Assign(checks.begin(), checks.end());
+  finding.mutable_objects()->Assign(objects.begin(), objects.end());
+}
+
+// Returns the match that accepts a finding as a known bug. See: docs/try/project.md#known-bugs
+config::Match AcceptanceOf(const reports::ShardFinding& finding) {
+  Texts ids;
+  for (const reports::ShardFinding::Root& root : finding.roots()) {
+    if (!root.is_link()) ids.insert(root.id());
+  }
+  const Texts checks(finding.checks().begin(), finding.checks().end());
+  const Texts objects(finding.objects().begin(), finding.objects().end());
+  config::Match match;
+  match.mutable_id()->Assign(ids.begin(), ids.end());
+  match.mutable_check()->Assign(checks.begin(), checks.end());
+  match.mutable_object()->Assign(objects.begin(), objects.end());
+  return match;
+}
+
+auto OrderOfDiscovery(const reports::ShardFinding::Root& root) {
+  const std::vector<uint32_t> position(root.position().begin(), root.position().end());
+  return std::tuple(root.is_link(), position.size(), position, root.id());
 }
 
 }  // namespace
 
+std::string RedactedIdOf(const Root& root, const Environment& redactor) {
+  return IdOf(root, [&](const std::string& text) { return redactor.Redact(text); });
+}
+
 void AddRoots(const Search& search, const Cause& cause, const Environment& redactor,
               reports::CauseReport& report) {
   reports::ShardFinding& finding = *report.mutable_shard();
-  for (const Root& root : cause.roots) {
-    reports::ShardFinding::Root& added = *finding.add_roots();
-    added.set_rank(static_cast<uint32_t>(root.type));
-    added.set_id(IdOf(RedactedRoot(root, redactor)));
+  for (const size_t at : cause.results) {
+    const RunResult& run = search.results()[at];
+    for (const Root& root : run.roots) {
+      reports::ShardFinding::Root& added = *finding.add_roots();
+      added.set_id(RedactedIdOf(root, redactor));
+      added.mutable_position()->Assign(run.position.begin(), run.position.end());
+      added.set_is_link(root.is_link());
+    }
   }
   Texts titles;
   for (const size_t at : cause.results) titles.insert(TitleOf(search.results()[at].Leading()));
@@ -133,15 +169,13 @@ void Summarize(reports::CauseReport& report) {
   const reports::ShardFinding& finding = report.shard();
   STOPGAP_CHECK(!finding.roots().empty(), "a finding has no root");
   const auto lead = absl::c_min_element(finding.roots(), [](const auto& a, const auto& b) {
-    return std::pair(a.rank(), a.id()) < std::pair(b.rank(), b.id());
+    return OrderOfDiscovery(a) < OrderOfDiscovery(b);
   });
   report.set_id(lead->id());
   Texts titles(finding.titles().begin(), finding.titles().end());
   titles.erase(report.title());
   report.mutable_also_violates()->Assign(titles.begin(), titles.end());
-  report.clear_matches();
-  for (const config::Match& match : MatchesFor(finding))
-    report.add_matches(config::MatchText(match));
+  report.set_match(config::MatchText(AcceptanceOf(finding)));
 }
 
 void DropWeakerFindings(reports::Result& result) {

@@ -10,6 +10,9 @@
 
 namespace try_ {
 
+// Returns the root's id in reports, which does not depend on the values that `redactor` hides.
+std::string RedactedIdOf(const Root& root, const Environment& redactor);
+
 // Fills `report.shard` for a cause of the search. Ids do not depend on the values that `redactor`
 // hides; the caller must apply it to the other fields.
 void AddRoots(const Search& search, const Cause& cause, const Environment& redactor,

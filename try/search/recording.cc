@@ -51,10 +51,7 @@ std::string DigestOfStacks(History history, const RunRecord& reference) {
   history.push_back(WholeRun({}, reference));
   std::string lines;
   for (const Segment& segment : history) {
-    for (const WriteRecord& write : segment.record->writes) {
-      for (const protocol::Frame& frame : write.stack())
-        absl::StrAppend(&lines, frame.function(), frame.file(), frame.line());
-    }
+    for (const WriteRecord& write : segment.record->writes) lines += CallSiteOf(write);
   }
   return lines.empty() ? "" : base::Sha256Hex(lines);
 }

@@ -131,7 +131,11 @@ std::optional<size_t> MissedWrite(const Difference& one, const Course& failing,
   if (IsUndone(one, failing, reference)) return std::nullopt;
   const std::string wrong = Probe(*failing.states.back(), one);
   const std::string right = Probe(*reference.states.back(), one);
-  for (size_t i = reference.states.size(); i-- > reference.begin;) {
+  // After an early step, the history may still lack a write that belongs to the step before.
+  const bool never_changes = absl::c_all_of(
+      failing.states, [&](const Snapshot* state) { return Probe(*state, one) == wrong; });
+  const size_t begin = never_changes ? 0 : reference.begin;
+  for (size_t i = reference.states.size(); i-- > begin;) {
     // Fresh values differ between runs, so the write that a deficit lacks is the last one.
     const std::string usual = Probe(*reference.states[i], one);
     const bool precedes_write = IsDeficit(one) ? usual != right : usual == wrong;
@@ -200,10 +204,22 @@ Subject GeneralSubjectOf(const Difference& one) {
                      WithWord(subject.name, one.owner->name, "*"));
 }
 
-Root RootAt(const Departure& departure, const Difference& one) {
+// Returns the value of Root::calls. The compiler numbers closures by their position, as in
+// "Reconcile.func2", so a function's name counts without the number at its end.
+std::string CallsOf(const std::optional<HarmfulWrite>& write) {
+  if (!write) return "";
+  return absl::StrJoin(write->record().stack(), " ", [](std::string* calls, const auto& frame) {
+    const std::string& name = frame.function();
+    const std::string stem = name.substr(0, name.find_last_not_of("0123456789.") + 1);
+    *calls += stem.ends_with(".func") || stem.ends_with("wrap") ? stem : name;
+  });
+}
+
+Root RootAt(const Departure& departure, const Difference& one, const std::string& calls) {
   // A rollout comes from a write to the template, and a deletion of the same object from another.
   const std::string path = one.kind == kRolled ? "spec.template" : GenericPath(one.field);
-  Root root = {.subject = GeneralSubjectOf(one), .path = path.substr(0, path.find("[]"))};
+  Root root = {
+      .subject = GeneralSubjectOf(one), .path = path.substr(0, path.find("[]")), .calls = calls};
   // A record of history or a random choice takes any number of values for one cause.
   const bool is_record =
       absl::c_any_of(std::array{Qualifier::kCumulative, Qualifier::kRevision, Qualifier::kReordered,
@@ -218,23 +234,27 @@ Root RootAt(const Departure& departure, const Difference& one) {
   if (omits_deletion || is_about_behaviour) root.check = one.kind;
   const bool writes_wrong_status = one.kind == kField && IsInStatus(one) && !departure.is_omitted();
   if (writes_wrong_status && !is_record) root.value = one.found;
+  // A condition's message often quotes the error, which depends on the fault.
+  if (writes_wrong_status && !one.condition_status.empty()) root.value = one.condition_status;
   return root;
 }
 
 // Adds the roots that connect the histories with a fault at a write like `faulted`.
-void AddLinks(const Difference& one, const WriteRecord& faulted, SnapshotStore& snapshots,
-              Roots& roots) {
+void AddLinks(const Difference& one, const std::string& calls, const WriteRecord& faulted,
+              SnapshotStore& snapshots, Roots& roots) {
   // Different faults at one write may damage one object in different ways.
   roots.insert({.type = Root::Type::kDamagedAtWrite,
                 .subject = GeneralSubjectOf(one),
                 .path = IsInStatus(one) ? one.field : "",
-                .write = GroupOf(faulted)});
+                .write = GroupOf(faulted),
+                .calls = calls});
   // One call in the source may write several objects of a kind, and never repeat a failed write.
   const bool is_missing_or_extra = one.kind == kMissing || one.kind == kExtra;
   if (is_missing_or_extra && snapshots.SubjectOf(faulted) == FamilyOf(one.object)) {
-    roots.insert({.type = Root::Type::kNeverRepeated,
-                  .check = one.kind,
-                  .write = absl::StrCat(faulted.verb(), " ", KindOf(faulted))});
+    roots.insert(
+        {.type = Root::Type::kNeverRepeated,
+         .check = one.kind,
+         .write = absl::StrCat(faulted.verb(), " ", KindOf(faulted), CallSiteOf(faulted))});
   }
 }
 
@@ -258,14 +278,18 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
   const Departures departures = DeparturesOf(differences, failing, usual);
   const auto& [earliest, lead] = *departures.begin();
   const auto later = departures.upper_bound(earliest);
+  const auto calls_of = [&](const Difference& one) {
+    return CallsOf(HarmfulWriteOf(one, history, reference, snapshots));
+  };
   Roots roots;
   for (auto at = departures.begin(); at != later; ++at) {
     const Difference& one = *at->second;
     if (one.object != lead->object) continue;
-    roots.insert(RootAt(earliest, one));
+    const std::string calls = calls_of(one);
+    roots.insert(RootAt(earliest, one, calls));
     const bool is_in_state = one.stem.has_value();
     if (failing.faulted != nullptr && is_in_state)
-      AddLinks(one, *failing.faulted, snapshots, roots);
+      AddLinks(one, calls, *failing.faulted, snapshots, roots);
   }
   // A controller that abandons a series of like writes omits the rest, wherever the fault is. The
   // second omission connects such a run with the one whose fault comes a write later.
@@ -273,7 +297,7 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
     const auto& [second, one] = *later;
     const bool continues_omission =
         earliest.is_omitted() && second.rank == Departure::kMissed && one->kind == lead->kind;
-    if (continues_omission) roots.insert(RootAt(second, *one));
+    if (continues_omission) roots.insert(RootAt(second, *one, calls_of(*one)));
   }
   STOPGAP_CHECK(!roots.empty(), "a difference has no root");
   return roots;
@@ -300,14 +324,22 @@ std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const H
 
 std::string IdOf(const Root& root) {
   constexpr size_t kDigits = 8;
-  const auto& [type, subject, path, check, value, write] = root;
+  const auto& [type, subject, path, check, value, write, calls] = root;
   const std::string kind = KindNameOf(subject);
   std::string encoded = absl::StrCat(static_cast<int>(type));
   for (const std::string& member : {kind, subject.name_space, subject.name, subject.receiver, path,
                                     std::string(check ? CheckOf(*check).name : ""), value, write})
     absl::StrAppend(&encoded, " ", member.size(), ":", member);
-  return absl::StrCat(absl::AsciiStrToLower(kind), "-",
-                      base::Sha256Hex(encoded).substr(0, kDigits));
+  return absl::StrCat(absl::AsciiStrToLower(kind.substr(0, kind.find('.'))), "-",
+                      base::Sha256Hex(encoded + calls).substr(0, kDigits));
+}
+
+std::string IdOf(Root root, absl::FunctionRef<std::string(const std::string&)> redact) {
+  Subject& subject = root.subject;
+  for (std::string* text : {&subject.name_space, &subject.name, &subject.receiver, &root.path,
+                            &root.value, &root.write})
+    *text = redact(*text);
+  return IdOf(root);
 }
 
 }  // namespace try_

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "try/oracles/difference.h"
 #include "try/oracles/snapshot.h"
 
@@ -17,7 +18,6 @@ namespace try_ {
 
 // Histories with a common root have one cause. No member depends on the seed.
 struct Root {
-  // A finding takes its id from a root of the first type that it has.
   enum class Type : uint8_t {
     kWrong,    // The first wrong write or event is about `subject`.
     kOmitted,  // The first write that the history lacks is.
@@ -33,6 +33,10 @@ struct Root {
   std::optional<Difference::Kind> check = {};  // Set if the other members do not imply the problem.
   std::string value = {};                      // The wrong value in a status.
   std::string write = {};                      // Equal for alike writes; see GroupOf.
+  // The functions on the stack of the harmful write, if it has one. It omits lines, which move.
+  std::string calls = {};
+
+  bool is_link() const { return type > Type::kOmitted; }
   friend auto operator<=>(const Root&, const Root&) = default;
 };
 using Roots = std::set<Root>;
@@ -57,6 +61,9 @@ std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const H
 
 // Returns a name such as "job-1f0c2a9b": the subject's kind and a digest of all members.
 std::string IdOf(const Root& root);
+
+// The same after `redact` has removed the secret values from the members.
+std::string IdOf(Root root, absl::FunctionRef<std::string(const std::string&)> redact);
 
 }  // namespace try_
 

@@ -231,7 +231,13 @@ Search::Search(SearchOptions options)
 
 absl::Status Search::Open() {
   for (const config::Rule& rule : campaign().rules()) {
-    if (rule.match().check().empty() && rule.match().field().empty()) {
+    const bool has_id = !rule.match().id().empty();
+    if (has_id && ActionOf(rule) != Action::kIgnore) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the rule with the reason ", rule.reason(),
+                       " has an `id`, which needs the action `ignore`"));
+    }
+    if (!has_id && rule.match().check().empty() && rule.match().field().empty()) {
       return absl::InvalidArgumentError(absl::StrCat("the rule with the reason ", rule.reason(),
                                                      " needs `check` or `field` in its match"));
     }
@@ -538,7 +544,7 @@ void Search::Enqueue(Pending next) {
 bool Search::MayExtend(const RunResult& result) const {
   const bool is_prefix = planned_.size() != plan_size_;
   const bool has_known_bug = absl::c_any_of(result.rules, [&](size_t rule) {
-    return NamesFault(campaign().rules(static_cast<int>(rule)));
+    return IsForKnownBug(campaign().rules(static_cast<int>(rule)));
   });
   return !is_prefix && !HasError(result.differences) && !has_known_bug;
 }
@@ -673,34 +679,52 @@ void Search::WithholdVerdict(const std::string& reason, Differences& differences
   if (!absl::c_linear_search(incomplete_, line)) incomplete_.push_back(line);
 }
 
+// Sets the run's roots, and removes the differences that a rule accepts by their id. Any other
+// differences then have roots of their own.
+void Search::AcceptKnownBugs(RunResult& run) {
+  const History reference = {WholeRun({.snapshot = opened_.snapshot()}, *reference_)};
+  run.roots = RootsOf(run.history, run.differences, reference, snapshots_);
+  for (int at = 0; at < campaign().rules_size() && !run.roots.empty(); ++at) {
+    const config::Match& match = campaign().rules(at).match();
+    if (match.id().empty()) continue;
+    Circumstances around = {.faults = run.faults};
+    for (const Root& root : run.roots) around.ids.insert(options_.id_of(root));
+    const auto is_accepted = [&](const Difference& one) { return Matches(match, one, around); };
+    if (std::erase_if(run.differences, is_accepted) == 0) continue;
+    run.rules.insert(at);
+    return AcceptKnownBugs(run);
+  }
+}
+
 RunResult Search::ResultOf(const History& history) {
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
   const InjectedFaults faults =
       InjectedFaultsOf(history, reference, targets_, config::StepNamesOf(campaign()), snapshots_);
   runs_before_check_ = pool_.runs_done();
-  Verdict verdict = oracle_->Check(history, faults);
+  const Verdict verdict = oracle_->Check(history, faults);
   runs_before_check_.reset();
   suspicion_.clear();
+  RunResult run = {.history = history,
+                   .differences = verdict.differences,
+                   .rules = verdict.rules,
+                   .faults = faults};
+  AcceptKnownBugs(run);
+  const bool is_known_bug = HasError(verdict.differences) && !HasError(run.differences);
   // A missing run may have excused a difference, or have failed to.
-  if (const std::optional<JudgingRunner::Refusal> refusal = judge_.TakeRefusal()) {
+  if (const auto refusal = judge_.TakeRefusal(); refusal && !is_known_bug) {
     WithholdVerdict(refusal == JudgingRunner::Refusal::kOutOfTime
                         ? "the time budget ran out"
                         : absl::StrCat("judging it takes more than ", campaign().judging_runs_max(),
                                        " runs; raise judging-runs-max in stopgap.yaml"),
-                    verdict.differences);
+                    run.differences);
   }
   // The preemption itself may have caused a difference, by the time that it let pass or used up.
   const bool was_preempted =
       reference_->was_preempted ||
       absl::c_any_of(history, [](const Segment& one) { return one.record->was_preempted; });
-  if (was_preempted && HasError(verdict.differences))
-    WithholdVerdict(kPreemption, verdict.differences);
-  return {.history = history,
-          .differences = verdict.differences,
-          .rules = verdict.rules,
-          .roots = RootsOf(history, verdict.differences, {reference}, snapshots_),
-          .faults = faults,
-          .lead = LeadOf(history, verdict.differences)};
+  if (was_preempted && HasError(run.differences)) WithholdVerdict(kPreemption, run.differences);
+  run.lead = LeadOf(history, run.differences);
+  return run;
 }
 
 // Adds the result of a history, and returns whether it has any difference.

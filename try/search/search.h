@@ -45,6 +45,8 @@ struct SearchOptions {
   std::function<void(const std::string&)> announce = [](const std::string&) {};
   // Receives the title of a difference before the oracles execute further runs to judge it.
   std::function<void(const std::string&)> suspect = [](const std::string&) {};
+  // Returns the id that reports give to a root.
+  std::function<std::string(const Root&)> id_of = [](const Root& root) { return IdOf(root); };
   // Called before each run of the search or of the oracles. Once it returns true, the remaining
   // runs are untested.
   std::function<bool()> is_out_of_time = [] { return false; };
@@ -199,6 +201,7 @@ class Search {
   const RunRecord* RunWithoutController();
   Success EvidenceIn(const RunRecord& without_faults);
   bool Check(const History& history, const std::vector<uint32_t>& position);
+  void AcceptKnownBugs(RunResult& run);
   void WithholdVerdict(const std::string& reason, Differences& differences);
   bool NeedsWholeRun(const History& history);
   bool MayExtend(const RunResult& result) const;

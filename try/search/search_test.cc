@@ -211,6 +211,19 @@ TEST_F(SearchTest, ANeedlessRolloutAndADeletionHaveDifferentRoots) {
   EXPECT_NE(roots(Difference::Kind::kRolled), roots(Difference::Kind::kDeleted));
 }
 
+TEST_F(SearchTest, AConditionsMessageIsNoPartOfItsRoot) {
+  Search& search = Explore(Options("second-crash"));
+  const RunResult& bug = search.results()[search.causes().at(0).results[0]];
+  const auto roots = [&](const std::string& message, const std::string& status) {
+    Difference difference = bug.Leading();
+    difference.found = message;
+    difference.condition_status = status;
+    return RootsOf(bug.history, {difference}, search.results()[0].history, search.snapshots());
+  };
+  EXPECT_EQ(roots("timeout", "True"), roots("forbidden", "True"));
+  EXPECT_NE(roots("timeout", "True"), roots("timeout", "Unknown"));
+}
+
 TEST_F(SearchTest, ARuleForAKnownBugHidesNoOtherOne) {
   SearchOptions options = Options("phases");
   CampaignIn(options).add_faults("crash");

@@ -61,6 +61,13 @@ std::string GroupOf(const WriteRecord& write) {
                       " ", write.namespace_(), "/", write.shape());
 }
 
+std::string CallSiteOf(const WriteRecord& write) {
+  std::string lines;
+  for (const protocol::Frame& frame : write.stack())
+    absl::StrAppend(&lines, " ", frame.function(), " ", frame.file(), ":", frame.line());
+  return lines;
+}
+
 bool WorksAsLeader(const RunRecord& record) {
   const auto elected =
       std::find_if(record.writes.begin(), record.writes.end(), std::mem_fn(&WriteRecord::election));

@@ -28,6 +28,10 @@ bool IsFaultTarget(const WriteRecord& write);
 // kind, name pattern and changed fields.
 std::string GroupOf(const WriteRecord& write);
 
+// Returns text that is equal for writes from the same lines of the controller; empty without a
+// stack.
+std::string CallSiteOf(const WriteRecord& write);
+
 // Returns whether the controller makes a significant write after it has acquired a lock.
 bool WorksAsLeader(const RunRecord& record);
 

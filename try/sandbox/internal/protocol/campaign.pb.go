@@ -1536,9 +1536,13 @@ func (x *Rule) GetReason() string {
 }
 
 // A difference matches if it fits one item of each given key. In patterns, `*` stands for any text.
-// `check` or `field` is required.
+// `check`, `field` or `id` is required.
 type Match struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ids of findings, such as `job-1f0c2a9b`. It selects the runs that have one of these causes.
+	//
+	// Such a rule needs the action `ignore`, and applies to the differences that all others leave.
+	Id []string `protobuf:"bytes,9,rep,name=id" json:"id,omitempty"`
 	// The checks that found it, or an oracle such as `state` or `effects` for all of its checks.
 	Check []string `protobuf:"bytes,1,rep,name=check" json:"check,omitempty"`
 	// Kinds, or patterns for objects and commands as reports print them: `Job shop/backup-*`.
@@ -1589,6 +1593,13 @@ func (x *Match) ProtoReflect() protoreflect.Message {
 // Deprecated: Use Match.ProtoReflect.Descriptor instead.
 func (*Match) Descriptor() ([]byte, []int) {
 	return file_try_config_campaign_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Match) GetId() []string {
+	if x != nil {
+		return x.Id
+	}
+	return nil
 }
 
 func (x *Match) GetCheck() []string {
@@ -1952,8 +1963,9 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x128\n" +
 	"\x06action\x18\x02 \x01(\tB \x82\xb5\x18\x1c\x18\x01R\x06ignoreR\x04noteR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xbe\x06\n" +
-	"\x05Match\x12\xdb\x02\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xce\x06\n" +
+	"\x05Match\x12\x0e\n" +
+	"\x02id\x18\t \x03(\tR\x02id\x12\xdb\x02\n" +
 	"\x05check\x18\x01 \x03(\tB\xc4\x02\x82\xb5\x18\xbf\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
 	"leaderlessR\bprogressR\n" +
 	"crash-loopR\bhot-loopR\x0eno-convergenceR\ablockedR\adeposedR\brejectedR\x04lateR\x0ekeeps-changingR\x0estops-changingR\tinvariantR\x06verifyR\aunreadyR\x05errorR\x05check\x12)\n" +
