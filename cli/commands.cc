@@ -103,6 +103,9 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
            "codes of `try`, and 125 if a fault of the schedule no longer occurs."}});
   auto& flags = command.Bind<ReplayFlags>(parsed);
   command.AddArgument("FILE", flags.file, "A schedule saved by gate, try or witness");
+  command.AddOptionalArguments(
+      "MORE", flags.more_files,
+      "Further schedules of try. Any of them, and FILE, may be a directory");
   AddDesign(command, flags.design);
   command.AddSwitch("--all", flags.all, "Show every step and every changed field");
   const Flag step = command.AddNumber(
@@ -114,7 +117,8 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
                     "For a schedule of `try`: then serve the cluster as it was after step N, and "
                     "print a kubeconfig for kubectl");
   command.AddText("--save-regression", "NAME", flags.save_regression,
-                  "Save a passing run in scenarios/regressions/, which the gate replays");
+                  "Keep a passing run in stopgap-regressions/ for `try`, or in "
+                  "scenarios/regressions/ for the gate");
   command.AddSwitch("--bisect", flags.bisect,
                     "Exit with 125 if this revision cannot be built or cannot read the schedule, "
                     "so that `git bisect run` skips it");

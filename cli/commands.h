@@ -58,6 +58,7 @@ struct ReplayFlags {
   bool live = false;
 
   // For a schedule of `try`.
+  std::vector<std::string> more_files;
   std::optional<uint32_t> pause_at;  // From 0.
   bool allow_host_network = false;
   bool trust = false;

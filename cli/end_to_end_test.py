@@ -77,6 +77,8 @@ class TryTest(EndToEndTestCase):
         self.assertLessEqual(self.assert_as_in_readme("try --example", 1).count("\n"), 20)
         self.assertIn("verdict: 1 bug; reproduced exactly",
                       self.stopgap("replay schedules/latest/1.schedule --example=buggy", 1))
+        self.assertIn("1 saved finding is gone",
+                      self.stopgap("replay schedules/latest/1.schedule --example=fixed", 0))
 
     def test_denied_namespaces_are_reported_with_the_remedies(self):
         # A user without a mapped ID can create no further namespaces.

@@ -63,9 +63,22 @@ bool IsScheduleOfTry(const std::string& file) {
   return start == kHeader;
 }
 
+bool HasScheduleOfTry(const std::string& directory) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->is_regular_file(error) && IsScheduleOfTry(at->path())) return true;
+  }
+  return false;
+}
+
 absl::Status ExecuteReplay(const ReplayFlags& flags, const std::vector<std::string>& arguments) {
+  if (HasScheduleOfTry(flags.file)) return Execute(Program::kTry, arguments);
   RETURN_IF_ERROR(CheckRegularFile(flags.file, "a schedule"));
   if (IsScheduleOfTry(flags.file)) return Execute(Program::kTry, arguments);
+  if (!flags.more_files.empty())
+    return base::UsageError(flags.more_files[0],
+                            ": only schedules of `try` can be replayed together");
   if (flags.trust || flags.NamesProject())
     return base::UsageError(flags.file, ": only a schedule of `try` takes a project or --trust");
   // Do not build the gate only to reject a file.

@@ -58,6 +58,8 @@ class ChoiceTest(CommandTestCase):
         self.assert_runs("try", "replay", "--html", "of-gate", "of-try")
         self.assert_runs("gate", "replay", "--html", "of-try", "of-gate")
         self.assert_runs("live", "replay", "of-gate", "--live")
+        self.assert_runs("try", "replay", ".", "of-try")
+        self.assertIn("together", self.stopgap("replay", "of-gate", "of-try").stderr)
 
     def test_an_unusable_file_starts_no_program(self):
         os.mkfifo(self.directory / "pipe")

@@ -44,8 +44,9 @@ struct CheckOptions {
 
 struct ReplayOptions {
   TryOptions test;
-  std::string file;     // The schedule.
-  bool trusts = false;  // Use its commands, paths and variables instead of the local ones.
+  std::vector<std::string> paths;    // Schedules, regressions, or directories of them.
+  std::string save_regression = {};  // The name under which to keep the only one.
+  bool trusts = false;  // Use a schedule's commands, paths and variables instead of the local ones.
   std::optional<uint32_t> pause_at = {};
 };
 

@@ -250,7 +250,7 @@ class FileTest(ProjectTestCase):
         schedule = self.read("schedules/1/1.schedule")
         self.write({"edited": schedule.replace("max: 99", "max: 98"),
                     "bad": schedule.replace("max: 99", "max: 0"),
-                    "other": schedule.replace('verb: "create"', 'verb: "delete"')})
+                    "other": re.sub('verb: "\\w+"', 'verb: "delete"', schedule)})
         self.assertIn("this did not occur", self.stopgap(125, "replay", "other", "--trust"))
         self.assertRegex(self.stopgap(1, "replay", "edited", "--trust"),
                          r"(?s)has been edited.*BUG 1")
@@ -719,6 +719,64 @@ class ReplayTest(ProjectTestCase):
         self.stopgap(1, "try")
         self.assertEqual([one.name for one in self.root.glob("schedules/2/*.schedule")],
                          ["1.schedule"])
+
+
+class RegressionTest(ProjectTestCase):
+    FOUND, KEPT = "schedules/1/1.schedule", "stopgap-regressions/leak.schedule"
+
+    def use(self, controller, workloads="{a: {faults: [crash]}, b: {faults: [lost-response]}}"):
+        self.write({"stopgap.yaml":
+                    f"processes: [{{command: [{controller}]}}]\nworkloads: {workloads}\n"})
+
+    def keep(self, controller):
+        self.use(controller)
+        self.stopgap(1, "try")
+        self.stopgap(1, "replay", self.FOUND, "--save-regression=leak")
+        self.assertFalse((self.root / self.KEPT).exists())
+        self.use("good")
+        self.assertIn("1 saved finding is gone",
+                      self.stopgap(0, "replay", self.FOUND, "--save-regression=leak"))
+
+    def test_a_finding_is_gone_only_if_the_triggers_of_all_workloads_are(self):
+        self.keep("two-leaks")
+        for controller, count in ("half-fixed", 2), ("other-half", 1):
+            self.use(controller)
+            output = self.stopgap(1, "replay", self.FOUND, "stopgap-regressions")
+            self.assertEqual(output.count(f"fails with {count} of 3 triggers"), 2, output)
+            self.assertNotIn("gone", output)
+
+    def test_try_runs_a_regression_whatever_its_plan_and_its_rules(self):
+        self.keep("two-leaks")
+        self.assertIn("1 saved finding is gone", self.stopgap(0, "try"))
+        self.assertIn("left out: 2 saved triggers", self.stopgap(0, "try", "--workload=a"))
+        self.use("two-leaks", "{a: {faults: [race]}, b: {faults: [race]}}")
+        self.stopgap(1, "try", "--accept=later")
+        self.assertIn(f"{self.KEPT} fails with 3 of 3", self.stopgap(1, "try", "--max-runs=2"))
+        for k, code in (1, 1), (2, 3):
+            self.stopgap(code, "try", f"--shard={k}/2", f"--json={k}.json")
+        self.assertIn("fails with 3 of 3", self.stopgap(1, "merge", "1.json", "2.json"))
+
+    def test_a_fix_may_replace_a_generated_name(self):
+        self.keep("random-name")
+        self.use("random-name")
+        self.stopgap(1, "replay", self.KEPT)
+
+    def test_an_unreached_fault_is_inconclusive_until_it_is_refreshed(self):
+        self.keep("two-leaks")
+        self.use("renamed")
+        self.assertRegex(self.stopgap(3, "try"), "does not reach 2 of 3 .*did not occur")
+        self.use("good", "{c: {}}")
+        self.assertIn("delete the file", self.stopgap(3, "try"))
+        self.stopgap(125, "replay", self.KEPT, "--save-regression=leak")
+        self.use("good", "{a: {}}")
+        remedy = re.search("no workload b\n.* (replay .*)", self.stopgap(3, "try"))[1]
+        self.stopgap(0, *remedy.split())
+        self.stopgap(0, "try")
+
+    def test_a_name_replaces_no_other_file(self):
+        self.keep("two-leaks")
+        for name in ("leak", "../leak"):
+            self.stopgap(2, "replay", self.FOUND, f"--save-regression={name}")
 
 
 class ConfirmTest(ProjectTestCase):

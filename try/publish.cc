@@ -30,7 +30,9 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
   std::string page = options.outputs.html;
   for (reports::CauseReport* finding : reports::FindingsOf(all)) {
     AddFindingToSchedule(*finding);
-    if (options.files == nullptr) finding->clear_files();
+    if (options.files != nullptr) continue;
+    finding->clear_files();
+    finding->clear_shard();
   }
   if (options.files != nullptr) {
     options.files->SaveAll(all);
@@ -38,10 +40,10 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
   }
   const std::string report = page.empty() ? "" : absl::StrCat("report: ", page, "\n");
   if (options.is_verbose) {
-    reports::Print(
-        absl::StrCat(WorkloadsText(workloads), report, "\n", reports::RenderTerminal(all)));
+    reports::Print(absl::StrCat(TriggersText(all), WorkloadsText(workloads), report, "\n",
+                                reports::RenderTerminal(all)));
   } else {
-    reports::Print(absl::StrCat(FindingsText(all), WorkloadsText(workloads),
+    reports::Print(absl::StrCat(FindingsText(all), TriggersText(all), WorkloadsText(workloads),
                                 OmissionsText(workloads), report, "verdict: ", all.headline(),
                                 "\n"));
   }

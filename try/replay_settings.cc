@@ -10,12 +10,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "base/command.h"
-#include "base/files.h"
 #include "base/status_macros.h"
+#include "google/protobuf/util/message_differencer.h"
 #include "try/config/campaign.h"
 #include "try/oracles/json.h"
 #include "try/oracles/text.h"
 #include "try/question.h"
+#include "try/search/schedule.h"
 
 namespace try_ {
 namespace {
@@ -104,43 +105,103 @@ Texts DifferingKeys(const config::Campaign& recorded, const config::Campaign& lo
   return keys;
 }
 
-// `text` is the schedule, and `recorded` its campaign as written.
-absl::StatusOr<ReplaySettings> PrepareFromProject(const ReplayOptions& options,
-                                                  const std::string& text,
-                                                  const config::Campaign& recorded,
-                                                  Tester& tester) {
-  ASSIGN_OR_RETURN(config::File file, LoadFile(options.test));
-  TakeDigests(recorded, file.campaign);
-  RETURN_IF_ERROR(tester.Prepare(std::move(file)));
-
-  const std::vector<config::Workload>& all = tester.project().workloads();
-  const auto found = absl::c_find_if(all, [&](const config::Workload& one) {
-    return all.size() == 1 ||
-           EnvironmentOf(one.campaign).Redact(one.campaign.name()) == recorded.name();
-  });
-  if (found == all.end())
-    return base::UsageError(options.file, ": the project has no workload ", recorded.name(), "; ",
-                            kTrustRemedy);
-  ASSIGN_OR_RETURN(ScheduleFile saved,
-                   ParseSchedule(text, options.file, EnvironmentOf(found->campaign)));
-  ReplaySettings replay = {.saved = std::move(saved), .workload = *found};
-  TakeFaultsAndChecks(replay.saved.settings.campaign, replay.workload.campaign);
-  const Texts keys = DifferingKeys(replay.saved.settings.campaign, replay.workload.campaign);
-  if (keys.contains("steps")) {  // Faults refer to steps by their numbers.
-    return base::UsageError(options.file, ": has other steps than the workload ",
-                            found->campaign.name(), "; ", kTrustRemedy);
+// Gives another workload of a schedule's campaign the values that flags may have set, such as the
+// seed.
+void TakeSingleValues(config::Campaign recorded, config::Campaign& local) {
+  for (const config::Field* field : config::FieldsOf(*config::Campaign::descriptor())) {
+    if (field->is_repeated() || IsHostSetting(config::KeyOf(*field)))
+      config::Campaign::GetReflection()->ClearField(&recorded, field);
   }
-  if (!keys.empty())
-    replay.difference =
+  recorded.clear_name();
+  local.MergeFrom(recorded);
+}
+
+// The reference is valid until the next call.
+ReplayGroup& GroupFor(const config::Workload& workload, ReplaySettings& settings) {
+  for (ReplayGroup& group : settings.groups) {
+    if (google::protobuf::util::MessageDifferencer::Equals(group.workload.campaign,
+                                                           workload.campaign))
+      return group;
+  }
+  return settings.groups.emplace_back(ReplayGroup{workload});
+}
+
+// Adds the history of a schedule, which belongs to `own`, and then its other triggers.
+void AddSchedule(const WrittenSchedule& source, const ScheduleFile& parsed,
+                 const config::Workload& own, const Project& project, ReplaySettings& settings) {
+  // A bug that half of the seeds show is missed in 1 of 256 replays.
+  constexpr uint32_t kSeeds = 8;
+  const schedule::Trigger history =
+      RedactedTrigger(TriggerOf(parsed.schedule, own.campaign), own.campaign);
+  GroupFor(own, settings).triggers.emplace_back(PrepareTrigger(history, source, &own)).seeds =
+      kSeeds;
+  for (const schedule::Trigger& trigger : source.schedule.triggers()) {
+    const bool is_own = trigger.workload() == source.schedule.campaign().name();
+    const config::Workload* found = is_own ? &own : FindWorkload(trigger.workload(), project);
+    config::Workload workload = found == nullptr ? own : *found;
+    if (found != nullptr && !is_own) TakeSingleValues(parsed.settings.campaign, workload.campaign);
+    GroupFor(workload, settings).triggers.push_back(PrepareTrigger(trigger, source, found));
+  }
+  settings.only_schedule = parsed;
+}
+
+absl::Status AddScheduleToProject(const WrittenSchedule& source, const Project& project,
+                                  ReplaySettings& settings) {
+  const std::string& name = source.schedule.campaign().name();
+  const config::Workload* local =
+      project.workloads().size() == 1 ? &project.workloads()[0] : FindWorkload(name, project);
+  if (local == nullptr)
+    return base::UsageError(source.file, ": the project has no workload ", name, "; ",
+                            kTrustRemedy);
+  ASSIGN_OR_RETURN(const ScheduleFile parsed,
+                   ParseSchedule(source.text, source.file, EnvironmentOf(local->campaign)));
+  config::Workload own = *local;
+  TakeFaultsAndChecks(parsed.settings.campaign, own.campaign);
+  const Texts keys = DifferingKeys(parsed.settings.campaign, own.campaign);
+  if (keys.contains("steps")) {  // Faults refer to steps by their numbers.
+    return base::UsageError(source.file, ": has other steps than the workload ",
+                            own.campaign.name(), "; ", kTrustRemedy);
+  }
+  // The same faults may also trigger another bug, which the project has accepted.
+  for (const config::Rule& rule : local->campaign.rules()) {
+    if (!rule.match().id().empty()) *own.campaign.add_rules() = rule;
+  }
+  if (!keys.empty()) {
+    GroupFor(own, settings).difference =
         "the local settings differ from the schedule's in " + absl::StrJoin(keys, ", ");
-  return replay;
+  }
+  AddSchedule(source, parsed, own, project, settings);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ReplaySettings> PrepareFromProject(const std::vector<WrittenSchedule>& files,
+                                                  const ReplayOptions& options, Tester& tester) {
+  ASSIGN_OR_RETURN(config::File file, LoadFile(options.test));
+  for (const WrittenSchedule& source : files)
+    TakeDigests(source.schedule.campaign(), file.campaign);
+  RETURN_IF_ERROR(tester.Prepare(std::move(file)));
+  const Project& project = tester.project();
+  ReplaySettings settings;
+  for (const WrittenSchedule& source : files) {
+    if (source.schedule.has_campaign()) {
+      RETURN_IF_ERROR(AddScheduleToProject(source, project, settings));
+      continue;
+    }
+    for (const schedule::Trigger& trigger : source.schedule.triggers()) {
+      const config::Workload* found = FindWorkload(trigger.workload(), project);
+      GroupFor(found == nullptr ? project.workloads()[0] : *found, settings)
+          .triggers.push_back(PrepareTrigger(trigger, source, found));
+    }
+  }
+  if (files.size() > 1) settings.only_schedule.reset();
+  return settings;
 }
 
 // Shows the host settings, in ASCII so that no character can hide another. Returns an error unless
 // the user accepts them.
-absl::Status GetConsent(const ReplayOptions& options, const config::Campaign& recorded) {
-  base::Warn(options.file + " has these commands, paths and variables:");
-  for (const auto& [key, value] : config::SettingsOf(recorded)) {
+absl::Status GetConsent(const ReplayOptions& options, const WrittenSchedule& source) {
+  base::Warn(source.file + " has these commands, paths and variables:");
+  for (const auto& [key, value] : config::SettingsOf(source.schedule.campaign())) {
     if (!IsHostSetting(key)) continue;
     const Json parsed = ParseJson(value).value_or(value);
     base::Warn(absl::StrCat("  ", key, ": ", parsed.dump(-1, ' ', /*ensure_ascii=*/true)));
@@ -160,16 +221,22 @@ bool HasLocalProject(const TryOptions& options) {
 
 }  // namespace
 
-absl::StatusOr<ReplaySettings> PrepareReplay(const ReplayOptions& options, Tester& tester) {
-  const absl::StatusOr<std::string> text = base::ReadFile(options.file);
-  if (!text.ok()) return base::UsageError(text.status().message());
-  ASSIGN_OR_RETURN(const config::Campaign recorded, RecordedCampaignIn(*text, options.file));
-  if (!options.trusts && HasLocalProject(options.test))
-    return PrepareFromProject(options, *text, recorded, tester);
-  RETURN_IF_ERROR(GetConsent(options, recorded));
-  ASSIGN_OR_RETURN(ScheduleFile saved, ParseSchedule(*text, options.file, EnvironmentOf(recorded)));
-  RETURN_IF_ERROR(tester.Prepare(saved.settings));
-  return ReplaySettings{.saved = std::move(saved), .workload = tester.project().workloads()[0]};
+absl::StatusOr<ReplaySettings> PrepareReplay(const std::vector<WrittenSchedule>& files,
+                                             const ReplayOptions& options, Tester& tester) {
+  const WrittenSchedule& first = files.at(0);
+  const bool has_own_settings = files.size() == 1 && first.schedule.has_campaign();
+  if (options.trusts && !has_own_settings)
+    return base::UsageError(
+        "--trust needs one schedule; several, and regressions, use the project's settings");
+  if (!options.trusts && (HasLocalProject(options.test) || !has_own_settings))
+    return PrepareFromProject(files, options, tester);
+  RETURN_IF_ERROR(GetConsent(options, first));
+  ASSIGN_OR_RETURN(const ScheduleFile parsed,
+                   ParseSchedule(first.text, first.file, EnvironmentOf(first.schedule.campaign())));
+  RETURN_IF_ERROR(tester.Prepare(parsed.settings));
+  ReplaySettings settings;
+  AddSchedule(first, parsed, tester.project().workloads()[0], Project(), settings);
+  return settings;
 }
 
 }  // namespace try_

@@ -7,7 +7,9 @@
 #ifndef TRY_REPLAY_SETTINGS_H_
 #define TRY_REPLAY_SETTINGS_H_
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "try/options.h"
@@ -16,15 +18,25 @@
 
 namespace try_ {
 
-struct ReplaySettings {
-  ScheduleFile saved;
+// The triggers that have the same settings, and so share their reference runs.
+struct ReplayGroup {
   config::Workload workload;
+  std::vector<SavedTrigger> triggers = {};
   std::string difference = {};  // Names the host settings that are not as recorded, if any.
 };
 
-// Reads the schedule and calls `tester.Prepare`. May ask on the terminal. Errors: InvalidArgument
-// for invalid input, without consent, or if the project lacks the schedule's workload or steps.
-absl::StatusOr<ReplaySettings> PrepareReplay(const ReplayOptions& options, Tester& tester);
+struct ReplaySettings {
+  std::vector<ReplayGroup> groups;  // At least one.
+  // Set if there is one file, and that is no regression. Its history is the very first trigger.
+  std::optional<ScheduleFile> only_schedule;
+};
+
+// Calls `tester.Prepare`, and assigns the triggers of at least one file to workloads. A regression
+// uses only the project's settings. May ask on the terminal. Errors: InvalidArgument for invalid
+// input, without consent, or if the project lacks the workload or steps of a schedule's own
+// history.
+absl::StatusOr<ReplaySettings> PrepareReplay(const std::vector<WrittenSchedule>& files,
+                                             const ReplayOptions& options, Tester& tester);
 
 }  // namespace try_
 

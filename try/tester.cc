@@ -190,6 +190,7 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
       WarnOnce("env: cannot inherit " + entry + ", because it is not set");
   }
   SearchOptions settings = SearchOptionsFor(workload.campaign, trial.environment);
+  if (settings.shard.number == 1) settings.triggers = triggers_[workload.campaign.name()];
   settings.pool.directory = trial.installation->directory.name();
   if (project_.workloads().size() > 1) settings.first_steps = &trial.installation->first_steps;
   settings.announce = [this, &trial, prefix](const std::string& line) {
@@ -238,6 +239,8 @@ void Tester::ReportReference(const config::Workload& workload, const absl::Statu
   const Environment& environment = trial.environment;
   Result untested = reports::NewResult(reports::kTryCommand);
   untested.set_workload(workload.campaign.name());
+  for (const SavedTrigger& saved : search.triggers())
+    *untested.mutable_campaign()->add_triggers() = saved.report;
   if (absl::IsCancelled(status)) {
     reports::SetVerdict(reports::CampaignReport::undecided, "interrupted; nothing was checked",
                         untested);

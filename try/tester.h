@@ -17,6 +17,7 @@
 #include "absl/functional/function_ref.h"
 #include "base/temp_directory.h"
 #include "try/project.h"
+#include "try/regressions.h"
 #include "try/results/environment.h"
 #include "try/search/search.h"
 
@@ -49,6 +50,8 @@ class Tester {
   absl::StatusOr<std::vector<reports::Result>> TestAll(Body finish);
   // Makes each search call `save` before it announces a bug.
   void SaveBugsWith(BugSaver save) { save_bug_ = std::move(save); }
+  // Sets the saved triggers of the searches that begin from now on. Only the first shard has any.
+  void SetTriggers(TriggersByWorkload triggers) { triggers_ = std::move(triggers); }
   // Makes Test call `body` for any reference run that has failed.
   void IncludeFailures() { includes_failures_ = true; }
 
@@ -87,6 +90,7 @@ class Tester {
   WorkerPoolOptions pool_;
   std::vector<Trial*> planned_;  // The unfinished ones of TestAll that have a plan.
   BugSaver save_bug_;
+  TriggersByWorkload triggers_;
   std::set<std::string> warned_;
   Roots announced_;  // Of the bugs of all workloads so far.
   size_t runs_left_;

@@ -10,10 +10,9 @@
 #include "base/status_macros.h"
 #include "reports/merge.h"
 #include "reports/result.h"
-#include "try/pause.h"
 #include "try/project.h"
 #include "try/publish.h"
-#include "try/replay_settings.h"
+#include "try/regressions.h"
 #include "try/results/evidence.h"
 #include "try/results/result.h"
 #include "try/results/schedule_file.h"
@@ -21,7 +20,6 @@
 #include "try/results/verdict.h"
 #include "try/search/planner.h"
 #include "try/search/recording.h"
-#include "try/search/timeline.h"
 #include "try/tester.h"
 
 namespace try_ {
@@ -69,36 +67,6 @@ std::string ScheduleOfLastBug(Search& search, const Environment& environment,
   return finding.schedule();
 }
 
-// Executes a schedule's recording. If every request and response is the same, so is the finding.
-// Errors: as Search::Repeat.
-absl::StatusOr<Result> RepeatExactly(const ReplaySettings& settings, Search& search,
-                                     const Environment& environment) {
-  const ScheduleFile& file = settings.saved;
-  if (!settings.difference.empty()) return absl::FailedPreconditionError(settings.difference);
-  if (file.is_edited || !file.schedule.has_finding())
-    return absl::FailedPreconditionError("the schedule has been edited since it was recorded");
-  if (!search.opened().virtual_clock())
-    return absl::FailedPreconditionError("a replay in real time cannot be exact");
-  RETURN_IF_ERROR(search.Repeat(file.schedule));
-  const RunResult& run = search.results()[0];
-  Result result = reports::NewResult(reports::kTryCommand);
-  result.set_revision(base::Revision());
-  result.mutable_campaign()->set_virtual_clock(true);
-  result.mutable_campaign()->add_limits("reproduced exactly");
-  reports::Check& check = *result.add_checks();
-  check.set_group(reports::kControllerGroup);
-  check.set_name(Describe(run.history));
-  check.set_status(reports::Check::passed);
-  reports::CauseReport finding = file.schedule.finding();
-  finding.set_number(1);
-  finding.add_seen_in(check.name());
-  *finding.mutable_timeline() = TimelineOf(run, search.snapshots());
-  const bool is_warning = finding.severity() == reports::CauseReport::warning;
-  *(is_warning ? result.add_warnings() : result.add_causes()) = finding;
-  WithSecretsOf(search, environment).RedactFields(result);
-  return result;
-}
-
 bool HasReplayArguments(Result& result) {
   return absl::c_any_of(reports::FindingsOf(result), [](const reports::CauseReport* finding) {
     return !ReplayArgumentsIn(finding->schedule()).empty();
@@ -119,6 +87,8 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   Project& project = tester.project();
   const bool is_single = project.workloads().size() == 1;
   bool has_tables = true;
+  ASSIGN_OR_RETURN(TriggersByWorkload regressions, LoadRegressions(project, options));
+  tester.SetTriggers(std::move(regressions));
 
   FindingFiles files(options.schedule_dir);
   tester.SaveBugsWith([&](Search& search, const Environment& environment) {
@@ -150,51 +120,6 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
                                                 .shard = tester.shard()});
   if (!options.accept.empty()) RETURN_IF_ERROR(project.Accept(published.all, options.accept));
   return base::FinalExitCode(published.exit_code, has_tables);
-}
-
-absl::StatusOr<int> ReplayTry(const ReplayOptions& replay) {
-  const TryOptions& options = replay.test;
-  const std::optional<uint32_t> pause_at = replay.pause_at;
-  Tester tester(options);
-  ASSIGN_OR_RETURN(const ReplaySettings settings, PrepareReplay(replay, tester));
-  std::optional<int> code;
-  const auto publish = [&](Result result, Search& search,
-                           const Environment& environment) -> absl::StatusOr<Result> {
-    if (!search.results().empty()) PrintHistory(search.results().back(), search, environment);
-    // Before a pause, which lasts until Ctrl-C.
-    code = Publish({result}, {.outputs = options.outputs}).exit_code;
-    if (pause_at && !search.results().empty())
-      RETURN_IF_ERROR(PauseAt(*pause_at, search.results().back().history, environment, search));
-    return result;
-  };
-  const auto repeat = [&](Search& search,
-                          const Environment& environment) -> std::optional<absl::StatusOr<Result>> {
-    absl::StatusOr<Result> result = RepeatExactly(settings, search, environment);
-    ClearProgress();
-    if (!result.ok()) base::Warn(environment.Redact(std::string(result.status().message())));
-    // A page compares the run with the reference run.
-    if (!result.ok() || !options.outputs.html.empty()) return std::nullopt;
-    return publish(*std::move(result), search, environment);
-  };
-  const auto follow = [&](Search& search,
-                          const Environment& environment) -> absl::StatusOr<Result> {
-    const absl::StatusOr<uint32_t> seeds =
-        search.has_begun() ? search.Replay(settings.saved.schedule) : 0;
-    ClearProgress();
-    if (!seeds.ok()) {
-      return absl::Status(seeds.status().code(),
-                          environment.Redact(std::string(seeds.status().message())));
-    }
-    Result result = tester.Collect(search, environment, /*schedules=*/{});
-    if (*seeds > 0 && search.causes().empty() && search.success().IsProven()) {
-      result.mutable_campaign()->add_limits(
-          absl::StrCat("the finding is gone with ", reports::Plural(*seeds, "seed")));
-    }
-    if (!settings.difference.empty()) result.mutable_campaign()->add_limits(settings.difference);
-    return publish(std::move(result), search, environment);
-  };
-  ASSIGN_OR_RETURN(const Result result, tester.Test(settings.workload, follow, repeat));
-  return code.value_or(ExitCodeOf({result}));
 }
 
 int FinishMerged(const reports::MergeOptions& options, Result merged) {

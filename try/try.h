@@ -14,11 +14,6 @@ namespace try_ {
 // file, a failed build or unusable paths.
 absl::StatusOr<int> RunTry(const TryOptions& options);
 
-// Tests a schedule's workload with only its faults, and prints the timeline. Known findings do not
-// apply. With `pause_at`, then serves the cluster as it was after that step. Errors: as above and
-// as PrepareReplay; FailedPrecondition if the controller diverges.
-absl::StatusOr<int> ReplayTry(const ReplayOptions& replay);
-
 // Concludes the result of reports::MergeShards, and saves its schedules.
 int FinishMerged(const reports::MergeOptions& options, reports::Result merged);
 

@@ -10,6 +10,7 @@
 #include "try/config/file.h"
 #include "try/init.h"
 #include "try/record.h"
+#include "try/replay.h"
 #include "try/try.h"
 
 namespace cli::try_program {
@@ -29,27 +30,23 @@ absl::StatusOr<try_::ReplayOptions> ReplayOptionsOf(const ReplayFlags& flags) {
       if (!status.ok()) return base::UsageError("--", key, ": ", status.message());
     }
   }
+  std::vector<std::string> paths = {flags.file};
+  paths.insert(paths.end(), flags.more_files.begin(), flags.more_files.end());
+  RETURN_IF_ERROR(reports::CheckOutputs(flags.outputs, paths));
   return try_::ReplayOptions{.test = std::move(test),
-                             .file = flags.file,
+                             .paths = paths,
+                             .save_regression = flags.save_regression,
                              .trusts = flags.trust,
                              .pause_at = flags.pause_at};
 }
 
 absl::StatusOr<int> RunReplay(const ReplayFlags& flags) {
-  RETURN_IF_ERROR(reports::CheckOutputs(flags.outputs, {flags.file}));
-  const bool has_flag_of_gate = flags.step || flags.all || flags.live || !flags.design.empty() ||
-                                !flags.save_regression.empty();
+  const bool has_flag_of_gate = flags.step || flags.all || flags.live || !flags.design.empty();
   if (has_flag_of_gate) {
-    return base::UsageError(
-        "--step, --all, --live, --design and --save-regression need a schedule of the gate");
+    return base::UsageError("--step, --all, --live and --design need a schedule of the gate");
   }
   ASSIGN_OR_RETURN(const try_::ReplayOptions options, ReplayOptionsOf(flags));
   const absl::StatusOr<int> code = try_::ReplayTry(options);
-  if (absl::IsFailedPrecondition(code.status())) {
-    base::Warn(code.status().message());
-    base::Warn("to test the controller as it is now, run `stopgap try`");
-    return base::kExitDiverged;
-  }
   return code.ok() ? code : CannotReplay(flags, code.status());
 }
 

@@ -12,13 +12,17 @@
 #include "absl/time/time.h"
 #include "base/check.h"
 #include "base/command.h"
+#include "base/sha256.h"
+#include "google/protobuf/text_format.h"
 #include "reports/result.h"
 #include "try/config/campaign.h"
 #include "try/config/edit.h"
 #include "try/results/evidence.h"
 #include "try/results/places.h"
 #include "try/results/position.h"
+#include "try/results/schedule_file.h"
 #include "try/results/shard.h"
+#include "try/search/schedule.h"
 #include "try/search/targets.h"
 #include "try/search/timeline.h"
 
@@ -85,6 +89,41 @@ reports::CauseReport SummaryOf(Search& search, const Cause& cause) {
   report.set_logged_error(FirstNewError(run.history, search.reference()));
   report.set_faults(report.injected_faults_size());
   return report;
+}
+
+// Returns a text that is equal for histories with the same harm and faults at the same places. A
+// place is the stack of the faulted write, or else its workload step.
+std::string TriggerKeyOf(const RunResult& run, const Environment& redactor) {
+  std::string sites, key;
+  for (const Segment& segment : run.history) {
+    if (const auto index = FaultedWriteIn(segment))
+      sites += CallSiteOf(segment.record->writes[*index]);
+  }
+  for (const InjectedFault& fault : run.faults) {
+    config::FaultMatch match = MatchFor(fault);
+    if (!sites.empty()) match.clear_in_step();
+    absl::StrAppend(&key, DefinitionOf(fault.kind).key, fault.code, match.ShortDebugString());
+  }
+  for (const Root& root : run.roots) {
+    if (!root.is_link()) key += RedactedIdOf(root, redactor);
+  }
+  return base::Sha256Hex(redactor.Redact(key) + sites);
+}
+
+void AddTriggers(Search& search, const Cause& cause, const Environment& redactor,
+                 reports::ShardFinding& finding) {
+  for (const size_t at : cause.results) {
+    const RunResult& run = search.results()[at];
+    schedule::Trigger trigger =
+        TriggerOf(ScheduleOf(run.history, search.snapshots()), search.campaign());
+    trigger.set_faults(redactor.Redact(Describe(run.history)));
+    reports::ShardFinding::Trigger& added = *finding.add_triggers();
+    added.set_key(TriggerKeyOf(run, redactor));
+    added.add_cost(trigger.steps_size());
+    for (const uint32_t part : ComplexityOf(run)) added.add_cost(part);
+    google::protobuf::TextFormat::PrintToString(RedactedTrigger(trigger, search.campaign()),
+                                                added.mutable_schedule());
+  }
 }
 
 reports::CauseReport CauseOf(Search& search, const Cause& cause) {
@@ -361,6 +400,8 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   result.mutable_campaign()->set_host_network(search.options().pool.open.allow_host_network());
   if (search.attempt() != nullptr)
     result.mutable_campaign()->set_written(WrittenIn(*search.attempt()));
+  for (const SavedTrigger& saved : search.triggers())
+    *result.mutable_campaign()->add_triggers() = saved.report;
   if (!search.has_begun()) {
     result.add_incomplete("no faults were injected, because the reference run failed");
     AddHealth(search, result);
@@ -376,6 +417,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
     report.set_number(static_cast<uint32_t>(list.size() + 1));
     report.set_input_file(input_file);
     AddRoots(search, cause, redactor, report);
+    AddTriggers(search, cause, redactor, *report.mutable_shard());
     AddEvidence(search, cause, redactor, report);
     if (at < schedules.size()) report.set_schedule(schedules[at]);
     list.Add(std::move(report));

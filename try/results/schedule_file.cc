@@ -1,6 +1,7 @@
 #include "try/results/schedule_file.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -106,8 +107,41 @@ absl::Status CheckScheduledRuns(const Schedule& schedule, const std::string& fil
   return absl::OkStatus();
 }
 
-absl::StatusOr<Schedule> ParseAsWritten(const std::string& text, const std::string& file,
-                                        TextFormat::ParseInfoTree& locations) {
+absl::Status CheckTriggers(const Schedule& schedule, const std::string& file,
+                           const TextFormat::ParseInfoTree& locations) {
+  const config::Field* field =
+      Schedule::descriptor()->FindFieldByNumber(Schedule::kTriggersFieldNumber);
+  for (int at = 0; at < schedule.triggers_size(); ++at) {
+    const schedule::Trigger& trigger = schedule.triggers(at);
+    const int line = std::max(locations.GetLocation(field, at).line, 0) + 1;
+    if (trigger.runs().empty()) return ErrorAtLine(file, line, "expected at least one run");
+    for (const schedule::Run& run : trigger.runs()) {
+      const absl::Status status = CheckScheduledRun(run, trigger.steps_size());
+      if (!status.ok()) return ErrorAtLine(file, line, status.message());
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Gives the schedule the cheapest history for each key, apart from the key of its own history.
+void SetTriggers(const reports::ShardFinding& finding, Schedule& schedule) {
+  std::map<std::string, const reports::ShardFinding::Trigger*> cheapest;
+  for (const reports::ShardFinding::Trigger& one : finding.triggers()) {
+    if (one.key() == finding.triggers(0).key()) continue;
+    const auto*& known = cheapest[one.key()];
+    if (known == nullptr || absl::c_lexicographical_compare(one.cost(), known->cost()))
+      known = &one;
+  }
+  schedule.clear_triggers();
+  for (const auto& [key, one] : cheapest) {
+    schedule::Trigger& trigger = *schedule.add_triggers();
+    // A replay rejects an empty trigger, whereas it would not miss an absent one.
+    if (!TextFormat::ParseFromString(one->schedule(), &trigger)) trigger.Clear();
+  }
+}
+
+absl::StatusOr<Schedule> ParseWithLocations(const std::string& text, const std::string& file,
+                                            TextFormat::ParseInfoTree& locations) {
   if (!text.starts_with(ScheduleHeader())) {
     return ErrorAtLine(file, 1,
                        absl::StrCat("expected the two header lines of a schedule of `try`; see ",
@@ -121,6 +155,10 @@ absl::StatusOr<Schedule> ParseAsWritten(const std::string& text, const std::stri
   RETURN_IF_ERROR(engine::ParseTextProto(text, file, schedule, locations));
   if (schedule.sha256().empty())
     return ErrorAtLine(file, last_line, "expected sha256: the file is truncated");
+  RETURN_IF_ERROR(CheckTriggers(schedule, file, locations));
+  const bool is_regression =
+      !schedule.has_campaign() && schedule.runs().empty() && !schedule.triggers().empty();
+  if (is_regression) return schedule;
   if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
   RETURN_IF_ERROR(CheckScheduledRuns(schedule, file, locations));
   return schedule;
@@ -159,6 +197,22 @@ std::string FormatSchedule(Schedule schedule, const Environment& environment) {
   return PrintWithDigest(std::move(schedule));
 }
 
+schedule::Trigger RedactedTrigger(schedule::Trigger trigger, const config::Campaign& workload) {
+  const Environment environment({workload.env().begin(), workload.env().end()});
+  EditStrings(trigger, [&](const config::Field&, const std::string& text) {
+    return environment.Redact(text);
+  });
+  return trigger;
+}
+
+schedule::Trigger ExpandedTrigger(schedule::Trigger trigger, const config::Campaign& workload) {
+  const Environment environment({workload.env().begin(), workload.env().end()});
+  EditStrings(trigger, [&](const config::Field&, const std::string& text) {
+    return environment.Expand(text);
+  });
+  return trigger;
+}
+
 void AddFindingToSchedule(reports::CauseReport& finding) {
   using google::protobuf::util::FieldMaskUtil;
   Schedule schedule;
@@ -172,13 +226,15 @@ void AddFindingToSchedule(reports::CauseReport& finding) {
       &description);
   schedule.clear_finding();
   FieldMaskUtil::MergeMessageTo(finding, description, {}, schedule.mutable_finding());
+  SetTriggers(finding.shard(), schedule);
   finding.set_schedule(PrintWithDigest(std::move(schedule)));
 }
 
 absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file,
                                            const Environment& environment) {
   TextFormat::ParseInfoTree locations;
-  ASSIGN_OR_RETURN(Schedule schedule, ParseAsWritten(text, file, locations));
+  ASSIGN_OR_RETURN(Schedule schedule, ParseWithLocations(text, file, locations));
+  if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
   const bool is_edited = schedule.sha256() != ScheduleDigest(schedule);
   ExpandInheritedValues(environment, schedule);
   const TextFormat::ParseInfoTree* campaign_locations = locations.GetTreeForNested(
@@ -189,11 +245,9 @@ absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::s
   return ScheduleFile{std::move(schedule), std::move(settings), is_edited};
 }
 
-absl::StatusOr<config::Campaign> RecordedCampaignIn(const std::string& text,
-                                                    const std::string& file) {
+absl::StatusOr<Schedule> ParseAsWritten(const std::string& text, const std::string& file) {
   TextFormat::ParseInfoTree locations;
-  ASSIGN_OR_RETURN(const Schedule schedule, ParseAsWritten(text, file, locations));
-  return schedule.campaign();
+  return ParseWithLocations(text, file, locations);
 }
 
 std::string ReplayArgumentsIn(const std::string& text) {

@@ -16,8 +16,15 @@ namespace try_ {
 // Returns the text of a schedule file, with placeholders for the inherited values of `environment`.
 std::string FormatSchedule(schedule::Schedule schedule, const Environment& environment);
 
-// Copies the description of a redacted finding into its `schedule`, unless that is empty or
-// malformed. The description of a shard's finding is final only after `merge`.
+// Returns the trigger with placeholders for the values that `workload` inherits.
+schedule::Trigger RedactedTrigger(schedule::Trigger trigger, const config::Campaign& workload);
+
+// The reverse of RedactedTrigger.
+schedule::Trigger ExpandedTrigger(schedule::Trigger trigger, const config::Campaign& workload);
+
+// Copies the description and the distinct triggers of a redacted finding into its `schedule`,
+// unless that is empty or malformed. The description of a shard's finding is final only after
+// `merge`.
 void AddFindingToSchedule(reports::CauseReport& finding);
 
 // Returns Schedule.arguments of a schedule's text, quoted for a shell and each after a space. The
@@ -37,10 +44,9 @@ struct ScheduleFile {
 absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file,
                                            const Environment& environment = Environment({}));
 
-// Returns a schedule's campaign as it is written. Errors: as ParseSchedule, but it does not
+// Returns a schedule or a regression as it is written. Errors: as ParseSchedule, but it does not
 // validate the settings.
-absl::StatusOr<config::Campaign> RecordedCampaignIn(const std::string& text,
-                                                    const std::string& file);
+absl::StatusOr<schedule::Schedule> ParseAsWritten(const std::string& text, const std::string& file);
 
 }  // namespace try_
 

@@ -1,6 +1,7 @@
 #include "try/results/screen.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <set>
 
@@ -8,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "base/command.h"
 #include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
@@ -94,6 +96,45 @@ std::string FindingsText(const Result& result) {
     absl::StrAppend(&text, "and ", Plural(result.warnings_size() - kWarningsMax, "more warning"),
                     "\n");
   return result.warnings().empty() ? text : text + "\n";
+}
+
+std::string TriggersText(const Result& result) {
+  using reports::TriggerReport;
+  std::map<std::string, std::multimap<TriggerReport::Outcome, std::string>> files;
+  for (const TriggerReport& one : result.campaign().triggers())
+    files[one.schedule_file()].emplace(one.outcome(), one.reason());
+  std::string text;
+  size_t gone = 0, passed = 0, skipped = 0;
+  for (const auto& [file, reasons] : files) {
+    const auto share = [&all = reasons](TriggerReport::Outcome outcome) {
+      const std::string& reason = all.lower_bound(outcome)->second;
+      return absl::StrCat(all.count(outcome), " of ", Plural(all.size(), "trigger"),
+                          reason.empty() ? "" : ": ", reason, "\n");
+    };
+    skipped += reasons.count(TriggerReport::skipped);
+    if (reasons.contains(TriggerReport::fails)) {
+      absl::StrAppend(&text, file, " fails with ", share(TriggerReport::fails));
+    } else if (reasons.contains(TriggerReport::unreached)) {
+      absl::StrAppend(
+          &text, file, " does not reach ", share(TriggerReport::unreached),
+          "  If the change that causes this is intended, ",
+          reasons.contains(TriggerReport::gone)
+              ? absl::StrCat("keep its other triggers: ", base::ReplayCommand(file),
+                             " --save-regression ", std::filesystem::path(file).stem().string())
+              : "delete the file.",
+          "\n");
+    } else if (reasons.contains(TriggerReport::undecided)) {
+      absl::StrAppend(&text, file, " has no verdict for ", share(TriggerReport::undecided));
+    } else if (!reasons.contains(TriggerReport::skipped)) {
+      ++gone;
+      passed += reasons.size();
+    }
+  }
+  if (gone > 0)
+    absl::StrAppend(&text, Plural(gone, "saved finding"), gone == 1 ? " is" : " are",
+                    " gone, with ", Plural(passed, "trigger"), "\n");
+  if (skipped > 0) absl::StrAppend(&text, "left out: ", Plural(skipped, "saved trigger"), "\n");
+  return text;
 }
 
 std::string WorkloadsText(const std::vector<Result>& workloads) {

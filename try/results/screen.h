@@ -15,6 +15,10 @@ namespace try_ {
 // warnings.
 std::string FindingsText(const reports::Result& result);
 
+// Returns a line for each replayed schedule or regression that does not pass, with its remedy, and
+// one line for all that do.
+std::string TriggersText(const reports::Result& result);
+
 // Returns a line for each workload with the controller's writes and the evidence of success. The
 // reasons for an inconclusive result follow it.
 std::string WorkloadsText(const std::vector<reports::Result>& workloads);

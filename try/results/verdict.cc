@@ -156,19 +156,34 @@ Remarks RemarksOn(const Result& result) {
   return remarks;
 }
 
+void AddIncompleteCheck(const std::string& name, const std::string& reason, Result& result) {
+  result.add_incomplete(reason);
+  reports::Check& check = *result.add_checks();
+  check.set_group(reports::kControllerGroup);
+  check.set_name(name);
+  check.set_status(reports::Check::incomplete);
+  check.set_message(reason);
+}
+
 // A fault that the controller's client makes impossible is skipped, but some fault must fire.
 void RequireAFault(Result& result) {
   const auto skipped = absl::c_find_if(result.checks(), [](const reports::Check& check) {
     return check.status() == reports::Check::skipped;
   });
   if (RunsIn(result) > 0 || skipped == result.checks().end()) return;
-  const std::string reason = "inconclusive; no fault fired: " + skipped->message();
-  result.add_incomplete(reason);
-  reports::Check& check = *result.add_checks();
-  check.set_group(reports::kControllerGroup);
-  check.set_name("a fault fires");
-  check.set_status(reports::Check::incomplete);
-  check.set_message(reason);
+  AddIncompleteCheck("a fault fires", "inconclusive; no fault fired: " + skipped->message(),
+                     result);
+}
+
+// A saved history that no longer reaches its fault proves nothing.
+void RequireTriggers(Result& result) {
+  Texts files;
+  for (const reports::TriggerReport& trigger : result.campaign().triggers()) {
+    if (trigger.outcome() == reports::TriggerReport::unreached)
+      files.insert(trigger.schedule_file());
+  }
+  for (const std::string& file : files)
+    AddIncompleteCheck(file, "inconclusive; " + file + " no longer reaches a fault", result);
 }
 
 // A verdict and the start of its headline.
@@ -278,7 +293,10 @@ uint64_t RunsIn(const Result& result) {
 
 void Conclude(Result& result) {
   Sort(result);
-  if (!result.has_shard()) RequireAFault(result);
+  if (!result.has_shard()) {
+    RequireTriggers(result);
+    RequireAFault(result);
+  }
   SettleFindings(result);
   Remarks remarks = RemarksOn(result);
   // Without a bug, the summary itself gives the reason why a search is incomplete.

@@ -11,6 +11,8 @@
 //   slow-status      after a crash, corrects the status only after five minutes
 //   unlucky          after a crash, writes a wrong status with an odd seed
 //   two-leaks        leaks one ConfigMap after a lost response, and two after a crash
+//   half-fixed       has only the first of those leaks
+//   other-half       has only the second
 //   two-callers      is like two-leaks, with stacks: two functions call one that writes
 //   moved-lines      is the same, with other line numbers
 //   leaky-edit       leaks a ConfigMap if it crashes right after a workload step
@@ -161,7 +163,9 @@ class FakeRun {
     if (recovering) Recover();
     for (;;) {
       while (variant_ != "idle" && !HasStatus("job") && !IsTerminated()) Reconcile();
-      if (HasTwoLeaks() && fired_ && fault_.kind() == Fault::LOST_RESPONSE) CreateAll("a", "retry");
+      if ((HasTwoLeaks() || variant_ == "half-fixed") && fired_ &&
+          fault_.kind() == Fault::LOST_RESPONSE)
+        CreateAll("a", "retry");
       if (variant_ == "leaky-edit" && steps_done_ > SeenSteps()) SetStatus("seen", steps_done_);
       RestartJob();
       const bool is_stuck = recovering && (variant_ == "stuck" || variant_ == "preempted");
@@ -328,7 +332,7 @@ class FakeRun {
   void Recover() {
     if (variant_ == "slow-status" || (variant_ == "unlucky" && seed_ % 2 == 1))
       SetStatus("phase", "Waiting");
-    if (HasTwoLeaks()) CreateAll("ab", "recover");
+    if (HasTwoLeaks() || variant_ == "other-half") CreateAll("ab", "recover");
     if (variant_ == "second-crash" && !HasStatus("phase")) {
       SetStatus("phase", "Adopting");
       SetStatus("phase", nullptr);

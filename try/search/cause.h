@@ -25,6 +25,7 @@ struct RunResult {
   // The index of its first fault in the whole plan, and then among the runs that followed each run.
   std::vector<uint32_t> position = {};
   Lead lead = {};
+  bool is_unconfirmed = false;  // Whether a limit has prevented a verdict.
 
   // Returns the difference that gives the title. There must be one.
   const Difference& Leading() const { return differences.at(lead.index); }

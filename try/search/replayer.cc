@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "google/protobuf/util/message_differencer.h"
@@ -19,8 +20,7 @@ PlannerOptions WithoutSampling(PlannerOptions options) {
 }
 
 absl::Status DidNotOccur(const std::string& event) {
-  return absl::FailedPreconditionError(
-      absl::StrCat("the controller diverges from the schedule; this did not occur: ", event));
+  return absl::FailedPreconditionError(absl::StrCat("this did not occur: ", event));
 }
 
 bool IsDown(const History& history) {
@@ -47,24 +47,44 @@ schedule::CrashPoint WithoutOccurrence(schedule::CrashPoint crash) {
   return crash;
 }
 
+// These return the write that a fault or a crash names, or null.
+schedule::Write* WriteIn(schedule::Run& run) {
+  return run.fault().has_write() ? run.mutable_fault()->mutable_write() : nullptr;
+}
+schedule::Write* WriteIn(schedule::CrashPoint& crash) {
+  return crash.has_after_write() ? crash.mutable_after_write() : nullptr;
+}
+
+// Returns whether `wanted` writes to a generated name, and `saved` differs only in that name.
+template <typename Saved>
+bool ReplacesGeneratedName(Saved saved, Saved wanted) {
+  schedule::Write *const now = WriteIn(saved), *const before = WriteIn(wanted);
+  if (now == nullptr || before == nullptr || !absl::StrContains(before->name(), '*')) return false;
+  now->set_name(before->name());
+  return google::protobuf::util::MessageDifferencer::Equals(saved, wanted);
+}
+
 // Returns the items that a schedule would save as `wanted`. With `any_occurrence`, those that
-// differ from it only in the occurrence follow.
+// differ from it only in the occurrence follow. Many fixes replace a generated name by a fixed one,
+// so without any such item, those with another name count.
 template <typename Item, typename Saved>
 std::vector<Item> Matching(const std::vector<Item>& items, const auto& save, const Saved& wanted,
                            bool any_occurrence) {
   using google::protobuf::util::MessageDifferencer;
-  std::vector<Item> matches, other_occurrences;
+  std::vector<Item> matches, other_occurrences, renamed;
   for (const Item& item : items) {
     const Saved saved = save(item);
     if (MessageDifferencer::Equals(saved, wanted)) {
       matches.push_back(item);
     } else if (MessageDifferencer::Equals(WithoutOccurrence(saved), WithoutOccurrence(wanted))) {
       other_occurrences.push_back(item);
+    } else if (ReplacesGeneratedName(saved, wanted)) {
+      renamed.push_back(item);
     }
   }
   if (any_occurrence)
     matches.insert(matches.end(), other_occurrences.begin(), other_occurrences.end());
-  return matches;
+  return matches.empty() ? renamed : matches;
 }
 
 }  // namespace

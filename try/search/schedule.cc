@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "try/config/campaign.h"
 #include "try/search/planner.h"
 #include "try/search/targets.h"
 
@@ -108,6 +109,16 @@ schedule::Schedule ScheduleOf(const History& history, SnapshotStore& snapshots) 
       *run.mutable_crash() = CrashPointOf(segment, TargetsOf(*segment.record, snapshots));
   }
   return schedule;
+}
+
+schedule::Trigger TriggerOf(const schedule::Schedule& runs, const config::Campaign& campaign) {
+  schedule::Trigger trigger;
+  trigger.set_workload(campaign.name());
+  const std::vector<std::string> steps = config::StepNamesOf(campaign);
+  trigger.mutable_steps()->Assign(steps.begin() + 1, steps.end());
+  *trigger.mutable_runs() = runs.runs();
+  for (schedule::Run& run : *trigger.mutable_runs()) run.clear_recording();
+  return trigger;
 }
 
 absl::Status CheckScheduledRun(const schedule::Run& run, size_t steps) {

@@ -23,6 +23,9 @@ schedule::CrashPoint CrashPointOf(const Segment& segment, const std::vector<Writ
 // Returns a schedule with only the runs of `history`, without their recordings.
 schedule::Schedule ScheduleOf(const History& history, SnapshotStore& snapshots);
 
+// Returns `runs`, which are those of a history of `campaign`, as a trigger.
+schedule::Trigger TriggerOf(const schedule::Schedule& runs, const config::Campaign& campaign);
+
 // Checks a run from a file, whose campaign has `steps` workload steps. Errors: InvalidArgument,
 // "expected ...".
 absl::Status CheckScheduledRun(const schedule::Run& run, size_t steps);

@@ -29,8 +29,6 @@ namespace {
 
 // Only for a controller that is not deterministic: how often a fault is injected until it fires.
 constexpr uint32_t kInjectionAttempts = 3;
-// A bug that half of the seeds show is missed in 1 of 256 replays.
-constexpr uint32_t kReplaySeeds = 8;
 
 constexpr char kPreemption[] = "a thread that did not block was preempted";
 
@@ -570,6 +568,10 @@ PlanSummary Search::Prepare() {
   planner_.emplace(snapshots_, PlannerOptionsOf());
   plan_.emplace(*planner_, *oracle_, snapshots_, *reference_, old_version_);
   Check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)}, {});
+  for (SavedTrigger& saved : options_.triggers) {
+    const std::optional<RunResult> result = Follow(saved);
+    if (result && HasError(result->differences)) AddResult(*result);
+  }
   if (old_version_ != nullptr)
     upgrade_effects_ = EffectsOfUpgrade(*old_version_, pool_, snapshots_);
   const PlanSummary summary = Select(*plan_);
@@ -636,6 +638,10 @@ void Search::Explore() {
   } else if (opened_.virtual_clock() && campaign().images().empty()) {
     LookBeyondHorizon();
   }
+  Finish();
+}
+
+void Search::Finish() {
   // The oracles execute runs too, and one that is missing may have excused a difference.
   for (const std::string& error : pool_.errors())
     incomplete_.push_back("a run could not be executed: " + error);
@@ -673,30 +679,31 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
 }
 
 // Makes the differences warnings, and the search incomplete.
-void Search::WithholdVerdict(const std::string& reason, Differences& differences) {
-  for (Difference& one : differences) one.severity = Severity::kWarning;
+void Search::WithholdVerdict(const std::string& reason, RunResult& run) {
+  run.is_unconfirmed = true;
+  for (Difference& one : run.differences) one.severity = Severity::kWarning;
   const std::string line = "a difference is unconfirmed, because " + reason;
   if (!absl::c_linear_search(incomplete_, line)) incomplete_.push_back(line);
 }
 
 // Sets the run's roots, and removes the differences that a rule accepts by their id. Any other
 // differences then have roots of their own.
-void Search::AcceptKnownBugs(RunResult& run) {
+void Search::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
   const History reference = {WholeRun({.snapshot = opened_.snapshot()}, *reference_)};
   run.roots = RootsOf(run.history, run.differences, reference, snapshots_);
   for (int at = 0; at < campaign().rules_size() && !run.roots.empty(); ++at) {
     const config::Match& match = campaign().rules(at).match();
-    if (match.id().empty()) continue;
+    if (match.id().empty() || absl::c_linear_search(match.id(), shown_id)) continue;
     Circumstances around = {.faults = run.faults};
     for (const Root& root : run.roots) around.ids.insert(options_.id_of(root));
     const auto is_accepted = [&](const Difference& one) { return Matches(match, one, around); };
     if (std::erase_if(run.differences, is_accepted) == 0) continue;
     run.rules.insert(at);
-    return AcceptKnownBugs(run);
+    return AcceptKnownBugs(shown_id, run);
   }
 }
 
-RunResult Search::ResultOf(const History& history) {
+RunResult Search::ResultOf(const History& history, const std::string& shown_id) {
   const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
   const InjectedFaults faults =
       InjectedFaultsOf(history, reference, targets_, config::StepNamesOf(campaign()), snapshots_);
@@ -708,7 +715,7 @@ RunResult Search::ResultOf(const History& history) {
                    .differences = verdict.differences,
                    .rules = verdict.rules,
                    .faults = faults};
-  AcceptKnownBugs(run);
+  AcceptKnownBugs(shown_id, run);
   const bool is_known_bug = HasError(verdict.differences) && !HasError(run.differences);
   // A missing run may have excused a difference, or have failed to.
   if (const auto refusal = judge_.TakeRefusal(); refusal && !is_known_bug) {
@@ -716,27 +723,33 @@ RunResult Search::ResultOf(const History& history) {
                         ? "the time budget ran out"
                         : absl::StrCat("judging it takes more than ", campaign().judging_runs_max(),
                                        " runs; raise judging-runs-max in stopgap.yaml"),
-                    run.differences);
+                    run);
   }
   // The preemption itself may have caused a difference, by the time that it let pass or used up.
   const bool was_preempted =
       reference_->was_preempted ||
       absl::c_any_of(history, [](const Segment& one) { return one.record->was_preempted; });
-  if (was_preempted && HasError(run.differences)) WithholdVerdict(kPreemption, run.differences);
+  if (was_preempted && HasError(run.differences)) WithholdVerdict(kPreemption, run);
   run.lead = LeadOf(history, run.differences);
   return run;
 }
 
 // Adds the result of a history, and returns whether it has any difference.
 bool Search::Check(const History& history, const std::vector<uint32_t>& position) {
-  RunResult& run = results_.emplace_back(ResultOf(history));
+  RunResult run = ResultOf(history);
   run.position = position;
-  if (!HasError(run.differences)) return !run.differences.empty();
+  AddResult(std::move(run));
+  return !results_.back().differences.empty();
+}
+
+// Announces the result if it shows a new bug.
+void Search::AddResult(RunResult result) {
+  const RunResult& run = results_.emplace_back(std::move(result));
+  if (!HasError(run.differences)) return;
   if (absl::c_none_of(run.roots, [&](const auto& root) { return announced_.contains(root); }))
     options_.announce(
-        absl::StrCat("found: ", TitleOf(run.Leading()), ", when ", Describe(history)));
+        absl::StrCat("found: ", TitleOf(run.Leading()), ", when ", Describe(run.history)));
   announced_.insert(run.roots.begin(), run.roots.end());
-  return true;
 }
 
 void Search::LookBeyondHorizon() {
@@ -754,28 +767,48 @@ absl::Status Search::Repeat(const schedule::Schedule& schedule) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<uint32_t> Search::Replay(const schedule::Schedule& schedule) {
-  const RunResult baseline = ResultOf({WholeRun({.snapshot = opened_.snapshot()}, *reference_)});
+// Sets the trigger's outcome. Returns its first execution that does not pass, or else its first.
+std::optional<RunResult> Search::Follow(SavedTrigger& saved) {
+  using reports::TriggerReport;
+  if (saved.report.outcome() != TriggerReport::undecided) return std::nullopt;
   Replayer replayer(pool_, snapshots_, PlannerOptionsOf());
+  schedule::Schedule schedule;
+  *schedule.mutable_runs() = saved.trigger.runs();
   absl::Status error;
-  uint32_t executions = 0;
-  bool has_bug = false;
-  for (uint32_t seed = 0; seed < kReplaySeeds && !has_bug && !was_interrupted(); ++seed) {
+  std::optional<RunResult> first;
+  for (uint32_t seed = 0; seed < saved.seeds; ++seed) {
     const auto histories = replayer.Follow(schedule, seed, /*any_occurrence=*/seed == 0);
+    if (!histories.ok() && !absl::IsFailedPrecondition(histories.status())) return first;
     error.Update(histories.status());
-    if (!histories.ok()) continue;
-    ++executions;
-    for (size_t i = 0; i < histories->size() && !has_bug; ++i) {
+    for (const History& history : histories.value_or(std::vector<History>())) {
       judge_.Allow(campaign().judging_runs_max());
-      const RunResult result = ResultOf((*histories)[i]);
-      if (!results_.empty() && result.differences.empty()) continue;
-      results_ = {baseline, result};
-      causes_ = GroupByCause(results_);
-      has_bug = absl::c_any_of(causes_, std::mem_fn(&Cause::IsBug));
+      const RunResult result = ResultOf(history, saved.finding_id);
+      if (result.is_unconfirmed) return result;
+      if (!result.differences.empty() &&
+          IsAtLeast(result.differences[0].severity, saved.severity)) {
+        saved.report.set_outcome(TriggerReport::fails);
+        saved.report.set_reason(Describe(history));
+        return result;
+      }
+      if (!first) first = result;
     }
   }
-  if (executions == 0 && !was_interrupted()) return error;
-  return executions;
+  if (!first) {
+    saved.report.set_outcome(TriggerReport::unreached);
+    saved.report.set_reason(std::string(error.message()));
+  } else if (success_.IsProven() && pool_.errors().empty() && !was_interrupted()) {
+    saved.report.set_outcome(TriggerReport::gone);
+    saved.trigger.set_faults(Describe(first->history));
+  }
+  return first;
+}
+
+void Search::Replay() {
+  results_ = {ResultOf({WholeRun({.snapshot = opened_.snapshot()}, *reference_)})};
+  for (SavedTrigger& saved : options_.triggers) {
+    if (std::optional<RunResult> result = Follow(saved)) results_.push_back(*std::move(result));
+  }
+  Finish();
 }
 
 int64_t Search::RemainingMs() const {
@@ -786,7 +819,9 @@ int64_t Search::RemainingMs() const {
 std::string Search::Progress(int64_t others_ms) const {
   if (opened_.snapshot().empty()) return "starting the API server and installing the objects";
   std::string text;
-  if (plan_size_ == 0) {
+  if (plan_size_ == 0 && !results_.empty() && !triggers().empty()) {
+    text = absl::StrCat("replaying the saved triggers; run ", pool_.runs_done() + 1);
+  } else if (plan_size_ == 0) {
     text = absl::StrCat("executing reference run ", pool_.runs_done() + 1);
     if (const RunRecord* run = pool_.current(); run != nullptr && !run->writes.empty()) {
       const WriteRecord& last = run->writes.back();

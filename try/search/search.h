@@ -35,9 +35,19 @@ struct ShardOptions {
   uint32_t count = 1;
 };
 
+// A history of an earlier finding, to be executed again.
+struct SavedTrigger {
+  schedule::Trigger trigger;
+  reports::TriggerReport report = {};    // It is executed only if the outcome is `undecided`.
+  std::string finding_id = {};           // A rule that accepts this id does not apply to it.
+  Severity severity = Severity::kError;  // It fails with a difference that is at least this severe.
+  uint32_t seeds = 1;
+};
+
 struct SearchOptions {
   WorkerPoolOptions pool;  // Its OpenRequest has the campaign.
   ShardOptions shard = {};
+  std::vector<SavedTrigger> triggers = {};  // For Replay and Prepare.
   std::optional<size_t> runs_max = {};  // Execute only this many runs from the start of the plan.
   FirstSteps* first_steps =
       nullptr;  // If set, runs are shared with the other searches that use it.
@@ -104,7 +114,8 @@ class Search {
   // Returns the plan of Explore. Only Suspend may follow.
   PlanSummary Preview();
 
-  // Checks that the reference run repeats, and queues and returns the plan. Call it at most once.
+  // Checks that the reference run repeats, executes the saved triggers, and queues and returns the
+  // plan. Call it at most once.
   PlanSummary Prepare();
 
   // Executes the plan up to its last run of at least this risk, and one run of each kind.
@@ -119,14 +130,13 @@ class Search {
   // See try_::Repeat. It needs only Open. On success, the history is the only result, unchecked.
   absl::Status Repeat(const schedule::Schedule& schedule);
 
-  // Follows a schedule with several seeds, until it shows a bug. The last result is the execution
-  // to show. Returns the number of seeds, or FailedPrecondition if the controller always
-  // diverges.
-  absl::StatusOr<uint32_t> Replay(const schedule::Schedule& schedule);
+  // Executes only the saved triggers. The results are the reference run, and then one history for
+  // each trigger that was reached.
+  void Replay();
 
   // Returns the oracles' verdict about a history of this search. It may execute other runs, and
-  // requires a successful Begin.
-  RunResult ResultOf(const History& history);
+  // requires a successful Begin. The rules that accept the finding `shown_id` do not apply.
+  RunResult ResultOf(const History& history, const std::string& shown_id = "");
 
   // Estimates the real time that the queued runs take, and the rest of a judgement in progress.
   int64_t RemainingMs() const;
@@ -146,6 +156,9 @@ class Search {
   const RunRecord* attempt() const { return attempt_; }
   // Whether Begin has succeeded.
   bool has_begun() const { return reference_ != nullptr; }
+
+  // Those of the options, with their outcomes.
+  const std::vector<SavedTrigger>& triggers() const { return options_.triggers; }
 
   const SearchOptions& options() const { return options_; }
   const config::Campaign& campaign() const { return options_.pool.open.campaign(); }
@@ -201,8 +214,11 @@ class Search {
   const RunRecord* RunWithoutController();
   Success EvidenceIn(const RunRecord& without_faults);
   bool Check(const History& history, const std::vector<uint32_t>& position);
-  void AcceptKnownBugs(RunResult& run);
-  void WithholdVerdict(const std::string& reason, Differences& differences);
+  void AcceptKnownBugs(const std::string& shown_id, RunResult& run);
+  std::optional<RunResult> Follow(SavedTrigger& saved);
+  void AddResult(RunResult result);
+  void Finish();
+  void WithholdVerdict(const std::string& reason, RunResult& run);
   bool NeedsWholeRun(const History& history);
   bool MayExtend(const RunResult& result) const;
   void LookBeyondHorizon();

@@ -55,6 +55,16 @@ class SearchTest : public testing::Test {
     return *search_;
   }
 
+  Search& Replay(const std::string& controller, const schedule::Schedule& schedule,
+                 uint32_t seeds = 1) {
+    SearchOptions options = Options(controller);
+    options.triggers = {{.trigger = TriggerOf(schedule, CampaignIn(options)), .seeds = seeds}};
+    search_ = std::make_unique<Search>(options);
+    EXPECT_TRUE(Begin(*search_).ok());
+    search_->Replay();
+    return *search_;
+  }
+
   static absl::Status BeginOnce(const SearchOptions& options) {
     Search search(options);
     return Begin(search);
@@ -148,9 +158,7 @@ TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
   const schedule::Schedule schedule =
       ScheduleOf(search.results()[cause.results[0]].history, search.snapshots());
 
-  Search again(Options("random-name"));
-  ASSERT_TRUE(Begin(again).ok());
-  ASSERT_TRUE(again.Replay(schedule).ok());
+  Search& again = Replay("random-name", schedule);
   EXPECT_EQ(again.causes().size(), 1u);
   const engine::Timeline timeline = TimelineOf(again.results().back(), again.snapshots());
   ASSERT_GE(timeline.steps_size(), 4);
@@ -450,17 +458,10 @@ TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
   Explore(Options("random-name"));
   schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->snapshots());
   schedule.mutable_runs(0)->mutable_crash()->mutable_after_write()->set_name("a");
-  for (const auto& [controller, seeds] : {std::pair("unlucky", 2u), std::pair("good", 8u)}) {
-    Search again(Options(controller));
-    ASSERT_TRUE(Begin(again).ok());
-    EXPECT_EQ(again.Replay(schedule).value_or(0), seeds);
-    EXPECT_EQ(again.causes().empty(), seeds == 8);
-  }
-  Search other(Options("renamed"));
-  ASSERT_TRUE(Begin(other).ok());
-  const absl::Status diverged = other.Replay(schedule).status();
-  EXPECT_EQ(diverged.code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_THAT(std::string(diverged.message()),
+  EXPECT_THAT(Replay("unlucky", schedule).causes(), IsEmpty());
+  EXPECT_EQ(Replay("unlucky", schedule, /*seeds=*/2).causes().size(), 1u);
+  EXPECT_THAT(Replay("good", schedule, /*seeds=*/8).causes(), IsEmpty());
+  EXPECT_THAT(Replay("renamed", schedule).triggers().at(0).report.reason(),
               HasSubstr("did not occur: the controller crashes after \"create Job default/a\""));
 }
 
@@ -469,10 +470,7 @@ TEST_F(SearchTest, ReplayFindsABugWhoseWriteHasAnotherNumber) {
   schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->snapshots());
   schedule::Write& write = *schedule.mutable_runs(0)->mutable_crash()->mutable_after_write();
   write.set_occurrence(write.occurrence() + 1);
-  Search again(Options("phases"));
-  ASSERT_TRUE(Begin(again).ok());
-  ASSERT_TRUE(again.Replay(schedule).ok());
-  EXPECT_EQ(again.causes().size(), 1u);
+  EXPECT_EQ(Replay("phases", schedule).causes().size(), 1u);
 }
 
 TEST_F(SearchTest, ARecordingIsNotExactIfTheRunWithoutFaultsDiffers) {
