@@ -156,6 +156,7 @@ void TakeClockStep(const KubeContext& context, World& world,
   // A state's key does not tell how long ago its last deadline passed, so an outage takes the worst
   // case.
   const bool is_outage =
+      !world.processes.empty() &&
       std::all_of(world.processes.begin(), world.processes.end(),
                   [](const Process& one) { return !one.running || one.is_down; });
   if (is_outage && !NextDeadline(context.process, world, other_deadlines_ms))
