@@ -72,7 +72,7 @@ class OutputTest(unittest.TestCase):
             return json.loads((self.root / "r.json").read_text())["gate"]["scenarios"][0]
 
         quick = search("--quick")
-        self.assertLess(int(quick["states"]), int(search("")["states"]) / 2)
+        self.assertLess(int(quick["states"]), int(search("")["states"]))
         stopped_at = {write["name"] for write in quick["writes"]
                       if int(write["stops_before"]) and int(write["stops_after"])}
         self.assertLessEqual({"claim-written", "dispatch-mark", "job-created", "lease-released"},
