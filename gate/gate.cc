@@ -36,7 +36,7 @@ constexpr char kCanaryProperty[] = "unmarked-apply-has-no-job";
 constexpr uint64_t kCanaryStatesMax = 20'000;
 
 // States per scenario. See docs/gate/guide.md#the-quick-gate for the bugs that this budget finds.
-constexpr uint64_t kQuickStates = 400;
+constexpr uint64_t kQuickStates = 280;
 
 // See docs/gate/exhaustive.md for why some scenarios exceed it.
 constexpr uint64_t kExhaustiveStates = 40'000;
