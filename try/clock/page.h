@@ -27,7 +27,7 @@ inline constexpr uint32_t kAllClocks = kWallClocks | 1 << CLOCK_MONOTONIC |
 
 constexpr bool Contains(uint32_t clocks, uint32_t id) { return id < 32 && (clocks >> id & 1) != 0; }
 
-// vdso.cc and the Go package internal/lockstep depend on the layout.
+// vdso.cc and the Go package internal/host/lockstep depend on the layout.
 class Page {
  public:
   // The monotonic time. All deadlines are on this scale.

@@ -1,5 +1,5 @@
 // The messages between `clock serve` and its client, in native byte order. Each Request gets one
-// Response. No program runs at any other time. The Go package internal/lockstep has the same
+// Response. No program runs at any other time. The Go package internal/host/lockstep has the same
 // structures.
 
 #ifndef TRY_CLOCK_PROTOCOL_H_

@@ -129,7 +129,7 @@ absl::Status FailureOf(const RunRecord& reference, const Health& health) {
 }
 
 // Adds a problem for each binary file of a stub that differs between the reference runs. Its digest
-// is masked, so nothing of it is compared. See viewOf in sandbox/internal/stubs/files.go.
+// is masked, so nothing of it is compared. See viewOf in sandbox/internal/node/stubs/files.go.
 void AddOpaqueFiles(const RunRecord& reference, const Rules& rules, SnapshotStore& snapshots,
                     std::set<size_t>& used, Health& health) {
   std::set<std::string> paths;

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"stopgap.dev/sandbox/internal/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
 )
 
 type object = unstructured.Unstructured

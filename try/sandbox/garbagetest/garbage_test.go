@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
+	"stopgap.dev/sandbox/internal/cluster/apiserver/apiservertest"
 )
 
 const (

@@ -25,9 +25,9 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"stopgap.dev/sandbox/internal/apiserver"
-	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
-	"stopgap.dev/sandbox/internal/pki"
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/apiserver/apiservertest"
+	"stopgap.dev/sandbox/internal/cluster/pki"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
+	"stopgap.dev/sandbox/internal/cluster/apiserver/apiservertest"
 )
 
 const jobIsProtected = "the Job may be running SQL"

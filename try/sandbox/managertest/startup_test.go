@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"stopgap.dev/sandbox/internal/pki"
+	"stopgap.dev/sandbox/internal/cluster/pki"
 )
 
 func TestBadInputIsExplained(t *testing.T) {

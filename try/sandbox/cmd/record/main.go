@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"stopgap.dev/sandbox/internal/apiserver"
-	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/apiserver/apiservertest"
 )
 
 type object = map[string]any

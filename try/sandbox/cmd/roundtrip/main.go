@@ -16,8 +16,8 @@ import (
 	"os"
 	"strings"
 
-	"stopgap.dev/sandbox/internal/apiserver"
-	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/apiserver/apiservertest"
 )
 
 type object = map[string]any

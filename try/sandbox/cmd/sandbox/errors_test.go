@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 

@@ -24,10 +24,10 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"k8s.io/klog/v2"
 
-	"stopgap.dev/sandbox/internal/image"
-	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/host/isolate"
+	"stopgap.dev/sandbox/internal/node/image"
 	"stopgap.dev/sandbox/internal/protocol"
-	"stopgap.dev/sandbox/internal/sandbox"
+	"stopgap.dev/sandbox/internal/run/sandbox"
 )
 
 func main() {

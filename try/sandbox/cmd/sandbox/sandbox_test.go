@@ -17,10 +17,10 @@ import (
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 
-	"stopgap.dev/sandbox/internal/apiserver/apiservertest"
-	"stopgap.dev/sandbox/internal/isolate"
+	"stopgap.dev/sandbox/internal/cluster/apiserver/apiservertest"
+	"stopgap.dev/sandbox/internal/cluster/snapshot"
+	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/protocol"
-	"stopgap.dev/sandbox/internal/snapshot"
 )
 
 // The test binary also acts as the sandbox and as the controllers, selected by these variables.

@@ -23,9 +23,9 @@ import (
 	clients "k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"stopgap.dev/sandbox/internal/invariant"
-	"stopgap.dev/sandbox/internal/isolate"
-	"stopgap.dev/sandbox/internal/pki"
+	"stopgap.dev/sandbox/internal/cluster/pki"
+	"stopgap.dev/sandbox/internal/host/isolate"
+	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 

@@ -1,0 +1,221 @@
+// Package builtin lets the built-in controllers act on the API server. The package controllers decides
+// their next action; this one performs it, starts the Pods' programs, injects the cluster faults, and notices
+// when an action keeps failing.
+package builtin
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/cluster/snapshot"
+	"stopgap.dev/sandbox/internal/cluster/webhooks"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// retriesMax is how often an action that fails is repeated in one run.
+const retriesMax = 3
+
+// Store holds the cluster's objects; see snapshot.Store.
+type Store interface {
+	Refresh() ([]*snapshot.Object, error)
+	Version() uint64
+	Objects() []*unstructured.Unstructured
+	Hidden() []*unstructured.Unstructured
+}
+
+// Kinds resolves the served kinds; see apiserver.Kinds.
+type Kinds interface {
+	ResourceOf(schema.GroupVersionKind) (*meta.RESTMapping, error)
+}
+
+// Config holds what the built-in controllers need from their sandbox.
+type Config struct {
+	Options controllers.Options // without the time and the callbacks
+	Now     func() time.Time
+	Store   Store
+	Kinds   Kinds
+	// Send makes a request as an administrator.
+	Send    func(method, uri, contentType string, body []byte) (code int, response []byte, err error)
+	Kubelet Kubelet
+}
+
+// Kubelet runs the Pods' programs; see kubelet.Kubelet.
+type Kubelet interface {
+	controllers.Programs
+	Version() uint64
+	Sync()
+	Start(pod *unstructured.Unstructured, address string) error
+	// RunStub runs a command in place of a Pod to its end, and returns its log.
+	RunStub(command string, pod *unstructured.Unstructured, address string) (log []byte, err error)
+}
+
+// Cluster holds the built-in controllers of a sandbox. It is not safe for concurrent use.
+type Cluster struct {
+	config   Config
+	failures map[string]int // by action
+	faults   faults
+}
+
+// New returns built-in controllers without cluster faults.
+func New(config Config) *Cluster {
+	c := &Cluster{config: config, failures: map[string]int{}}
+	c.config.Options.Programs = config.Kubelet
+	c.config.Options.Hidden = config.Store.Hidden
+	return c
+}
+
+// EnableFaults applies the values of cluster-fault to all later actions.
+func (c *Cluster) EnableFaults(names []string) { c.faults.enabled = names }
+
+// optionsFor returns the options for one action.
+func (c *Cluster) optionsFor(state *protocol.Snapshot, podPeriod time.Duration) controllers.Options {
+	options := c.faults.apply(c.config.Options, state.ClusterFaults)
+	options.Now = c.config.Now()
+	options.PodPeriod = podPeriod
+	return options
+}
+
+func (c *Cluster) perform(act *controllers.Act) (code int, response []byte, err error) {
+	act.Resource = c.servedResource(act)
+	method, path, contentType := act.HTTP()
+	code, response, err = c.config.Send(method, path, contentType, act.Body)
+	if err != nil {
+		return 0, nil, fmt.Errorf("the %s's request to %s %s: %w", act.Actor, act.Verb, path, err)
+	}
+	return code, response, nil
+}
+
+// servedResource returns the resource to which to send an action. A built-in kind may be stored in a
+// version that is no longer served, as EndpointSlice is in 1.30.
+func (c *Cluster) servedResource(act *controllers.Act) schema.GroupVersionResource {
+	kind := act.Resource.GroupVersion().WithKind(act.Kind)
+	if !scheme.Scheme.Recognizes(kind) {
+		return act.Resource
+	}
+	if _, err := c.config.Kinds.ResourceOf(kind); err == nil {
+		return act.Resource
+	}
+	preferred, err := c.config.Kinds.ResourceOf(kind.GroupKind().WithVersion(""))
+	if err != nil {
+		return act.Resource
+	}
+	return preferred.Resource
+}
+
+// mayRetry counts a failure of an action, and reports whether to repeat it.
+func (c *Cluster) mayRetry(act *controllers.Act) bool {
+	action := fmt.Sprintf("%s: %s %s %s/%s %s", act.Actor, act.Verb, act.Kind, act.Namespace, act.Name, act.Subresource)
+	c.failures[action]++
+	return c.failures[action] <= retriesMax
+}
+
+func (c *Cluster) refresh() error {
+	if _, err := c.config.Store.Refresh(); err != nil {
+		return fmt.Errorf("reading the objects for the built-in controllers: %w", err)
+	}
+	return nil
+}
+
+// Converge performs actions outside a run, until none is left or one must wait for the controller.
+// prepare precedes each action. Pods take no time, and their programs do not start.
+func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error {
+	if err := c.refresh(); err != nil {
+		return err
+	}
+	loops := livelocks{}
+	for {
+		if err := prepare(); err != nil {
+			return err
+		}
+		act, err := controllers.Next(c.config.Store.Objects(), c.optionsFor(state, 0))
+		if err != nil || act == nil || loops.obstacle(act) != "" {
+			return err
+		}
+		code, response, err := c.perform(act)
+		if err != nil {
+			return err
+		}
+		if err := c.refresh(); err != nil {
+			return err
+		}
+		if webhooks.IsUnavailable(code, response) {
+			return nil
+		}
+		hasFailed := code >= http.StatusBadRequest || !act.HadEffect(c.config.Store.Objects())
+		if !hasFailed {
+			loops.performed(act)
+		} else if !c.mayRetry(act) {
+			return nil
+		}
+	}
+}
+
+// Control performs a ControlRequest, and returns the logs of the Pods that ended, by UID. Pods take no time.
+// A denied delete does not count as a failure of the garbage collector.
+func (c *Cluster) Control(q *protocol.ControlRequest_Cluster) (logs map[string][]byte, err error) {
+	options := c.config.Options
+	if options.Disabled, err = controllers.SelectOthers(q.Controllers...); err != nil {
+		return nil, protocol.InputErrorf("%v", err)
+	}
+	options.PodsKeepRunning = q.PodStub == ""
+	if q.PodStub != "" {
+		options.Programs, options.StartsPrograms = stubForJobs{c.config.Kubelet}, true
+	}
+	logs, options.Denied = map[string][]byte{}, map[string]bool{}
+	for {
+		act, err := c.nextExceptOn(q.Frozen, options)
+		if err != nil || act == nil {
+			return logs, err
+		}
+		if act.Verb == controllers.RunVerb {
+			pod, address := act.Pod()
+			if logs[string(pod.GetUID())], err = c.config.Kubelet.RunStub(q.PodStub, pod, address); err != nil {
+				return nil, err
+			}
+		} else if code, _, err := c.perform(act); err != nil || code >= http.StatusBadRequest {
+			_, path, _ := act.HTTP()
+			if code != http.StatusForbidden || act.Verb != "delete" || options.Denied[path] {
+				return logs, err
+			}
+			options.Denied[path] = true
+		}
+	}
+}
+
+// stubForJobs gives a stub to each Pod that runs to completion.
+type stubForJobs struct{ controllers.Programs }
+
+func (stubForJobs) RuntimeOf(pod *unstructured.Unstructured) controllers.Runtime {
+	if controllers.RunsForever(pod) {
+		return controllers.Simulated
+	}
+	return controllers.Stub
+}
+
+// nextExceptOn returns the next action for which the objects with the frozen UIDs are hidden, or nil.
+func (c *Cluster) nextExceptOn(frozen []string, options controllers.Options) (*controllers.Act, error) {
+	if err := c.refresh(); err != nil {
+		return nil, err
+	}
+	c.config.Kubelet.Sync()
+	var visible []*unstructured.Unstructured
+	hidden := c.config.Store.Hidden()
+	for _, o := range c.config.Store.Objects() {
+		if slices.Contains(frozen, string(o.GetUID())) {
+			hidden = append(hidden, o)
+		} else {
+			visible = append(visible, o)
+		}
+	}
+	options.Now = c.config.Now()
+	options.Hidden = func() []*unstructured.Unstructured { return hidden }
+	return controllers.Next(visible, options)
+}

@@ -1,0 +1,293 @@
+package builtin
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"time"
+
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/cluster/webhooks"
+	"stopgap.dev/sandbox/internal/observe/health"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// PodPeriod returns how long Pods take to start and to terminate; see controllers.Options. It is well
+// below the horizon, so that the system does not converge during such a period.
+func PodPeriod(horizon time.Duration) time.Duration { return min(10*time.Second, horizon/4) }
+
+// Session knows the controller's requests; see proxy.Session.
+type Session interface {
+	IsWatched(groupKind string) bool
+	FailedReads() int
+}
+
+// External notices the effects of the Pod stub; see stubs.Run.
+type External interface {
+	RecordChange()
+	Observe() bool
+	BeforeProgram()
+}
+
+// RunConfig connects the built-in controllers to a run.
+type RunConfig struct {
+	State    *protocol.Snapshot // receives the injected faults
+	Session  Session
+	External External
+	// PodPeriod is as in controllers.Options.
+	PodPeriod time.Duration
+	// Record completes a write, sets its Changed field and refreshes the Store.
+	Record func(*protocol.WriteRecord)
+	// SetBlockedWrite receives the last action if it has failed, or else nil.
+	SetBlockedWrite func(*protocol.BlockedWrite)
+	Fail            func(error) // ends the run
+	IsOver          func() bool
+}
+
+// Run is the state of the built-in controllers in one run.
+type Run struct {
+	cluster *Cluster
+	config  RunConfig
+
+	isBlocked  bool // the next action keeps failing, and nothing has changed since
+	outlook    outlook
+	livelocks  livelocks
+	ownVersion uint64 // of the objects after the last action
+	// hasStartedPod is set from the start of a Pod's programs to the next write, which gets their effects.
+	hasStartedPod bool
+}
+
+// outlook is the result of IsPending. It holds for one version of the objects, until the deadline.
+type outlook struct {
+	isPending bool
+	awaitsPod bool
+	version   uint64    // 0 if it must be computed again
+	reports   uint64    // the Kubelet's version
+	deadline  time.Time // the next timer, or zero
+}
+
+func (o *outlook) hasExpired(now time.Time) bool {
+	return !o.deadline.IsZero() && !now.Before(o.deadline)
+}
+
+func (o *outlook) addDeadline(at time.Time) {
+	if o.deadline.IsZero() || at.Before(o.deadline) {
+		o.deadline = at
+	}
+}
+
+// NewRun forgets the failures of earlier runs, and returns the state of a new one.
+func (c *Cluster) NewRun(config RunConfig) *Run {
+	clear(c.failures)
+	return &Run{cluster: c, config: config, livelocks: livelocks{}}
+}
+
+// DisableFaults treats all cluster faults as injected.
+func (r *Run) DisableFaults() { r.config.State.ClusterFaults = slices.Clone(r.cluster.faults.enabled) }
+
+// Deadline returns the next timer as of the last IsPending or Step, or the zero time.
+func (r *Run) Deadline() time.Time { return r.outlook.deadline }
+
+// Unblock permits another attempt of a failing action. Call it after each relevant change.
+func (r *Run) Unblock() { r.isBlocked = false }
+
+func (r *Run) check(err error) bool {
+	if err != nil {
+		r.config.Fail(err)
+	}
+	return err == nil
+}
+
+// IsPending reports whether the built-in controllers have work now. It starts no program.
+func (r *Run) IsPending() bool {
+	c := r.cluster
+	version, reports := c.config.Store.Version(), c.config.Kubelet.Version()
+	if r.outlook.hasExpired(c.config.Now()) || r.outlook.reports != reports {
+		r.Unblock() // the action that has become due precedes the failing one
+		clear(r.livelocks)
+	} else if r.outlook.version == version {
+		return r.outlook.isPending
+	}
+	r.outlook = outlook{version: version, reports: reports}
+	options := r.options()
+	options.OnDeadline = r.outlook.addDeadline
+	options.OnPodWait = func() { r.outlook.awaitsPod = true }
+	act, err := controllers.Next(c.config.Store.Objects(), options)
+	r.outlook.isPending = r.check(err) && act != nil
+	return r.outlook.isPending
+}
+
+func (r *Run) options() controllers.Options {
+	options := r.cluster.optionsFor(r.config.State, r.config.PodPeriod)
+	options.StartsPrograms = true
+	return options
+}
+
+// AwaitsPod reports whether a Pod is starting or terminating. It may miss that while IsPending holds.
+func (r *Run) AwaitsPod() bool {
+	r.IsPending()
+	return r.outlook.awaitsPod
+}
+
+// Step attempts and records the next action. It returns false if there is none for now.
+func (r *Run) Step() bool { return r.step() != nil }
+
+// StepWithoutWaiting is like Step, but ends a Pod's period early if there is no other action. No time
+// passes while the controller is busy, so one that waits for a Pod in a busy loop would never end.
+func (r *Run) StepWithoutWaiting() bool {
+	if r.IsPending() || !r.AwaitsPod() {
+		return r.Step()
+	}
+	period := r.config.PodPeriod
+	r.setPodPeriod(0)
+	defer r.setPodPeriod(period)
+	return r.Step()
+}
+
+func (r *Run) setPodPeriod(period time.Duration) {
+	r.config.PodPeriod = period
+	r.outlook.version = 0
+}
+
+// StepUntilWatched performs the actions up to the first write to a kind that the controller watches,
+// and reports whether there was any.
+func (r *Run) StepUntilWatched() (hasActed bool) {
+	for act := r.step(); act != nil; act = r.step() {
+		hasActed = true
+		if r.config.Session.IsWatched(act.Resource.Group + "/" + act.Kind) {
+			break
+		}
+	}
+	return hasActed
+}
+
+// Drain performs actions until there is none for now.
+func (r *Run) Drain() {
+	for r.Step() {
+	}
+}
+
+// Finish is like Drain, but also waits for the Pods. advance lets at most the given time pass.
+func (r *Run) Finish(advance func(time.Duration)) {
+	r.Drain()
+	for r.AwaitsPod() && !r.config.IsOver() {
+		advance(r.Deadline().Sub(r.cluster.config.Now()))
+		r.Drain()
+	}
+}
+
+// PassDowntime lets the built-in controllers work alone for d, and then Finish.
+func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
+	r.setDowntime(true)
+	defer r.setDowntime(false)
+	r.Drain()
+	now := r.cluster.config.Now
+	end := now().Add(d)
+	for now().Before(end) && !r.config.IsOver() {
+		next := end
+		if at := r.Deadline(); at.After(now()) && at.Before(end) {
+			next = at
+		}
+		advance(next.Sub(now()))
+		r.Drain()
+	}
+	r.Finish(advance)
+}
+
+func (r *Run) setDowntime(isDowntime bool) {
+	r.cluster.faults.isDowntime = isDowntime
+	r.outlook.version = 0
+}
+
+func (r *Run) step() *controllers.Act {
+	act := r.next()
+	if act == nil {
+		return nil
+	}
+	c := r.cluster
+	if act.Verb == controllers.RunVerb {
+		r.startPod(act)
+		return cmp.Or(r.step(), act)
+	}
+	if c.config.Store.Version() != r.ownVersion {
+		clear(r.livelocks)
+	}
+	if obstacle := r.livelocks.obstacle(act); obstacle != "" {
+		r.config.SetBlockedWrite(health.RejectedWrite(act, obstacle))
+		r.isBlocked = true
+		return nil
+	}
+	failedReads := r.config.Session.FailedReads()
+	code, response, err := c.perform(act)
+	if !r.check(err) {
+		return nil
+	}
+	w := recordOf(act, code)
+	isAccepted := code < http.StatusBadRequest
+	if !isAccepted {
+		w.Message = apiserver.ErrorMessage(response)
+		r.config.SetBlockedWrite(health.RejectedWrite(act, w.Message))
+	} else if fault := c.faults.injecting; fault != "" {
+		r.config.State.ClusterFaults = append(r.config.State.ClusterFaults, fault)
+	}
+	if webhooks.IsUnavailable(code, response) {
+		return nil // retried at the next idle point
+	}
+	if r.hasStartedPod {
+		r.hasStartedPod = false
+		r.config.External.Observe()
+	}
+	r.config.Record(w)
+	isDiscarded := isAccepted && !act.HadEffect(c.config.Store.Objects())
+	if isDiscarded {
+		r.config.SetBlockedWrite(health.DiscardedWrite(act))
+	}
+	hasFailed := !w.Changed || isDiscarded
+	if !hasFailed {
+		r.livelocks.performed(act)
+	}
+	r.ownVersion = c.config.Store.Version()
+	// A webhook may deny a request because its own read has failed.
+	isDueToFault := r.config.Session.FailedReads() != failedReads
+	r.isBlocked = hasFailed && !c.mayRetry(act) && !isDueToFault
+	return act
+}
+
+func (r *Run) startPod(act *controllers.Act) {
+	r.config.External.RecordChange() // separates the controller's effects from a Pod's
+	if !r.config.IsOver() {
+		r.config.External.BeforeProgram()
+		r.hasStartedPod = r.check(r.cluster.config.Kubelet.Start(act.Pod()))
+	}
+}
+
+// next returns the action to attempt, or nil.
+func (r *Run) next() *controllers.Act {
+	if !r.config.IsOver() {
+		r.cluster.config.Kubelet.Sync()
+	}
+	if r.config.IsOver() {
+		return nil
+	}
+	isPending := r.IsPending()
+	if r.isBlocked {
+		return nil
+	}
+	r.config.SetBlockedWrite(nil)
+	if !isPending {
+		return nil
+	}
+	act, err := controllers.Next(r.cluster.config.Store.Objects(), r.options())
+	if !r.check(err) {
+		return nil
+	}
+	return act
+}
+
+func recordOf(act *controllers.Act, code int) *protocol.WriteRecord {
+	return &protocol.WriteRecord{
+		By: protocol.WriteRecord_CLUSTER, Actor: act.Actor, Verb: act.Verb, Group: act.Resource.Group, Kind: act.Kind,
+		Namespace: act.Namespace, Name: act.Name, Subresource: act.Subresource, Code: int32(code),
+	}
+}

@@ -1,0 +1,146 @@
+// Package controllers is a deterministic replacement for the built-in Kubernetes controllers, the
+// scheduler and the kubelet. It runs workloads, binds claims, maintains endpoints and collects
+// garbage.
+//
+// Next is a pure function from the stored objects to the next API request. It has no clock, memory
+// or randomness of its own, so equal snapshots evolve identically.
+//
+// The API server must support the status subresources, pods/binding, namespaces/finalize and
+// graceful Pod deletion.
+package controllers
+
+import (
+	"net/http"
+	"reflect"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
+)
+
+// Act is one API request. Its Body carries the object's UID and, if known, its resourceVersion as
+// preconditions. After a conflict, call Next again with the current objects.
+type Act struct {
+	Actor       string // for reports: "kubelet", "garbage collector"
+	Verb        string // create, update, patch, delete or RunVerb
+	Resource    schema.GroupVersionResource
+	Kind        string
+	Namespace   string // empty for cluster-scoped objects
+	Name        string
+	Subresource string // status, binding, finalize or empty
+	Body        []byte // JSON: the object, a merge patch, or for delete its DeleteOptions
+
+	target *object // as it was before; nil for a new object
+}
+
+// HadEffect reports whether the stored objects show a change from the request. The server's own
+// metadata does not count: it may change even if the server discards the requested fields.
+func (a *Act) HadEffect(objects []*unstructured.Unstructured) bool {
+	content := func(all fields) fields {
+		return with(all, "metadata", merged(part(all, "metadata"), fields{"resourceVersion": nil, "generation": nil, "managedFields": nil}))
+	}
+	return a.target == nil || !slices.ContainsFunc(objects, func(o *unstructured.Unstructured) bool {
+		return string(o.GetUID()) == a.target.uid && reflect.DeepEqual(content(o.Object), content(a.target.all))
+	})
+}
+
+// HTTP returns the method, URL path and content type with which to send Body.
+func (a *Act) HTTP() (method, path, contentType string) {
+	method = map[string]string{"create": http.MethodPost, "update": http.MethodPut, "patch": http.MethodPatch, "delete": http.MethodDelete}[a.Verb]
+	name, contentType := a.Name, "application/json"
+	if a.Verb == "create" && a.Subresource == "" {
+		name = ""
+	} else if a.Verb == "patch" {
+		contentType = string(types.MergePatchType)
+	}
+	return method, apiserver.PathOf(a.Resource, a.Namespace, name, a.Subresource), contentType
+}
+
+// Options configures Next. With the zero value, nothing fails. Callbacks must not modify their
+// arguments.
+type Options struct {
+	Now time.Time
+
+	// Minor is the API server's minor version: 24 for 1.24. Zero stands for the newest.
+	Minor int
+
+	// OnDeadline, if not nil, receives each future time at which a controller may have work.
+	OnDeadline func(time.Time)
+
+	// PodPeriod is the time that a scheduled Pod takes to run, that its probes then take to succeed,
+	// and that its containers take to terminate. It is rounded down to seconds, as timestamps are.
+	PodPeriod time.Duration
+
+	// OnPodWait, if not nil, is called for each Pod that is within such a period.
+	OnPodWait func()
+
+	// Disabled holds the names of the controllers that do nothing; see Select.
+	Disabled map[string]bool
+
+	// Hidden, if not nil, returns further stored objects. They count as owners and occupy their
+	// names, but no controller acts on them.
+	Hidden func() []*unstructured.Unstructured
+
+	// Denied holds the URL paths of the objects that admission keeps the garbage collector from
+	// changing. It goes on to the others, while these still block their owners.
+	Denied map[string]bool
+
+	// Kinds lists the served custom kinds; see KindsOf. Without it, the garbage collector assumes
+	// that every kind is served and namespaced.
+	Kinds map[schema.GroupKind]Kind
+
+	// Programs, if not nil, knows the Pods whose containers are not simulated. They start only if
+	// StartsPrograms is set.
+	Programs       Programs
+	StartsPrograms bool
+
+	// PodsKeepRunning prevents simulated Pods from ending, unless they are deleted.
+	PodsKeepRunning bool
+
+	// PodFails selects Pods that exit with code 1 or, with restartPolicy Always, crash repeatedly.
+	PodFails func(pod *unstructured.Unstructured) bool
+
+	// PodEvicted selects ready, long-running Pods to evict, as in a node drain.
+	PodEvicted func(pod *unstructured.Unstructured) bool
+
+	// PruneJobs deletes finished Jobs regardless of their TTL, as a cleanup tool would.
+	PruneJobs bool
+
+	// JobLost selects unfinished Jobs to delete.
+	JobLost func(job *unstructured.Unstructured) bool
+
+	// RootCertificate is published in each namespace's ConfigMap kube-root-ca.crt.
+	RootCertificate string
+}
+
+// Next returns the next request, or nil if the cluster has converged. It does not modify the
+// objects.
+func Next(objects []*unstructured.Unstructured, options Options) (*Act, error) {
+	w := newState(objects, options)
+	for _, r := range rules {
+		if options.Disabled[r.name] {
+			continue
+		}
+		if act := r.next(w); act != nil {
+			act.Actor = r.actor
+			return act, w.err
+		}
+	}
+	return nil, w.err
+}
+
+// forEach applies a rule to the objects of a kind until it returns a request.
+func forEach(kind schema.GroupKind, rule func(*state, *object) *Act) func(*state) *Act {
+	return func(w *state) *Act {
+		for _, o := range w.kinds[kind] {
+			if act := rule(w, o); act != nil {
+				return act
+			}
+		}
+		return nil
+	}
+}

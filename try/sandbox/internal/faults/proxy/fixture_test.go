@@ -1,0 +1,141 @@
+package proxy
+
+import (
+	"io"
+	"log"
+	"sync"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+	typed "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/apiserver/apiservertest"
+	"stopgap.dev/sandbox/internal/cluster/upstream"
+	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/observe/health"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+var (
+	server  *apiserver.Server
+	shared  *Proxy
+	address string
+	turns   sync.Mutex // held while the world runs
+)
+
+// TestMain serves the test's own clients with a world in real time.
+func TestMain(m *testing.M) {
+	world, options := lockstep.Real(), apiserver.Options{}
+	client := &upstream.Client{World: world}
+	client.Hook(&options)
+	started, stop, err := apiservertest.Launch(options)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer stop()
+	server, client.Server = started, started
+	client.Begin(0)
+	shared = &Proxy{World: world, Upstream: client, Kinds: must(apiserver.NewKinds(server.Config))}
+	world.Reset(time.Time{}, 0)
+	must(world.Start(lockstep.Program{Command: []string{"sleep", "infinity"}, Stdout: io.Discard})) // sockets are read after its turns
+	address = must(world.Listen(nil, lockstep.Loopback(0), func(c *lockstep.Conn) { lockstep.ServeHTTP(c, nil, shared.Handle) })).Address.String()
+	go func() {
+		for ; ; time.Sleep(time.Millisecond) {
+			inTurn(func() any { world.Settle(lockstep.Always); return nil })
+		}
+	}()
+	m.Run()
+	turns.Lock()
+	world.Close()
+}
+
+func inTurn[T any](f func() T) T {
+	turns.Lock()
+	defer turns.Unlock()
+	return f()
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// fixture is a run with its own namespace.
+type fixture struct {
+	Stubs // with Effects, the methods that these tests do not reach
+	Effects
+	t         *testing.T
+	namespace string
+	session   *Session
+	direct    typed.ConfigMapInterface
+	proxied   typed.ConfigMapInterface
+	client    *kubernetes.Clientset // through the proxy
+	isStandby bool
+	revision  int64
+	faulted   int
+}
+
+func (f *fixture) Step() int32                     { return 0 }
+func (f *fixture) IsLock(kind, _, _ string) bool   { return kind == "coordination.k8s.io/Lease" }
+func (f *fixture) AwaitsElection() bool            { return f.isStandby }
+func (f *fixture) Read(_, _, _ string)             {}
+func (f *fixture) Accessed(health.Access)          {}
+func (f *fixture) Responded(string, int, []byte)   {}
+func (f *fixture) Touch(_, _, _ string)            {}
+func (f *fixture) ApplySteps()                     {}
+func (f *fixture) Interfere(*protocol.WriteRecord) {}
+func (f *fixture) BeforeEvent(string)              {}
+func (f *fixture) RecordExternal()                 { f.revision = server.Storage.Revision() }
+
+func (f *fixture) Observe(w *protocol.WriteRecord) bool {
+	w.Changed = server.Storage.Revision() != f.revision
+	return true
+}
+
+func (f *fixture) Record(w *protocol.WriteRecord) {
+	if w.Faulted {
+		f.faulted++
+	}
+}
+
+func newFixture(t *testing.T) *fixture {
+	admin := kubernetes.NewForConfigOrDie(server.Config).CoreV1()
+	name := must(admin.Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})).Name
+	client := kubernetes.NewForConfigOrDie(&rest.Config{Host: address, QPS: -1})
+	return &fixture{t: t, namespace: name, direct: admin.ConfigMaps(name), client: client, proxied: client.CoreV1().ConfigMaps(name)}
+}
+
+// inject starts a session, whose stale state is the current one.
+func (f *fixture) inject(fault *protocol.Fault) {
+	f.session = inTurn(func() *Session {
+		shared.Session = shared.NewSession(Config{Host: f, Stubs: f, Effects: f, Fault: fault, StaleVersion: server.Storage.Revision(), MaxHold: time.Hour})
+		return shared.Session
+	})
+}
+
+func (f *fixture) fired() bool { return inTurn(f.session.Fired) }
+
+func (f *fixture) create(name string, finalizers ...string) *corev1.ConfigMap {
+	o := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name, Finalizers: finalizers}}
+	return must(f.direct.Create(f.t.Context(), o, metav1.CreateOptions{}))
+}
+
+// advance lets time pass for a hold, and checks whether that releases events.
+func (f *fixture) advance(d time.Duration, releases bool) {
+	f.t.Helper()
+	turns.Lock()
+	defer turns.Unlock()
+	if until, isHeld := f.session.Deadline(); isHeld {
+		f.session.hold.until = until.Add(-d)
+	}
+	if f.session.Advance() != releases {
+		f.t.Fatalf("after %v, Advance must return %v", d, releases)
+	}
+}

@@ -1,0 +1,159 @@
+package proxy
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"time"
+
+	"stopgap.dev/sandbox/internal/cluster/upstream"
+	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/observe/gostack"
+	"stopgap.dev/sandbox/internal/observe/health"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// Host is the run on whose behalf a Session serves requests.
+type Host interface {
+	// Step returns the number of workload steps applied so far.
+	Step() int32
+	// IsLock reports whether an object is known to be a leader election lock.
+	IsLock(groupKind, namespace, name string) bool
+	// AwaitsElection reports whether the controller is waiting for a lock.
+	AwaitsElection() bool
+	// Read notes a get, list or watch. The namespace and name may be empty.
+	Read(groupKind, namespace, name string)
+	// Observe fills in the effect of a write that was performed. It returns false for the renewal
+	// of a lock.
+	Observe(*protocol.WriteRecord) bool
+	// Record takes a snapshot after a write and reports both to the client.
+	Record(*protocol.WriteRecord)
+	// Accessed records whether a requested resource is served.
+	Accessed(health.Access)
+	// Responded records the API server's response to a request such as "update configmaps".
+	Responded(request string, code int, body []byte)
+}
+
+// Stubs stands in for everything outside the API server.
+type Stubs interface {
+	// RecordExternal records a write if the external dependency's state has changed.
+	RecordExternal()
+	// Exec runs a command in the Pod NAMESPACE/NAME and adds it to the state.
+	Exec(pod, container string, command []string, stdin []byte) Result
+	// Called adds a mutating call to the application, whose record has its code, to the state.
+	Called(record *protocol.WriteRecord, uri string)
+	// PodLog returns the log of a container, which may be "", and whether the Pod exists.
+	PodLog(namespace, name, container string, isPrevious bool) ([]byte, bool)
+	// BeforeEvent is called before a watch event of a GROUP/KIND is sent or held.
+	BeforeEvent(groupKind string)
+}
+
+// Effects performs the parts of a write's fault that lie outside the proxy.
+type Effects interface {
+	// StepCluster performs at most one action of the built-in controllers.
+	StepCluster()
+	// Terminate sends SIGTERM to the controller.
+	Terminate()
+	// Touch gives an object a new resourceVersion.
+	Touch(groupKind, namespace, name string)
+	// Interfere deletes the object of the last write, undoes that write, or stops a Pod.
+	Interfere(*protocol.WriteRecord)
+	// ApplySteps applies the fault's workload steps.
+	ApplySteps()
+}
+
+// Config describes a run to the proxy.
+type Config struct {
+	Host         Host
+	Stubs        Stubs
+	Effects      Effects
+	Fault        *protocol.Fault // may be nil
+	StaleVersion int64           // the resourceVersion of a STALE_STATE fault's snapshot
+	MaxHold      time.Duration   // limits each period in which watch events are held
+	// Exempt selects the writes that a BLACKHOLE_WRITES fault lets through. It may be nil.
+	Exempt func(resource, namespace, name string) bool
+}
+
+// Session is the proxy's state for one run.
+type Session struct {
+	*Proxy
+	Takeover *Takeover // nil unless the fault is PAUSED_LEADER
+	// Trace has a line for each response and watch event; see protocol.Ended.log.
+	Trace []byte
+	// LocksFailUntil ends a LOST_LEASE fault.
+	LocksFailUntil time.Time
+
+	host    Host
+	stubs   Stubs
+	effects Effects
+	fault   *protocol.Fault
+	maxHold time.Duration
+	exempt  func(resource, namespace, name string) bool
+
+	hasRequests, fired bool
+	writes             uint32
+	target             target
+	rejection          rejection
+
+	watches           []*watch
+	watched, notified map[string]bool // by GROUP/KIND
+	hold              hold
+	stale             staleness
+	reads             directReads
+	disconnection     disconnection
+
+	senders map[*lockstep.Conn][]gostack.Process // the Go programs at the time of a connection's first write
+
+	readsEvents bool
+	events      map[string]*response // those that are not stored, by name
+	deferred    []*upstream.Request  // their writes
+}
+
+// NewSession returns a session to assign to p.Session.
+func (p *Proxy) NewSession(c Config) *Session {
+	s := &Session{
+		Proxy:    p,
+		host:     c.Host,
+		stubs:    c.Stubs,
+		effects:  c.Effects,
+		fault:    c.Fault,
+		maxHold:  c.MaxHold,
+		exempt:   c.Exempt,
+		target:   target{WriteTarget: c.Fault.GetWrite()},
+		watched:  map[string]bool{},
+		notified: map[string]bool{},
+		hold:     hold{repeats: map[string]int{}},
+		reads:    directReads{kinds: map[string]bool{}, listed: map[string]bool{}, failed: map[string]bool{}},
+		stale:    staleness{only: c.Fault.GetGroupKind(), version: c.StaleVersion, readable: map[string]bool{}, served: map[string]bool{}},
+		senders:  map[*lockstep.Conn][]gostack.Process{},
+		events:   map[string]*response{},
+	}
+	switch c.Fault.GetKind() {
+	case protocol.Fault_STALE_STATE:
+		s.stale.stage = allKindsStale
+	case protocol.Fault_PAUSED_LEADER:
+		s.Takeover = &Takeover{session: s, unguarded: map[string]bool{}}
+	}
+	return s
+}
+
+// HasRequests reports whether the controller has made any request.
+func (s *Session) HasRequests() bool { return s.hasRequests }
+
+// Fired reports whether the fault has affected a write, a read or a watch, or deposed a leader.
+func (s *Session) Fired() bool { return s.fired }
+
+// Writes returns the number of writes attempted, except to locks.
+func (s *Session) Writes() uint32 { return s.writes }
+
+func (s *Session) trace(q *request, code int, result []byte) {
+	s.Note(q.Method+" "+q.URL.RequestURI(), q.Payload, fmt.Append(nil, code), result)
+}
+
+// Note adds a line to the trace, with a digest of the text and the data.
+func (s *Session) Note(text string, data ...[]byte) {
+	sum := sha256.New()
+	for _, part := range append(data, []byte(text)) {
+		sum.Write(part)
+	}
+	s.Trace = fmt.Appendf(s.Trace, "%x %d %.300s\n", sum.Sum(nil)[:4], s.World.Now().UnixNano(), text)
+}

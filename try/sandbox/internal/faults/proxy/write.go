@@ -1,0 +1,123 @@
+package proxy
+
+import (
+	"bytes"
+	"net/http"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/upstream"
+	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/observe/health"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// attempt is one write of the controller while it is being served.
+type attempt struct {
+	*protocol.WriteRecord
+	exchange    *lockstep.Exchange
+	resource    string
+	wouldChange func() bool
+	isLock      bool // it is addressed to a leader election lock
+	matches     bool // it counts as an occurrence of the fault's target if it changes the state
+}
+
+func (a *attempt) groupKind() string { return a.Group + "/" + a.Kind }
+
+func (s *Session) newAttempt(q *request, verb string, wouldChange func() bool) *attempt {
+	info := q.info
+	record := &protocol.WriteRecord{
+		By: protocol.WriteRecord_CONTROLLER, Verb: verb, Group: info.APIGroup, Kind: strings.TrimPrefix(q.kind, info.APIGroup+"/"),
+		Namespace: info.Namespace, Name: info.Name, Subresource: info.Subresource,
+	}
+	return &attempt{WriteRecord: record, exchange: q.Exchange, resource: info.Resource, wouldChange: wouldChange}
+}
+
+// isExempt applies Config.Exempt to a write.
+func (s *Session) isExempt(q *request) bool {
+	name := q.info.Name
+	if name == "" {
+		name, _ = upstream.NameIn(q.Payload)
+	}
+	return s.exempt != nil && s.exempt(q.info.Resource, q.info.Namespace, name)
+}
+
+// write forwards and records a write, and returns the response that the controller is to receive.
+func (s *Session) write(q *request) *response {
+	a := s.newAttempt(q, q.verb(), func() bool { return s.wouldChange(q) })
+	if q.info.Verb == "create" && a.Name == "" {
+		a.Name, a.GenerateName = upstream.NameIn(q.Payload)
+	}
+	version := s.Upstream.VersionOf(q.kind, a.Namespace, a.Name)
+	a.Conditional = version != "" && bytes.Contains(q.Payload, []byte(version))
+	if failure := s.admit(a); failure != nil {
+		return errorResponse(failure)
+	}
+	result := s.forward(q)
+	a.Code = int32(result.Code)
+	if a.Code >= http.StatusBadRequest {
+		a.Message = apiserver.ErrorMessage(result.Body)
+	}
+	if a.Verb != "delete" { // controllers clean up optional kinds without checking for them
+		s.host.Accessed(health.Access{Resource: q.resource(), Served: a.Code != http.StatusNotFound || q.isKnown(), Needed: true})
+	}
+	if failure := s.complete(a); failure != nil {
+		return errorResponse(failure)
+	}
+	return result
+}
+
+// admit returns nil if a write is to be performed, and otherwise the error to respond with.
+func (s *Session) admit(a *attempt) *metav1.Status {
+	a.Step = s.host.Step()
+	a.isLock = s.host.IsLock(a.groupKind(), a.Namespace, a.Name)
+	a.matches = s.target.matches(a.WriteRecord)
+	if !a.isLock {
+		a.Stack = s.stackOf(a.exchange)
+	}
+	if s.Takeover != nil && !s.Takeover.admit(a) {
+		return timeout()
+	}
+	if !a.isLock {
+		s.stubs.RecordExternal()
+	}
+	if s.World.Err() != nil { // that snapshot was the goal of a repeated run
+		return timeout()
+	}
+	failure := s.injectBefore(a)
+	if failure != nil {
+		s.writes++
+		s.host.Record(a.WriteRecord)
+	}
+	return failure
+}
+
+// complete records a write that was performed. It returns the error that replaces the response, if
+// any.
+func (s *Session) complete(a *attempt) *metav1.Status {
+	request := a.Verb + " " + a.exchange.URL.Path + " " + a.Name // before a generated name is known
+	isRenewal := !s.host.Observe(a.WriteRecord)
+	if isOccurrence := !isRenewal && a.matches && a.Changed; isOccurrence {
+		isTarget := s.target.count()
+		if isTarget && s.followsWrite() {
+			s.hit(a)
+		}
+	}
+	if s.Takeover != nil {
+		s.Takeover.observe(a)
+	}
+	s.host.Record(a.WriteRecord)
+	switch {
+	case a.Election:
+		s.extendStaleness()
+	case !isRenewal && !a.isLock:
+		s.writes++
+		s.limitRetries(request, maxWriteRepeats)
+		if s.injects(protocol.Fault_BUSY_CLUSTER) {
+			s.effects.StepCluster()
+		}
+	}
+	return s.injectAfter(a)
+}

@@ -1,0 +1,73 @@
+package stubs
+
+import (
+	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/node/application"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// appStub is the server of app-stub. It implements application.Handler.
+type appStub struct {
+	server
+	stubs *Stubs
+	ports []uint16
+}
+
+// start starts the stub, and waits until it is idle and listens. Time may pass.
+func (a *appStub) start() error {
+	if err := a.server.start(a.checkListening); err != nil {
+		return err
+	}
+	a.ports = nil
+	for _, address := range a.addresses {
+		if address != lockstep.Loopback(address.Port()) {
+			return protocol.InputErrorf("app-stub listens on %s; it must listen on 127.0.0.1:%d, because Stopgap serves the other addresses",
+				address, address.Port())
+		}
+		a.ports = append(a.ports, address.Port())
+	}
+	return a.stubs.UpdateRoutes()
+}
+
+func (a *appStub) checkListening() error {
+	if len(a.addresses) == 0 {
+		return protocol.InputErrorf("app-stub listens at no TCP port; it must listen on 127.0.0.1 at the ports of the application's containers")
+	}
+	return nil
+}
+
+// runOf returns the run whose controller has made a connection, or nil. The calls of stubs are only
+// forwarded.
+func (a *appStub) runOf(client *lockstep.Conn) *Run {
+	if client.IsFromStub() {
+		return nil
+	}
+	return a.stubs.run
+}
+
+func (a *appStub) Call(x *lockstep.Exchange, stub application.Stub) *lockstep.Response {
+	r := a.runOf(x.Conn)
+	if r == nil {
+		return stub.Stream(x)
+	}
+	if proxy.IsMutating(x) {
+		return r.session.Call(x, stub.Target, func() *lockstep.Response { return stub.Await(x) })
+	}
+	r.session.Reading(x, stub.Target)
+	return stub.Stream(x)
+}
+
+func (a *appStub) Relay(client, server *lockstep.Conn) {
+	a.shell.World.Relay(client, server, func() {
+		if r := a.runOf(client); r != nil && a.stubs.haveFilesChanged() {
+			r.RecordExternal()
+		}
+	})
+}
+
+func (a *appStub) Failed(err error) {
+	if r := a.stubs.run; r != nil {
+		r.config.Fail(protocol.InputErrorf("app-stub did not respond to %v; its output: %s", err, a.lastOutput()))
+	}
+}

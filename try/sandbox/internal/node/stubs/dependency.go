@@ -1,0 +1,109 @@
+package stubs
+
+import (
+	"fmt"
+	"strings"
+
+	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/host/process"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// dependency manages state outside the cluster, such as a database, through the commands of
+// dependency, dependency-dump and dependency-restore. Each may be empty.
+type dependency struct {
+	server
+	store          Store
+	dumpCommand    string
+	restoreCommand string
+}
+
+func dumpFailure(err error) error { return protocol.InputErrorf("dependency-dump failed: %v", err) }
+
+// start launches the dependency, and waits until it is idle and can be dumped. It returns the digest of
+// the dump.
+func (d *dependency) start() (digest string, err error) {
+	err = d.server.start(func() (err error) {
+		if digest, err = d.save(); err != nil {
+			return dumpFailure(err)
+		}
+		return nil
+	})
+	return digest, err
+}
+
+// mustRun returns the standard output of a command that must succeed.
+func (d *dependency) mustRun(command string, stdin []byte) ([]byte, error) {
+	stderr := &process.Tail{}
+	output, code, err := d.shell.Run(command, lockstep.Program{Environment: d.environment, Stdin: stdin, Stderr: stderr})
+	if err == nil && code != 0 {
+		err = fmt.Errorf("exit status %d: %s", code, stderr.LastLine())
+	}
+	return output, err
+}
+
+// save stores a dump and returns its digest, or "" if there is no dump command.
+func (d *dependency) save() (string, error) {
+	if d.dumpCommand == "" {
+		return "", nil
+	}
+	dump, err := d.mustRun(d.dumpCommand, nil)
+	if err != nil {
+		return "", err
+	}
+	return d.store.SaveBlob(dump)
+}
+
+// load starts the dependency, and restores the dump with the given digest, if that is not empty.
+func (d *dependency) load(digest string) (err error) {
+	var current string
+	if d.command != "" { // without one, the state is whatever the previous run has left
+		if current, err = d.start(); err != nil {
+			return err
+		}
+	}
+	canRestore := d.restoreCommand != "" && digest != ""
+	if !canRestore || current == digest {
+		return nil
+	}
+	dump, err := d.store.Blob(digest)
+	if err != nil {
+		return fmt.Errorf("reading the dump to restore: %w", err)
+	}
+	if _, err := d.mustRun(d.restoreCommand, dump); err != nil {
+		return protocol.InputErrorf("dependency-restore failed: %v", err)
+	}
+	return d.verifyRestored(digest, dump)
+}
+
+// verifyRestored checks the restored state. An incomplete restore would look like a controller bug.
+func (d *dependency) verifyRestored(digest string, expected []byte) error {
+	current, err := d.save()
+	if err != nil {
+		return fmt.Errorf("dumping the restored dependency: %w", err)
+	}
+	if current == digest {
+		return nil
+	}
+	found, err := d.store.Blob(current)
+	if err != nil {
+		return fmt.Errorf("reading the dump of the restored dependency: %w", err)
+	}
+	return protocol.InputErrorf("dependency-restore did not restore the output of dependency-dump: %s",
+		firstDifferentLine(string(expected), string(found)))
+}
+
+func firstDifferentLine(expected, found string) string {
+	a, b := strings.Split(expected, "\n"), strings.Split(found, "\n")
+	for i := range max(len(a), len(b)) {
+		switch {
+		case i >= len(a):
+			return fmt.Sprintf("line %d, %q, is new", i+1, b[i])
+		case i >= len(b):
+			return fmt.Sprintf("line %d, %q, is gone", i+1, a[i])
+		case a[i] != b[i]:
+			return fmt.Sprintf("line %d is %q and not %q", i+1, b[i], a[i])
+		}
+	}
+	return ""
+}

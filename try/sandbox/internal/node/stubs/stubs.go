@@ -1,0 +1,245 @@
+// Package stubs runs the user's programs that stand in for everything outside the API server: the
+// external dependency, the application, and commands in Pods. It saves and restores their state
+// as the external state of a snapshot, and reports its changes during a run.
+//
+// See docs/internals/stubs.md.
+package stubs
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/cluster/snapshot"
+	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/node/application"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// Store holds the cluster's objects, and other data by digest; see snapshot.Store.
+type Store interface {
+	SaveBlob([]byte) (digest string, err error)
+	Blob(digest string) ([]byte, error)
+	Refresh() ([]*snapshot.Object, error)
+	Objects() []*unstructured.Unstructured
+	ByKey() map[string]*unstructured.Unstructured
+}
+
+// Shell runs shell commands in a World.
+type Shell struct {
+	World *lockstep.World
+	Seed  func() uint64 // returns the seed of the next program
+}
+
+// Run runs a command to its end; see lockstep.World.Run.
+func (s Shell) Run(command string, program lockstep.Program) (output []byte, exitCode int, err error) {
+	program.Command = []string{"sh", "-c", command}
+	program.Seed = s.Seed()
+	return s.World.Run(program)
+}
+
+// Config holds what the stubs need from their sandbox.
+type Config struct {
+	Shell      Shell
+	Store      Store
+	Router     *application.Router // may be nil without app-stub
+	Dir        string              // the sandbox's private directory
+	CanMount   bool
+	Kubeconfig []byte // an administrator's
+}
+
+// Stubs holds the stubs of a campaign. It is not safe for concurrent use.
+type Stubs struct {
+	shell       Shell
+	store       Store
+	directories *directories
+	dependency  *dependency
+	app         *appStub // nil without app-stub
+	execCommand string
+	hasPodStub  bool
+	router      *application.Router // nil unless any program needs the routes
+
+	// As of the last save or Load.
+	dump  string // the digest of the dependency's dump
+	files files
+	// lockstep.World.StubTurns when the files were last known to be those.
+	filesTurns int
+
+	run *Run // nil between runs
+}
+
+// Open creates the stubs' directories. No program starts before Load.
+func Open(campaign *protocol.Campaign, c Config) (*Stubs, error) {
+	hasFiles := campaign.GetAppStub() != "" || campaign.GetExecStub() != "" || campaign.GetPodStub() != ""
+	directories, err := newDirectories(c, hasFiles)
+	if err != nil {
+		return nil, fmt.Errorf("creating the stubs' directories: %w", err)
+	}
+	s := &Stubs{shell: c.Shell, store: c.Store, directories: directories, execCommand: campaign.GetExecStub(), filesTurns: unknownTurns}
+	s.dependency = &dependency{
+		server:         s.newServer("dependency", dependencyKind, campaign.GetDependency()),
+		store:          c.Store,
+		dumpCommand:    campaign.GetDependencyDump(),
+		restoreCommand: campaign.GetDependencyRestore(),
+	}
+	s.hasPodStub = campaign.GetPodStub() != ""
+	if s.hasPodStub || campaign.GetAppStub() != "" || len(campaign.GetImages()) > 0 {
+		s.router = c.Router
+	}
+	if command := campaign.GetAppStub(); command != "" {
+		s.app = &appStub{server: s.newServer("app-stub", appKind, command), stubs: s}
+		c.Router.Handler = s.app
+	}
+	return s, nil
+}
+
+func (s *Stubs) newServer(setting, kind, command string) server {
+	return server{setting: setting, command: command, shell: s.shell, environment: s.directories.environment(kind)}
+}
+
+// Ports returns the ports at which the dependency and the application stub listen since Load.
+func (s *Stubs) Ports() (ports []uint16) {
+	addresses := s.dependency.addresses
+	if s.app != nil {
+		addresses = slices.Concat(addresses, s.app.addresses)
+	}
+	for _, address := range addresses {
+		if !slices.Contains(ports, address.Port()) {
+			ports = append(ports, address.Port())
+		}
+	}
+	return ports
+}
+
+// savedState is the content of Snapshot.stub_files.
+type savedState struct {
+	Dump  string // the digest of the dependency's dump, if any
+	Files files
+}
+
+// Save stores the dependency's dump and the stubs' files, and sets their digests in state.
+func (s *Stubs) Save(state *protocol.Snapshot) (err error) {
+	if s.dump, err = s.dependency.save(); err != nil {
+		return dumpFailure(err)
+	}
+	return s.saveFiles(state)
+}
+
+// saveFiles is Save for a dependency whose last dump is still valid.
+func (s *Stubs) saveFiles(state *protocol.Snapshot) error {
+	found, err := s.currentFiles()
+	if err != nil {
+		return protocol.InputErrorf("cannot save the files in $%s: %v", directoryVariable, err)
+	}
+	s.files, s.filesTurns = found, s.shell.World.StubTurns
+	if len(found) == 0 && s.app == nil {
+		state.External, state.StubFiles = s.dump, ""
+		return nil
+	}
+	view := found.view()
+	if s.dump != "" {
+		text, err := s.store.Blob(s.dump)
+		if err != nil {
+			return fmt.Errorf("reading the dependency's dump: %w", err)
+		}
+		view[dependencyKind] = viewOf(text)
+	}
+	if state.External, err = s.saveJSON(view); err != nil {
+		return fmt.Errorf("saving the external state: %w", err)
+	}
+	if state.StubFiles, err = s.saveJSON(savedState{Dump: s.dump, Files: found}); err != nil {
+		return fmt.Errorf("saving the stubs' files: %w", err)
+	}
+	return nil
+}
+
+func (s *Stubs) saveJSON(value any) (digest string, err error) {
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(value); err != nil {
+		return "", err
+	}
+	return s.store.SaveBlob(text.Bytes())
+}
+
+// Load restores the result of Save, and starts the dependency and the application stub. The World must
+// have no programs. Time may pass.
+func (s *Stubs) Load(state *protocol.Snapshot) error {
+	saved, err := s.savedIn(state)
+	if err != nil {
+		return fmt.Errorf("reading the stubs' saved files: %w", err)
+	}
+	s.dump, s.files, s.filesTurns = saved.Dump, nil, unknownTurns
+	if err := s.directories.write(saved.Files); err != nil {
+		return fmt.Errorf("restoring the stubs' files: %w", err)
+	}
+	if err := s.dependency.load(saved.Dump); err != nil {
+		return err
+	}
+	if s.app == nil {
+		return nil
+	}
+	if err := s.app.start(); err != nil {
+		return err
+	}
+	if s.files, err = s.directories.read(); err != nil {
+		return fmt.Errorf("reading the files of app-stub: %w", err)
+	}
+	isFirstStart := state.StubFiles == ""
+	if path, differs := s.files.firstDifference(saved.Files); differs && !isFirstStart {
+		return protocol.InputErrorf("app-stub changed %s when it was started again; it must continue from the files in $%s, and keep logs elsewhere",
+			path, directoryVariable)
+	}
+	return nil
+}
+
+func (s *Stubs) savedIn(state *protocol.Snapshot) (saved savedState, err error) {
+	if state.StubFiles == "" {
+		return savedState{Dump: state.External}, nil
+	}
+	text, err := s.store.Blob(state.StubFiles)
+	if err != nil {
+		return saved, err
+	}
+	err = json.Unmarshal(text, &saved)
+	return saved, err
+}
+
+// haveFilesChanged reports whether the files may differ from the saved ones.
+func (s *Stubs) haveFilesChanged() bool {
+	found, err := s.currentFiles()
+	if err != nil || !found.equal(s.files) {
+		return true
+	}
+	s.filesTurns = s.shell.World.StubTurns
+	return false
+}
+
+// currentFiles reads the files, unless no stub can have written them since the last time.
+func (s *Stubs) currentFiles() (files, error) {
+	if world := s.shell.World; world.Virtual() && world.StubTurns == s.filesTurns {
+		return s.files, nil
+	}
+	return s.directories.read()
+}
+
+// UpdateRoutes leads the addresses of the current Services and Pods to the programs that serve them.
+func (s *Stubs) UpdateRoutes() error {
+	if s.router == nil {
+		return nil
+	}
+	if _, err := s.store.Refresh(); err != nil {
+		return fmt.Errorf("reading the Services and Pods: %w", err)
+	}
+	if s.app == nil {
+		return s.router.Update(s.store.Objects(), nil)
+	}
+	if err := s.router.Update(s.store.Objects(), s.app.ports); err != nil {
+		return protocol.InputErrorf("app-stub: %v", err)
+	}
+	return nil
+}

@@ -1,0 +1,89 @@
+package sandbox
+
+import (
+	"slices"
+
+	"stopgap.dev/sandbox/internal/observe/health"
+	"stopgap.dev/sandbox/internal/observe/invariant"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// Accessed implements proxy.Host.
+func (r *run) Accessed(a health.Access) { r.errors.Accessed(a) }
+
+// Responded implements proxy.Host.
+func (r *run) Responded(request string, code int, body []byte) {
+	r.errors.Responded(request, code, body)
+}
+
+// addView records the state of the idle cluster.
+func (r *run) addView() {
+	s, step := r.sandbox, int(r.state.StepsDone)
+	view := &protocol.ClusterView{
+		Step:            r.state.StepsDone,
+		FollowsDeletion: s.workload.IsDeletion(step),
+		Objects:         health.ViewsOf(s.snapshots.Objects(), s.given.Has),
+		BlockedWrite:    r.errors.BlockedWrite(),
+	}
+	r.describePods(view)
+	r.views = append(r.views, view)
+	if r.achievements.IsEmpty() {
+		return
+	}
+	state := r.expressionState()
+	r.achievements.Reached(state)
+	for _, one := range s.expectationsAfter(step) {
+		if result := one.Require(state); result.Holds {
+			view.Met = append(view.Met, &protocol.MetExpectation{Text: one.Text, Kind: one.Kind, IsAchieved: r.achievements.Has(one)})
+		} else {
+			view.Unmet = append(view.Unmet, result)
+		}
+	}
+}
+
+// noteGivenState follows the start of the run and each write of the user.
+func (r *run) noteGivenState() {
+	if !r.achievements.IsEmpty() {
+		r.achievements.Given(r.expressionState())
+	}
+}
+
+// hasWorkLeft asks the client, because only its oracles decide what a status means.
+func (r *run) hasWorkLeft() bool {
+	r.sandbox.out.Send(&protocol.Question{Views: r.views})
+	select {
+	case q := <-r.sandbox.requests:
+		if answer := q.GetAnswer(); answer != nil {
+			return answer.HasWorkLeft
+		}
+		r.stop(protocol.InputErrorf("the request after a question must be an answer"))
+	case <-r.ctx.Done():
+	}
+	return true // the run is over, and must not report a convergence point
+}
+
+// expectationsAfter returns the expectations that apply after this many workload steps. Those of the
+// campaign apply before the final deletions.
+func (s *sandbox) expectationsAfter(step int) []*invariant.Invariant {
+	beforeFinalDeletions := len(s.workload)
+	for s.workload.IsDeletion(beforeFinalDeletions) {
+		beforeFinalDeletions--
+	}
+	if step == beforeFinalDeletions {
+		return slices.Concat(s.checks.StepExpectations[step], s.checks.Expectations)
+	}
+	return s.checks.StepExpectations[step]
+}
+
+// observations returns the value of Ended.observations.
+func (r *run) observations() *protocol.Observations {
+	all := r.errors.Observations()
+	all.Views = r.views
+	all.Unreachable, all.ApplicationRefused = r.unreachable, r.applicationRefused
+	all.RealImages, all.SimulatedImages, all.UnusedImages = r.realImages, r.simulatedImages, r.sandbox.kubelet.UnusedImages()
+	all.AppStubHasNoFiles = r.stubs.AppHasNoFiles()
+	if r.steps.Left() > 0 {
+		all.BlockedStep = &protocol.BlockedStep{Number: r.state.StepsDone + 1, Error: r.steps.Obstacle()}
+	}
+	return all
+}

@@ -1,0 +1,383 @@
+package sandbox
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
+	"stopgap.dev/sandbox/internal/cluster/builtin"
+	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/cluster/rbac"
+	"stopgap.dev/sandbox/internal/cluster/snapshot"
+	"stopgap.dev/sandbox/internal/cluster/webhooks"
+	"stopgap.dev/sandbox/internal/host/isolate"
+	"stopgap.dev/sandbox/internal/node/deployment"
+	"stopgap.dev/sandbox/internal/node/kubelet"
+	"stopgap.dev/sandbox/internal/node/stubs"
+	"stopgap.dev/sandbox/internal/observe/invariant"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/manifest"
+	"stopgap.dev/sandbox/internal/run/workload"
+)
+
+// setUp is the work of one OpenRequest. It creates the campaign's parts of a sandbox.
+type setUp struct {
+	sandbox  *sandbox
+	request  *protocol.OpenRequest
+	campaign *protocol.Campaign
+	state    *protocol.Snapshot // the part of the initial state that is not in etcd
+}
+
+// open validates the input, creates the initial snapshot and sends Opened, unless it returns an error.
+func open(s *sandbox, q *protocol.OpenRequest) error {
+	for name, value := range q.Environment {
+		os.Setenv(name, value)
+	}
+	s.dir, s.workingDirectory = cmp.Or(q.Directory, s.keys), q.WorkingDirectory
+	if err := os.Chdir(cmp.Or(q.WorkingDirectory, ".")); err != nil {
+		return fmt.Errorf("entering the working directory: %w", err)
+	}
+	u := &setUp{sandbox: s, request: q, campaign: q.Campaign}
+	phases := []func() error{u.readInput, u.prepareController, u.defineKinds, u.prepareStubs, u.populate, u.admitLate, u.saveInitial}
+	for _, phase := range phases {
+		if err := phase(); err != nil {
+			return err
+		}
+	}
+	if err := s.checkControlPlane(); err != nil {
+		return err
+	}
+	s.cluster.EnableFaults(q.Campaign.GetClusterFault())
+	s.reportOpened(q)
+	return nil
+}
+
+func (s *sandbox) reportOpened(q *protocol.OpenRequest) {
+	s.opened = q
+	s.out.Send(&protocol.Opened{
+		Snapshot:       s.start,
+		Isolated:       s.isolated,
+		Version:        s.kinds.ServerVersion(),
+		Skipped:        s.input.Skipped,
+		Limits:         s.limits(),
+		ServiceAccount: s.account.Name,
+		Webhooks:       s.webhooks.Routes,
+		VirtualClock:   s.world.Virtual(),
+	})
+}
+
+func (u *setUp) readInput() (err error) {
+	s := u.sandbox
+	if s.kinds, err = apiserver.NewKinds(s.server.Config); err != nil {
+		return fmt.Errorf("reading API discovery: %w", err)
+	}
+	s.proxy.Kinds = s.kinds
+	if s.snapshots, err = snapshot.NewStore(s.dir, s.server); err != nil {
+		return fmt.Errorf("creating the snapshot directory: %w", err)
+	}
+	horizon := u.campaign.GetHorizon()
+	if !s.world.Virtual() {
+		horizon = u.campaign.GetRealHorizon()
+	}
+	if s.horizon, err = time.ParseDuration(horizon); err != nil {
+		return fmt.Errorf("the horizon: %w", err)
+	}
+	s.input, err = manifest.ReadInput(u.request)
+	return err
+}
+
+// prepareController finds the controller's containers, and gives it a certificate for its webhooks.
+func (u *setUp) prepareController() (err error) {
+	s := u.sandbox
+	if s.pods, err = deployment.Choose(u.campaign, s.input, s.environment.Home()); err != nil {
+		return err
+	}
+	webhooks.SkipUnserved(s.input, s.pods.Idle)
+	if s.webhooks, err = webhooks.Trust(s.input, s.authority); err != nil {
+		return err
+	}
+	s.bootstrap = webhooks.NewBootstrap(s.webhooks, s.pods, s.horizon)
+	s.environment.Temporary, err = isolate.NewTempDir(filepath.Join(s.environment.Dir, "tmp"), s.isolated, s.webhooks.Certificate, s.webhooks.Key)
+	if err != nil {
+		return fmt.Errorf("creating the controller's TMPDIR: %w", err)
+	}
+	return nil
+}
+
+// defineKinds creates the CRDs, and compiles the expressions, which may name them.
+func (u *setUp) defineKinds() (err error) {
+	s := u.sandbox
+	if err := workload.Define(s.server.Request, s.kinds, s.input.CRDs); err != nil {
+		return err
+	}
+	if err := s.upstream.Normalize(); err != nil {
+		return fmt.Errorf("normalizing the API server's own objects: %w", err)
+	}
+	s.checks, err = invariant.NewChecks(u.campaign, s.kinds)
+	return err
+}
+
+// prepareStubs creates the stubs and the built-in controllers. It starts no program.
+func (u *setUp) prepareStubs() error {
+	s, c := u.sandbox, u.campaign
+	disabled, err := controllers.Select(c.GetDisableController()...)
+	if err != nil {
+		return protocol.InputErrorf("disable-controller: %v", err)
+	}
+	if c.GetAppStub() != "" && s.network.Router == nil {
+		return protocol.InputErrorf("app-stub cannot replace the resolver's configuration: %v", s.network.ResolverErr)
+	}
+	s.stubs, err = stubs.Open(c, stubs.Config{
+		Shell:      s.shell(),
+		Store:      s.snapshots,
+		Router:     s.network.Router,
+		Dir:        s.environment.Dir,
+		CanMount:   s.isolated,
+		Kubeconfig: s.environment.Kubeconfig(s.network.Address, "default"),
+	})
+	if err != nil {
+		return err
+	}
+	if err := u.prepareKubelet(); err != nil {
+		return err
+	}
+	s.cluster = builtin.New(builtin.Config{
+		Options: controllers.Options{
+			Kinds:           controllers.KindsOf(s.input.CRDObjects()),
+			RootCertificate: string(s.authority.Certificate),
+			Minor:           s.server.Minor,
+			Disabled:        disabled,
+		},
+		Now:     s.world.Now,
+		Store:   s.snapshots,
+		Kinds:   s.kinds,
+		Send:    s.upstream.Admin,
+		Kubelet: s.kubelet,
+	})
+	var onBoundary func()
+	if c.GetThorough() && c.GetDependency() != "" && c.GetDependencyDump() != "" {
+		onBoundary = func() {
+			if s.current != nil {
+				s.current.stubs.RecordExternal()
+			}
+		}
+	}
+	s.network.Intercept(onBoundary)
+	return nil
+}
+
+// prepareKubelet also creates the Pods' network, if there are images.
+func (u *setUp) prepareKubelet() error {
+	s := u.sandbox
+	config := kubelet.Config{
+		World: s.world, Seed: s.shell().Seed, Store: s.snapshots, Dir: filepath.Join(s.environment.Dir, "kubelet"),
+		Images: u.request.Images, Token: s.environment.Token, Stub: u.campaign.GetPodStub(), HostEnvironment: s.stubs.PodEnvironment(),
+		IsOwn: func(pod *unstructured.Unstructured) bool { return s.pods.Owns(pod, s.snapshots.Objects) },
+	}
+	if len(config.Images) > 0 {
+		if !s.world.Virtual() {
+			return protocol.InputErrorf("images need the virtual clock: %s", cmp.Or(s.clockWarning, "real-time is set"))
+		}
+		if s.network.Router == nil {
+			return protocol.InputErrorf("images need the cluster's DNS, but the resolver's configuration cannot be replaced: %v", s.network.ResolverErr)
+		}
+		if err := s.network.OpenNode(); err != nil {
+			return protocol.InputErrorf("images: %v", err)
+		}
+		config.Node = s.network.Node
+	}
+	s.kubelet = kubelet.New(config)
+	return s.checkClients(u.campaign)
+}
+
+func (s *sandbox) checkClients(campaign *protocol.Campaign) error {
+	err := s.kubelet.CheckClient("verify", campaign.GetVerify())
+	for _, step := range campaign.GetSteps() {
+		err = cmp.Or(err, s.kubelet.CheckClient("run", step.GetRun()))
+	}
+	return err
+}
+
+// startStubs starts the dependency and the application stub outside a run.
+func (u *setUp) startStubs() error {
+	s := u.sandbox
+	s.endWorld()
+	defer s.world.Set(time.UnixMilli(u.state.TimeMs))
+	return s.beginWorld(u.state, uint64(u.campaign.GetSeed()), 0)
+}
+
+// populate plans the workload, and creates the initial objects that need no webhook of the controller.
+func (u *setUp) populate() (err error) {
+	s := u.sandbox
+	planner := workload.Planner{Kinds: s.kinds, Namespace: u.campaign.GetNamespace()}
+	if s.workload, err = planner.Plan(s.input.Workload); err != nil {
+		return err
+	}
+	u.state = &protocol.Snapshot{TimeMs: s.world.Now().UnixMilli(), Logs: map[string]string{}}
+	if err := u.startStubs(); err != nil {
+		return err
+	}
+	if s.initial, err = planner.PlanInitial(s.upstream.Admin, s.input, s.pods.Namespace); err != nil {
+		return err
+	}
+	s.given = workload.NewGiven(s.initial, s.workload)
+	if err := u.aggregateRoles(); err != nil {
+		return err
+	}
+	if err := s.snapshots.HideExisting(); err != nil {
+		return fmt.Errorf("hiding the API server's own objects: %w", err)
+	}
+	for _, stage := range []workload.Stage{workload.Prerequisites, workload.Admission, workload.Rest} {
+		if err := u.applyStage(stage); err != nil {
+			return err
+		}
+	}
+	if err := u.hideOwnPods(); err != nil {
+		return err
+	}
+	certificate := map[string][]byte{"tls.crt": s.webhooks.Certificate, "tls.key": s.webhooks.Key, "ca.crt": s.authority.Certificate}
+	s.pods.UseCertificate(certificate, s.snapshots.Objects())
+	if s.isolated {
+		if err := s.mountOnce(); err != nil {
+			return err
+		}
+	}
+	return u.chooseAccount()
+}
+
+func (u *setUp) applyStage(stage workload.Stage) error {
+	if err := u.sandbox.initial.ApplyStage(stage); err != nil {
+		return err
+	}
+	if stage == workload.Prerequisites {
+		if err := u.sandbox.pods.Create(u.sandbox.initial.CreateOptional); err != nil {
+			return err
+		}
+	}
+	return u.converge()
+}
+
+// converge runs the built-in controllers. The routes let a stub reach the application.
+func (u *setUp) converge() error {
+	return u.sandbox.cluster.Converge(u.state, u.sandbox.stubs.UpdateRoutes)
+}
+
+// hideOwnPods hides the controller's Deployments and all that they own.
+func (u *setUp) hideOwnPods() error {
+	s := u.sandbox
+	own := s.pods.Adopt(s.snapshots.Objects())
+	if len(own) == 0 {
+		return nil
+	}
+	if err := s.snapshots.Hide(func(o *unstructured.Unstructured) bool { return slices.Contains(own, o) }); err != nil {
+		return fmt.Errorf("hiding the controller's own Pods: %w", err)
+	}
+	if err := s.network.NameHosts(s.pods.Names()); err != nil {
+		return err
+	}
+	if s.network.Router != nil && s.kubelet.HasPrograms() {
+		s.network.Router.Own = s.pods.First()
+	}
+	return u.converge() // for the Endpoints
+}
+
+// chooseAccount sets the controller's identity from Campaign.service_account and the objects.
+func (u *setUp) chooseAccount() (err error) {
+	s := u.sandbox
+	if err := u.aggregateRoles(); err != nil {
+		return err
+	}
+	var custom []schema.GroupResource
+	for _, o := range s.snapshots.Hidden() {
+		if o.GetKind() == "CustomResourceDefinition" {
+			custom = append(custom, schema.ParseGroupResource(o.GetName()))
+		}
+	}
+	requested := cmp.Or(u.campaign.GetServiceAccount(), s.pods.Account)
+	if s.account, err = rbac.Choose(requested, s.snapshots.Objects(), custom); err != nil {
+		return err
+	}
+	s.proxy.User = s.account.User()
+	return s.environment.WriteCredentials(cmp.Or(s.pods.Namespace, s.account.Namespace(), u.campaign.GetNamespace()))
+}
+
+// aggregateRoles fills in the rules of aggregated ClusterRoles, such as "edit".
+func (u *setUp) aggregateRoles() error {
+	s := u.sandbox
+	if _, err := s.snapshots.Refresh(); err != nil {
+		return fmt.Errorf("reading the ClusterRoles: %w", err)
+	}
+	for _, role := range rbac.Aggregate(append(s.snapshots.Hidden(), s.snapshots.Objects()...)) {
+		body, err := json.Marshal(role)
+		if err != nil {
+			return fmt.Errorf("encoding ClusterRole %s: %w", role.Name, err)
+		}
+		code, response, err := s.upstream.Admin(http.MethodPut, "/apis/rbac.authorization.k8s.io/v1/clusterroles/"+role.Name, "application/json", body)
+		if err != nil {
+			return fmt.Errorf("aggregating ClusterRole %s: %w", role.Name, err)
+		}
+		if code != http.StatusOK {
+			return fmt.Errorf("aggregating ClusterRole %s: %s", role.Name, apiserver.ErrorMessage(response))
+		}
+	}
+	if _, err := s.snapshots.Refresh(); err != nil {
+		return fmt.Errorf("reading the aggregated ClusterRoles: %w", err)
+	}
+	return nil
+}
+
+// admitLate applies the initial objects that need the controller's webhooks. It runs the controller
+// meanwhile, with its writes blocked. Changes to the external state cannot be blocked, so they are undone:
+// the first run must make them again, where faults can hit them. The built-in controllers' work is left to
+// that run too, because a Pod's effects must not be undone.
+func (u *setUp) admitLate() error {
+	s, late := u.sandbox, u.sandbox.initial.Late()
+	if len(late) == 0 {
+		return nil
+	}
+	if len(u.campaign.GetProcesses()) == 0 {
+		return protocol.InputErrorf("%s needs a webhook, but no controller command was given", late[0].Origin())
+	}
+	before, err := u.save()
+	if err != nil {
+		return err
+	}
+	var requests []webhooks.Request
+	for _, q := range late {
+		requests = append(requests, func() error { return s.initial.Apply(q) })
+	}
+	start := func() (webhooks.Controller, error) { return startForWebhooks(s, u.request, before) }
+	if err := s.bootstrap.Admit(start, requests); err != nil {
+		return err
+	}
+	u.state.TimeMs = s.world.Now().UnixMilli() + 1
+	if err := u.startStubs(); err != nil {
+		return err
+	}
+	return u.chooseAccount() // the late objects may name one
+}
+
+func (u *setUp) saveInitial() (err error) {
+	if err := u.sandbox.initial.CheckUsable(); err != nil {
+		return err
+	}
+	u.sandbox.start, err = u.save()
+	return err
+}
+
+// save stores a snapshot with the current external state, and returns its ID.
+func (u *setUp) save() (string, error) {
+	if err := u.sandbox.stubs.Save(u.state); err != nil {
+		return "", err
+	}
+	return u.sandbox.saveNow(u.state)
+}

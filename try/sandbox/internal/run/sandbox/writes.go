@@ -1,0 +1,154 @@
+package sandbox
+
+import (
+	"cmp"
+	"net/http"
+
+	"stopgap.dev/sandbox/internal/node/stubs"
+	"stopgap.dev/sandbox/internal/observe/convergence"
+	"stopgap.dev/sandbox/internal/observe/election"
+	"stopgap.dev/sandbox/internal/observe/invariant"
+	"stopgap.dev/sandbox/internal/observe/journal"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// These methods pass the requests, the output and the writes of a run to the parts that observe them.
+
+// Step implements proxy.Host.
+func (r *run) Step() int32 { return r.state.StepsDone }
+
+// IsLock implements proxy.Host.
+func (r *run) IsLock(groupKind, namespace, name string) bool {
+	return r.leadership.Has(election.Key{GroupKind: groupKind, Namespace: namespace, Name: name})
+}
+
+// AwaitsElection implements proxy.Host.
+func (r *run) AwaitsElection() bool { return r.replicas.AwaitsElection() }
+
+// Read implements proxy.Host.
+func (r *run) Read(groupKind, namespace, name string) {
+	if !r.IsLock(groupKind, namespace, name) {
+		r.activity.Last = r.Now()
+	}
+	r.activity.Requested(r.Now(), groupKind+" "+namespace+"/"+name)
+	r.replicas.Read()
+}
+
+func (r *run) logged(line string) {
+	r.log.add(line)
+	r.activity.Logged(r.Now(), r.errors.Logged(line))
+}
+
+// Observe implements proxy.Host.
+func (r *run) Observe(w *protocol.WriteRecord) bool {
+	s := r.sandbox
+	w.Step = r.state.StepsDone
+	if w.By == protocol.WriteRecord_CONTROLLER {
+		r.activity.Requested(r.Now(), journal.OperationOf(w))
+		r.replicas.Wrote()
+	}
+	if _, err := s.snapshots.Refresh(); !r.check(err) {
+		return true
+	}
+	r.check(s.stubs.UpdateRoutes())
+	r.journal.Observe(w, s.snapshots.ByKey())
+	for _, change := range r.journal.Versions() {
+		o := cmp.Or(change.After, change.Before)
+		if s.pods.Mounts(o.GetKind(), o.GetNamespace(), o.GetName()) {
+			r.check(s.pods.UpdateVolumes(len(r.replicas.All()), change.Before, s.snapshots.Objects()))
+		}
+	}
+	if w.By == protocol.WriteRecord_CONTROLLER && !r.journal.IsRenewal() {
+		r.short.Active(r.Now())
+	}
+	return !r.journal.IsRenewal()
+}
+
+// Record implements proxy.Host.
+func (r *run) Record(w *protocol.WriteRecord) {
+	if !r.journal.HasObserved(w) {
+		r.Observe(w)
+	}
+	if r.journal.IsRenewal() {
+		return
+	}
+	now := r.Now()
+	if w.Faulted {
+		r.disturb()
+	}
+	isRelevant := r.journal.Commit(w, now)
+	if isRelevant {
+		r.stage.Changed()
+		r.short.Changed()
+		r.sandbox.kubelet.Disturb()
+		r.builtIn.Unblock()
+	}
+	if w.Changed || w.By == protocol.WriteRecord_USER {
+		r.Save()
+		r.activity.Changed(isRelevant)
+	}
+	if w.Changed && !isRelevant {
+		r.errors.Repeated()
+	}
+	r.errors.Wrote(w, isRelevant)
+	w.Snapshot = r.name
+	w.Ms = now.Sub(r.began).Milliseconds()
+	w.ClusterPending = r.builtIn.IsPending()
+	w.AwaitsPod = r.builtIn.AwaitsPod()
+	w.Disrupted = r.disruptedBy(w)
+	w.RunningPods = r.sandbox.kubelet.RunningPods()
+	w.LogLines = r.log.lines
+	if checks := r.sandbox.checks; checks.HasWriteChecks() {
+		checks.CheckWrite(w, r.expressionState(r.journal.Versions()...))
+	}
+	if w.By == protocol.WriteRecord_USER {
+		r.noteGivenState()
+	}
+	if w.By != protocol.WriteRecord_CONTROLLER {
+		return
+	}
+	r.activity.Wrote(now, journal.OperationOf(w), convergence.Outcome{NeedsRetry: needsRetry(w), IsRelevant: isRelevant})
+	stepCluster := func() bool { return r.builtIn.StepWithoutWaiting() || r.letPodsWork() }
+	if isHotLoop := r.journal.CountOwn(w, stepCluster); isHotLoop {
+		r.isHotLoop = true
+		r.stop(ending(protocol.Ended_TIMEOUT))
+	}
+}
+
+// needsRetry reports whether a controller would back off after a write. It handles conflicts and missing
+// objects as a matter of routine.
+func needsRetry(w *protocol.WriteRecord) bool {
+	isRoutine := w.Code < http.StatusBadRequest || w.Code == http.StatusConflict || w.Code == http.StatusNotFound
+	return w.Faulted || !isRoutine
+}
+
+// Save takes a snapshot.
+func (r *run) Save() {
+	r.state.Locks = r.journal.LockKeys()
+	r.saves++
+	r.state.Origin = r.origin()
+	if name, err := r.sandbox.saveNow(r.state); r.check(err) {
+		r.name = name
+		r.checkGoal()
+	}
+}
+
+// flush sends the held writes.
+func (r *run) flush() {
+	polls := r.commands.polls(r.tracker.LastChange(r.Now()), r.Now())
+	clear(r.commands)
+	for _, w := range r.journal.Flush(r.Now()) {
+		if w.Verb == sendVerb {
+			w.Periodic = polls[w]
+		}
+		r.send(w)
+	}
+}
+
+// expressionState returns the current state for the user's CEL expressions.
+func (r *run) expressionState(changes ...invariant.Change) invariant.State {
+	snapshots := r.sandbox.snapshots
+	external, err := stubs.External(snapshots, r.state)
+	r.check(err)
+	return invariant.State{Objects: snapshots.Objects(), External: external, Changes: changes}
+}
