@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the README's examples of both programs through the `stopgap` command.
 
-    end_to_end_test.py STOPGAP GATE TRY CLOCK
+    end_to_end_test.py STOPGAP GATE TRY TRACER
 
 `try` uses the real API server.
 """
@@ -21,7 +21,7 @@ sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
 import try_setup  # noqa: E402
 
-STOPGAP, GATE, TRY, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(4)]
+STOPGAP, GATE, TRY, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(4)]
 
 
 def quoted_output(command):
@@ -71,7 +71,7 @@ class GateTest(EndToEndTestCase):
 class TryTest(EndToEndTestCase):
     @classmethod
     def setUpClass(cls):
-        try_setup.prepare(CLOCK, "example-controllers")
+        try_setup.prepare(TRACER, "example-controllers")
 
     def test_the_buggy_example_fails_and_is_replayed(self):
         self.assertLessEqual(self.assert_as_in_readme("try --example", 1).count("\n"), 20)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests the archive of tools/package.
 
-    package_test.py STOPGAP GATE TRY CLOCK
+    package_test.py STOPGAP GATE TRY TRACER
 
 The arguments are the statically linked programs.
 """

@@ -33,7 +33,7 @@ SPECS = {
         "prometheus-cpp", "python 3.12.*", "pyyaml", "rapidcheck", "shellcheck 0.10.*",
     ],
 }
-# try/clock needs newer headers than those on which the sysroot depends.
+# try/tracer needs newer headers than those on which the sysroot depends.
 KERNEL_HEADERS = "kernel-headers_linux-64 5.14.*"
 
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Runs `gofmt`, `go vet` and `go test` on the sandbox, and checks that generated code is current.
 
-    tools/go_test.py CLOCK
+    tools/go_test.py TRACER
 
-CLOCK is the path of //try/clock.
+TRACER is the path of //try/tracer.
 """
 
 import json
@@ -55,7 +55,7 @@ def run_tagged(tag, flags, *, suite):
 
 def main():
     cases.skip_script_without_namespaces()
-    os.environ["STOPGAP_CLOCK"] = os.path.abspath(sys.argv[1])
+    os.environ["STOPGAP_TRACER"] = os.path.abspath(sys.argv[1])
     go = [os.path.join(TREE, "tools/go")]
     where = {"cwd": os.path.join(TREE, MODULE), "text": True, "check": False}
     vet = subprocess.run(go + ["vet", f"-toolexec='{TREE}/tools/go_vet_filter'", "./..."],

@@ -174,13 +174,13 @@ class ComponentTest(ScriptTestCase):
         self.server = os.path.join(self.clone, ".stopgap/kubernetes/bin/kube-apiserver")
 
     def test_each_program_is_built_alone_and_once(self):
-        for name, file in (("gate", "stopgap-gate"), ("try", "stopgap-try"), ("clock", "clock"),
+        for name, file in (("gate", "stopgap-gate"), ("try", "stopgap-try"), ("tracer", "tracer"),
                            ("live", "stopgap-live"), ("gate", "stopgap-gate")):
             self.assertEqual(self.run_script("tools/component", name).out,
                              os.path.join(self.clone, ".stopgap/default", file))
         self.assertEqual([re.findall(r"//\S+", call) for call in self.calls("bazel")],
                          [["//cli/gate:stopgap-gate"],
-                          ["//cli/try:stopgap-try", "//try/clock:clock"],
+                          ["//cli/try:stopgap-try", "//try/tracer:tracer"],
                           ["//cli/live:stopgap-live"]])
 
     def test_kubernetes_is_installed_once(self):

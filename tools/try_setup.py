@@ -10,17 +10,17 @@ import cases
 TREE = pathlib.Path(__file__).resolve().parent.parent
 
 
-def prepare(clock, *programs):
+def prepare(tracer, *programs):
     """Installs Kubernetes, builds the sandbox and other Go `programs`, and updates os.environ.
 
-    `clock` is the path of //try/clock. Raises CalledProcessError if a step fails. Skips the whole
+    `tracer` is the path of //try/tracer. Raises CalledProcessError if a step fails. Skips the whole
     script if the system denies namespaces.
     """
     cases.skip_script_without_namespaces()
     subprocess.run([TREE / "tools/install", "kubernetes"], check=True)
     for program in ("sandbox", *programs):
         subprocess.run([TREE / "tools/build_go", program], check=True)
-    os.environ.update(STOPGAP_CLOCK=os.path.abspath(clock),
+    os.environ.update(STOPGAP_TRACER=os.path.abspath(tracer),
                       STOPGAP_SANDBOX=str(TREE / ".stopgap/sandbox"),
                       STOPGAP_KUBERNETES=str(TREE / ".stopgap/kubernetes/bin"))
 

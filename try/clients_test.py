@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on a controller for each client library in examples/clients.
 
-    clients_test.py STOPGAP CLOCK
+    clients_test.py STOPGAP TRACER
 
 With its bug, a controller gets only the in-cluster configuration, and must be reported. Without the
 bug, it gets KUBECONFIG, and must pass. The builds take minutes, so only tools/nightly runs this.
@@ -25,7 +25,7 @@ sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
 import try_setup  # noqa: E402
 
-STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 
 
 def build(client, *command):
@@ -107,5 +107,5 @@ class ClientsTest(unittest.TestCase):
 if __name__ == "__main__":
     subprocess.run([TREE / "tools/install", "clients"], check=True)
     subprocess.run([TREE / "tools/install", "go"], check=True)
-    try_setup.prepare(CLOCK)
+    try_setup.prepare(TRACER)
     cases.main()

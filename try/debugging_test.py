@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Debugs a real campaign's finding with Chromium, the saved files and kubectl.
 
-    debugging_test.py STOPGAP CLOCK
+    debugging_test.py STOPGAP TRACER
 """
 
 import json
@@ -24,7 +24,7 @@ import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 from selenium.webdriver.common.keys import Keys  # noqa: E402
 
-STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 PASSWORD, ENCODED = "correct-horse-battery", "Y29ycmVjdC1ob3JzZS1iYXR0ZXJ5"
 SECRET = {"apiVersion": "v1", "kind": "Secret", "stringData": {"key": PASSWORD},
           "metadata": {"name": "login", "namespace": "default"}}
@@ -144,7 +144,7 @@ class DebuggingTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    try_setup.prepare(CLOCK, "example-controllers")
+    try_setup.prepare(TRACER, "example-controllers")
     shared_sandboxes.start()
     subprocess.run([TREE / "tools/install", "kubectl"], check=True)
     cases.main()

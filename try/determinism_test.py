@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that a campaign gives the same reports, however it is executed.
 
-    determinism_test.py STOPGAP CLOCK [--nightly]
+    determinism_test.py STOPGAP TRACER [--nightly]
 
 Each campaign runs with one worker, with two workers on a loaded machine, and in two shards. Its
 first finding is then replayed. --nightly does so ten times, and with all runs instead of a few.
@@ -22,7 +22,7 @@ sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
 import try_setup  # noqa: E402
 
-STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 NIGHTLY = sys.argv[1:] == ["--nightly"]
 GO = [str(TREE / ".stopgap/example-controllers"), "random-name"]
 
@@ -96,5 +96,5 @@ class DeterminismTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    try_setup.prepare(CLOCK, "example-controllers")
+    try_setup.prepare(TRACER, "example-controllers")
     cases.main()

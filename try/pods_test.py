@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks campaigns with real containers, as docs/try/pods.md describes them.
 
-    pods_test.py STOPGAP CLOCK [--nightly | --pull]
+    pods_test.py STOPGAP TRACER [--nightly | --pull]
 
 --nightly runs the whole Redis example ten times, every second time without root, and its fixed form
 with all faults. --pull runs it on published images, and needs the network.
@@ -26,7 +26,7 @@ sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
 import try_setup  # noqa: E402
 
-STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 LOSS = "the cluster fails `verify`: 100 acknowledged keys are lost"
 # No write passes this focus, so only the commands to the Pods are crash points.
 ONLY_COMMANDS = ["--faults=crash", "--focus=false"]
@@ -85,7 +85,7 @@ class Fixture(unittest.TestCase):
     def give_to_nobody(self):
         """Lets NOBODY run Stopgap in the directory, although the checkout may be closed to it."""
         self.program = shutil.copy(STOPGAP, self.directory / "stopgap")
-        for name in ("STOPGAP_CLOCK", "STOPGAP_SANDBOX", "STOPGAP_KUBERNETES"):
+        for name in ("STOPGAP_TRACER", "STOPGAP_SANDBOX", "STOPGAP_KUBERNETES"):
             subprocess.run(["cp", "-RL", os.environ[name], self.directory / name], check=True)
             self.environment[name] = str(self.directory / name)
         self.environment["HOME"] = str(self.directory)
@@ -303,5 +303,5 @@ def load_tests(loader, *_):
 
 
 if __name__ == "__main__":
-    try_setup.prepare(CLOCK, "example-controllers")
+    try_setup.prepare(TRACER, "example-controllers")
     cases.main()

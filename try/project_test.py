@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Tests `stopgap init`, and `stopgap try` with a project file.
 
-    project_test.py STOPGAP CLOCK FAKE_SANDBOX
-    project_test.py STOPGAP CLOCK --nightly
+    project_test.py STOPGAP TRACER FAKE_SANDBOX
+    project_test.py STOPGAP TRACER --nightly
 
 Most cases use the scripted controllers of try/sandbox/fake.cc. The others need an API server.
 """
@@ -31,7 +31,7 @@ import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 
 NIGHTLY = sys.argv[3] == "--nightly"
-STOPGAP, CLOCK, FAKE_SANDBOX = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
+STOPGAP, TRACER, FAKE_SANDBOX = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
 CONTROLLERS = str(TREE / ".stopgap/example-controllers")
 SCHEMA = json.loads(subprocess.check_output([STOPGAP, "init", "--schema"]))
 CRD = (TREE / "examples/controllers/crds.yaml").read_text("utf-8")
@@ -1036,6 +1036,6 @@ def load_tests(loader, tests, _):
 
 
 if __name__ == "__main__":
-    try_setup.prepare(CLOCK, "example-controllers")
+    try_setup.prepare(TRACER, "example-controllers")
     shared_sandboxes.start()
     cases.main()

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Tests `stopgap check`, the evidence of a failing reference run, and `stopgap record`.
 
-    reference_test.py STOPGAP CLOCK [--nightly]
+    reference_test.py STOPGAP TRACER [--nightly]
 
 --nightly builds chainsaw and kuttl, and records their tests.
 """
@@ -28,7 +28,7 @@ import cases  # noqa: E402
 import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 
-STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 NIGHTLY = "--nightly" in sys.argv
 CONTROLLERS = str(TREE / ".stopgap/example-controllers")
 HAS_SCRIPT = ["objects.exists(o, o.kind == 'ConfigMap' && o.metadata.name == 'backup')"]
@@ -424,7 +424,7 @@ def load_tests(loader, tests, _):
 
 
 if __name__ == "__main__":
-    try_setup.prepare(CLOCK, "example-controllers")
+    try_setup.prepare(TRACER, "example-controllers")
     shared_sandboxes.start()
     subprocess.run([TREE / "tools/install", "kubectl"], check=True)
     os.environ["PATH"] = f"{TREE}/.stopgap/kubectl/bin:{os.environ['PATH']}"

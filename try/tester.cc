@@ -82,7 +82,7 @@ absl::StatusOr<WorkerPoolOptions> PoolOptionsFor(const TryOptions& options,
   }
   pool.open.set_assets(assets);
   ASSIGN_OR_RETURN(pool.sandbox.emplace_back(), base::Component("sandbox", "./sandbox"));
-  ASSIGN_OR_RETURN(*pool.open.mutable_clock(), base::Component("clock", "./clock"));
+  ASSIGN_OR_RETURN(*pool.open.mutable_tracer(), base::Component("tracer", "./tracer"));
   pool.open.mutable_bundle()->Assign(project.bundle().paths.begin(), project.bundle().paths.end());
   pool.open.set_bundle_title(project.bundle().title);
   pool.open.set_allow_host_network(options.allow_host_network);

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on the example controllers, with and without their bugs.
 
-    try_test.py STOPGAP CLOCK
+    try_test.py STOPGAP TRACER
 
 With the bug, the report must have the title below and list the expected fault among its triggers.
 Without the bug, the controller must pass with all faults.
@@ -25,7 +25,7 @@ import cases  # noqa: E402
 import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 
-STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 
 CHANGED = {"steps": [{"apply": "task-changed.yaml"}]}
 DELETED = {"steps": [{"delete": "Task/default/backup"}]}
@@ -185,7 +185,7 @@ def add(name, workload, fixed, buggy, title, trigger, **variables):
 
 
 if __name__ == "__main__":
-    try_setup.prepare(CLOCK, "example-controllers")
+    try_setup.prepare(TRACER, "example-controllers")
     shared_sandboxes.start()
     add_tests()
     cases.main()

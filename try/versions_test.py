@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks `stopgap try` with the oldest and the newest supported version of Kubernetes.
 
-    versions_test.py STOPGAP CLOCK [VERSION...]
+    versions_test.py STOPGAP TRACER [VERSION...]
 
 Each VERSION, such as 1.24, is tested instead of those two.
 """
@@ -25,7 +25,7 @@ sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
 import try_setup  # noqa: E402
 
-STOPGAP, CLOCK = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 SUPPORTED = sorted(set(re.findall(r'"(1\.\d+)"', (TREE / "try/config/campaign.proto").read_text())))
 VERSIONS = sys.argv[1:] or [SUPPORTED[0], SUPPORTED[-1]]
 GO = [str(TREE / ".stopgap/example-controllers"), "random-name"]
@@ -141,7 +141,7 @@ class VersionsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    try_setup.prepare(CLOCK, "example-controllers")
+    try_setup.prepare(TRACER, "example-controllers")
     os.environ["STOPGAP_ROOT"] = str(TREE)
     os.environ.pop("KUBEBUILDER_ASSETS", None)
     cases.main()

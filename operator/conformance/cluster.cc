@@ -62,7 +62,7 @@ absl::Status Cluster::Open() {
   campaign.add_apply(config + "webhook/webhooks.yaml");
   campaign.set_service_account("ptah-system/ptah-operator");
   open.set_assets(installation_.assets);
-  open.set_clock(installation_.clock);
+  open.set_tracer(installation_.tracer);
   const std::string database = ShellWord(installation_.source + "/operator/example/database");
   campaign.set_dependency(
       absl::StrCat("exec ", database, " serve ", ShellWord(installation_.ptah + "/database")));

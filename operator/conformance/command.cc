@@ -46,7 +46,7 @@ absl::StatusOr<int> RunLiveReplay(const model::LoadedScenario& scenario,
   std::fflush(stdout);
   ASSIGN_OR_RETURN(installation.ptah, base::Component("ptah"));
   ASSIGN_OR_RETURN(installation.sandbox, base::Component("sandbox"));
-  ASSIGN_OR_RETURN(installation.clock, base::Component("clock"));
+  ASSIGN_OR_RETURN(installation.tracer, base::Component("tracer"));
   if (installation.assets.empty()) {
     ASSIGN_OR_RETURN(installation.assets, base::Component("kubernetes"));
   }

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Tests `stopgap replay --live` with kube-apiserver and PostgreSQL.
 
-    conformance_test.py GATE LIVE CLOCK SCHEDULES PROGRAM... [--table | --random SEED COUNT]
+    conformance_test.py GATE LIVE TRACER SCHEDULES PROGRAM... [--table | --random SEED COUNT]
 
 SCHEDULES is built from schedules.cc, and the PROGRAMs are the two managers and the runner.
 
@@ -47,9 +47,9 @@ class Live:
 
     def __init__(self, directory):
         paths = map(os.path.abspath, sys.argv[1:8])
-        self.gate, self.live, clock, self.generator, *self.programs = paths
+        self.gate, self.live, tracer, self.generator, *self.programs = paths
         self.directory = pathlib.Path(directory)
-        try_setup.prepare(clock)
+        try_setup.prepare(tracer)
         example.install(self.directory, *self.programs)
 
     def generate(self, mode, *scenarios):

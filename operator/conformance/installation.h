@@ -10,7 +10,7 @@ namespace conformance {
 // All paths are absolute.
 struct Installation {
   std::string sandbox;
-  std::string clock;
+  std::string tracer;
   std::string assets;     // The directory of kube-apiserver.
   std::string source;     // The source tree, with operator/config and operator/example.
   std::string ptah;       // The directory that operator/example/example.py fills.

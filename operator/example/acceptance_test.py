@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Tests the manager and the runner with kubectl, kube-apiserver and PostgreSQL.
 
-    acceptance_test.py CLOCK MANAGER RUNNER
+    acceptance_test.py TRACER MANAGER RUNNER
 
 One run of a sandbox (try/sandbox/sandbox.proto) executes acceptance_steps.py.
 """
@@ -37,10 +37,10 @@ def ask(sandbox, request, awaited, writes):
     raise AssertionError("the sandbox exited")
 
 
-def run_steps(directory, clock, manager, runner):
+def run_steps(directory, tracer, manager, runner):
     """Returns the observations of acceptance_steps.py, and all writes."""
     writes = []
-    try_setup.prepare(clock)
+    try_setup.prepare(tracer)
     subprocess.run([example.TREE / "tools/install", "kubectl"], check=True)
     settings = example.campaign(manager, runner, directory)
     command = [sys.executable, "-B", example.HERE / "acceptance_steps.py",
@@ -50,7 +50,7 @@ def run_steps(directory, clock, manager, runner):
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE) as sandbox:
         opened = ask(sandbox, {"open": {
             "assets": os.environ.get("KUBEBUILDER_ASSETS", os.environ["STOPGAP_KUBERNETES"]),
-            "clock": clock, "campaign": {
+            "tracer": tracer, "campaign": {
                 "crds": settings["crds"], "invariant": settings["invariant"], "horizon": "2m",
                 "apply": [example.CONFIG / "rbac", example.CONFIG / "webhook",
                           example.HERE / "namespace.yaml"],

@@ -128,7 +128,7 @@ def parse_arguments():
     parser.add_argument("--rename", metavar="SEED", help="use random names")
     parser.add_argument("--nightly", action="store_true", help="inject all faults in all cases")
     parser.add_argument("--compare-cuts", action="store_true", help="also run without cuts")
-    parser.add_argument("--clock", help="path of //try/clock, if STOPGAP is Bazel's binary")
+    parser.add_argument("--tracer", help="path of //try/tracer, if STOPGAP is Bazel's binary")
     end = [*sys.argv, "--"].index("--")
     options = parser.parse_intermixed_args(sys.argv[1:end])
     if unknown := set(options.names) - set(by_name):
@@ -143,8 +143,8 @@ def parse_arguments():
 
 def main():
     options = parse_arguments()
-    if options.clock:
-        try_setup.prepare(options.clock)
+    if options.tracer:
+        try_setup.prepare(options.tracer)
         shared_sandboxes.start()
     # Otherwise each start of a controller compiles all of them.
     subprocess.run([table.PYTHON.split()[0], "-m", "compileall", "-q", HERE], check=True)

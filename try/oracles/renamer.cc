@@ -121,7 +121,8 @@ Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of,
     renames_.emplace_back(facts.address(),
                           absl::StrCat("<address of ", TitleOf(subjects_.at(facts.uid())), ">"));
   }
-  // As a map's key, a name or an address has its dots escaped. See Escape in internal/observe/facts.
+  // As a map's key, a name or an address has its dots escaped. See Escape in
+  // internal/observe/facts.
   for (const auto& [name, symbol] : Renames(renames_)) {
     if (absl::StrContains(name, '.'))
       renames_.emplace_back(absl::StrReplaceAll(name, {{".", "\\."}}), symbol);

@@ -94,8 +94,8 @@ func (c *client) send(t *testing.T, message proto.Message) {
 			q.Directory = c.dir
 		}
 		if q.Assets = apiservertest.Assets(); !q.Campaign.GetRealTime() {
-			if q.Clock = os.Getenv("STOPGAP_CLOCK"); q.Clock == "" {
-				t.Fatal("set STOPGAP_CLOCK to the output of //try/clock")
+			if q.Tracer = os.Getenv("STOPGAP_TRACER"); q.Tracer == "" {
+				t.Fatal("set STOPGAP_TRACER to the output of //try/tracer")
 			}
 		}
 	}
@@ -154,7 +154,7 @@ func (c *client) open(t *testing.T, q *protocol.OpenRequest) *protocol.Opened {
 	if c.receive(t, s, "opened") == "failed" {
 		t.Fatal(s.failed.GetMessage())
 	}
-	if q.Clock != "" && !s.opened.VirtualClock {
+	if q.Tracer != "" && !s.opened.VirtualClock {
 		t.Fatal(s.opened.Limits)
 	}
 	c.start = s.opened.Snapshot

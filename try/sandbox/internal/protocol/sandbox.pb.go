@@ -1139,7 +1139,7 @@ type OpenRequest struct {
 	// The values of `campaign.env`, with the inherited ones.
 	Environment map[string]string `protobuf:"bytes,4,rep,name=environment,proto3" json:"environment,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Assets      string            `protobuf:"bytes,5,opt,name=assets,proto3" json:"assets,omitempty"` // The directory that contains kube-apiserver.
-	Clock       string            `protobuf:"bytes,6,opt,name=clock,proto3" json:"clock,omitempty"`   // The program that implements the virtual clock.
+	Tracer      string            `protobuf:"bytes,6,opt,name=tracer,proto3" json:"tracer,omitempty"` // The program that implements the virtual clock.
 	// Proceed even if the sandbox cannot have its own network namespace.
 	AllowHostNetwork bool `protobuf:"varint,7,opt,name=allow_host_network,json=allowHostNetwork,proto3" json:"allow_host_network,omitempty"`
 	// The existing directory for snapshots, which the campaign's sandboxes share. The default is
@@ -1217,9 +1217,9 @@ func (x *OpenRequest) GetAssets() string {
 	return ""
 }
 
-func (x *OpenRequest) GetClock() string {
+func (x *OpenRequest) GetTracer() string {
 	if x != nil {
-		return x.Clock
+		return x.Tracer
 	}
 	return ""
 }
@@ -5425,14 +5425,14 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04user\x18\a \x01(\tR\x04user\x12+\n" +
 	"\x11working_directory\x18\b \x01(\tR\x10workingDirectory\x12\x1f\n" +
 	"\vstop_signal\x18\t \x01(\tR\n" +
-	"stopSignal\"\xe6\x03\n" +
+	"stopSignal\"\xe8\x03\n" +
 	"\vOpenRequest\x121\n" +
 	"\bcampaign\x18\x01 \x01(\v2\x15.try_.config.CampaignR\bcampaign\x12\x16\n" +
 	"\x06bundle\x18\x02 \x03(\tR\x06bundle\x12!\n" +
 	"\fbundle_title\x18\x03 \x01(\tR\vbundleTitle\x12M\n" +
 	"\venvironment\x18\x04 \x03(\v2+.try_.protocol.OpenRequest.EnvironmentEntryR\venvironment\x12\x16\n" +
-	"\x06assets\x18\x05 \x01(\tR\x06assets\x12\x14\n" +
-	"\x05clock\x18\x06 \x01(\tR\x05clock\x12,\n" +
+	"\x06assets\x18\x05 \x01(\tR\x06assets\x12\x16\n" +
+	"\x06tracer\x18\x06 \x01(\tR\x06tracer\x12,\n" +
 	"\x12allow_host_network\x18\a \x01(\bR\x10allowHostNetwork\x12\x1c\n" +
 	"\tdirectory\x18\b \x01(\tR\tdirectory\x12+\n" +
 	"\x11working_directory\x18\t \x01(\tR\x10workingDirectory\x123\n" +

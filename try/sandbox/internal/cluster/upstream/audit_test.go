@@ -37,9 +37,9 @@ var (
 
 // TestMain starts a server on the virtual clock, without which nothing is remembered.
 func TestMain(m *testing.M) {
-	world, err := lockstep.Open(os.Getenv("STOPGAP_CLOCK"), false)
+	world, err := lockstep.Open(os.Getenv("STOPGAP_TRACER"), false)
 	if err != nil {
-		log.Fatalf("STOPGAP_CLOCK must name a build of //try/clock that works here: %v", err)
+		log.Fatalf("STOPGAP_TRACER must name a build of //try/tracer that works here: %v", err)
 	}
 	world.Set(epoch)
 	client = &Client{World: world}

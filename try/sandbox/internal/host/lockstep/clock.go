@@ -22,7 +22,7 @@ const (
 	timerSlack = time.Millisecond
 )
 
-// page has the layout of Page in try/clock/page.h. It stays mapped until this process exits.
+// page has the layout of Page in try/tracer/page.h. It stays mapped until this process exits.
 type page struct {
 	monotonic, wallOffset atomic.Int64
 	uuid                  [2]atomic.Uint64
@@ -32,7 +32,7 @@ type page struct {
 // Clock is a virtual clock or the real one. Virtual time stands still except in World.Advance. To
 // let loops that wait for the clock end, each reading by a program adds 100 ns.
 type Clock struct {
-	program  string // the path of try/clock
+	program  string // the path of try/tracer
 	pagePath string // where that program opens the page
 	page     *page  // nil in real time
 }

@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 			fmt.Println(time.Now().Unix())
 		}
 	case "open":
-		_, err := Open(os.Getenv("STOPGAP_CLOCK"), false)
+		_, err := Open(os.Getenv("STOPGAP_TRACER"), false)
 		fmt.Println(err)
 	case "spin":
 		runtime.GOMAXPROCS(2)
@@ -124,9 +124,9 @@ type fixture struct {
 func newFixture(t testing.TB) *fixture { return openFixture(t, false) }
 
 func openFixture(t testing.TB, isolated bool) *fixture {
-	w, err := Open(os.Getenv("STOPGAP_CLOCK"), isolated)
+	w, err := Open(os.Getenv("STOPGAP_TRACER"), isolated)
 	if err != nil {
-		t.Fatalf("STOPGAP_CLOCK must name a build of //try/clock that works here: %v", err)
+		t.Fatalf("STOPGAP_TRACER must name a build of //try/tracer that works here: %v", err)
 	}
 	watchdog := time.AfterFunc(3*time.Minute, w.Abort)
 	t.Cleanup(func() {

@@ -21,7 +21,7 @@ import (
 type machine interface {
 	// start creates a program with the given standard input, output and error.
 	start(p *Process, files []*os.File) error
-	// do performs a request of try/clock/protocol.h.
+	// do performs a request of try/tracer/protocol.h.
 	do(kind requestType, p *Process, value uint64) (status, error)
 	// abort makes the current and all later calls return soon.
 	abort()
@@ -29,7 +29,7 @@ type machine interface {
 	stop()
 }
 
-// These have the layouts of try/clock/protocol.h.
+// These have the layouts of try/tracer/protocol.h.
 type (
 	requestType int32
 	placement   int32
@@ -68,7 +68,7 @@ const (
 	inJoinedContainer
 )
 
-// tracer is a running `clock serve`.
+// tracer is a running `tracer serve`.
 type tracer struct {
 	command *exec.Cmd
 	log     process.Tail

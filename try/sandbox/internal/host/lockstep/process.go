@@ -32,7 +32,7 @@ const (
 )
 
 // Container confines a program to a mount namespace, and to a PID and a user namespace of its own. It needs
-// the virtual clock. See try/clock/identity.h.
+// the virtual clock. See try/tracer/identity.h.
 type Container struct {
 	Mounts      *os.File // the namespace
 	Directory   string   // the working directory

@@ -1,4 +1,4 @@
-// Package lockstep makes runs reproducible. Programs and the sandbox take turns: try/clock runs one
+// Package lockstep makes runs reproducible. Programs and the sandbox take turns: try/tracer runs one
 // program until all its threads are blocked, and the sandbox then gives it one input. So the system
 // is idle exactly when no program can run and no task is ready.
 //

@@ -25,15 +25,15 @@ var errUsed = &protocol.Failure{Source: protocol.Failure_USED, Message: "an earl
 
 // controlPlaneSettings are the parts of an OpenRequest that startControlPlane uses.
 type controlPlaneSettings struct {
-	assets, clock string
-	date          string
-	seed          uint32
-	isRealTime    bool
+	assets, tracer string
+	date           string
+	seed           uint32
+	isRealTime     bool
 }
 
 func controlPlaneSettingsOf(q *protocol.OpenRequest) controlPlaneSettings {
 	c := q.Campaign
-	return controlPlaneSettings{assets: q.Assets, clock: q.Clock, date: c.GetDate(), seed: c.GetSeed(), isRealTime: c.GetRealTime()}
+	return controlPlaneSettings{assets: q.Assets, tracer: q.Tracer, date: c.GetDate(), seed: c.GetSeed(), isRealTime: c.GetRealTime()}
 }
 
 // baseline is the state of a sandbox before its first campaign.

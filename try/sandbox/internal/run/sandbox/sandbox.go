@@ -230,7 +230,7 @@ func (s *sandbox) openWorld(q *protocol.OpenRequest) error {
 	}
 	s.world = lockstep.Real()
 	if !q.Campaign.GetRealTime() {
-		if virtual, err := lockstep.Open(q.Clock, s.isolated); err == nil {
+		if virtual, err := lockstep.Open(q.Tracer, s.isolated); err == nil {
 			s.world = virtual
 		} else {
 			s.clockWarning = fmt.Sprintf("runs use real time, so they are not reproducible and long timers are not tested: %v", err)

@@ -1,7 +1,7 @@
 // Describes what a system call waits for, so that the scheduler can do the waiting in its place.
 
-#ifndef TRY_CLOCK_WAITS_H_
-#define TRY_CLOCK_WAITS_H_
+#ifndef TRY_TRACER_WAITS_H_
+#define TRY_TRACER_WAITS_H_
 
 #include <poll.h>
 #include <sys/syscall.h>
@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "try/clock/tracee.h"
+#include "try/tracer/tracee.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 // A system call with a timeout.
 struct TimedCall {
@@ -112,6 +112,6 @@ std::optional<Wait> BlockedWrite(pid_t id, int process);
 // Returns the FIFO that a thread is blocked or has been interrupted in opening, if any.
 std::optional<Fifo> BlockedOpen(pid_t id);
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_WAITS_H_
+#endif  // TRY_TRACER_WAITS_H_

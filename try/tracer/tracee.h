@@ -2,8 +2,8 @@
 //
 // A thread can be killed at any time. Operations then have no effect, and waitpid reports its exit.
 
-#ifndef TRY_CLOCK_TRACEE_H_
-#define TRY_CLOCK_TRACEE_H_
+#ifndef TRY_TRACER_TRACEE_H_
+#define TRY_TRACER_TRACEE_H_
 
 #include <sys/types.h>
 #include <sys/user.h>
@@ -11,9 +11,9 @@
 #include <optional>
 #include <string>
 
-#include "try/clock/page.h"
+#include "try/tracer/page.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 class Tracee {
  public:
@@ -71,6 +71,6 @@ std::string ProcPath(pid_t id, const std::string& file);
 std::optional<uint64_t> ProcField(pid_t id, const std::string& file, const std::string& label,
                                   int base = 10);
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_TRACEE_H_
+#endif  // TRY_TRACER_TRACEE_H_

@@ -1,4 +1,4 @@
-#include "try/clock/tracee.h"
+#include "try/tracer/tracee.h"
 
 #include <sys/ptrace.h>
 #include <sys/uio.h>
@@ -11,7 +11,7 @@
 #include <fstream>
 #include <map>
 
-namespace try_::clock {
+namespace try_::tracer {
 
 namespace {
 
@@ -107,4 +107,4 @@ std::optional<uint64_t> ProcField(pid_t id, const std::string& file, const std::
   return std::nullopt;
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

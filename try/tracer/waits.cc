@@ -1,4 +1,4 @@
-#include "try/clock/waits.h"
+#include "try/tracer/waits.h"
 
 #include <fcntl.h>
 #include <linux/futex.h>
@@ -13,7 +13,7 @@
 #include <filesystem>
 #include <fstream>
 
-namespace try_::clock {
+namespace try_::tracer {
 namespace {
 
 // The kernel's internal results for an interrupted call. See: include/linux/errno.h.
@@ -285,4 +285,4 @@ std::optional<Fifo> BlockedOpen(pid_t id) {
   return is_fifo ? std::optional(fifo) : std::nullopt;
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

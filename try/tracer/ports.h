@@ -1,11 +1,11 @@
 // Gives connections reproducible source ports. The kernel would choose them at random.
 
-#ifndef TRY_CLOCK_PORTS_H_
-#define TRY_CLOCK_PORTS_H_
+#ifndef TRY_TRACER_PORTS_H_
+#define TRY_TRACER_PORTS_H_
 
 #include <cstdint>
 
-namespace try_::clock {
+namespace try_::tracer {
 
 // The ports of one run, for all its programs. They lie above the kernel's own range, and are used
 // in turn, so that no connection can fail because of an earlier one.
@@ -24,6 +24,6 @@ class SourcePorts {
   int64_t attempts_ = 0;
 };
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_PORTS_H_
+#endif  // TRY_TRACER_PORTS_H_

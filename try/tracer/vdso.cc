@@ -1,4 +1,4 @@
-#include "try/clock/vdso.h"
+#include "try/tracer/vdso.h"
 
 #include <elf.h>
 #include <fcntl.h>
@@ -93,7 +93,7 @@ patch_end:
   .popsection
 )");
 
-namespace try_::clock {
+namespace try_::tracer {
 namespace {
 
 struct Settings {
@@ -298,4 +298,4 @@ int64_t VdsoPatch::Call(pid_t process, int number, Arguments arguments) const {
 // Returns where a label of the patch is in the vDSO.
 size_t VdsoPatch::OffsetOf(const char* label) const { return code_offset_ + (label - patch_begin); }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

@@ -1,4 +1,4 @@
-#include "try/clock/scheduler.h"
+#include "try/tracer/scheduler.h"
 
 #include <linux/futex.h>
 #include <netinet/in.h>
@@ -13,9 +13,9 @@
 #include <fstream>
 #include <vector>
 
-#include "try/clock/spin.h"
+#include "try/tracer/spin.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 namespace {
 
 // The real time between two checks of a thread that has not stopped.
@@ -564,4 +564,4 @@ void Scheduler::EndProcess(pid_t process, int status) {
   }
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

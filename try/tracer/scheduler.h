@@ -7,8 +7,8 @@
 //
 // See: ptrace(2); Navarro Leija et al., "Reproducible Containers" (ASPLOS 2020).
 
-#ifndef TRY_CLOCK_SCHEDULER_H_
-#define TRY_CLOCK_SCHEDULER_H_
+#ifndef TRY_TRACER_SCHEDULER_H_
+#define TRY_TRACER_SCHEDULER_H_
 
 #include <sys/ptrace.h>
 
@@ -16,16 +16,16 @@
 #include <map>
 #include <optional>
 
-#include "try/clock/emulation.h"
-#include "try/clock/file_times.h"
-#include "try/clock/identity.h"
-#include "try/clock/ports.h"
-#include "try/clock/protocol.h"
-#include "try/clock/timers.h"
-#include "try/clock/vdso.h"
-#include "try/clock/waits.h"
+#include "try/tracer/emulation.h"
+#include "try/tracer/file_times.h"
+#include "try/tracer/identity.h"
+#include "try/tracer/ports.h"
+#include "try/tracer/protocol.h"
+#include "try/tracer/timers.h"
+#include "try/tracer/vdso.h"
+#include "try/tracer/waits.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 // Calls that the scheduler must see, apart from those that may block and those that it emulates.
 inline constexpr int kSignallingCalls[] = {SYS_kill,
@@ -169,6 +169,6 @@ class Scheduler {
   Response flags_;  // Of the current turn.
 };
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_SCHEDULER_H_
+#endif  // TRY_TRACER_SCHEDULER_H_

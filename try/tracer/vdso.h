@@ -6,16 +6,16 @@
 //
 // See: vdso(7).
 
-#ifndef TRY_CLOCK_VDSO_H_
-#define TRY_CLOCK_VDSO_H_
+#ifndef TRY_TRACER_VDSO_H_
+#define TRY_TRACER_VDSO_H_
 
 #include <array>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "try/clock/tracee.h"
+#include "try/tracer/tracee.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 class VdsoPatch {
  public:
@@ -47,6 +47,6 @@ class VdsoPatch {
   size_t code_offset_ = 0;
 };
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_VDSO_H_
+#endif  // TRY_TRACER_VDSO_H_

@@ -1,4 +1,4 @@
-#include "try/clock/timers.h"
+#include "try/tracer/timers.h"
 
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
@@ -10,7 +10,7 @@
 #include <cerrno>
 #include <csignal>
 
-namespace try_::clock {
+namespace try_::tracer {
 namespace {
 
 pid_t ProcessOf(const Tracee& tracee) {
@@ -138,4 +138,4 @@ void Timers::Forget(pid_t process) {
   std::erase_if(armed_, [&](const auto& entry) { return entry.first.first == process; });
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

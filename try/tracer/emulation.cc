@@ -1,4 +1,4 @@
-#include "try/clock/emulation.h"
+#include "try/tracer/emulation.h"
 
 #include <elf.h>
 #include <sys/resource.h>
@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace try_::clock {
+namespace try_::tracer {
 
 uint64_t Random::Next() {
   uint64_t x = state_ += 0x9e3779b97f4a7c15;
@@ -111,4 +111,4 @@ bool EmulateInstruction(Tracee tracee, Page& page) {
   return true;
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

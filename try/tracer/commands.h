@@ -1,14 +1,14 @@
 // The subcommands of the clock program, which main.cc describes. Error messages name the kernel
 // feature that is unavailable.
 
-#ifndef TRY_CLOCK_COMMANDS_H_
-#define TRY_CLOCK_COMMANDS_H_
+#ifndef TRY_TRACER_COMMANDS_H_
+#define TRY_TRACER_COMMANDS_H_
 
 #include <string>
 
 #include "absl/status/status.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 // Serves requests until standard input is closed.
 absl::Status Serve(const std::string& page_path);
@@ -20,6 +20,6 @@ absl::Status RunWall(const std::string& page_path, char** command);
 // Succeeds if this process's vDSO and system calls both read the virtual clock.
 absl::Status Check();
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_COMMANDS_H_
+#endif  // TRY_TRACER_COMMANDS_H_

@@ -1,4 +1,4 @@
-#include "try/clock/ports.h"
+#include "try/tracer/ports.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <cstddef>
 
-namespace try_::clock {
+namespace try_::tracer {
 
 void SourcePorts::Assign(int socket) {
   // An unbound socket has the wildcard address. Both families have their port in the same place.
@@ -26,4 +26,4 @@ void SourcePorts::Assign(int socket) {
   }
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

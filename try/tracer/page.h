@@ -1,13 +1,13 @@
 // The virtual time, in memory shared by the tracer, its client and every traced process.
 
-#ifndef TRY_CLOCK_PAGE_H_
-#define TRY_CLOCK_PAGE_H_
+#ifndef TRY_TRACER_PAGE_H_
+#define TRY_TRACER_PAGE_H_
 
 #include <array>
 #include <cstdint>
 #include <ctime>
 
-namespace try_::clock {
+namespace try_::tracer {
 
 using Nanos = int64_t;
 inline constexpr Nanos kMicrosecond = 1'000;
@@ -61,6 +61,6 @@ class Page {
   Nanos real_start_ = 0;
 };
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_PAGE_H_
+#endif  // TRY_TRACER_PAGE_H_

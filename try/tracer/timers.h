@@ -3,8 +3,8 @@
 // A timerfd is identified by the process and descriptor that armed it, so it stops if only a
 // duplicate stays open.
 
-#ifndef TRY_CLOCK_TIMERS_H_
-#define TRY_CLOCK_TIMERS_H_
+#ifndef TRY_TRACER_TIMERS_H_
+#define TRY_TRACER_TIMERS_H_
 
 #include <sys/syscall.h>
 
@@ -12,9 +12,9 @@
 #include <optional>
 #include <utility>
 
-#include "try/clock/tracee.h"
+#include "try/tracer/tracee.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 inline constexpr int kTimerCalls[] = {SYS_timerfd_create, SYS_timerfd_settime, SYS_timerfd_gettime,
                                       SYS_alarm,          SYS_setitimer,       SYS_getitimer};
@@ -61,6 +61,6 @@ class Timers {
   std::map<Key, Timer> armed_;
 };
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_TIMERS_H_
+#endif  // TRY_TRACER_TIMERS_H_

@@ -3,12 +3,12 @@
 //
 // See: seccomp(2), SECCOMP_RET_TRACE.
 
-#ifndef TRY_CLOCK_FILTER_H_
-#define TRY_CLOCK_FILTER_H_
+#ifndef TRY_TRACER_FILTER_H_
+#define TRY_TRACER_FILTER_H_
 
 #include "absl/status/status.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 // Applies the filter to this process, which must be traced, and to its future descendants. That of
 // a container also has the calls of identity.h. Errors: PermissionDenied if the kernel refuses it.
@@ -18,6 +18,6 @@ absl::Status InstallFilter(bool is_container);
 // Returns the descriptor of seccomp_unotify(2) that receives those calls, or -1 if that is denied.
 int InterceptRandom(uint32_t size);
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_FILTER_H_
+#endif  // TRY_TRACER_FILTER_H_

@@ -7,8 +7,8 @@
 //
 // See: inode(7); https://docs.kernel.org/filesystems/multigrain-ts.html.
 
-#ifndef TRY_CLOCK_FILE_TIMES_H_
-#define TRY_CLOCK_FILE_TIMES_H_
+#ifndef TRY_TRACER_FILE_TIMES_H_
+#define TRY_TRACER_FILE_TIMES_H_
 
 #include <sys/syscall.h>
 
@@ -17,10 +17,10 @@
 #include <map>
 
 #include "absl/status/status.h"
-#include "try/clock/page.h"
-#include "try/clock/tracee.h"
+#include "try/tracer/page.h"
+#include "try/tracer/tracee.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 inline constexpr int kStatCalls[] = {SYS_stat, SYS_lstat, SYS_fstat, SYS_newfstatat, SYS_statx};
 
@@ -43,6 +43,6 @@ class FileTimes {
   std::map<Nanos, int64_t> seconds_;  // Virtual Unix times, by the real times at which they began.
 };
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_FILE_TIMES_H_
+#endif  // TRY_TRACER_FILE_TIMES_H_

@@ -1,15 +1,15 @@
-// The messages between `clock serve` and its client, in native byte order. Each Request gets one
+// The messages between `tracer serve` and its client, in native byte order. Each Request gets one
 // Response. No program runs at any other time. The Go package internal/host/lockstep has the same
 // structures.
 
-#ifndef TRY_CLOCK_PROTOCOL_H_
-#define TRY_CLOCK_PROTOCOL_H_
+#ifndef TRY_TRACER_PROTOCOL_H_
+#define TRY_TRACER_PROTOCOL_H_
 
 #include <cstdint>
 
-#include "try/clock/page.h"
+#include "try/tracer/page.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 struct Request {
   enum class Type : int32_t {
@@ -52,6 +52,6 @@ struct Response {
   bool has_processes = false;  // Others may outlive the first.
 };
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_PROTOCOL_H_
+#endif  // TRY_TRACER_PROTOCOL_H_

@@ -6,15 +6,15 @@
 // See: Li et al., "Spin Detection Hardware for Improved Management of Multithreaded Systems" (IEEE
 // TPDS 2006), for the criterion that the state recurs.
 
-#ifndef TRY_CLOCK_SPIN_H_
-#define TRY_CLOCK_SPIN_H_
+#ifndef TRY_TRACER_SPIN_H_
+#define TRY_TRACER_SPIN_H_
 
 #include <sys/types.h>
 
-#include "try/clock/emulation.h"
-#include "try/clock/page.h"
+#include "try/tracer/emulation.h"
+#include "try/tracer/page.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 struct Probe {
   int steps_max;
@@ -34,6 +34,6 @@ struct Probe {
 // or 0, and is updated.
 bool StepIntoSpin(pid_t id, Probe probe, uint64_t& suspect, const Page& page, Random& entropy);
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_SPIN_H_
+#endif  // TRY_TRACER_SPIN_H_

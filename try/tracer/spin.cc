@@ -1,4 +1,4 @@
-#include "try/clock/spin.h"
+#include "try/tracer/spin.h"
 
 #include <sys/ptrace.h>
 #include <sys/wait.h>
@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "try/clock/tracee.h"
+#include "try/tracer/tracee.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 namespace {
 
 // Compiled code keeps the counters of its outer loops in this part of the stack.
@@ -166,4 +166,4 @@ bool StepIntoSpin(pid_t id, Probe probe, uint64_t& suspect, const Page& page, Ra
   return true;
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

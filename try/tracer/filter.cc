@@ -1,4 +1,4 @@
-#include "try/clock/filter.h"
+#include "try/tracer/filter.h"
 
 #include <fcntl.h>
 #include <linux/filter.h>
@@ -11,9 +11,9 @@
 #include <span>
 #include <vector>
 
-#include "try/clock/scheduler.h"
+#include "try/tracer/scheduler.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 namespace {
 
 using Program = std::vector<sock_filter>;
@@ -93,4 +93,4 @@ int InterceptRandom(uint32_t size) {
                  SECCOMP_FILTER_FLAG_NEW_LISTENER);
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

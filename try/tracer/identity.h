@@ -7,8 +7,8 @@
 //
 // See: credentials(7), user_namespaces(7).
 
-#ifndef TRY_CLOCK_IDENTITY_H_
-#define TRY_CLOCK_IDENTITY_H_
+#ifndef TRY_TRACER_IDENTITY_H_
+#define TRY_TRACER_IDENTITY_H_
 
 #include <sys/syscall.h>
 
@@ -16,10 +16,10 @@
 #include <optional>
 
 #include "absl/status/status.h"
-#include "try/clock/tracee.h"
-#include "try/clock/vdso.h"
+#include "try/tracer/tracee.h"
+#include "try/tracer/vdso.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 inline constexpr int kIdentityCalls[] = {
     SYS_getuid, SYS_geteuid, SYS_getresuid, SYS_setuid, SYS_setreuid, SYS_setresuid,
@@ -60,6 +60,6 @@ class Identity {
   std::optional<Account> mapped_;  // In its user namespace, unless that is the tracer's.
 };
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_IDENTITY_H_
+#endif  // TRY_TRACER_IDENTITY_H_

@@ -1,4 +1,4 @@
-#include "try/clock/file_times.h"
+#include "try/tracer/file_times.h"
 
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -15,7 +15,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 namespace {
 
 template <typename Timestamp>
@@ -98,4 +98,4 @@ void FileTimes::TranslateResult(Tracee tracee) const {
   }
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

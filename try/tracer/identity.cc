@@ -1,4 +1,4 @@
-#include "try/clock/identity.h"
+#include "try/tracer/identity.h"
 
 #include <fcntl.h>
 #include <sched.h>
@@ -10,7 +10,7 @@
 
 #include "base/status_macros.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 namespace {
 
 constexpr uint32_t kUnchanged = UINT32_MAX;
@@ -129,4 +129,4 @@ absl::Status Identity::Assume(pid_t process, const VdsoPatch& patch) {
   return absl::OkStatus();
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

@@ -1,4 +1,4 @@
-#include "try/clock/commands.h"
+#include "try/tracer/commands.h"
 
 #include <fcntl.h>
 #include <linux/seccomp.h>
@@ -23,11 +23,11 @@
 #include <map>
 
 #include "base/status_macros.h"
-#include "try/clock/filter.h"
-#include "try/clock/protocol.h"
-#include "try/clock/scheduler.h"
+#include "try/tracer/filter.h"
+#include "try/tracer/protocol.h"
+#include "try/tracer/scheduler.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 namespace {
 
 constexpr int kCannotExecute = 126;
@@ -297,4 +297,4 @@ absl::Status Check() {
   return absl::OkStatus();
 }
 
-}  // namespace try_::clock
+}  // namespace try_::tracer

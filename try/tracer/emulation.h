@@ -1,16 +1,16 @@
 // Emulates the system calls and instructions whose results would differ between executions: clocks,
 // resource usage, random numbers and the number of processors.
 
-#ifndef TRY_CLOCK_EMULATION_H_
-#define TRY_CLOCK_EMULATION_H_
+#ifndef TRY_TRACER_EMULATION_H_
+#define TRY_TRACER_EMULATION_H_
 
 #include <sys/syscall.h>
 
 #include <optional>
 
-#include "try/clock/tracee.h"
+#include "try/tracer/tracee.h"
 
-namespace try_::clock {
+namespace try_::tracer {
 
 // See: Steele et al., "Fast Splittable Pseudorandom Number Generators" (2014), SplitMix64.
 class Random {
@@ -43,6 +43,6 @@ void SeedAuxiliaryVector(Tracee tracee, Random& entropy);
 // another instruction. Before version 1.22, Go seeds each thread from this counter.
 bool EmulateInstruction(Tracee tracee, Page& page);
 
-}  // namespace try_::clock
+}  // namespace try_::tracer
 
-#endif  // TRY_CLOCK_EMULATION_H_
+#endif  // TRY_TRACER_EMULATION_H_
