@@ -23,7 +23,7 @@
 #include "try/config/survey.h"
 #include "try/question.h"
 #include "try/results/evidence.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 #include "try/tester.h"
 
 namespace try_ {

@@ -5,7 +5,7 @@
 #include <cstdio>
 
 #include "absl/strings/ascii.h"
-#include "try/oracles/text.h"
+#include "try/state/text.h"
 
 namespace try_ {
 

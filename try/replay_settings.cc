@@ -14,9 +14,9 @@
 #include "google/protobuf/util/message_differencer.h"
 #include "try/config/campaign.h"
 #include "try/oracles/json.h"
-#include "try/oracles/text.h"
 #include "try/question.h"
 #include "try/search/schedule.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

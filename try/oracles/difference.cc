@@ -4,8 +4,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "try/oracles/mask.h"
-#include "try/oracles/text.h"
+#include "try/state/mask.h"
+#include "try/state/text.h"
 
 namespace try_ {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "try/oracles/subject.h"
+#include "try/state/subject.h"
 
 namespace try_ {
 

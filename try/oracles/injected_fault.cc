@@ -3,7 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/types/span.h"
 #include "base/check.h"
-#include "try/oracles/text.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "try/config/campaign.pb.h"
-#include "try/oracles/subject.h"
 #include "try/sandbox/fault.h"
+#include "try/state/subject.h"
 
 namespace try_ {
 

@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "try/oracles/snapshot.h"
 #include "try/sandbox/runner.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "try/oracles/json.h"
 #include "try/oracles/readiness.h"
-#include "try/oracles/text.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "try/oracles/subject.h"
 #include "try/sandbox/run.h"
+#include "try/state/subject.h"
 
 namespace try_ {
 

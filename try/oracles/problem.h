@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "try/oracles/subject.h"
+#include "try/state/subject.h"
 
 namespace try_ {
 

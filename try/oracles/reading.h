@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "try/oracles/snapshot.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

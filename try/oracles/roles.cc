@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
-#include "try/oracles/mask.h"
+#include "try/state/mask.h"
 
 namespace try_ {
 namespace {

@@ -3,7 +3,7 @@
 #define TRY_ORACLES_ROLES_H_
 
 #include "try/oracles/difference.h"
-#include "try/oracles/snapshot.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "try/config/file.h"
 #include "try/oracles/default_rules.h"
-#include "try/oracles/text.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

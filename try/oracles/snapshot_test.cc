@@ -1,4 +1,4 @@
-#include "try/oracles/snapshot.h"
+#include "try/state/snapshot.h"
 
 #include <gtest/gtest.h>
 
@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "try/oracles/state.h"
-#include "try/oracles/text.h"
 #include "try/sandbox/fake_facts.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

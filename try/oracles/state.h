@@ -9,7 +9,7 @@
 #include <string>
 
 #include "try/oracles/difference.h"
-#include "try/oracles/snapshot.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "try/oracles/snapshot.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

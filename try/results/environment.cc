@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "try/oracles/text.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

@@ -1,8 +1,8 @@
 #include "try/results/places.h"
 
 #include "absl/strings/str_cat.h"
-#include "try/search/targets.h"
 #include "try/search/timeline.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {

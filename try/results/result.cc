@@ -23,8 +23,8 @@
 #include "try/results/schedule_file.h"
 #include "try/results/shard.h"
 #include "try/search/schedule.h"
-#include "try/search/targets.h"
 #include "try/search/timeline.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {

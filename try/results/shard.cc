@@ -21,8 +21,8 @@
 #include "reports/result.h"
 #include "try/config/edit.h"
 #include "try/config/file.h"
-#include "try/oracles/text.h"
 #include "try/results/result.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

@@ -7,9 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "try/oracles/mask.h"
 #include "try/oracles/readiness.h"
-#include "try/oracles/text.h"
+#include "try/state/mask.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "try/oracles/injected_fault.h"
-#include "try/oracles/snapshot.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {

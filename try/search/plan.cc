@@ -5,7 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "base/hash.h"
 #include "try/search/cut.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 

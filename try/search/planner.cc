@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "try/oracles/permitted.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {

@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "try/oracles/snapshot.h"
 #include "try/sandbox/run.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

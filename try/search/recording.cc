@@ -8,7 +8,7 @@
 #include "base/status_macros.h"
 #include "try/search/replayer.h"
 #include "try/search/schedule.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "try/oracles/snapshot.h"
 #include "try/search/planner.h"
 #include "try/search/schedule.pb.h"
 #include "try/search/worker_pool.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

@@ -7,7 +7,7 @@
 #include "base/status_macros.h"
 #include "google/protobuf/util/message_differencer.h"
 #include "try/search/schedule.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {

@@ -1,7 +1,7 @@
 // Executes the faults of a schedule, for a controller that may have changed since the recording.
 //
 // A schedule identifies faults and crash points by the targets of their writes
-// (try/search/targets.h), so it does not depend on the order of unrelated writes, on generated
+// (try/state/targets.h), so it does not depend on the order of unrelated writes, on generated
 // names or on state hashes.
 
 #ifndef TRY_SEARCH_REPLAYER_H_

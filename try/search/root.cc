@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/sha256.h"
 #include "try/oracles/state.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "try/oracles/difference.h"
-#include "try/oracles/snapshot.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

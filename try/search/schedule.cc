@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "try/config/campaign.h"
 #include "try/search/planner.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "try/oracles/snapshot.h"
 #include "try/sandbox/run.h"
 #include "try/search/schedule.pb.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

@@ -22,7 +22,7 @@
 #include "try/search/order.h"
 #include "try/search/recording.h"
 #include "try/search/replayer.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
-#include "try/oracles/text.h"
-#include "try/search/targets.h"
+#include "try/state/targets.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "engine/timeline.pb.h"
-#include "try/oracles/snapshot.h"
 #include "try/search/cause.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

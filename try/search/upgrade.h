@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
-#include "try/oracles/snapshot.h"
 #include "try/sandbox/runner.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 

@@ -1,4 +1,4 @@
-#include "try/search/targets.h"
+#include "try/state/targets.h"
 
 #include <fnmatch.h>
 

@@ -1,4 +1,4 @@
-#include "try/oracles/pattern.h"
+#include "try/state/pattern.h"
 
 #include <algorithm>
 
@@ -8,7 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
-#include "try/oracles/text.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

@@ -1,7 +1,7 @@
 // Finds UUIDs, names and other tokens in text of unknown format.
 
-#ifndef TRY_ORACLES_TEXT_H_
-#define TRY_ORACLES_TEXT_H_
+#ifndef TRY_STATE_TEXT_H_
+#define TRY_STATE_TEXT_H_
 
 #include <set>
 #include <string>
@@ -37,4 +37,4 @@ bool IsOneOf(absl::string_view text, std::initializer_list<absl::string_view> wo
 
 }  // namespace try_
 
-#endif  // TRY_ORACLES_TEXT_H_
+#endif  // TRY_STATE_TEXT_H_

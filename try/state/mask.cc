@@ -1,4 +1,4 @@
-#include "try/oracles/mask.h"
+#include "try/state/mask.h"
 
 #include <algorithm>
 #include <set>

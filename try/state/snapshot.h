@@ -4,8 +4,8 @@
 // executed in Pods, and the external dependency's state. The canonical form omits times, leader
 // election locks and periodic changes, and has symbols for generated names and random values.
 
-#ifndef TRY_ORACLES_SNAPSHOT_H_
-#define TRY_ORACLES_SNAPSHOT_H_
+#ifndef TRY_STATE_SNAPSHOT_H_
+#define TRY_STATE_SNAPSHOT_H_
 
 #include <cstdint>
 #include <functional>
@@ -18,7 +18,7 @@
 
 #include "base/hash.h"
 #include "engine/key.h"
-#include "try/oracles/renamer.h"
+#include "try/state/renamer.h"
 
 namespace try_ {
 
@@ -122,4 +122,4 @@ class SnapshotStore {
 
 }  // namespace try_
 
-#endif  // TRY_ORACLES_SNAPSHOT_H_
+#endif  // TRY_STATE_SNAPSHOT_H_

@@ -1,7 +1,7 @@
 // Identifies the thing that a difference, an effect or a fault is about.
 
-#ifndef TRY_ORACLES_SUBJECT_H_
-#define TRY_ORACLES_SUBJECT_H_
+#ifndef TRY_STATE_SUBJECT_H_
+#define TRY_STATE_SUBJECT_H_
 
 #include <compare>
 #include <cstdint>
@@ -73,4 +73,4 @@ bool Selects(const std::string& selector, const Subject& subject);
 
 }  // namespace try_
 
-#endif  // TRY_ORACLES_SUBJECT_H_
+#endif  // TRY_STATE_SUBJECT_H_

@@ -1,7 +1,7 @@
 // Generalizes texts that vary between runs, such as "user=ann password=x7f2", to patterns.
 
-#ifndef TRY_ORACLES_PATTERN_H_
-#define TRY_ORACLES_PATTERN_H_
+#ifndef TRY_STATE_PATTERN_H_
+#define TRY_STATE_PATTERN_H_
 
 #include <cstdint>
 #include <map>
@@ -52,4 +52,4 @@ class Patterns {
 
 }  // namespace try_
 
-#endif  // TRY_ORACLES_PATTERN_H_
+#endif  // TRY_STATE_PATTERN_H_

@@ -1,4 +1,4 @@
-#include "try/oracles/subject.h"
+#include "try/state/subject.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "try/oracles/text.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {

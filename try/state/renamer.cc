@@ -1,4 +1,4 @@
-#include "try/oracles/renamer.h"
+#include "try/state/renamer.h"
 
 #include <set>
 #include <tuple>

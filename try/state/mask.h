@@ -1,18 +1,18 @@
 // Replaces the parts of an object that vary without any fault by symbols. learn.h finds them.
 // try/sandbox/sandbox.proto defines the paths of fields.
 
-#ifndef TRY_ORACLES_MASK_H_
-#define TRY_ORACLES_MASK_H_
+#ifndef TRY_STATE_MASK_H_
+#define TRY_STATE_MASK_H_
 
 #include <map>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "try/oracles/pattern.h"
-#include "try/oracles/subject.h"
-#include "try/oracles/text.h"
 #include "try/sandbox/run.h"
+#include "try/state/pattern.h"
+#include "try/state/subject.h"
+#include "try/state/text.h"
 
 namespace try_ {
 
@@ -68,4 +68,4 @@ std::vector<std::string> ChangedPaths(const Fields& one, const Fields& other);
 
 }  // namespace try_
 
-#endif  // TRY_ORACLES_MASK_H_
+#endif  // TRY_STATE_MASK_H_

@@ -4,8 +4,8 @@
 // objects' content and references, so that equivalent objects match across runs. A UID becomes the
 // object's title in angle brackets.
 
-#ifndef TRY_ORACLES_RENAMER_H_
-#define TRY_ORACLES_RENAMER_H_
+#ifndef TRY_STATE_RENAMER_H_
+#define TRY_STATE_RENAMER_H_
 
 #include <map>
 #include <optional>
@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "try/oracles/mask.h"
-#include "try/oracles/subject.h"
+#include "try/state/mask.h"
+#include "try/state/subject.h"
 
 namespace try_ {
 
@@ -59,4 +59,4 @@ class Renamer {
 
 }  // namespace try_
 
-#endif  // TRY_ORACLES_RENAMER_H_
+#endif  // TRY_STATE_RENAMER_H_

@@ -1,4 +1,4 @@
-#include "try/oracles/snapshot.h"
+#include "try/state/snapshot.h"
 
 #include <algorithm>
 #include <cstdio>

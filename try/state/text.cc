@@ -1,4 +1,4 @@
-#include "try/oracles/text.h"
+#include "try/state/text.h"
 
 #include <algorithm>
 #include <vector>

@@ -1,15 +1,15 @@
 // Names the writes of a run in a way that is stable across executions, so that faults and schedules
 // can refer to them even if the controller reorders unrelated writes or generates names.
 
-#ifndef TRY_SEARCH_TARGETS_H_
-#define TRY_SEARCH_TARGETS_H_
+#ifndef TRY_STATE_TARGETS_H_
+#define TRY_STATE_TARGETS_H_
 
 #include <map>
 #include <string>
 #include <vector>
 
-#include "try/oracles/snapshot.h"
 #include "try/sandbox/run.h"
+#include "try/state/snapshot.h"
 
 namespace try_ {
 
@@ -68,4 +68,4 @@ bool EndsConverged(const Segment& segment);
 
 }  // namespace try_
 
-#endif  // TRY_SEARCH_TARGETS_H_
+#endif  // TRY_STATE_TARGETS_H_
