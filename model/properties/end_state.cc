@@ -170,9 +170,12 @@ Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view
     const api::Key& key = entry.object->key;
     if (key.namespace_ != space) continue;
     const api::ObjectMeta& meta = api::MetaOf(*entry.object->message);
-    const bool is_plan =
-        key.kind == api::Kind::kPtahSchemaPlan || key.kind == api::Kind::kPtahMigrationPlan;
-    if (is_plan && meta.deletion_timestamp_ms() != 0) obstacles.push_back(key.name);
+    const bool is_part_of_a_plan = key.kind == api::Kind::kPtahSchemaPlan ||
+                                   key.kind == api::Kind::kPtahSchemaPlanChunk ||
+                                   key.kind == api::Kind::kPtahMigrationPlan;
+    const bool can_be_adopted =
+        meta.deletion_timestamp_ms() == 0 && meta.owner_references_size() == 1;
+    if (is_part_of_a_plan && !can_be_adopted) obstacles.push_back(key.name);
     const bool has_occupied_projection =
         key.kind == api::Kind::kPtahSchemaPlan &&
         !CanBeProjected(world, entry.object->As<api::PtahSchemaPlan>());
