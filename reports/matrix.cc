@@ -73,9 +73,9 @@ Matrix CampaignMatrix(const Result& result) {
     cell.add_details(absl::StrCat(summary, ": ", check.name()));
   }
   const auto& writes = result.campaign().writes();
-  return Arranged(cells, {writes.begin(), writes.end()},
-                  {"crash", "second crash", "delayed restart", "graceful shutdown", "lost request",
-                   "lost response"});
+  return Arranged(
+      cells, {writes.begin(), writes.end()},
+      {"crash", "second crash", "downtime", "shutdown", "lost-request", "lost-response"});
 }
 
 // Marks the stops in a cause's schedule, which have labels such as "stop after a+b job/a".

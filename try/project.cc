@@ -15,6 +15,7 @@
 #include "base/status_macros.h"
 #include "reports/result.h"
 #include "try/config/edit.h"
+#include "try/faults/selection.h"
 #include "try/results/result.h"
 
 namespace try_ {
@@ -64,6 +65,7 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
   if (processes.empty()) {
     return file.Error("", "no controller is named; add `processes: [{command: [bin/manager]}]`");
   }
+  RETURN_IF_ERROR(CheckFaultNames(file, options.flags));
   if (file.campaign.has_build()) {
     base::Warn("building: " + file.campaign.build());
     if (!config::RunShell(file.campaign.build())) return file.Error("build", "the command failed");

@@ -107,7 +107,7 @@ class ExamplesTest(unittest.TestCase):
 class ClusterFaultTest(unittest.TestCase):
     def test_recovers_from_a_failed_pod(self):
         code, _, output = try_controller([CONTROLLERS, "random-name"],
-                                         {"cluster-fault": ["pod-fails", "busy"]})
+                                         {"cluster-fault": ["pod-fails"], "faults": ["all"]})
         self.assertEqual(code, 0, output)
         self.assertIn("changes the end state: Job default/backup status.failed is 1", output)
         self.assertIn("1 busy cluster", output)

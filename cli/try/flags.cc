@@ -12,12 +12,11 @@ namespace {
 
 namespace config = try_::config;
 
-// Stores a flag's value in `field`. A list of choices may also be given with commas.
+// Stores a flag's value in `field`. A flag such as `--faults NAME,...` takes a list.
 absl::Status SetField(const config::Field& field, const std::string& text,
                       config::Campaign& campaign) {
-  const bool is_list_of_choices =
-      field.is_repeated() && !config::SettingOf(field).choices().empty();
-  if (!is_list_of_choices) return config::SetFromFlag(field, text, campaign);
+  const bool takes_list = config::SettingOf(field).flag().ends_with(",...");
+  if (!takes_list) return config::SetFromFlag(field, text, campaign);
   for (const absl::string_view choice : absl::StrSplit(text, ','))
     RETURN_IF_ERROR(config::SetFromFlag(field, std::string(choice), campaign));
   return absl::OkStatus();

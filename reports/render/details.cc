@@ -157,9 +157,7 @@ std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) 
 
 std::string FiguresText(const google::protobuf::RepeatedPtrField<Figure>& figures) {
   return absl::StrJoin(figures, ", ", [](std::string* text, const Figure& figure) {
-    absl::StrAppend(
-        text, figure.value(), " ",
-        figure.value() == 1 && !figure.singular().empty() ? figure.singular() : figure.name());
+    absl::StrAppend(text, figure.value(), " ", figure.name());
   });
 }
 

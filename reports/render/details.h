@@ -29,7 +29,7 @@ struct NoticeOptions {
 // Returns the lines that qualify a verdict, such as "untested: ..." or "note: ...".
 std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options = {});
 
-// Returns the figures as a list: "7 crashes, 2 lost responses".
+// Returns the figures as a list: "7 writes, 20 runs".
 std::string FiguresText(const google::protobuf::RepeatedPtrField<Figure>& figures);
 
 // Returns, for example, "creates the Job: lifecycle/dispatch/driver.cc:152, CreateJob".

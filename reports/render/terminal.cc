@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "reports/render/details.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
@@ -40,9 +41,12 @@ std::string RenderTerminal(const Result& result) {
   std::string text;
   if (!result.campaign().writes().empty()) {
     const CampaignReport& campaign = result.campaign();
+    const std::string faults =
+        absl::StrJoin(campaign.faults(), ", ", [](std::string* list, const Figure& one) {
+          absl::StrAppend(list, one.name(), " (", one.value(), ")");
+        });
     absl::StrAppend(&text, "Reference run: ", Plural(campaign.writes_size(), "write"),
-                    ".\nFaults injected: ",
-                    campaign.faults().empty() ? "none" : FiguresText(campaign.faults()), ".\n");
+                    ".\nFaults injected: ", faults.empty() ? "none" : faults, ".\n");
   }
   for (const std::string& notice : NoticesOf(result, {.warnings = false, .assumptions = false}))
     absl::StrAppend(&text, notice, "\n");

@@ -175,7 +175,7 @@ class Reader {
     RETURN_IF_ERROR(Check(ScalarProblem(value, field), path, field));
     StoreScalar(value, field, message);
     if (value.is_string() && SettingOf(field).choices().empty())
-      file_.values.push_back({path, value, SettingOf(field).path()});
+      file_.values.push_back({path, value, &field});
     return absl::OkStatus();
   }
 
@@ -290,7 +290,8 @@ absl::Status File::Error(const std::string& path, const std::string& message) co
 
 absl::Status File::CheckPaths() const {
   for (const Value& value : values) {
-    if (std::error_code error; !value.names_file || std::filesystem::exists(value.text, error))
+    if (std::error_code error;
+        !SettingOf(*value.field).path() || std::filesystem::exists(value.text, error))
       continue;
     return Error(value.path,
                  value.text + " does not exist; paths are relative to the working directory");
@@ -307,7 +308,8 @@ std::string File::Locate(const std::string& workload, const std::string& message
     // Messages about any object mention these.
     const bool is_pattern =
         absl::StrContains(value.path, ".match.") && !absl::StrContains(value.path, ".match.state");
-    if (is_elsewhere || is_pattern || value.path == "namespace") continue;
+    const bool is_common_word = value.path == "namespace" || value.field->name() == "faults";
+    if (is_elsewhere || is_pattern || is_common_word) continue;
     const bool is_quoted = absl::StrContains(line, " " + value.text + " ") ||
                            absl::StrContains(line, " " + value.text + ": ") ||
                            absl::StrContains(line, CompactJson(value.text));

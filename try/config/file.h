@@ -30,7 +30,7 @@ std::string ItemPath(const std::string& path, size_t index);
 struct File {
   struct Value {
     std::string path, text;
-    bool names_file = false;
+    const Field* field;
   };
 
   std::string name;  // Empty if the campaign has no file.

@@ -177,17 +177,17 @@ TEST_F(AvailabilityTest, ReportsAnAbandonedLockThatTheReferenceRunRenews) {
 
 TEST_F(AvailabilityTest, TheDefaultRulesBlameOnlyTheController) {
   const Rules rules;
-  const auto is_reported = [&](Fault::Kind fault) {
+  const auto is_reported = [&](const FaultAction& action) {
     Difference outage = {.kind = Difference::Kind::kOutage};
-    const InjectedFaults faults = {{.kind = fault}};
+    const InjectedFaults faults = {{action.At(AtStart())}};
     std::set<size_t> used;
     return rules.Apply(outage, {faults}, used);
   };
-  EXPECT_TRUE(is_reported(Fault::Kind::kNone));
-  EXPECT_TRUE(is_reported(Fault::Kind::kDelayedWatch));
-  EXPECT_FALSE(is_reported(Fault::Kind::kDeletedChild));
-  EXPECT_FALSE(is_reported(Fault::Kind::kUndoneWrite));
-  EXPECT_FALSE(is_reported(Fault::Kind::kStaleState));
+  EXPECT_TRUE(is_reported(kCrash));
+  EXPECT_TRUE(is_reported(kDelayedWatch));
+  EXPECT_FALSE(is_reported(kDeletedChild));
+  EXPECT_FALSE(is_reported(kUndoneWrite));
+  EXPECT_FALSE(is_reported(kStaleState));
 }
 
 }  // namespace

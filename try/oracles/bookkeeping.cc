@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "try/faults/actions.h"
 #include "try/oracles/health.h"
 #include "try/oracles/state.h"
 
@@ -142,7 +143,7 @@ bool StartsLate(const Segment& restart, int64_t step) {
     if (write.by() != WriteRecord::CLUSTER || write.step() > step) break;
     has_cluster_moved = true;
   }
-  return has_cluster_moved && restart.request.fault.kind == Fault::Kind::kDowntime;
+  return has_cluster_moved && ActionOf(restart.request.fault).delays_start;
 }
 
 bool MissesStates(const History& history, int64_t step) {
@@ -224,8 +225,8 @@ std::optional<std::string> AdditionAround(const Difference& one, const Versions&
 }
 
 bool IsAlike(const WriteTarget& target, const WriteRecord& write) {
-  return target.verb == write.verb() && target.group == write.group() &&
-         target.kind == write.kind() && target.subresource == write.subresource();
+  return target.verb() == write.verb() && target.group() == write.group() &&
+         target.kind() == write.kind() && target.subresource() == write.subresource();
 }
 
 // Returns the controller's first write that fails, or null.
@@ -241,20 +242,13 @@ const WriteRecord* FirstFailedWrite(const History& history) {
   return nullptr;
 }
 
-bool FailsAWrite(const Fault& fault) {
-  using enum Fault::Kind;
-  return fault.kind == kLostRequest || fault.kind == kLostResponse ||
-         fault.kind == kRejectedWrite || fault.kind == kConflict;
-}
-
 // Returns the fault for a restart that meets the same trouble as a run with `fault`.
 Fault RepetitionOf(Fault fault) {
-  if (FailsAWrite(fault)) {
-    fault.write.occurrence = 1;
+  if (ActionOf(fault).fails_write) {
+    fault.mutable_trigger()->mutable_write()->set_occurrence(1);
     return fault;
   }
-  const bool affects_reads =
-      fault.kind == Fault::Kind::kStaleState || fault.kind == Fault::Kind::kFailedRead;
+  const bool affects_reads = ActionOf(fault).serves_old_state || ActionOf(fault).fails_reads;
   return affects_reads ? fault : Fault();
 }
 
@@ -294,9 +288,9 @@ std::vector<History> Bookkeeping::CoarserRuns(const Place& place, const Comparis
   const int64_t step = compared.stage.last;
   if (MissesStates(compared.history, step)) return {compared.history};
   std::vector<RunRequest> requests = lagging_runs_;
-  std::erase_if(requests, [&](const RunRequest& one) { return one.fault.write.step > step; });
+  std::erase_if(requests, [&](const RunRequest& one) { return StepOf(one.fault) > step; });
   if (step > 0) {  // A fresh install of the current spec.
-    const Fault early = {.kind = Fault::Kind::kEarlyStep, .steps = static_cast<uint32_t>(step)};
+    const Fault early = StepsBeforeStart(static_cast<uint32_t>(step));
     requests.push_back({.snapshot = reference_[0].request.snapshot, .fault = early});
   }
   const std::string usual = ValueAt(*ObjectAt(reference_, step, place), place.path);
@@ -494,17 +488,18 @@ Bookkeeping::Trend Bookkeeping::AfterIdleRestarts(const Probe& probe, const Hist
 std::vector<RunRequest> Bookkeeping::Rejections(const History& history, int64_t step) const {
   std::vector<RunRequest> requests;
   const auto add = [&](const WriteTarget& target) {
-    const RunRequest request = {
-        .snapshot = reference_[0].request.snapshot,
-        .fault = {
-            .kind = Fault::Kind::kRejectedWrite, .write = target, .code = 500, .rejections = 1}};
-    if (target.step <= step && !absl::c_linear_search(requests, request))
+    RunRequest request = {.snapshot = reference_[0].request.snapshot,
+                          .fault = kRejectedWrite.At(BeforeWrite(target))};
+    request.fault.set_code(500);
+    request.fault.set_max_rejections(1);
+    if (target.step() <= step && !absl::c_linear_search(requests, request))
       requests.push_back(request);
   };
-  if (FailsAWrite(history[0].request.fault)) add(history[0].request.fault.write);
+  const Fault& first = history[0].request.fault;
+  if (ActionOf(first).fails_write) add(first.trigger().write());
   if (const WriteRecord* failed = FirstFailedWrite(history)) {
     const auto alike = std::find_if(targets_.rbegin(), targets_.rend(), [&](const auto& target) {
-      return target.step <= step && IsAlike(target, *failed);
+      return target.step() <= step && IsAlike(target, *failed);
     });
     if (alike != targets_.rend()) add(*alike);
   }
@@ -518,7 +513,7 @@ Bookkeeping::Trend Bookkeeping::AfterRejections(const Probe& probe, const Histor
     History first;
     if (!alternatives_.Extend(request, first)) continue;
     const auto reject_more = [&](const History&) -> std::optional<History> {
-      ++request.fault.rejections;
+      request.fault.set_max_rejections(request.fault.max_rejections() + 1);
       History run;
       return alternatives_.Extend(request, run) ? std::optional(run) : std::nullopt;
     };
@@ -533,8 +528,9 @@ Bookkeeping::Trend Bookkeeping::AfterRejections(const Probe& probe, const Histor
 // Crashes the controller once it has stored the value, and restarts it with the same fault.
 Bookkeeping::Trend Bookkeeping::AfterOwnFault(const Probe& probe, const History& history) {
   History first = history;
-  if (RunRequest request = history[0].request; request.fault.kind == Fault::Kind::kLostResponse) {
-    request.fault.kind = Fault::Kind::kLostRequest;  // A write that was stored is not made again.
+  if (RunRequest request = history[0].request; ActionOf(request.fault).hides_success) {
+    // A write that was stored is not made again.
+    request.fault = kLostRequest.At(BeforeWrite(request.fault.trigger().write()));
     first.clear();
     if (!alternatives_.Extend(request, first)) return Trend::kSteady;
   }
@@ -583,14 +579,14 @@ bool Bookkeeping::IsLastFailure(const Place& place, const Comparison& compared) 
     return object == nullptr ? "" : ValueAt(*object, place.path);
   };
   std::vector<RunRequest> requests = Rejections(compared.history, step);
-  if (Fault read = compared.history.back().request.fault; read.kind == Fault::Kind::kFailedRead) {
-    read.code = 504;
+  if (Fault read = compared.history.back().request.fault; ActionOf(read).fails_reads) {
+    read.set_code(504);
     requests.insert(requests.begin(), {.snapshot = reference_[0].request.snapshot, .fault = read});
   }
   return absl::c_any_of(requests, [&](RunRequest request) {
     const std::string first = value_after(request);
     if (first.empty() || IsDated(first)) return !first.empty();
-    request.fault.code = kOtherCode;
+    request.fault.set_code(kOtherCode);
     const std::string second = value_after(request);
     return !second.empty() && second != first;
   });

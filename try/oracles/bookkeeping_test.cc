@@ -40,16 +40,16 @@ struct Process {
   }
   // How often its first write fails.
   uint32_t failures() const {
-    if (request.fault.kind == Fault::Kind::kRejectedWrite) return request.fault.rejections;
-    const bool fails_once = request.fault.kind == Fault::Kind::kLostRequest ||
-                            request.fault.kind == Fault::Kind::kStepAfterWrite;  // By a conflict.
+    if (request.fault.action() == kRejectedWrite.name) return request.fault.max_rejections();
+    const bool fails_once = request.fault.action() == kLostRequest.name ||
+                            request.fault.action() == kEarlyStep.name;  // By a conflict.
     return fails_once ? 1 : 0;
   }
   // The hosts that it sees, one state after the other.
   std::vector<std::string> views() const {
-    if (request.fault.kind == Fault::Kind::kDisconnectedWatch) return {"a", "a b c"};
-    if (request.fault.kind == Fault::Kind::kStaleState) return {"a b", "a b c"};
-    if (request.fault.kind == Fault::Kind::kDowntime) return {"a b c"};
+    if (request.fault.action() == kDisconnectedWatch.name) return {"a", "a b c"};
+    if (request.fault.action() == kStaleState.name) return {"a b", "a b c"};
+    if (request.fault.action() == kDowntime.name) return {"a b c"};
     return {"a", "a b", "a b c"};
   }
 };
@@ -75,7 +75,7 @@ class BookkeepingTest : public testing::Test, public Runner {
       process.store();
       run.writes.back().set_by(WriteRecord::CLUSTER);
     };
-    if (request.fault.kind == Fault::Kind::kDowntime) let_cluster_write();
+    if (request.fault.action() == kDowntime.name) let_cluster_write();
     controller_(process);
     if (run.writes.empty()) let_cluster_write();
     run.converged.emplace_back().set_snapshot(run.snapshot);
@@ -110,9 +110,12 @@ class BookkeepingTest : public testing::Test, public Runner {
     start_ = Save({{"App", {{"spec", {{"size", 3}}}}}});
     snapshots_.SetMask({});
     oracle_.emplace(*Run({.snapshot = start_}), *this, snapshots_, OracleOptions{start_});
-    oracle_->bookkeeping().set_targets({{.verb = "create", .occurrence = 1}});
+    WriteTarget creation;
+    creation.set_verb("create");
+    creation.set_occurrence(1);
+    oracle_->bookkeeping().set_targets({creation});
     oracle_->bookkeeping().set_lagging_runs(
-        {{.snapshot = start_, .fault = {.kind = Fault::Kind::kDisconnectedWatch}}});
+        {{.snapshot = start_, .fault = kDisconnectedWatch.At(AtStart())}});
   }
 
   // These return "pass", "warning" or "bug".
@@ -121,12 +124,14 @@ class BookkeepingTest : public testing::Test, public Runner {
     if (differences.empty()) return "pass";
     return HasError(differences) ? "bug" : "warning";
   }
-  std::string After(Fault::Kind kind, uint32_t seed = 0) {
-    const RunRequest request = {.snapshot = start_, .fault = {.kind = kind}, .seed = seed};
+  std::string After(const FaultAction& action, uint32_t seed = 0) {
+    const RunRequest request = {.snapshot = start_, .fault = action.At(AtStart()), .seed = seed};
     return VerdictOf({WholeRun(request, *Run(request))});
   }
   // The crash follows this number of writes; by default it comes at convergence.
-  std::string AfterCrash(size_t writes = 0, Fault::Kind kind = Fault::Kind::kNone) {
+  std::string AfterCrash(size_t writes = 0, const FaultAction& action = ActionOf(Fault())) {
+    Fault fault = action.At(AtStart());
+    fault.set_snapshot(start_);
     Segment first = WholeRun({.snapshot = start_}, *Run({.snapshot = start_}));
     first.crashed = true;
     if (writes > 0) {
@@ -134,8 +139,7 @@ class BookkeepingTest : public testing::Test, public Runner {
       first.converged = 0;
       first.snapshot = first.record->writes.at(writes - 1).snapshot();
     }
-    const RunRequest request = {.snapshot = first.snapshot,
-                                .fault = {.kind = kind, .snapshot = start_}};
+    const RunRequest request = {.snapshot = first.snapshot, .fault = fault};
     return VerdictOf({first, WholeRun(request, *Run(request))});
   }
 
@@ -191,15 +195,15 @@ TEST_F(BookkeepingTest, ASizeFromTheSpecMustNotBeAddedTwice) {
 
 TEST_F(BookkeepingTest, FailuresMayBeCountedInTheStatusOrInMemory) {
   Given([](Process& process) { process.Set("/App/status/n", process.failures()); });
-  EXPECT_EQ(After(Fault::Kind::kLostRequest), "warning");
-  EXPECT_EQ(After(Fault::Kind::kStepAfterWrite), "warning");
+  EXPECT_EQ(After(kLostRequest), "warning");
+  EXPECT_EQ(After(kEarlyStep), "warning");
   // Its back-off outlasts further rejections.
   Given([](Process& process) {
     if (process.failures() > 0) CountStart(process);
     process.Set("/App/status/phase", "Ready");
   });
-  EXPECT_EQ(After(Fault::Kind::kLostRequest), "warning");
-  EXPECT_EQ(After(Fault::Kind::kStepAfterWrite), "warning");
+  EXPECT_EQ(After(kLostRequest), "warning");
+  EXPECT_EQ(After(kEarlyStep), "warning");
 }
 
 TEST_F(BookkeepingTest, ACounterExcusesADatedFailureButNoStuckStatus) {
@@ -210,7 +214,7 @@ TEST_F(BookkeepingTest, ACounterExcusesADatedFailureButNoStuckStatus) {
       if (process.failures() > 0) process.At("/App/status/last") = left;
       process.Set("/App/status/n", process.failures());
     });
-    EXPECT_EQ(After(Fault::Kind::kLostRequest), left == dated ? "warning" : "bug") << left;
+    EXPECT_EQ(After(kLostRequest), left == dated ? "warning" : "bug") << left;
   }
 }
 
@@ -220,10 +224,10 @@ TEST_F(BookkeepingTest, TheLastFailureMayStayButNoResultOfIt) {
     Given([=](Process& process) {
       process.At("/App/status/message") = "fine";
       if (process.failures() > 0)
-        process.At(pointer) = of(absl::StrCat("HTTP ", process.request.fault.code));
+        process.At(pointer) = of(absl::StrCat("HTTP ", process.request.fault.code()));
       process.store();
     });
-    return After(Fault::Kind::kLostRequest);
+    return After(kLostRequest);
   };
   const auto text = [](const std::string& error) { return json(error); };
   const auto time = [](const std::string&) { return json("2026-01-01T00:00:00Z"); };
@@ -269,11 +273,11 @@ TEST_F(BookkeepingTest, AnIdentifierMustNotLeaveItsCopyOrChangeAfterAnError) {
   });
   EXPECT_EQ(AfterCrash(), "bug");
   Given([](Process& process) {
-    const bool has_failed = process.request.fault.kind == Fault::Kind::kFailedRead;
+    const bool has_failed = process.request.fault.action() == kFailedRead.name;
     if (has_failed || process.At("/App/status/id").is_null())
       process.Set("/App/status/id", process.random);
   });
-  EXPECT_EQ(AfterCrash(0, Fault::Kind::kFailedRead), "bug");
+  EXPECT_EQ(AfterCrash(0, kFailedRead), "bug");
 }
 
 TEST_F(BookkeepingTest, ALogMayGrowButNotAListOfMembers) {
@@ -300,8 +304,8 @@ void PublishViews(Process& process, bool skips_version = false) {
 
 TEST_F(BookkeepingTest, AVersionAndItsCopyMayBeHigherOrLower) {
   Given([](Process& process) { PublishViews(process); });
-  EXPECT_EQ(AfterCrash(0, Fault::Kind::kStaleState), "warning");
-  EXPECT_EQ(After(Fault::Kind::kDisconnectedWatch), "warning");
+  EXPECT_EQ(AfterCrash(0, kStaleState), "warning");
+  EXPECT_EQ(After(kDisconnectedWatch), "warning");
 }
 
 TEST_F(BookkeepingTest, AVersionMayBePartOfAFile) {
@@ -310,7 +314,7 @@ TEST_F(BookkeepingTest, AVersionMayBePartOfAFile) {
     for (const std::string& hosts : process.views())
       process.Set("/ConfigMap/data/file", absl::StrCat("port=1\nversion=", ++version, "\n", hosts));
   });
-  EXPECT_EQ(AfterCrash(0, Fault::Kind::kStaleState), "warning");
+  EXPECT_EQ(AfterCrash(0, kStaleState), "warning");
 }
 
 TEST_F(BookkeepingTest, AVersionMustRiseWithEachChangeAndOnlyThen) {
@@ -322,16 +326,16 @@ TEST_F(BookkeepingTest, AVersionMustRiseWithEachChangeAndOnlyThen) {
     process.Set("/ConfigMap/data/version", 4);
     process.Set("/App/status/version", "v4");
   });
-  EXPECT_EQ(After(Fault::Kind::kLostRequest), "bug");
+  EXPECT_EQ(After(kLostRequest), "bug");
 }
 
 TEST_F(BookkeepingTest, TheCopyOfAVersionMustBeCurrent) {
   Given([](Process& process) {
     PublishViews(process);
-    if (process.request.fault.kind == Fault::Kind::kStaleState)
+    if (process.request.fault.action() == kStaleState.name)
       process.Set("/App/status/version", "v2");
   });
-  EXPECT_EQ(AfterCrash(0, Fault::Kind::kStaleState), "bug");
+  EXPECT_EQ(AfterCrash(0, kStaleState), "bug");
 }
 
 TEST_F(BookkeepingTest, ATotalThatDoesNotDependOnTheViewsIsNoVersion) {
@@ -352,8 +356,8 @@ TEST_F(BookkeepingTest, ALogOfViewsMaySkipAStateButNotTheLast) {
       process.store();
     }
   });
-  EXPECT_EQ(After(Fault::Kind::kDisconnectedWatch), "warning");
-  EXPECT_EQ(After(Fault::Kind::kLostRequest), "bug");
+  EXPECT_EQ(After(kDisconnectedWatch), "warning");
+  EXPECT_EQ(After(kLostRequest), "bug");
 }
 
 TEST_F(BookkeepingTest, ALogMayDropItsOldestEntryButNoOther) {
@@ -367,8 +371,7 @@ TEST_F(BookkeepingTest, ALogMayDropItsOldestEntryButNoOther) {
       }
     });
     const bool is_oldest = dropped == 0;
-    EXPECT_EQ(After(is_oldest ? Fault::Kind::kDisconnectedWatch : Fault::Kind::kStaleState),
-              is_oldest ? "warning" : "bug");
+    EXPECT_EQ(After(is_oldest ? kDisconnectedWatch : kStaleState), is_oldest ? "warning" : "bug");
   }
 }
 
@@ -378,8 +381,8 @@ TEST_F(BookkeepingTest, AVersionMaySkipWhatHappenedDuringADowntime) {
     PublishViews(process);
   });
   oracle_->bookkeeping().set_lagging_runs({});  // It reads without a cache.
-  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "warning");
-  EXPECT_EQ(AfterCrash(1, Fault::Kind::kStaleState), "bug");
+  EXPECT_EQ(AfterCrash(1, kDowntime), "warning");
+  EXPECT_EQ(AfterCrash(1, kStaleState), "bug");
 }
 
 TEST_F(BookkeepingTest, ADowntimeMayMissOnlyANumberThatARaceChanges) {
@@ -387,24 +390,24 @@ TEST_F(BookkeepingTest, ADowntimeMayMissOnlyANumberThatARaceChanges) {
     Given([=, this](Process& process) {
       if (process.request.snapshot != start_) return;  // The Job's Pods have ended.
       process.Set("/Job/spec/a", 1);
-      process.Set("/App/status/seen", process.request.fault.order == 1 ? in_race : usual);
+      process.Set("/App/status/seen", process.request.fault.order() == 1 ? in_race : usual);
     });
   };
   given(5, 4);
-  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "warning");
+  EXPECT_EQ(AfterCrash(1, kDowntime), "warning");
   EXPECT_EQ(AfterCrash(1), "bug");
   given(5, 5);
-  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "bug");
+  EXPECT_EQ(AfterCrash(1, kDowntime), "bug");
   given("east", "west");
-  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "bug");
+  EXPECT_EQ(AfterCrash(1, kDowntime), "bug");
 }
 
 TEST_F(BookkeepingTest, ANumberThatOnlyADowntimeLeavesIsNoVersion) {
   Given([](Process& process) {
     process.Set("/Job/spec/a", 1);
-    if (process.request.fault.kind == Fault::Kind::kDowntime) process.Set("/App/status/failed", 1);
+    if (process.request.fault.action() == kDowntime.name) process.Set("/App/status/failed", 1);
   });
-  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "bug");
+  EXPECT_EQ(AfterCrash(1, kDowntime), "bug");
 }
 
 TEST_F(BookkeepingTest, AMarkerOfWorkInProgressIsNoLastFailure) {
@@ -412,7 +415,7 @@ TEST_F(BookkeepingTest, AMarkerOfWorkInProgressIsNoLastFailure) {
     process.Set("/App/status/work", {{"since", "2026-01-01T00:00:00Z"}});
     if (process.failures() == 0) process.Set("/App/status", json::object());
   });
-  EXPECT_EQ(After(Fault::Kind::kLostRequest), "bug");
+  EXPECT_EQ(After(kLostRequest), "bug");
 }
 
 TEST_F(BookkeepingTest, AReplacedMemberMustNotStayInItsList) {
@@ -427,7 +430,7 @@ TEST_F(BookkeepingTest, AReplacedMemberMustNotStayInItsList) {
       process.Set("/App/status/members", json::array({member("old"), member("new")}));
     }
   });
-  EXPECT_EQ(AfterCrash(1, Fault::Kind::kDowntime), "bug");
+  EXPECT_EQ(AfterCrash(1, kDowntime), "bug");
 }
 
 TEST_F(BookkeepingTest, AnOrderMayDependOnEntropyButNoOtherWrongValue) {
@@ -436,12 +439,12 @@ TEST_F(BookkeepingTest, AnOrderMayDependOnEntropyButNoOtherWrongValue) {
     Given([&](Process& process) {
       process.Set("/ConfigMap/data/hosts", process.request.seed == kUnlucky ? wrong : "a,b");
     });
-    EXPECT_EQ(After(Fault::Kind::kLostRequest, kUnlucky), wrong == "b,a" ? "warning" : "bug");
+    EXPECT_EQ(After(kLostRequest, kUnlucky), wrong == "b,a" ? "warning" : "bug");
   }
   Given([](Process& process) {
     process.Set("/ConfigMap/data/hosts", process.failures() > 0 ? "b,a" : "a,b");
   });
-  EXPECT_EQ(After(Fault::Kind::kLostRequest), "bug");
+  EXPECT_EQ(After(kLostRequest), "bug");
 }
 
 TEST_F(BookkeepingTest, ARandomOrderIsNoFreshValue) {

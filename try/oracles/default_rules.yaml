@@ -23,17 +23,17 @@ rules:
   # Faults that can take Pods down by themselves.
   - match:
       check: [outage, disruption-budget]
-      fault: [{kind: [deleted-child, undone-write, killed-container, deleted-pod]}]
+      fault: [{kind: [deleted-child, undone-write, pods]}]
     action: ignore
     reason: The fault may be the cause.
-  - match: {check: [deleted, kept], object: [Pod], fault: [{kind: [killed-container, deleted-pod]}]}
+  - match: {check: [deleted, kept], object: [Pod], fault: [{kind: [pods]}]}
     action: ignore
     reason: The fault, or the controller's response to it, replaces Pods.
   - match:
       check: [field]
       object: [Pod]
       field: &restarts ["status.*ontainerStatuses[*].restartCount", "status.*ontainerStatuses[*].lastState"]
-      fault: [{kind: [killed-container, deleted-pod]}]
+      fault: [{kind: [pods]}]
     action: ignore
     reason: The fault has restarted a container, or replaced one that had restarted.
   - match: {check: [field], object: [Pod], field: *restarts}
@@ -55,9 +55,7 @@ rules:
   - match:
       check: [effects]
       when: [unfinished]
-      fault:
-        - kind: &early [early-step, missed-steps, step-after-write, step-during-retry, step-during-delay]
-        - kind: [upgrade]
+      fault: [{kind: [early-step, upgrade]}]
     action: ignore
     reason: A later step or version has superseded it.
   - match:
@@ -72,7 +70,7 @@ rules:
   - match:
       when: [duplicate]
       object: &acting [PersistentVolumeClaim, Namespace, Deployment, StatefulSet, DaemonSet, Pod]
-      fault: [{kind: [delayed-watch, disconnected-watch]}]
+      fault: [{kind: [watches]}]
     action: fail
     reason: A process can remember what it has created until its cache shows it.
   - match: {when: [duplicate]}
@@ -105,7 +103,7 @@ rules:
       object: [Deployment, StatefulSet]
       field: [spec.replicas]
       when: [established]
-      fault: [{kind: *early}]
+      fault: [{kind: [early-step]}]
     action: fail
     reason: A level-triggered controller derives a size from the current spec.
   - match:

@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "try/faults/action.h"
 
 namespace try_ {
 namespace {
@@ -160,7 +161,7 @@ Differences CheckTicks(const History& history, const RunRecord& reference, const
   const auto lost =
       absl::c_find_if(run.writes, [](const WriteRecord& one) { return one.faulted(); });
   const bool loses_response =
-      history[0].request.fault.kind == Fault::Kind::kLostResponse && lost != run.writes.end();
+      ActionOf(history[0].request.fault).hides_success && lost != run.writes.end();
   const bool restarts = history.size() > 1 || run.restarts > 0;
   if (!loses_response || restarts) return {};
   for (const Subject& glob : mask.periodic_objects) {

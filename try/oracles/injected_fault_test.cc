@@ -18,20 +18,21 @@ bool Fits(const std::string& match, const InjectedFaults& faults) {
   return HasMatch(config::ParseFile(file, "").value().campaign.rules(0).match().fault(0), faults);
 }
 
-InjectedFault AtStatusWrite(Fault::Kind kind) {
-  return {.kind = kind,
-          .point = InjectedFault::Point::kWrite,
-          .object = ObjectNamed("Task", "default", "a"),
-          .in_step = "apply a.yaml",
-          .code = kind == Fault::Kind::kRejectedWrite ? 429u : 0u,
-          .verb = "update",
-          .subresource = "status",
-          .occurrence = 3,
-          .sets = "status.phase=Copying"};
+InjectedFault RejectedStatusWrite() {
+  WriteTarget write;
+  write.set_verb("update");
+  write.set_kind("Task");
+  write.set_namespace_("default");
+  write.set_name("a");
+  write.set_subresource("status");
+  write.set_occurrence(3);
+  Fault fault = kRejectedWrite.At(BeforeWrite(write));
+  fault.set_code(429);
+  return {.fault = fault, .in_step = "apply a.yaml", .sets = "status.phase=Copying"};
 }
 
 TEST(InjectedFaultTest, EachKeyNarrowsAMatch) {
-  const InjectedFaults faults = {AtStatusWrite(Fault::Kind::kRejectedWrite)};
+  const InjectedFaults faults = {RejectedStatusWrite()};
   const auto fits = [&](const std::string& keys) {
     return Fits("{kind: [crash, rejected-write], " + keys + "}", faults);
   };
@@ -64,24 +65,25 @@ TEST(InjectedFaultTest, AStepIsNamedByItsContent) {
 }
 
 TEST(InjectedFaultTest, AVerbAloneIsNoWriteOfTheUser) {
-  const InjectedFaults faults = {
-      {.point = InjectedFault::Point::kWrite, .by = protocol::WriteRecord::USER, .verb = "delete"}};
+  WriteTarget write;
+  write.set_by(WriteRecord::USER);
+  write.set_verb("delete");
+  const InjectedFaults faults = {{kCrash.At(AfterWrite(write))}};
   EXPECT_FALSE(Fits("{kind: [crash], verb: delete}", faults));
   EXPECT_TRUE(Fits("{kind: [crash], verb: delete, by: user}", faults));
 }
 
 TEST(InjectedFaultTest, AShutdownIsAlsoACrashButAnUpgradeIsNot) {
-  const InjectedFault crash, shutdown = {.kind = Fault::Kind::kTermination};
+  const InjectedFault crash = {kCrash.At(AtStart())}, shutdown = {kShutdown.At(AtStart())};
   EXPECT_TRUE(Fits("{kind: [crash]}", {shutdown}));
   EXPECT_TRUE(Fits("{kind: [shutdown]}", {shutdown}));
   EXPECT_FALSE(Fits("{kind: [shutdown, upgrade]}", {crash}));
-  EXPECT_FALSE(Fits("{kind: [crash]}", {{.is_upgrade = true}}));
+  EXPECT_FALSE(Fits("{kind: [crash]}", {{.fault = crash.fault, .is_upgrade = true}}));
 }
 
 TEST(InjectedFaultTest, ThenNamesTheVeryNextFault) {
-  const InjectedFault idle = {.point = InjectedFault::Point::kIdle};
-  const InjectedFault stale = {.kind = Fault::Kind::kStaleState},
-                      race = {.kind = Fault::Kind::kRace};
+  const InjectedFault idle = {kCrash.At(AfterConvergence(0))};
+  const InjectedFault stale = {kStaleState.At(AtStart())}, race = {RaceWith(1)};
   const std::string match = "{kind: [crash], at: idle, then: {kind: [stale-state]}}";
   EXPECT_TRUE(Fits(match, {race, idle, stale, race}));
   EXPECT_FALSE(Fits(match, {idle, race, stale}));
@@ -90,17 +92,15 @@ TEST(InjectedFaultTest, ThenNamesTheVeryNextFault) {
 
 TEST(InjectedFaultTest, AKnownBugIsAcceptedInItsStepWithAnyCode) {
   config::Match match;
-  *match.add_fault() = MatchFor(AtStatusWrite(Fault::Kind::kRejectedWrite));
+  *match.add_fault() = MatchFor(RejectedStatusWrite());
   EXPECT_EQ(config::MatchText(match),
             "{fault: [{kind: [rejected-write], verb: update, object: Task default/a, "
             "subresource: status, sets: status.phase=Copying, in-step: apply a.yaml}]}");
 }
 
-TEST(InjectedFaultTest, EveryKindThatCanBeSelectedCanBeMatched) {
-  for (const FaultDefinition& definition : FaultDefinitions()) {
-    if (definition.kind == Fault::Kind::kNoClusterFaults) continue;
-    EXPECT_TRUE(Fits(std::string("{kind: [") + definition.key + "]}", {{.kind = definition.kind}}));
-  }
+TEST(InjectedFaultTest, AFamilyMatchesItsMembers) {
+  EXPECT_TRUE(Fits("{kind: [api]}", {RejectedStatusWrite()}));
+  EXPECT_FALSE(Fits("{kind: [watches]}", {RejectedStatusWrite()}));
 }
 
 }  // namespace

@@ -20,19 +20,13 @@ namespace {
 
 using enum Difference::Kind;
 
-bool HasFault(const History& history, std::initializer_list<Fault::Kind> kinds) {
-  return absl::c_any_of(history, [&](const Segment& one) {
-    return absl::c_linear_search(kinds, one.request.fault.kind);
-  });
+bool HasFaultThat(bool FaultAction::* trait, const History& history) {
+  return absl::c_any_of(history,
+                        [&](const Segment& one) { return ActionOf(one.request.fault).*trait; });
 }
 
 bool HasInterference(const History& history) {
-  return HasFault(history, {Fault::Kind::kDeletedChild, Fault::Kind::kUndoneWrite});
-}
-
-bool StopsPod(const History& history) {
-  return absl::c_any_of(history,
-                        [](const Segment& one) { return HitsPod(one.request.fault.kind); });
+  return HasFaultThat(&FaultAction::edits_children, history);
 }
 
 // The next three functions return whether Kubernetes derives the object or field of `effect` from
@@ -123,9 +117,9 @@ void MarkExchanged(const Stage& reference, const Stage& stage, Differences& diff
 bool SeesDeleted(const Segment& segment, const std::set<Subject>& deleted,
                  SnapshotStore& snapshots) {
   const Fault& fault = segment.request.fault;
-  if (fault.kind != Fault::Kind::kStaleState) return false;
+  if (!ActionOf(fault).serves_old_state) return false;
   return absl::c_any_of(deleted, [&](const Subject& object) {
-    const Object* stale = snapshots.Get(fault.snapshot).Find(object);
+    const Object* stale = snapshots.Get(fault.snapshot()).Find(object);
     const bool is_gone = snapshots.Get(segment.request.snapshot).Find(object) == nullptr;
     return is_gone && stale != nullptr && !stale->is_deleting;
   });
@@ -240,7 +234,7 @@ Differences Oracle::Compare(const Stage& expected, const Stage& stage, const His
   if (stage.converged != nullptr) all = CompareStates(*expected.state, *stage.state);
   if (HasInterference(history)) return all;
   Append(CompareEffects(expected, stage, trace, history[0].request.old_version), all);
-  if (stage.converged != nullptr && !StopsPod(history))
+  if (stage.converged != nullptr && !HasFaultThat(&FaultAction::stops_pod, history))
     Append(CompareTiming(expected, stage, rules_, snapshots_), all);
   return all;
 }
@@ -441,7 +435,7 @@ bool Oracle::HasDifference(const History& history) {
 bool Oracle::IsNeverRepaired(const History& history) {
   if (!HasInterference({history[0]})) return false;
   RunRequest later = history[0].request;
-  later.fault.at_convergence = true;
+  later.fault.set_at_convergence(true);
   History baseline;
   return !alternatives_.Extend(later, baseline) || HasDifference(baseline);
 }
@@ -454,8 +448,7 @@ Verdict Oracle::Check(const History& history, const InjectedFaults& faults) {
   Append(CheckTicks(history, reference_, snapshots_.mask()), events);
   Append(CheckAvailability(history, reference_, snapshots_), events);
   for (const Difference& one : events) all.push_back({one, {faults}});
-  // A paused leader's requests are rejected or held for a long time, which distorts the state.
-  const bool compares_stages = !HasFault(history, {Fault::Kind::kPausedLeader});
+  const bool compares_stages = !HasFaultThat(&FaultAction::distorts_state, history);
   for (const Stage& stage : compares_stages ? trace : Trace()) {
     const Circumstances around = {faults, stage.converged};
     for (const Difference& one : CheckStage(stage, history, trace, around))

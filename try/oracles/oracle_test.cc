@@ -47,19 +47,17 @@ class OracleTest : public testing::Test, public Runner {
   void Prefetch(const RunRequest&, uint32_t) override {}
   const RunRecord* Run(const RunRequest& request) override {
     inputs_ = request;
-    if (request.fault.kind == Fault::Kind::kRace && !races_.empty())
-      return &Record(races_[request.fault.order % races_.size()]);
+    if (request.fault.action() == kRace.name && !races_.empty())
+      return &Record(races_[request.fault.order() % races_.size()]);
     const bool is_repetition = request.shortcuts == Shortcuts::kNone && has_learned_;
-    if (request.fault.kind == Fault::Kind::kRace || is_repetition) return reference_run_;
-    if (request.fault.at_convergence || request.seed >= 0x80) return &Record(alternative_);
-    const bool is_fresh =
-        request.snapshot == start_ && request.fault.kind == Fault::Kind::kEarlyStep;
-    if (request.fault.kind == Fault::Kind::kNone && request.fault.seconds > 0)
-      return &Record(alternative_);
+    if (request.fault.action() == kRace.name || is_repetition) return reference_run_;
+    if (request.fault.at_convergence() || request.seed >= 0x80) return &Record(alternative_);
+    const bool is_fresh = request.snapshot == start_ && request.fault.action() == kEarlyStep.name;
+    if (request.extended_seconds > 0) return &Record(alternative_);
     if (is_fresh && !fresh_.empty()) return &Record(fresh_);
     if (request.old_version && !old_.empty()) return &Record(old_);
     if (request.old_version || request.snapshot != start_ ||
-        request.fault.kind == Fault::Kind::kEarlyStep)
+        request.fault.action() == kEarlyStep.name)
       return &Record(alternative_);
     return &Record(reference_);
   }
@@ -139,9 +137,10 @@ class OracleTest : public testing::Test, public Runner {
     warnings_.clear();
     InjectedFaults faults;
     for (const Segment& segment : history) {
-      const Fault::Kind kind = segment.request.fault.kind;
-      if (kind != Fault::Kind::kNone) faults.push_back({.kind = kind});
-      if (segment.crashed) faults.push_back({.is_upgrade = segment.request.old_version});
+      if (segment.request.has_fault()) faults.push_back({segment.request.fault});
+      if (segment.crashed)
+        faults.push_back(
+            {.fault = kCrash.At(AtStart()), .is_upgrade = segment.request.old_version});
     }
     for (const Difference& one : oracle_->Check(history, faults).differences) {
       if (one.severity == Severity::kWarning)
@@ -208,7 +207,7 @@ TEST_F(OracleTest, NoVerdictDependsOnTheNameOfAField) {
 }
 
 TEST_F(OracleTest, TheFirstMatchingRuleDecides) {
-  fault_.kind = Fault::Kind::kLostRequest;
+  fault_ = kLostRequest.At(AtStart());
   const auto errors = [&](const std::string& rules) {
     const config::Campaign campaign =
         config::ParseFile("rules: [" + rules + "]", "").value().campaign;
@@ -302,7 +301,7 @@ TEST_F(OracleTest, AHarmlessDifferenceHidesNoConsequence) {
 
 TEST_F(OracleTest, AChildMustBeRepairedOnlyIfItIsAtConvergence) {
   Learn(Only(Make("ConfigMap")));
-  fault_.kind = Fault::Kind::kDeletedChild;
+  fault_ = kDeletedChild.At(AtStart());
   const Script lost = {{State()}};
   alternative_ = lost;
   EXPECT_EQ(Errors(lost), Kinds());
@@ -316,7 +315,8 @@ TEST_F(OracleTest, OnlyAStatelessObjectMayBeReplacedAfterAStaleRestart) {
     const Script replaced = {{{Make(kind)}}, {{Make(kind, "", 2)}}};
     fault_ = {};
     EXPECT_EQ(Errors(replaced), Kinds{kDeleted});
-    fault_ = {.kind = Fault::Kind::kStaleState, .snapshot = start_};
+    fault_ = kStaleState.At(AtStart());
+    fault_.set_snapshot(start_);
     EXPECT_EQ(Errors(replaced), kind == "Service" ? Kinds{kDeleted} : Kinds());
   }
 }
@@ -328,7 +328,8 @@ TEST_F(OracleTest, StatelessPodsThatFollowAStaleSpecAreOneNote) {
   const std::string claim = "'spec':{'volumes':[{'persistentVolumeClaim':{'claimName':'c'}}]}";
   for (const std::string& body : {std::string(), claim}) {
     Learn({{pods(1, body)}, {pods(1, body)}});
-    fault_ = {.kind = Fault::Kind::kStaleState, .snapshot = start_};
+    fault_ = kStaleState.At(AtStart());
+    fault_.set_snapshot(start_);
     EXPECT_EQ(Errors({{pods(1, body)}, {pods(2, body)}}), Kinds(body.empty() ? 0 : 2, kDeleted));
     EXPECT_TRUE(warnings_.empty());
     EXPECT_EQ(oracle_->notes().size(), body.empty() ? 1u : 0u);
@@ -572,7 +573,7 @@ TEST_F(OracleTest, SkippedStepMayOmitWorkButNotChangeASpec) {
   };
   const State one = {set(1)}, scaled = {set(3), Make("Job")};
   Learn({{one}, {scaled}, {scaled}});
-  fault_.kind = Fault::Kind::kEarlyStep;
+  fault_ = kEarlyStep.At(AtStart());
   for (const int replicas : {2, 3}) {
     alternative_ = {{}, {}, {State{set(replicas)}}};
     EXPECT_EQ(Errors({{one}, {}, alternative_[2]}), replicas == 2 ? Kinds{kField} : Kinds());
@@ -584,7 +585,7 @@ TEST_F(OracleTest, ReplicasHasNoMeaningInACustomKind) {
     return State{Make("Pool", absl::StrCat("'spec':{'replicas':", replicas, "}"))};
   };
   Learn({{size(1)}, {size(3)}, {size(3)}});
-  fault_.kind = Fault::Kind::kEarlyStep;
+  fault_ = kEarlyStep.At(AtStart());
   EXPECT_EQ(ErrorsAfterSkipping(size(2)), Kinds());
 }
 
@@ -712,14 +713,14 @@ TEST_F(OracleTest, LostResponseMustNotRepeatATick) {
     run.converged[0].mutable_periodic(0)->set_name("*");
   };
   Learn({std::vector<State>(2)});
-  const RunRequest request = {.snapshot = start_, .fault = {.kind = Fault::Kind::kLostResponse}};
+  const RunRequest request = {.snapshot = start_, .fault = kLostResponse.At(AtStart())};
   EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds());
   second_ms = 20;
   EXPECT_EQ(ErrorsIn({WholeRun(request, Record(reference_))}), Kinds{kRepeated});
 }
 
 TEST_F(OracleTest, StaleViewOfADeletedParentExcusesOnlyALeak) {
-  const auto errors = [&](const std::string& kind, Fault::Kind fault) {
+  const auto errors = [&](const std::string& kind, const FaultAction& action) {
     const State alive = {Make("App"), Make(kind)}, none, leaked = {Make(kind, "", 2)};
     Learn({{alive}, {none}});
     RunRecord &past = Record(reference_), &next = Record({{}, {leaked}});
@@ -729,14 +730,15 @@ TEST_F(OracleTest, StaleViewOfADeletedParentExcusesOnlyALeak) {
     past.writes[1].set_name("a");
     next.writes[0].set_kind(kind);
     next.writes[0].set_name("a");
-    const Fault stale = {.kind = fault, .snapshot = past.writes[0].snapshot()};
+    Fault stale = action.At(AtStart());
+    stale.set_snapshot(past.writes[0].snapshot());
     return ErrorsIn({WholeRun({.snapshot = start_}, past),
                      WholeRun({.snapshot = past.snapshot, .fault = stale}, next)});
   };
-  EXPECT_EQ(errors("ConfigMap", Fault::Kind::kStaleState), Kinds());
+  EXPECT_EQ(errors("ConfigMap", kStaleState), Kinds());
   EXPECT_EQ(warnings_.size(), 1u);
-  EXPECT_EQ(errors("ConfigMap", Fault::Kind::kNone), Kinds{kExtra});
-  EXPECT_EQ(errors("Job", Fault::Kind::kStaleState), Kinds{kRepeated});
+  EXPECT_EQ(errors("ConfigMap", ActionOf(Fault())), Kinds{kExtra});
+  EXPECT_EQ(errors("Job", kStaleState), Kinds{kRepeated});
 }
 
 TEST_F(OracleTest, LongerHistoryMayPassADeadlineThatALongerReferencePasses) {

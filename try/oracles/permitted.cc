@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "try/faults/actions.h"
 #include "try/oracles/health.h"
 #include "try/oracles/learn.h"
 #include "try/oracles/success.h"
@@ -80,7 +81,7 @@ std::optional<History> Alternatives::Coalesce(const StepRanges& ranges) {
     if (first > 0 && !CutAfter(first - 1, history)) return std::nullopt;
     const auto steps = static_cast<uint32_t>(first == 0 ? last : last - first + 1);
     const RunRequest request = {.snapshot = first == 0 ? start_ : history.back().snapshot,
-                                .fault = {.kind = Fault::Kind::kEarlyStep, .steps = steps}};
+                                .fault = StepsBeforeStart(steps)};
     if (!Extend(request, history)) return std::nullopt;
   }
   return history;
@@ -126,11 +127,12 @@ Permitted Alternatives::LongerRun(const History& history, int64_t step,
                                   const RunRecord& reference) {
   constexpr int64_t kGridSeconds = 300;  // Lets similar histories share a run.
   const int64_t ms = LastChangeMs(history, step);
-  const Fault wait = {
-      .write = {.step = static_cast<int32_t>(step)},
-      .seconds = static_cast<uint32_t>((ms / 1000 / kGridSeconds + 1) * kGridSeconds)};
+  const RunRequest extended = {
+      .snapshot = start_,
+      .extended_step = static_cast<int32_t>(step),
+      .extended_seconds = static_cast<uint32_t>((ms / 1000 / kGridSeconds + 1) * kGridSeconds)};
   History longer;
-  if (ms <= EndOfStepMs(reference, step) || !Extend({.snapshot = start_, .fault = wait}, longer))
+  if (ms <= EndOfStepMs(reference, step) || !Extend(extended, longer))
     return {Qualifier::kLongerRun};
   return {Qualifier::kLongerRun, {longer}};
 }
@@ -138,8 +140,7 @@ Permitted Alternatives::LongerRun(const History& history, int64_t step,
 Permitted Alternatives::Orders(const RunRecord& reference) {
   std::vector<RunRequest> requests = {RunWithoutShortcuts(start_)};
   for (uint32_t order = 1; order <= kOrders; ++order) {
-    requests.push_back(
-        {.snapshot = start_, .fault = {.kind = Fault::Kind::kRace, .order = order}, .seed = order});
+    requests.push_back({.snapshot = start_, .fault = RaceWith(order), .seed = order});
     runner_.Prefetch(requests.back(), 0);
   }
   Permitted permitted = {Qualifier::kVaries};
@@ -153,7 +154,7 @@ Permitted Alternatives::Orders(const RunRecord& reference) {
 
 Permitted Alternatives::Failovers(const std::vector<RunRequest>& requests, int64_t step,
                                   const RunRecord& reference) {
-  const auto is_in_time = [&](const RunRequest& one) { return one.fault.write.step <= step; };
+  const auto is_in_time = [&](const RunRequest& one) { return StepOf(one.fault) <= step; };
   for (const RunRequest& request : requests) {
     if (is_in_time(request)) runner_.Prefetch(request, 0);
   }

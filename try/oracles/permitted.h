@@ -25,10 +25,6 @@ struct Permitted {
   std::optional<History> anchor = {};
 };
 
-// The orders that the search tries too. Six miss a race that half of all orders show once in 64
-// campaigns.
-inline constexpr uint32_t kOrders = 6;
-
 // Ends the last run at its convergence point after `step`, and returns whether it has one.
 bool CutAfter(int64_t step, History& history);
 

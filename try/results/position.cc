@@ -21,25 +21,23 @@ std::string RowOfCrash(Search& search, const Segment& crash) {
 
 void SetPosition(Search& search, const History& before, const RunRequest& request,
                  reports::Check& check) {
-  using Kind = Fault::Kind;
   const RunRequest& first = before.empty() ? request : before[0].request;
-  const bool is_restart = request.fault.kind == Kind::kNone;
+  const bool is_restart = !request.has_fault();
   if (before.empty() && is_restart) return;
   check.set_fault("several faults");
-  if (first.fault.kind != Kind::kNone) {
-    const std::string write = LabelOf(first.fault.write);
+  if (first.has_fault()) {
+    const std::string write = LabelOf(first.fault.trigger().write());
     check.set_write(write.empty() ? "at no particular write" : write);
     const bool restarts_after_shutdown = before.size() == 1 && is_restart && !before[0].crashed;
-    if (before.empty() || restarts_after_shutdown)
-      check.set_fault(DefinitionOf(first.fault.kind).name);
+    if (before.empty() || restarts_after_shutdown) check.set_fault(first.fault.action());
     return;
   }
   check.set_write(RowOfCrash(search, before[0]));
   if (first.old_version) {
     check.set_fault("upgrade");
   } else if (before.size() == 1) {
-    check.set_fault(DefinitionOf(request.fault.kind).name);
-  } else if (before.size() == 2 && is_restart && before[1].request.fault.kind == Kind::kNone) {
+    check.set_fault(ActionOf(PlannedRun{before, request}).name);
+  } else if (before.size() == 2 && is_restart && !before[1].request.has_fault()) {
     check.set_fault("second crash");
   }
 }

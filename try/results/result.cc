@@ -17,6 +17,7 @@
 #include "reports/result.h"
 #include "try/config/campaign.h"
 #include "try/config/edit.h"
+#include "try/faults/selection.h"
 #include "try/results/evidence.h"
 #include "try/results/places.h"
 #include "try/results/position.h"
@@ -57,11 +58,10 @@ std::optional<Clause> OnlyFaultOf(const History& history, SnapshotStore& snapsho
   const Segment& first = history[0];
   if (!first.crashed) {
     Fault fault = first.request.fault;
-    fault.code = 0;  // The list of schedules has the status codes.
+    fault.clear_code();  // The list of schedules has the status codes.
     return ClauseOf(fault);
   }
-  if (EndsConverged(first)) return Clause{first.crash_text};
-  return ClauseOf({.write = TargetAt(*first.record, first.writes - 1, snapshots)});
+  return ClauseOf(CrashOf(first, TargetsOf(*first.record, snapshots)));
 }
 
 reports::CauseReport SummaryOf(Search& search, const Cause& cause) {
@@ -99,10 +99,12 @@ std::string TriggerKeyOf(const RunResult& run, const Environment& redactor) {
     if (const auto index = FaultedWriteIn(segment))
       sites += CallSiteOf(segment.record->writes[*index]);
   }
-  for (const InjectedFault& fault : run.faults) {
-    config::FaultMatch match = MatchFor(fault);
+  for (const InjectedFault& injected : run.faults) {
+    const Fault& fault = injected.fault;
+    config::FaultMatch match = MatchFor(injected);
     if (!sites.empty()) match.clear_in_step();
-    absl::StrAppend(&key, DefinitionOf(fault.kind).key, fault.code, match.ShortDebugString());
+    absl::StrAppend(&key, fault.action(), fault.trigger().during(), fault.code(),
+                    match.ShortDebugString());
   }
   for (const Root& root : run.roots) {
     if (!root.is_link()) key += RedactedIdOf(root, redactor);
@@ -209,32 +211,20 @@ void AddCounts(const Search& search, reports::Result& result) {
   for (const std::string& label : search.labels()) report.add_writes(label);
   report.set_virtual_clock(search.opened().virtual_clock());
   report.set_service_account(search.opened().service_account());
-  std::map<Fault::Kind, size_t> counts;
-  size_t upgrades = 0;
+  std::map<std::string, size_t> counts;  // By action. Conclude sorts them.
   for (const RunResult& run : search.results()) {
-    const Fault::Kind kind = run.history.back().request.fault.kind;
-    if (kind != Fault::Kind::kNone) ++counts[kind];
-    if (kind != Fault::Kind::kNone || run.history.size() < 2) continue;
-    // A plain restart tests the upgrade, crash or graceful shutdown that ended the previous
-    // process.
-    const Segment& before = run.history[run.history.size() - 2];
-    if (before.request.old_version) {
-      ++upgrades;
-    } else {
-      ++counts[before.crashed ? Fault::Kind::kNone : before.request.fault.kind];
-    }
+    const PlannedRun last = {{run.history.begin(), run.history.end() - 1},
+                             run.history.back().request};
+    const bool is_plain_start = !last.request.has_fault();
+    if (is_plain_start && last.before.empty()) continue;
+    const bool is_upgrade = is_plain_start && last.before.back().request.old_version;
+    ++counts[is_upgrade ? kUpgrade : ActionOf(last).name];
   }
-  const auto add = [&](size_t count, const char* name, const char* plural) {
-    if (count == 0) return;
-    reports::Figure* figure = report.add_faults();
-    figure->set_name(plural);
-    figure->set_singular(name);
-    figure->set_value(count);
-  };
-  for (const FaultDefinition& definition : FaultDefinitions()) {
-    add(counts[definition.kind], definition.name, definition.plural);
+  for (const auto& [action, count] : counts) {
+    reports::Figure& figure = *report.add_faults();
+    figure.set_name(action);
+    figure.set_value(count);
   }
-  add(upgrades, "upgrade", "upgrades");
   reports::AddFigure(reports::kWritesFigure, report.writes_size(), result);
   reports::AddFigure(reports::kRunsFigure, std::max<size_t>(search.results().size(), 1) - 1,
                      result);
@@ -460,7 +450,7 @@ std::string WriteTable(Search& search) {
     if (run.history[0].request.old_version) continue;
     const Segment& last = run.history.back();
     const engine::Key128 key = search.snapshots().KeyOf(last.request.snapshot);
-    if (last.request.fault.kind == Fault::Kind::kNone) {
+    if (!last.request.has_fault()) {
       outcomes.emplace(key, "recovers");
       if (!bugs.empty()) outcomes[key] = absl::StrJoin(bugs, "; ");
       continue;

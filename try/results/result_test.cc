@@ -74,19 +74,18 @@ class SearchResultTest : public testing::Test {
 
 TEST_F(SearchResultTest, NamesEachKindOfFaultThatIsNotPlanned) {
   Run("good");
-  for (const FaultDefinition& kind : FaultDefinitions()) {
-    if (kind.kind == Fault::Kind::kNoClusterFaults) continue;
+  for (const FaultAction* action : kFaultActions) {
     const bool is_injected = absl::c_any_of(
-        result_.campaign().faults(), [&](const auto& one) { return one.name() == kind.plural; });
+        result_.campaign().faults(), [&](const auto& one) { return one.name() == action->name; });
     const bool is_named = absl::c_any_of(result_.campaign().unplanned(), [&](const auto& line) {
       const std::set<std::string> keys = absl::StrSplit(line.substr(0, line.find(':')), ", ");
-      return keys.contains(kind.key);
+      return keys.contains(action->name);
     });
-    EXPECT_NE(is_injected, is_named) << kind.key;
+    EXPECT_NE(is_injected, is_named) << action->name;
   }
   for (const char* line :
        {"stale-state: no read permits a stale response",
-        "paused-leader, lost-lease, second-process: no work under a leader election lock",
+        "paused-leader, second-process: no work under a leader election lock",
         "busy-cluster: only with --thorough", "upgrade: `upgrade-from` is not set"})
     EXPECT_THAT(text_, HasSubstr(absl::StrCat("not planned: ", line)));
   options_.runs_max = 1;
@@ -113,7 +112,7 @@ TEST_F(SearchResultTest, CorrectControllerPasses) {
 
 TEST_F(SearchResultTest, CountsOnlyRunsThatFollowACrash) {
   Run("good");
-  EXPECT_THAT(text_, HasSubstr("Faults injected: 3 crashes, "));  // At each write, and when idle.
+  EXPECT_THAT(text_, HasSubstr("Faults injected: crash (3), "));  // At each write, and when idle.
 }
 
 TEST_F(SearchResultTest, ReportsABugWithItsFault) {
@@ -214,8 +213,8 @@ TEST_F(SearchResultTest, MatrixHasTheOutcomeOfEachFault) {
   const std::string create = "create Job default/a", update = "update Task default/a (status)";
   Run("random-name");
   EXPECT_EQ(Outcome(create + "-*", "crash"), "failed");
-  EXPECT_EQ(Outcome(create + "-*", "lost response"), "failed");
-  EXPECT_EQ(Outcome(create + "-*", "lost request"), "passed");
+  EXPECT_EQ(Outcome(create + "-*", "lost-response"), "failed");
+  EXPECT_EQ(Outcome(create + "-*", "lost-request"), "passed");
   EXPECT_EQ(Outcome(update, "crash"), "passed");
   EXPECT_EQ(Outcome("while idle", "crash"), "passed");
   Run("second-crash");
@@ -224,7 +223,7 @@ TEST_F(SearchResultTest, MatrixHasTheOutcomeOfEachFault) {
   Run("counter");
   EXPECT_EQ(Outcome(create, "crash"), "warning");
   Run("misses");
-  EXPECT_EQ(Outcome(create, "lost request"), "untested");
+  EXPECT_EQ(Outcome(create, "lost-request"), "untested");
 }
 
 TEST_F(SearchResultTest, EveryFormatExplainsAnInconclusiveResult) {
@@ -307,7 +306,7 @@ TEST_F(SearchResultTest, FaultThatNeverFiresPreventsAPass) {
 
 TEST_F(SearchResultTest, AStepThatIsNotEarlyNeedsAnObservedObstacle) {
   AddStep(options_);
-  CampaignIn(options_).add_faults("step-after-write");
+  CampaignIn(options_).add_faults("early-step");
   Run("misses");
   EXPECT_EQ(result_.verdict(), "undecided");
   Run("hindered");

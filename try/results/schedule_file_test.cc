@@ -21,8 +21,8 @@ campaign {
   }
   states_max: 99
 }
-runs { crash { idle_after_step: 0 } recording { converged: 1 trace: "9c0e" } }
-runs { fault { kind: EARLY_STEP steps: [1, 2] } }
+runs { crash { action: "crash" trigger { moment: AFTER_CONVERGENCE } } recording { trace: "9c" } }
+runs { fault { action: "early-step" steps: 2 } }
 sha256: "stale"
 )";
 
@@ -73,7 +73,7 @@ TEST(ScheduleFileTest, HidesInheritedValuesAndRestoresThem) {
   campaign.add_env("SCHEDULE_TOKEN");
   campaign.mutable_processes(0)->add_command(value);
   campaign.mutable_steps(1)->mutable_patch()->set_merge(patch);
-  schedule.mutable_runs(0)->mutable_crash()->mutable_after_write()->set_name(value);
+  schedule.mutable_runs(0)->mutable_crash()->mutable_trigger()->mutable_write()->set_name(value);
 
   const std::string text = FormatSchedule(schedule, Environment({"SCHEDULE_TOKEN"}));
   EXPECT_THAT(text, testing::Not(testing::HasSubstr("secret")));
@@ -81,7 +81,7 @@ TEST(ScheduleFileTest, HidesInheritedValuesAndRestoresThem) {
   EXPECT_FALSE(file.is_edited);
   EXPECT_EQ(file.settings.campaign.processes(0).command(1), value);
   EXPECT_EQ(file.settings.campaign.steps(1).patch().merge(), patch);
-  EXPECT_EQ(file.schedule.runs(0).crash().after_write().name(), value);
+  EXPECT_EQ(file.schedule.runs(0).crash().trigger().write().name(), value);
 }
 
 TEST(ScheduleFileTest, NamesTheLineOfAnInvalidSetting) {
@@ -95,14 +95,13 @@ TEST(ScheduleFileTest, NamesTheLineOfAnInvalidSetting) {
 }
 
 TEST(ScheduleFileTest, NamesTheLineOfAnInvalidRun) {
-  EXPECT_EQ(ScheduleErrorWith("idle_after_step: 0", ""),
-            "f:11: expected after_write or idle_after_step in the crash");
-  EXPECT_EQ(ScheduleErrorWith("EARLY_STEP", "BLACKHOLE_WRITES"),
-            "f:12: expected a kind of fault that `try` injects");
-  for (const char* steps : {"[]", "[0, 1]", "[2, 1]", "[2, 3]"}) {
-    EXPECT_EQ(ScheduleErrorWith("[1, 2]", steps),
-              "f:12: expected consecutive steps of the workload, which has 2");
-  }
+  EXPECT_EQ(ScheduleErrorWith("moment: AFTER_CONVERGENCE", ""),
+            "f:11: expected the action \"crash\" at AFTER_WRITE or AFTER_CONVERGENCE");
+  EXPECT_EQ(ScheduleErrorWith("early-step", "late-step"),
+            "f:12: expected an action that the sandbox injects");
+  for (const char* steps : {"steps: 3", "steps: 2 trigger { step: 1 }", "trigger { step: -1 }"})
+    EXPECT_EQ(ScheduleErrorWith("steps: 2", steps),
+              "f:12: expected steps of the workload, which has 2");
   EXPECT_EQ(ScheduleErrorWith("runs {", "# runs {"), "f:1: expected at least one run");
 }
 

@@ -8,8 +8,8 @@
 #include "base/command.h"
 #include "reports/merge.h"
 #include "reports/result.h"
+#include "try/faults/action.h"
 #include "try/results/shard.h"
-#include "try/sandbox/fault.h"
 
 namespace try_ {
 namespace {
@@ -29,13 +29,11 @@ void Sort(Result& result) {
                    [](const auto* a, const auto* b) { return OrderOf(*a) < OrderOf(*b); });
   std::stable_sort(result.mutable_rules()->pointer_begin(), result.mutable_rules()->pointer_end(),
                    [](const auto* a, const auto* b) { return a->match() < b->match(); });
-  const absl::Span<const FaultDefinition> kinds = FaultDefinitions();
-  const auto rank = [&](const reports::Figure* figure) {
-    return absl::c_find_if(kinds, [&](const auto& kind) { return figure->name() == kind.plural; });
-  };
+
   auto& faults = *result.mutable_campaign()->mutable_faults();
-  std::stable_sort(faults.pointer_begin(), faults.pointer_end(),
-                   [&](const auto* a, const auto* b) { return rank(a) < rank(b); });
+  std::stable_sort(faults.pointer_begin(), faults.pointer_end(), [](const auto* a, const auto* b) {
+    return RankOf(a->name()) < RankOf(b->name());
+  });
 }
 
 // Faults whose descriptions differ only in a detail.

@@ -135,6 +135,7 @@ class FakeRun {
       : variant_(request.command(0)),
         error_(request.command_size() > 1 ? request.command(1) : ""),
         fault_(request.fault()),
+        skips_versions_(request.skipped_versions() > 0),
         seed_(request.seed()),
         may_be_cut_(request.may_be_cut()),
         steps_(steps),
@@ -151,20 +152,21 @@ class FakeRun {
 
   void Execute() {
     if (variant_ == "exits") return End(Ended::EXITED);
-    if ((variant_ == "broken-sandbox" && fault_.kind() == Fault::LOST_REQUEST) ||
-        (variant_ == "broken-oracle" && fault_.skipped_versions() > 0)) {
+    if ((variant_ == "broken-sandbox" && fault_.action() == "lost-request") ||
+        (variant_ == "broken-oracle" && skips_versions_)) {
       Response response;
       response.mutable_failed()->set_message("the disk is full");
       return Respond(response);
     }
     const bool recovering = objects_.contains(kJob) && !HasStatus("job");
-    if (fault_.kind() == Fault::EARLY_STEP) ApplySteps(fault_.steps());
+    if (fault_.steps() > 0 && !fault_.trigger().has_write() && fault_.trigger().during().empty())
+      ApplySteps(fault_.steps());
     Start();
     if (recovering) Recover();
     for (;;) {
       while (variant_ != "idle" && !HasStatus("job") && !IsTerminated()) Reconcile();
       if ((HasTwoLeaks() || variant_ == "half-fixed") && fired_ &&
-          fault_.kind() == Fault::LOST_RESPONSE)
+          fault_.action() == "lost-response")
         CreateAll("a", "retry");
       if (variant_ == "leaky-edit" && steps_done_ > SeenSteps()) SetStatus("seen", steps_done_);
       RestartJob();
@@ -176,8 +178,8 @@ class FakeRun {
       Converge();
       if (steps_done_ == steps_) return End(Ended::FINISHED);
       if (may_be_cut_ && HasFired()) return End(Ended::CUT);
-      const bool missed =
-          fault_.kind() == Fault::MISSED_STEPS && fault_.write().step() == steps_done_;
+      const bool missed = fault_.trigger().during() == "disconnected-watch" &&
+                          fault_.trigger().step() == steps_done_;
       ApplySteps(missed ? fault_.steps() : 1);
     }
   }
@@ -250,12 +252,14 @@ class FakeRun {
   }
   int SeenSteps() const { return objects_.at(kTask).value("/status/seen"_json_pointer, 0); }
   bool HasFired() const {
-    const bool is_due = steps_done_ > fault_.write().step() || fault_.kind() != Fault::MISSED_STEPS;
-    return fired_ || (fault_.write().occurrence() == 0 && is_due);
+    if (variant_ == "hindered" && fault_.steps() > 0) return false;
+    const bool is_due =
+        steps_done_ > fault_.trigger().step() || fault_.trigger().during() != "disconnected-watch";
+    return fired_ || (!AimsAtWrite() && is_due);
   }
   bool HasStacks() const { return variant_ == "two-callers" || variant_ == "moved-lines"; }
   bool HasTwoLeaks() const { return variant_ == "two-leaks" || HasStacks(); }
-  bool IsTerminated() const { return fired_ && fault_.kind() == Fault::TERMINATION; }
+  bool IsTerminated() const { return fired_ && fault_.action() == "shutdown"; }
 
   // Retries the write until it receives a response.
   void Store(const std::string& verb, const std::string& key, const Json& object) {
@@ -349,7 +353,7 @@ class FakeRun {
       if (is_random) job["metadata"]["generateName"] = "a-";
       if (variant_ == "random-field") job["spec"]["token"] = UniqueId();
       if (variant_ == "random-choice")
-        job["spec"]["zone"] = seed_ % 4 == 3 || fault_.kind() == Fault::LOST_REQUEST ? "b" : "a";
+        job["spec"]["zone"] = seed_ % 4 == 3 || fault_.action() == "lost-request" ? "b" : "a";
       if (variant_ == "elsewhere") job["metadata"]["namespace"] = "shop";
       if (!Write("create", "Job", "/job/" + name, job) || IsTerminated()) return;
     }
@@ -386,9 +390,11 @@ class FakeRun {
     }
   }
 
+  bool AimsAtWrite() const { return fault_.trigger().has_write() && fault_.snapshot().empty(); }
+
   bool Hits(const WriteRecord& write) {
-    const WriteTarget& target = fault_.write();
-    const bool can_hit = variant_ != "misses" && variant_ != "hindered";
+    const WriteTarget& target = fault_.trigger().write();
+    const bool can_hit = AimsAtWrite() && variant_ != "misses" && variant_ != "hindered";
     return can_hit && write.changed() && write.verb() == target.verb() &&
            write.kind() == target.kind() && write.step() == target.step() &&
            fnmatch(target.name().c_str(), write.name().c_str(), 0) == 0 &&
@@ -417,18 +423,17 @@ class FakeRun {
     write.set_changed(write.code() == 200 && after != objects_);
     write.set_faulted(Hits(write));
     fired_ = fired_ || write.faulted();
-    const bool fails =
-        fault_.kind() == Fault::LOST_REQUEST || fault_.kind() == Fault::REJECTED_WRITE;
+    const bool fails = fault_.action() == "lost-request" || fault_.action() == "rejected-write";
     if (write.faulted() && fails) return false;
-    if (write.faulted() && fault_.kind() == Fault::STEP_DURING_RETRY) {
+    if (write.faulted() && fault_.trigger().during() == "lost-request") {
       ApplySteps(fault_.steps());
       return false;
     }
     if (write.changed()) objects_ = after;
     write.set_cluster_pending(verb == "create");
     Report(write);
-    if (write.faulted() && fault_.kind() == Fault::STEP_AFTER_WRITE) ApplySteps(fault_.steps());
-    return !write.faulted() || fault_.kind() != Fault::LOST_RESPONSE;
+    if (write.faulted() && fault_.action() == "early-step") ApplySteps(fault_.steps());
+    return !write.faulted() || fault_.action() != "lost-response";
   }
 
   WriteRecord NewWrite(const std::string& verb, const std::string& kind, const Json& object) const {
@@ -481,6 +486,7 @@ class FakeRun {
 
   const std::string variant_, error_;
   const Fault fault_;
+  const bool skips_versions_;
   const uint64_t seed_;
   const bool may_be_cut_;
   const int steps_;

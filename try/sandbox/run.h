@@ -31,11 +31,16 @@ struct RunRequest {
   uint32_t seed = 0;
   uint32_t repetition = 0;  // Distinguishes executions that should be equal.
   Shortcuts shortcuts = Shortcuts::kLongJumps;
-  bool old_version = false;         // Run the upgrade-from command instead of the controller.
-  uint32_t skipped_versions = 0;    // Shifts all new resourceVersions.
-  uint32_t skipped_seconds = 0;     // Shifts the clock.
-  bool without_controller = false;  // See protocol::RunRequest.
+  bool old_version = false;       // Run the upgrade-from command instead of the controller.
+  uint32_t skipped_versions = 0;  // Shifts all new resourceVersions.
+  uint32_t skipped_seconds = 0;   // Shifts the clock.
+                                  // See protocol::RunRequest.
+  bool without_controller = false;
+  bool without_cluster_faults = false;
+  int32_t extended_step = 0;
+  uint32_t extended_seconds = 0;
 
+  bool has_fault() const { return !fault.action().empty(); }
   bool may_be_cut() const { return shortcuts == Shortcuts::kCut; }
   friend auto operator<=>(const RunRequest&, const RunRequest&) = default;
 };

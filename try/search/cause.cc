@@ -7,7 +7,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 
 namespace try_ {
 namespace {
@@ -62,19 +61,10 @@ std::string TitleOf(const Difference& difference) {
   return absl::StrCat(TitleOf(family), ": ", WrongValueText(difference));
 }
 
-std::string FieldTitle(const std::string& path) {
-  absl::string_view type = path;
-  const bool is_condition =
-      absl::ConsumePrefix(&type, "status.conditions[") &&
-      (absl::ConsumeSuffix(&type, "].status") || absl::ConsumeSuffix(&type, "]"));
-  return is_condition ? std::string(type) : path;
-}
-
 std::vector<uint32_t> ComplexityOf(const RunResult& result) {
   const History& history = result.history;
-  const size_t faults = absl::c_count_if(history, [](const Segment& segment) {
-    return segment.request.fault.kind != Fault::Kind::kNone;
-  });
+  const size_t faults =
+      absl::c_count_if(history, [](const Segment& segment) { return segment.request.has_fault(); });
   const bool differs = !result.differences.empty();
   const size_t harm = differs ? static_cast<size_t>(result.lead.harm) : 0;
   const size_t effect = differs ? static_cast<size_t>(result.Leading().kind) : 0;

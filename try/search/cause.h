@@ -46,9 +46,6 @@ std::string LineOf(const Difference& difference);
 // Returns a one-line title that states the wrong result, without the numbers of generated names.
 std::string TitleOf(const Difference& difference);
 
-// Returns the type of a condition for its path or that of its status, and otherwise `path`.
-std::string FieldTitle(const std::string& path);
-
 // Returns a sort key that puts the history to show first: fewest faults, then the gravest
 // harm, then the earliest crash, then the order of the plan.
 std::vector<uint32_t> ComplexityOf(const RunResult& result);

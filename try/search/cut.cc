@@ -10,60 +10,31 @@
 namespace try_ {
 namespace {
 
-// Returns whether the fault is over at the first convergence point after it has fired.
-bool EndsAtConvergence(Fault::Kind kind) {
-  using enum Fault::Kind;
-  switch (kind) {
-    case kNone:
-    case kLostResponse:
-    case kLostRequest:
-    case kRejectedWrite:
-    case kStaleState:
-    case kEarlyStep:
-    case kDowntime:
-    case kConflict:
-    case kDeletedChild:
-    case kUndoneWrite:
-      return true;
-    case kTermination:  // It ends the run itself.
-    case kDelayedWatch:
-    case kDisconnectedWatch:
-    case kMissedSteps:
-    case kFailedRead:
-    case kRace:
-    case kSecondProcess:
-    case kPausedLeader:
-    case kLostLease:
-    case kBusyCluster:
-    case kNoClusterFaults:
-    case kStepAfterWrite:
-    case kStepDuringRetry:
-    case kStepDuringDelay:
-    case kKilledContainer:
-    case kDeletedPod:
-      return false;
-  }
-  STOPGAP_UNREACHABLE("a fault has an unknown kind");
+// Returns whether the fault is over at the first convergence point after it has fired. A step
+// that meets a running controller aims at its memory, where the damage may show much later.
+bool EndsAtConvergence(const PlannedRun& run) {
+  const Fault& fault = run.request.fault;
+  const bool precedes_start =
+      fault.trigger().moment() == Trigger::START && fault.trigger().during().empty();
+  return ActionOf(run).ends_at_convergence && (fault.steps() == 0 || precedes_start);
 }
 
 }  // namespace
 
 int64_t StepOfRecovery(const RunRequest& request, SnapshotStore& snapshots) {
   const Fault& fault = request.fault;
-  const int64_t step =
-      std::max<int64_t>(snapshots.Get(request.snapshot).steps_done, fault.write.step);
-  return AppliesSteps(fault.kind) ? step + fault.steps : step;
+  const int64_t step = std::max<int64_t>(snapshots.Get(request.snapshot).steps_done, StepOf(fault));
+  return step + fault.steps();
 }
 
 void AllowCuts(SnapshotStore& snapshots, std::vector<PlannedRun>& runs) {
-  std::set<std::pair<Fault::Kind, int64_t>> has_whole_run;  // By kind and step.
+  std::set<std::pair<RunKind, int64_t>> has_whole_run;  // By kind and step.
   for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
-    const Fault::Kind kind = run->request.fault.kind;
     const int64_t step = StepOfRecovery(run->request, snapshots);
     // What an old version leaves behind may matter only in a later step.
     const bool is_upgrade = !run->before.empty() && run->before[0].request.old_version;
-    if (!EndsAtConvergence(kind) || is_upgrade) continue;
-    const bool stays_whole = has_whole_run.emplace(kind, step).second;
+    if (!EndsAtConvergence(*run) || is_upgrade) continue;
+    const bool stays_whole = has_whole_run.emplace(KindOf(*run), step).second;
     if (!stays_whole) run->request.shortcuts = Shortcuts::kCut;
   }
 }

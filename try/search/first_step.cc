@@ -8,7 +8,7 @@
 namespace try_ {
 
 void FirstStep::Offer(const RunRequest& request, const RunRecord& record) {
-  const bool is_fault_over = request.fault.kind == Fault::Kind::kNone || record.fault_fired;
+  const bool is_fault_over = !request.has_fault() || record.fault_fired;
   const bool ends_before_steps = record.end == RunRecord::End::kConverged &&
                                  record.converged.size() == 1 && record.converged[0].step() == 0 &&
                                  !record.observations.has_blocked_step();

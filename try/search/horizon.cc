@@ -29,8 +29,8 @@ std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::st
       !reference.converged.empty() && reference.converged[0].periodic().empty();
   if (!becomes_idle || wait_ms <= FirstConvergenceMs(reference)) return std::nullopt;
   const RunRecord* run = runner.Run({.snapshot = start,
-                                     .fault = {.seconds = static_cast<uint32_t>(wait_ms / 1000)},
-                                     .shortcuts = Shortcuts::kNone});
+                                     .shortcuts = Shortcuts::kNone,
+                                     .extended_seconds = static_cast<uint32_t>(wait_ms / 1000)});
   if (run == nullptr) return std::nullopt;
   int64_t changed_ms = 0;
   for (const WriteRecord& write : run->writes) {

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "try/search/cut.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -27,67 +28,35 @@ std::string WordSetBy(const Segment& segment, size_t at, SnapshotStore& snapshot
   return "";
 }
 
-void SetWrite(const WriteTarget& write, InjectedFault& fault) {
-  fault.point = InjectedFault::Point::kWrite;
-  fault.by = write.by;
-  fault.verb = write.verb;
-  if (!write.kind.empty()) fault.object = ObjectNamed(write.kind, write.name_space, write.name);
-  fault.subresource = write.subresource;
-  fault.step = write.by == WriteRecord::USER ? write.step + 1 : write.step;
-  fault.occurrence = write.occurrence;
-}
-
-// Returns whether the fault's `target` is a kind. The `write` of such a fault only marks a time,
-// and changes with the controller.
-bool AffectsReads(const Fault& fault) {
-  using enum Fault::Kind;
-  return fault.kind == kStaleState || fault.kind == kFailedRead || fault.kind == kDelayedWatch ||
-         fault.kind == kDisconnectedWatch || fault.kind == kStepDuringDelay;
-}
-
 // Returns the fault that the segment's request injects.
 InjectedFault RequestedFaultOf(const Segment& segment, const Segment& reference,
                                const std::vector<WriteTarget>& targets, SnapshotStore& snapshots) {
   const Fault& fault = segment.request.fault;
-  // The write of a stale state precedes the restart.
-  const int64_t step =
-      std::max<int64_t>(snapshots.Get(segment.request.snapshot).steps_done, fault.write.step);
-  InjectedFault injected = {.kind = fault.kind, .step = step, .code = fault.code};
-  if (AffectsReads(fault)) {
-    if (!fault.target.empty()) injected.object = Subject{.kind = TargetKindOf(fault)};
-  } else if (!fault.write.verb.empty()) {
-    SetWrite(fault.write, injected);
-    const auto target = absl::c_find(targets, fault.write);
-    if (target != targets.end())
-      injected.sets = WordSetBy(reference, target - targets.begin(), snapshots);
+  InjectedFault injected = {fault};
+  // The write of such a fault only marks a time, and changes with the controller.
+  const bool affects_reads = !fault.group_kind().empty() || ActionOf(fault).serves_old_state;
+  if (affects_reads) {
+    injected.fault.mutable_trigger()->clear_write();
+    injected.fault.mutable_trigger()->set_step(StepOf(fault));
+  } else if (const auto at = absl::c_find(targets, fault.trigger().write()); at != targets.end()) {
+    injected.sets = WordSetBy(reference, at - targets.begin(), snapshots);
   }
-  if (AppliesSteps(fault.kind)) injected.step += fault.steps;
   return injected;
 }
 
-// Returns the crash or shutdown that ends the segment. Its write is the last one that is not by a
-// built-in controller.
-InjectedFault StopOf(const Segment& segment, SnapshotStore& snapshots) {
-  InjectedFault stop = {.is_upgrade = segment.request.old_version};
-  if (segment.request.fault.kind == Fault::Kind::kTermination)
-    stop.kind = Fault::Kind::kTermination;
-  if (segment.crashed && EndsConverged(segment)) {
-    stop.point = InjectedFault::Point::kIdle;
-    stop.step = segment.record->converged[segment.converged - 1].step();
-    return stop;
-  }
+// Returns the crash or shutdown that ends the segment.
+InjectedFault StopOf(const Segment& segment, const FaultAction& action, SnapshotStore& snapshots) {
+  if (segment.crashed && EndsConverged(segment))
+    return {action.At(AfterConvergence(segment.record->converged[segment.converged - 1].step()))};
   for (size_t i = segment.writes; i-- > 0;) {
     const WriteRecord& write = segment.record->writes[i];
     const bool is_crash_at_poll = segment.crashed && i + 1 == segment.writes && IsPoll(write);
     const bool names_the_stop = IsSignificant(write) || is_crash_at_poll;
     if (!names_the_stop || write.by() == WriteRecord::CLUSTER) continue;
-    SetWrite(TargetAt(*segment.record, i, snapshots), stop);
-    stop.sets = WordSetBy(segment, i, snapshots);
-    return stop;
+    return {.fault = action.At(AfterWrite(TargetAt(*segment.record, i, snapshots))),
+            .sets = WordSetBy(segment, i, snapshots)};
   }
-  stop.point = InjectedFault::Point::kStart;
-  stop.step = snapshots.Get(segment.request.snapshot).steps_done;
-  return stop;
+  return {action.At(AtStart())};
 }
 
 }  // namespace
@@ -98,15 +67,22 @@ InjectedFaults InjectedFaultsOf(const History& history, const Segment& reference
                                 SnapshotStore& snapshots) {
   InjectedFaults faults;
   for (const Segment& segment : history) {
-    const Fault::Kind kind = segment.request.fault.kind;
-    const bool is_shut_down = kind == Fault::Kind::kTermination;
-    if (kind != Fault::Kind::kNone && !is_shut_down)
-      faults.push_back(RequestedFaultOf(segment, reference, targets, snapshots));
-    if (segment.crashed || is_shut_down) faults.push_back(StopOf(segment, snapshots));
-  }
-  for (InjectedFault& fault : faults) {
-    // An edited schedule may ask for more steps than the workload has left.
-    fault.in_step = step_names[std::min<size_t>(fault.step, step_names.size() - 1)];
+    const auto add = [&](InjectedFault injected) {
+      size_t step = StepOfRecovery({.snapshot = segment.request.snapshot, .fault = injected.fault},
+                                   snapshots);
+      if (injected.fault.trigger().write().by() == WriteRecord::USER) ++step;
+      // An edited schedule may ask for more steps than the workload has left.
+      injected.in_step = step_names[std::min(step, step_names.size() - 1)];
+      injected.is_upgrade = segment.request.old_version;
+      faults.push_back(std::move(injected));
+    };
+    const FaultAction& action = ActionOf(segment.request.fault);
+    if (action.stops_controller) {
+      add(StopOf(segment, action, snapshots));
+      continue;
+    }
+    if (segment.request.has_fault()) add(RequestedFaultOf(segment, reference, targets, snapshots));
+    if (segment.crashed) add(StopOf(segment, kCrash, snapshots));
   }
   return faults;
 }

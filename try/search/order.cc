@@ -89,9 +89,9 @@ Risk Lowered(Risk risk) {
 // `target` is the index of the reference run's write that the run's fault names, if it names one.
 Risk RiskOf(const PlannedRun& run, std::optional<size_t> target, const Segment& reference,
             SnapshotStore& snapshots) {
-  using enum Fault::Kind;
-  const Fault::Kind kind = run.request.fault.kind;
-  if (kind == kStaleState) return RiskOfStaleState(run.before.back(), target.value(), snapshots);
+  const FaultAction& action = ActionOf(run);
+  if (action.serves_old_state)
+    return RiskOfStaleState(run.before.back(), target.value(), snapshots);
   Risk risk = Risk::kMedium;  // Of an idle restart, and of a fault that lasts for the whole run.
   if (!run.before.empty()) {
     const Segment& crash = run.before.back();
@@ -99,18 +99,17 @@ Risk RiskOf(const PlannedRun& run, std::optional<size_t> target, const Segment& 
   } else if (target) {
     risk = RiskOfWrite(reference, *target, snapshots);
   } else {
-    return kind == kRace ? Risk::kLow : risk;
+    const bool only_reorders = run.request.fault.order() != 0;
+    return only_reorders ? Risk::kLow : risk;
   }
-  // Most other faults at a write show only what one of these shows too.
-  const bool is_basic = kind == kNone || kind == kLostRequest;
-  return is_basic ? risk : Lowered(risk);
+  return action.is_basic ? risk : Lowered(risk);
 }
 
 // Returns a key for each run. Smaller ones come first.
 std::vector<uint64_t> KeysOf(const std::vector<RatedRun>& runs) {
   constexpr int kRoundBits = 32;
   std::vector<uint64_t> keys;
-  std::map<std::pair<Fault::Kind, Risk>, uint64_t> rounds;
+  std::map<std::pair<RunKind, Risk>, uint64_t> rounds;
   for (const RatedRun& run : runs) {
     const auto level = static_cast<uint64_t>(run.risk);
     const uint64_t rank = static_cast<uint64_t>(Risk::kHighest) - level;
@@ -128,7 +127,7 @@ std::vector<RatedRun> Rate(const std::vector<PlannedRun>& runs, const Segment& r
   for (size_t i = 0; i < targets.size(); ++i) indexes.emplace(targets[i], i);
   std::vector<RatedRun> rated;
   for (const PlannedRun& run : runs) {
-    const auto found = indexes.find(run.request.fault.write);
+    const auto found = indexes.find(run.request.fault.trigger().write());
     const auto target = found == indexes.end() ? std::nullopt : std::optional(found->second);
     rated.push_back({KindOf(run), RiskOf(run, target, reference, snapshots)});
   }
@@ -137,16 +136,16 @@ std::vector<RatedRun> Rate(const std::vector<PlannedRun>& runs, const Segment& r
 
 std::vector<size_t> ExecutionOrder(const std::vector<RatedRun>& runs) {
   const std::vector<uint64_t> keys = KeysOf(runs);
-  const auto definition_of = [&](size_t i) { return &DefinitionOf(runs[i].kind); };
+
   std::vector<size_t> order(runs.size());
   absl::c_iota(order, 0);
   absl::c_stable_sort(order, [&](size_t a, size_t b) {
-    return std::pair(keys[a], definition_of(a)) < std::pair(keys[b], definition_of(b));
+    return std::pair(keys[a], runs[a].kind) < std::pair(keys[b], runs[b].kind);
   });
   std::vector<size_t> firsts, others;
-  std::set<Fault::Kind> kinds;
+  std::set<RunKind> kinds;
   for (const size_t i : order) (kinds.insert(runs[i].kind).second ? firsts : others).push_back(i);
-  absl::c_sort(firsts, [&](size_t a, size_t b) { return definition_of(a) < definition_of(b); });
+  absl::c_sort(firsts, [&](size_t a, size_t b) { return runs[a].kind < runs[b].kind; });
   firsts.insert(firsts.end(), others.begin(), others.end());
   return firsts;
 }

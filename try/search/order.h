@@ -17,7 +17,7 @@ namespace try_ {
 enum class Risk : uint8_t { kLow, kMedium, kHigh, kHighest };
 
 struct RatedRun {
-  Fault::Kind kind;  // See KindOf.
+  RunKind kind;  // See KindOf.
   Risk risk;
 };
 

@@ -8,13 +8,13 @@
 namespace try_ {
 namespace order_test {
 
-using enum Fault::Kind;
 using enum Risk;
 
 TEST(ExecutionOrderTest, CoversEachKindAndThenFollowsTheRisk) {
-  const std::vector<RatedRun> runs = {
-      {kRace, kLow},  {kNone, kLow},           {kNone, kHigh},          {kNone, kHigh},
-      {kNone, kHigh}, {kStaleState, kHighest}, {kStaleState, kHighest}, {kStaleState, kHigh}};
+  const RunKind crash = {0}, stale = {1}, race = {2};
+  const std::vector<RatedRun> runs = {{race, kLow},      {crash, kLow},  {crash, kHigh},
+                                      {crash, kHigh},    {crash, kHigh}, {stale, kHighest},
+                                      {stale, kHighest}, {stale, kHigh}};
   EXPECT_THAT(ExecutionOrder(runs), testing::ElementsAre(2, 5, 0, 6, 7, 3, 4, 1));
 }
 

@@ -39,8 +39,8 @@ void Plan::Continue(const History& history, std::vector<PlannedRun>& runs) const
 
 std::vector<PlannedRun> Plan::After(const History& history) {
   std::vector<PlannedRun> runs;
-  const bool is_restart_after_one_crash = history.size() == 2 && history[0].crashed &&
-                                          history[1].request.fault.kind == Fault::Kind::kNone;
+  const bool is_restart_after_one_crash =
+      history.size() == 2 && history[0].crashed && !history[1].request.has_fault();
   // No two histories reach one state of a running program, so the search would never end.
   const bool has_programs =
       planner_.options().has_images || absl::c_any_of(history, [&](const Segment& one) {
@@ -59,7 +59,7 @@ std::vector<PlannedRun> Plan::After(const History& history) {
 void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
   const Segment whole = history.back();
   // The oracle does not compare states after this fault, so a restart would check nothing.
-  if (whole.request.fault.kind == Fault::Kind::kPausedLeader) return;
+  if (ActionOf(whole.request.fault).distorts_state) return;
   const std::vector<WriteRecord>& writes = whole.record->writes;
   const auto hit =
       absl::c_find_if(writes, [](const WriteRecord& write) { return write.faulted(); });

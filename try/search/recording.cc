@@ -74,11 +74,11 @@ absl::StatusOr<RunRequest> RecordedRequest(const schedule::Run& run, const Histo
                         .repetition = kExactRepetition,
                         .shortcuts = ShortcutsOf(run.recording()),
                         .old_version = run.old_version()};
-  if (request.fault.kind != Fault::Kind::kStaleState) return request;
+  if (!ActionOf(request.fault).serves_old_state) return request;
   const size_t stale_writes = run.recording().stale_writes();
   if (before.empty() || stale_writes > before[0].record->writes.size())
     return Differs("its stale state");
-  request.fault.snapshot = StatesOf(before[0])[stale_writes];
+  request.fault.set_snapshot(StatesOf(before[0])[stale_writes]);
   return request;
 }
 
@@ -95,15 +95,25 @@ absl::StatusOr<Segment> RecordedCrash(const schedule::Run& run, const Segment& w
   return Differs("its crash point");
 }
 
+// The finding's descriptions of the faults also say what their writes change.
+void UseDescriptionsOf(const reports::CauseReport& finding, History& history) {
+  if (std::cmp_not_equal(FaultsIn(history).size(), finding.injected_faults_size())) return;
+  auto next = finding.injected_faults().begin();
+  for (Segment& segment : history) {
+    if (!segment.fault_text.empty()) segment.fault_text = *next++;
+    if (!segment.crash_text.empty()) segment.crash_text = *next++;
+  }
+}
+
 schedule::Recording RecordingOf(const Segment& segment, const Segment& first,
                                 const SnapshotStore& snapshots) {
   schedule::Recording recording;
   recording.set_may_be_cut(IsShortened(segment));
   recording.set_avoids_long_jumps(segment.request.shortcuts == Shortcuts::kLearned);
   recording.set_seed(segment.request.seed);
-  if (const Fault& fault = segment.request.fault; fault.kind == Fault::Kind::kStaleState) {
+  if (const Fault& fault = segment.request.fault; ActionOf(fault).serves_old_state) {
     const std::vector<std::string> states = StatesOf(first);
-    const auto stale = absl::c_find(states, fault.snapshot);
+    const auto stale = absl::c_find(states, fault.snapshot());
     STOPGAP_CHECK(stale != states.end(), "a stale state is a state of the first run");
     recording.set_stale_writes(static_cast<uint32_t>(stale - states.begin()));
   }
@@ -163,6 +173,7 @@ absl::StatusOr<History> Repeat(const schedule::Schedule& schedule, const Planner
   }
   if (DigestOfStacks(history, *without_faults) != schedule.stacks())
     return Differs("the source lines of its writes");
+  UseDescriptionsOf(schedule.finding(), history);
   return history;
 }
 

@@ -5,7 +5,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "google/protobuf/util/message_differencer.h"
 #include "try/search/schedule.h"
 #include "try/state/targets.h"
 
@@ -37,46 +36,30 @@ std::string DescribeStart(const schedule::Run& run, const std::vector<std::strin
   return fault.empty() ? "the controller restarts" : fault;
 }
 
-schedule::Run WithoutOccurrence(schedule::Run run) {
-  if (run.fault().has_write()) run.mutable_fault()->mutable_write()->clear_occurrence();
-  return run;
-}
-
-schedule::CrashPoint WithoutOccurrence(schedule::CrashPoint crash) {
-  if (crash.has_after_write()) crash.mutable_after_write()->clear_occurrence();
-  return crash;
-}
-
-// These return the write that a fault or a crash names, or null.
-schedule::Write* WriteIn(schedule::Run& run) {
-  return run.fault().has_write() ? run.mutable_fault()->mutable_write() : nullptr;
-}
-schedule::Write* WriteIn(schedule::CrashPoint& crash) {
-  return crash.has_after_write() ? crash.mutable_after_write() : nullptr;
+Fault WithoutOccurrence(Fault fault) {
+  fault.mutable_trigger()->mutable_write()->clear_occurrence();
+  return fault;
 }
 
 // Returns whether `wanted` writes to a generated name, and `saved` differs only in that name.
-template <typename Saved>
-bool ReplacesGeneratedName(Saved saved, Saved wanted) {
-  schedule::Write *const now = WriteIn(saved), *const before = WriteIn(wanted);
-  if (now == nullptr || before == nullptr || !absl::StrContains(before->name(), '*')) return false;
-  now->set_name(before->name());
-  return google::protobuf::util::MessageDifferencer::Equals(saved, wanted);
+bool ReplacesGeneratedName(Fault saved, const Fault& wanted) {
+  const std::string& name = wanted.trigger().write().name();
+  saved.mutable_trigger()->mutable_write()->set_name(name);
+  return absl::StrContains(name, '*') && saved == wanted;
 }
 
 // Returns the items that a schedule would save as `wanted`. With `any_occurrence`, those that
 // differ from it only in the occurrence follow. Many fixes replace a generated name by a fixed one,
 // so without any such item, those with another name count.
-template <typename Item, typename Saved>
-std::vector<Item> Matching(const std::vector<Item>& items, const auto& save, const Saved& wanted,
-                           bool any_occurrence) {
-  using google::protobuf::util::MessageDifferencer;
+template <typename Item>
+std::vector<Item> Matching(const std::vector<Item>& items, const auto& fault_of,
+                           const Fault& wanted, bool any_occurrence) {
   std::vector<Item> matches, other_occurrences, renamed;
   for (const Item& item : items) {
-    const Saved saved = save(item);
-    if (MessageDifferencer::Equals(saved, wanted)) {
+    const Fault saved = AsScheduled(fault_of(item));
+    if (saved == wanted) {
       matches.push_back(item);
-    } else if (MessageDifferencer::Equals(WithoutOccurrence(saved), WithoutOccurrence(wanted))) {
+    } else if (WithoutOccurrence(saved) == WithoutOccurrence(wanted)) {
       other_occurrences.push_back(item);
     } else if (ReplacesGeneratedName(saved, wanted)) {
       renamed.push_back(item);
@@ -123,17 +106,14 @@ absl::StatusOr<std::vector<History>> Replayer::Follow(const schedule::Schedule& 
 absl::StatusOr<std::vector<Segment>> Replayer::ExecuteAfter(const History& history,
                                                             const schedule::Run& run, uint32_t seed,
                                                             bool any_occurrence) {
-  schedule::Run start = run;
-  start.clear_crash();
-  start.clear_recording();
-  const auto save = [&](const RunRequest& one) { return ScheduledStartOf(one, snapshots_); };
+  const auto fault_of = [](const RunRequest& one) { return one.fault; };
   ASSIGN_OR_RETURN(const std::vector<RunRequest> requests, RunsAfter(history, seed));
   std::vector<Segment> executed;
-  for (RunRequest request : Matching(requests, save, start, any_occurrence)) {
+  for (RunRequest request : Matching(requests, fault_of, run.fault(), any_occurrence)) {
+    if (request.old_version != run.old_version()) continue;
     request.seed += seed;
     ASSIGN_OR_RETURN(const Segment whole, Execute(request, runner_));
-    if (request.fault.kind == Fault::Kind::kNone || whole.record->fault_fired)
-      executed.push_back(whole);
+    if (!request.has_fault() || whole.record->fault_fired) executed.push_back(whole);
   }
   return executed;
 }
@@ -143,8 +123,8 @@ std::vector<Segment> Replayer::EndsOf(const Segment& whole, const schedule::Run&
                                       bool any_occurrence) {
   if (!run.has_crash()) return {whole};
   const std::vector<WriteTarget> targets = TargetsOf(*whole.record, snapshots_);
-  const auto save = [&](const Segment& crash) { return CrashPointOf(crash, targets); };
-  return Matching(CrashesOf(whole, snapshots_), save, run.crash(), any_occurrence);
+  const auto crash_of = [&](const Segment& one) { return CrashOf(one, targets); };
+  return Matching(CrashesOf(whole, snapshots_), crash_of, run.crash(), any_occurrence);
 }
 
 absl::StatusOr<std::vector<RunRequest>> Replayer::RunsAfter(const History& history, uint32_t seed) {

@@ -270,7 +270,7 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
   if (absl::c_any_of(differences, is_failed_verification)) {
     return {{.subject = {Subject::Type::kCluster},
              .check = kVerify,
-             .value = DefinitionOf(history.back().request.fault.kind).key}};
+             .value = history.back().request.fault.action()}};
   }
   const int64_t step = differences[0].step;
   const Course failing = CourseOf(history, step, snapshots);

@@ -14,11 +14,8 @@
 
 namespace try_ {
 
-// Returns a run with the version and the fault of `request`, and no other fields.
-schedule::Run ScheduledStartOf(const RunRequest& request, SnapshotStore& snapshots);
-
-// Returns the point at which the crashed `segment` ends. `targets` is TargetsOf its record.
-schedule::CrashPoint CrashPointOf(const Segment& segment, const std::vector<WriteTarget>& targets);
+// Returns the fault without the fields that depend on one execution or that only describe it.
+Fault AsScheduled(Fault fault);
 
 // Returns a schedule with only the runs of `history`, without their recordings.
 schedule::Schedule ScheduleOf(const History& history, SnapshotStore& snapshots);
@@ -33,9 +30,6 @@ absl::Status CheckScheduledRun(const schedule::Run& run, size_t steps);
 // Returns the fault of a valid run, without the snapshot of a stale state. `workload` has a label
 // for each step.
 Fault FaultOf(const schedule::Run& run, const std::vector<std::string>& workload);
-
-// Returns the value of Segment::crash_text.
-std::string Describe(const schedule::CrashPoint& crash);
 
 }  // namespace try_
 

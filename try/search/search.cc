@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "try/config/campaign.h"
+#include "try/faults/selection.h"
 #include "try/oracles/learn.h"
 #include "try/oracles/outcome.h"
 #include "try/oracles/state.h"
@@ -31,14 +32,6 @@ namespace {
 constexpr uint32_t kInjectionAttempts = 3;
 
 constexpr char kPreemption[] = "a thread that did not block was preempted";
-
-// The value of `cluster-fault` that adds a run, instead of a fault in every run.
-constexpr char kBusy[] = "busy";
-
-bool HasClusterFaults(const config::Campaign& campaign) {
-  return absl::c_any_of(campaign.cluster_fault(),
-                        [](const std::string& fault) { return fault != kBusy; });
-}
 
 // Returns an error if the reference run has no write to inject a fault into.
 absl::Status CheckControllerWrote(const RunRecord& record) {
@@ -151,7 +144,7 @@ std::vector<WriteTarget> TargetsOfController(const RunRecord& record, SnapshotSt
   const std::vector<WriteTarget> all = TargetsOf(record, snapshots);
   std::vector<WriteTarget> own;
   for (size_t i = 0; i < all.size(); ++i) {
-    if (all[i].by == WriteRecord::CONTROLLER && IsSignificant(record.writes[i]))
+    if (all[i].by() == WriteRecord::CONTROLLER && IsSignificant(record.writes[i]))
       own.push_back(all[i]);
   }
   return own;
@@ -312,9 +305,8 @@ absl::Status Search::Probe() {
 }
 
 RunRequest Search::RunWithoutFaults() const {
-  RunRequest request = {.snapshot = opened_.snapshot()};
-  if (HasClusterFaults(campaign())) request.fault.kind = Fault::Kind::kNoClusterFaults;
-  return request;
+  return {.snapshot = opened_.snapshot(),
+          .without_cluster_faults = !campaign().cluster_fault().empty()};
 }
 
 std::vector<std::string> Search::ProposeExpectations() {
@@ -338,7 +330,7 @@ std::vector<std::string> Search::ProposeExpectations() {
 
 absl::Status Search::Begin() {
   results_.clear();
-  const bool has_cluster_faults = HasClusterFaults(campaign());
+  const bool has_cluster_faults = !campaign().cluster_fault().empty();
   const RunRequest without_faults = RunWithoutFaults();
   const RunRecord* reference = pool_.Run(RunWithoutShortcuts(opened_.snapshot()));
   if (reference != nullptr && reference->end == RunRecord::End::kConverged) {
@@ -363,11 +355,14 @@ absl::Status Search::Begin() {
                       if (suspicion_.empty()) suspicion_ = TitleOf(one);
                     }});
   if (was_interrupted()) return absl::CancelledError("interrupted");
-  const Planner lags(snapshots_, {.start = opened_.snapshot(),
-                                  .faults = {DefinitionOf(Fault::Kind::kDelayedWatch).key,
-                                             DefinitionOf(Fault::Kind::kDisconnectedWatch).key}});
-  oracle_->bookkeeping().set_lagging_runs(lags.RunsAfter({}, *reference));
-  oracle_->set_failovers(lags.Failovers(*reference));
+  const auto runs_of = [&](Family family) {
+    const Planner planner(snapshots_, {.start = opened_.snapshot(), .faults = {NameOf(family)}});
+    return planner.RunsAfter({}, *reference);
+  };
+  oracle_->bookkeeping().set_lagging_runs(runs_of(Family::kWatches));
+  std::vector<RunRequest> failovers = runs_of(Family::kPods);
+  std::erase_if(failovers, [](const RunRequest& one) { return one.fault.trigger().has_write(); });
+  oracle_->set_failovers(std::move(failovers));
   oracle_->bookkeeping().set_targets(TargetsOfController(*reference, snapshots_));
   if (has_cluster_faults) {
     const RunRecord* baseline = pool_.Run(without_faults);
@@ -390,7 +385,7 @@ PlannerOptions Search::PlannerOptionsOf() const {
   PlannerOptions plan = {.start = opened_.snapshot(),
                          .thorough = campaign().thorough(),
                          .faults = {campaign().faults().begin(), campaign().faults().end()},
-                         .busy = absl::c_linear_search(campaign().cluster_fault(), kBusy),
+
                          .can_run_twice = opened_.isolated(),
                          .upgrade = campaign().has_upgrade_from(),
                          .has_images = !campaign().images().empty()};
@@ -432,16 +427,15 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   const Planner planner(snapshots_, PlannerOptionsOf());
   std::vector<std::string> reasons;  // In the order of their first kind.
   std::map<std::string, std::vector<std::string>> kinds;
-  for (const FaultDefinition& definition : FaultDefinitions()) {
-    const auto has_kind = [&](const PlannedRun& run) { return KindOf(run) == definition.kind; };
-    const bool is_fault = definition.kind != Fault::Kind::kNoClusterFaults;
-    if (!is_fault || absl::c_any_of(selected, has_kind)) continue;
-    const std::string reason = absl::c_any_of(plan.first(), has_kind)
+  for (const FaultAction* action : kFaultActions) {
+    const auto has_action = [&](const PlannedRun& run) { return &ActionOf(run) == action; };
+    if (absl::c_any_of(selected, has_action)) continue;
+    const std::string reason = absl::c_any_of(plan.first(), has_action)
                                    ? "beyond --max-runs"
-                                   : planner.WhyUnplanned(definition.kind, *reference_);
+                                   : planner.WhyUnplanned(*action, *reference_);
     if (!kinds.contains(reason)) reasons.push_back(reason);
-    kinds[reason].emplace_back(definition.key);
-    unplanned_kinds_.emplace_back(definition.key);
+    kinds[reason].emplace_back(action->name);
+    unplanned_kinds_.emplace_back(action->name);
   }
   unplanned_.clear();
   for (const std::string& reason : reasons)
@@ -496,14 +490,16 @@ PlanSummary Search::Select(const Plan& plan) {
   absl::c_stable_sort(by_kind,
                       [&](size_t a, size_t b) { return KindOf(runs[a]) < KindOf(runs[b]); });
   for (size_t i = 0; i < runs.size(); ++i) shards[by_kind[i]] = i % options_.shard.count + 1;
-  std::map<Fault::Kind, size_t> counts;
+  std::set<RunKind> kinds;
+  std::map<size_t, size_t> counts;  // By the rank of the action.
   PlanSummary summary;
   for (uint32_t i = 0; i < runs.size(); ++i) {
     planned_.push_back(Describe(runs[i]));
     judge_.AddPlanned(runs[i].request);
     if (shards[i] != options_.shard.number) continue;
     taken_.push_back(planned_.back());
-    const bool is_first_of_kind = ++counts[KindOf(runs[i])] == 1;
+    const bool is_first_of_kind = kinds.insert(KindOf(runs[i])).second;
+    ++counts[KindOf(runs[i]).rank];
     const RunRequest& request = runs[i].request;
     const bool ends_before_steps = request.may_be_cut() && StepOfRecovery(request, snapshots_) == 0;
     if (ends_before_steps && first_step_ != nullptr && !first_step_->Claim(request))
@@ -512,10 +508,8 @@ PlanSummary Search::Select(const Plan& plan) {
     Enqueue({std::move(runs[i]), {i}, is_first_of_kind ? Risk::kHighest : risks[i]});
   }
   std::vector<std::string> parts;
-  for (const FaultDefinition& kind : FaultDefinitions()) {
-    if (const size_t count = counts[kind.kind]; count > 0)
-      parts.push_back(absl::StrCat(count, " ", count == 1 ? kind.name : kind.plural));
-  }
+  for (const auto& [rank, count] : counts)
+    parts.push_back(absl::StrCat(kFaultActions.at(rank)->name, " (", count, ")"));
   summary.runs = pending_.size();
   summary.estimate_ms = pool_.EstimateMs(summary.runs - summary.shared);
   summary.judging_ms = pool_.EstimateMs(campaign().judging_runs_max());
@@ -615,7 +609,7 @@ void Search::Inject(const Pending& next) {
   }
   // A plain restart from a snapshot may serve another history too, and a shared run another
   // workload.
-  const bool is_plain_restart = next.run.request.fault.kind == Fault::Kind::kNone;
+  const bool is_plain_restart = !next.run.request.has_fault();
   const bool is_shared = first_step_ != nullptr && first_step_->Has(history->back().request);
   const bool may_be_reported = differs || !further.empty() || is_plain_restart || is_shared;
   if (!may_be_reported) snapshots_.DiscardLog(record);
@@ -651,9 +645,7 @@ void Search::Finish() {
 // Returns a history whose last fault has fired. Otherwise records the reason, unless the run is
 // missing.
 std::optional<History> Search::RunUntilFired(const Pending& next) {
-  using enum Fault::Kind;
   RunRequest request = next.run.request;
-  const Fault::Kind kind = request.fault.kind;
   const auto skip = [&](UntestedFault::Reason reason, const std::string& obstacle = "") {
     untested_.push_back({reason, next.run, next.position, obstacle});
     return std::nullopt;
@@ -665,14 +657,14 @@ std::optional<History> Search::RunUntilFired(const Pending& next) {
     if (!segment.ok()) return std::nullopt;
     // A run that failed before its fault is no evidence that the fault is impossible.
     const bool has_failed = segment->record->end != RunRecord::End::kConverged;
-    if (kind == kNone || segment->record->fault_fired || has_failed) {
+    if (!request.has_fault() || segment->record->fault_fired || has_failed) {
       History history = next.run.before;
       history.push_back(*segment);
       return history;
     }
     const std::string& obstacle = segment->record->fault_obstacle;
     // The reference run has made each read that a run from the initial snapshot is to fail.
-    const bool must_read = kind == kFailedRead && next.run.before.empty();
+    const bool must_read = ActionOf(request.fault).fails_reads && next.run.before.empty();
     if (!obstacle.empty() && !must_read) return skip(UntestedFault::Reason::kImpossible, obstacle);
   }
   return skip(UntestedFault::Reason::kNeverFired);

@@ -80,10 +80,12 @@ class SearchTest : public testing::Test {
   }
 
   // Describes each injected fault of this kind, after the crash that preceded it.
-  std::vector<std::string> Injected(Fault::Kind kind) const {
+  std::vector<std::string> Injected(const FaultAction& action,
+                                    const std::string& during = "") const {
     std::vector<std::string> texts;
     for (const RunResult& result : search_->results()) {
-      if (result.history.back().request.fault.kind != kind) continue;
+      const Fault& fault = result.history.back().request.fault;
+      if (fault.action() != action.name || fault.trigger().during() != during) continue;
       texts.push_back(result.history[0].crash_text + "; " + result.history.back().fault_text);
     }
     return texts;
@@ -263,10 +265,13 @@ TEST_F(SearchTest, RewordingAFaultChangesNoIdAndNoEffectOfARule) {
     History reworded = result.history;
     for (Segment& segment : reworded) {
       segment.fault_text = segment.crash_text = "other words";
-      segment.request.fault.step_labels = "other steps";
+      segment.request.fault.set_step_labels("other steps");
     }
     const RunResult again = search.ResultOf(reworded);
-    EXPECT_EQ(again.faults, result.faults);
+    ASSERT_EQ(again.faults.size(), result.faults.size());
+    for (size_t at = 0; at < again.faults.size(); ++at)
+      EXPECT_EQ(MatchFor(again.faults[at]).DebugString(),
+                MatchFor(result.faults[at]).DebugString());
     EXPECT_EQ(again.rules, result.rules);
     EXPECT_EQ(again.roots, result.roots);
     accepted += result.rules.size();
@@ -323,19 +328,19 @@ TEST_F(SearchTest, AThoroughSearchEndsDespiteACounter) {
 }
 
 TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
-  const auto count = [&](Fault::Kind kind) {
-    return absl::c_count_if(Injected(kind),
+  const auto count = [&](const FaultAction& action) {
+    return absl::c_count_if(Injected(action),
                             [](const auto& text) { return absl::StrContains(text, "ConfigMap"); });
   };
   SearchOptions options = Options("many");
   Explore(options);
-  EXPECT_EQ(count(Fault::Kind::kNone), 5);
-  EXPECT_THAT(Injected(Fault::Kind::kLostRequest),
+  EXPECT_EQ(count(ActionOf(Fault())), 5);
+  EXPECT_THAT(Injected(kLostRequest),
               ElementsAre(HasSubstr("Job"),  // It is the riskiest.
                           HasSubstr("default/1"), HasSubstr("default/5"), HasSubstr("Task")));
   CampaignIn(options).set_thorough(true);
   Explore(options);
-  EXPECT_EQ(count(Fault::Kind::kLostRequest), 5);
+  EXPECT_EQ(count(kLostRequest), 5);
 }
 
 TEST_F(SearchTest, TakesTheKindsOfFaultInTurnsAndAnnouncesABugAtOnce) {
@@ -413,7 +418,7 @@ TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
   EXPECT_THAT(Explore(Options("noisy")).nondeterminism(), HasSubstr("differ at request 1, read"));
   EXPECT_THAT(search_->untested(), IsEmpty());
   EXPECT_THAT(Explore(Options("misses")).untested(), testing::SizeIs(9));
-  EXPECT_THAT(Injected(Fault::Kind::kLostRequest), IsEmpty());
+  EXPECT_THAT(Injected(kLostRequest), IsEmpty());
 }
 
 TEST_F(SearchTest, RepeatsARecordingWithoutReferenceRunsAndNamesTheFirstDifference) {
@@ -457,7 +462,7 @@ TEST_F(SearchTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
 TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
   Explore(Options("random-name"));
   schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->snapshots());
-  schedule.mutable_runs(0)->mutable_crash()->mutable_after_write()->set_name("a");
+  schedule.mutable_runs(0)->mutable_crash()->mutable_trigger()->mutable_write()->set_name("a");
   EXPECT_THAT(Replay("unlucky", schedule).causes(), IsEmpty());
   EXPECT_EQ(Replay("unlucky", schedule, /*seeds=*/2).causes().size(), 1u);
   EXPECT_THAT(Replay("good", schedule, /*seeds=*/8).causes(), IsEmpty());
@@ -468,7 +473,8 @@ TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
 TEST_F(SearchTest, ReplayFindsABugWhoseWriteHasAnotherNumber) {
   Explore(Options("phases"));
   schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->snapshots());
-  schedule::Write& write = *schedule.mutable_runs(0)->mutable_crash()->mutable_after_write();
+  WriteTarget& write =
+      *schedule.mutable_runs(0)->mutable_crash()->mutable_trigger()->mutable_write();
   write.set_occurrence(write.occurrence() + 1);
   EXPECT_EQ(Replay("phases", schedule).causes().size(), 1u);
 }
@@ -525,28 +531,29 @@ TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
     const auto again = replayer.Follow(schedule, 0, /*any_occurrence=*/true);
     ASSERT_TRUE(again.ok()) << again.status();
     EXPECT_EQ(Describe(again->front()), Describe(result.history));
-    EXPECT_EQ(again->front().back().request.fault.write, result.history.back().request.fault.write);
+    EXPECT_EQ(again->front().back().request.fault.trigger().write(),
+              result.history.back().request.fault.trigger().write());
   }
 }
 
 TEST_F(SearchTest, EveryScheduleDescribesItsFaultsAsTheSearchDoes) {
   Search& search = Explore(Options("cached", 2));
-  std::set<Fault::Kind> kinds;
+  std::set<std::string> kinds;
   for (const RunResult& result : search.results()) {
     const schedule::Schedule schedule = ScheduleOf(result.history, search.snapshots());
     for (int at = 0; at < schedule.runs_size(); ++at) {
       const schedule::Run& run = schedule.runs(at);
       const Segment& segment = result.history[at];
       Fault fault = FaultOf(run, {"apply edit", "apply edit"});
-      fault.snapshot = segment.request.fault.snapshot;
+      fault.set_snapshot(segment.request.fault.snapshot());
       EXPECT_EQ(fault, segment.request.fault) << segment.fault_text;
       EXPECT_EQ(run.has_crash() ? Describe(run.crash()) : "", segment.crash_text);
-      kinds.insert(fault.kind);
+      kinds.insert(fault.action() + "/" + fault.trigger().during());
     }
   }
-  using enum Fault::Kind;
-  EXPECT_THAT(kinds, testing::IsSupersetOf({kStaleState, kEarlyStep, kMissedSteps, kRejectedWrite,
-                                            kStepAfterWrite, kStepDuringRetry, kStepDuringDelay}));
+  EXPECT_THAT(kinds, testing::IsSupersetOf({"stale-state/", "rejected-write/", "early-step/",
+                                            "early-step/lost-request", "early-step/delayed-watch",
+                                            "early-step/disconnected-watch"}));
 }
 
 TEST_F(SearchTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {
@@ -560,12 +567,12 @@ TEST_F(SearchTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {
 
 TEST_F(SearchTest, DelaysTheRestartOnlyIfTheClusterHasWork) {
   Explore(Options("good"));
-  EXPECT_THAT(Injected(Fault::Kind::kDowntime), ElementsAre(HasSubstr("create Job")));
+  EXPECT_THAT(Injected(kDowntime), ElementsAre(HasSubstr("create Job")));
 }
 
 TEST_F(SearchTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
   Explore(Options("cached", 1));
-  const std::vector<std::string> stale = Injected(Fault::Kind::kStaleState);
+  const std::vector<std::string> stale = Injected(kStaleState);
   for (const char* point : {"idle", "idle after step 1"}) {
     for (const char* write : {"delete Pod", "update Task"}) {
       EXPECT_THAT(stale,
@@ -576,39 +583,40 @@ TEST_F(SearchTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
   EXPECT_THAT(search_->unplanned(), Contains(HasSubstr("stale-state from before each write")));
   EXPECT_THAT(stale, Contains(HasSubstr("stale Task objects from before \"the user: apply")));
   Explore(Options("good", 1));
-  EXPECT_THAT(Injected(Fault::Kind::kStaleState), IsEmpty());
+  EXPECT_THAT(Injected(kStaleState), IsEmpty());
 }
 
 TEST_F(SearchTest, HidesTheStateBetweenConsecutiveSteps) {
   Explore(Options("good", 2));
   const auto both = HasSubstr("step 1 (apply edit) and step 2 (apply edit)");
-  EXPECT_THAT(Injected(Fault::Kind::kMissedSteps),
+  EXPECT_THAT(Injected(kEarlyStep, kDisconnectedWatch.name),
               ElementsAre(testing::EndsWith("during step 1 (apply edit)"), both,
                           testing::EndsWith("during step 2 (apply edit)")));
-  EXPECT_THAT(Injected(Fault::Kind::kEarlyStep), Contains(both));
+  EXPECT_THAT(Injected(kEarlyStep), Contains(both));
   EXPECT_TRUE(search_->causes().empty());
 }
 
 TEST_F(SearchTest, CutsOnlyRunsThatHaveRejoinedAndKeepsOneOfEachKindWhole) {
   const auto cuts = [&](const SearchOptions& options) {
-    std::map<Fault::Kind, std::multiset<bool>> by_kind;
+    std::map<std::string, std::multiset<bool>> by_kind;
     for (const RunResult& result : Explore(options).results()) {
       const Segment& last = result.history.back();
-      by_kind[last.request.fault.kind].insert(last.record->was_cut);
+      const Fault& fault = last.request.fault;
+      if (fault.steps() > 0 && !fault.trigger().has_write()) continue;
+      by_kind[fault.action()].insert(last.record->was_cut);
       EXPECT_TRUE(result.differences.empty() || !last.record->was_cut);
     }
     return by_kind;
   };
-  using enum Fault::Kind;
   auto by_kind = cuts(Options("good", 1));
-  EXPECT_THAT(by_kind[kLostRequest], ElementsAre(false, true));
-  for (const Fault::Kind kind : {kRace, kDelayedWatch, kStepAfterWrite, kStepDuringRetry})
+  EXPECT_THAT(by_kind["lost-request"], ElementsAre(false, true));
+  for (const char* kind : {"race", "delayed-watch", "early-step"})
     EXPECT_THAT(by_kind.at(kind), testing::Each(false));
   cuts(Options("random-name", 1));
   EXPECT_EQ(Bugs().size(), 1u);
   SearchOptions whole = Options("good", 1);
   CampaignIn(whole).set_whole_runs(true);
-  EXPECT_THAT(cuts(whole)[kLostRequest], ElementsAre(false, false));
+  EXPECT_THAT(cuts(whole)["lost-request"], ElementsAre(false, false));
 }
 
 // Describes each history and its differences.
@@ -664,8 +672,7 @@ TEST_F(SearchTest, TakingTurnsChangesNoResult) {
 
 TEST_F(SearchTest, RotatesTheCodesOfRejectedWrites) {
   Explore(Options("good"));
-  EXPECT_THAT(Injected(Fault::Kind::kRejectedWrite),
-              ElementsAre(HasSubstr("403"), HasSubstr("429")));
+  EXPECT_THAT(Injected(kRejectedWrite), ElementsAre(HasSubstr("403"), HasSubstr("429")));
   EXPECT_THAT(search_->unplanned(), Contains(HasSubstr("rejected-write with each status code")));
 }
 
@@ -683,7 +690,7 @@ TEST_F(SearchTest, UpgradesAfterEachWriteOfTheOldVersion) {
 
 TEST_F(SearchTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
   Explore(Options("restarting", 1));
-  EXPECT_FALSE(Injected(Fault::Kind::kEarlyStep).empty());
+  EXPECT_FALSE(Injected(kEarlyStep).empty());
   EXPECT_TRUE(Bugs().empty());
 }
 
@@ -691,8 +698,8 @@ TEST_F(SearchTest, InjectsNoFaultsIntoNoOpPeriodicOrElectionWrites) {
   const size_t runs = Explore(Options("good")).results().size();
   EXPECT_EQ(Explore(Options("repetitive")).results().size(), runs);
   EXPECT_EQ(Explore(Options("heartbeat")).results().size(), runs + 3);
-  EXPECT_EQ(Injected(Fault::Kind::kSecondProcess).size(), 1u);
-  EXPECT_EQ(Injected(Fault::Kind::kPausedLeader).size(), 1u);
+  EXPECT_EQ(Injected(kSecondProcess).size(), 1u);
+  EXPECT_EQ(Injected(kPausedLeader).size(), 1u);
   EXPECT_TRUE(search_->untested().empty());
 }
 

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
@@ -58,36 +57,8 @@ Event EventOf(const HistoryStep& step) {
 
 // A timeline shows the order and the steps itself.
 std::string LabelInTimeline(WriteTarget write) {
-  write.occurrence = 0;
-  write.step = 0;
+  write.clear_step();
   return LabelWithoutWriter(write);
-}
-
-// Returns the first fields that differ, such as "Ready=True, status.job". The only values are the
-// words of a status, which come first.
-std::string ChangesText(const Object& before, const Object& after) {
-  constexpr size_t kListedMax = 3;
-  std::vector<std::string> changes, others;
-  for (const std::string& path : ChangedPaths(before.fields, after.fields)) {
-    if (after.Text(path) == "outdated" && path.ends_with(".observedGeneration"))
-      continue;  // The spec has changed.
-    const std::string word = after.Text(path);
-    const bool is_word =
-        IsWithin(path, "status") && !word.empty() && absl::c_all_of(word, absl::ascii_isalpha);
-    const std::string list = path.substr(0, path.find('['));
-    if (is_word && (list == path || FieldTitle(path) != path)) {
-      changes.push_back(absl::StrCat(FieldTitle(path), "=", word));
-    } else if (!absl::c_linear_search(others, list)) {
-      others.push_back(list);
-    }
-  }
-  if (!changes.empty()) std::erase(others, "status.conditions");  // Reasons and messages.
-  changes.insert(changes.end(), others.begin(), others.end());
-  if (changes.size() > kListedMax) {
-    changes.resize(kListedMax);
-    changes.emplace_back("...");
-  }
-  return absl::StrJoin(changes, ", ");
 }
 
 // Summarizes consecutive writes by a writer other than the controller. Lists the first few
@@ -97,8 +68,8 @@ std::string SummaryOfWrites(absl::Span<const WriteTarget> writes) {
   std::vector<std::string> listed;
   for (const WriteTarget& write : writes) {
     const bool is_major =
-        write.by == WriteRecord::USER || IsOneOf(write.verb, {"create", "delete"});
-    const bool is_notable = write.verb == "kill" || (is_major && write.subresource.empty());
+        write.by() == WriteRecord::USER || IsOneOf(write.verb(), {"create", "delete"});
+    const bool is_notable = write.verb() == "kill" || (is_major && write.subresource().empty());
     if (is_notable && listed.size() < kListedMax) listed.push_back(LabelInTimeline(write));
   }
   if (const size_t more = writes.size() - listed.size(); more > 0) {
@@ -127,8 +98,8 @@ class RunSteps {
 
   void AddOwnWrite(const WriteRecord& write, const WriteTarget& target, const std::string& label) {
     const std::string response = ResponseTo(write);
-    Add({.type = Type::kWrites, .writes = WithoutOccurrence({target}), .response = response},
-        WhoOf(write), label, write.snapshot(), write.log_lines());
+    Add({.type = Type::kWrites, .writes = {target}, .response = response}, WhoOf(write), label,
+        write.snapshot(), write.log_lines());
     steps_.back().is_own_write = true;
     steps_.back().response = response;
   }
@@ -136,7 +107,7 @@ class RunSteps {
   // Extends the last step if it has writes of the same writer.
   void AddOtherWrite(const WriteRecord& write, const WriteTarget& target) {
     const bool extends_last =
-        !others_.empty() && others_.back().by == write.by() && !write.snapshot().empty();
+        !others_.empty() && others_.back().by() == write.by() && !write.snapshot().empty();
     std::vector<WriteTarget> writes;
     if (extends_last) {
       writes = std::move(others_);
@@ -144,7 +115,7 @@ class RunSteps {
     }
     writes.push_back(target);
     HistoryStep::Key key = {Type::kWrites};
-    if (write.by() != WriteRecord::CLUSTER) key.writes = WithoutOccurrence(writes);
+    if (write.by() != WriteRecord::CLUSTER) key.writes = writes;
     Add(key, WhoOf(write), SummaryOfWrites(writes), write.snapshot(), write.log_lines());
     others_ = std::move(writes);
   }
@@ -160,11 +131,6 @@ class RunSteps {
 
  private:
   using Type = HistoryStep::Key::Type;
-
-  static std::vector<WriteTarget> WithoutOccurrence(std::vector<WriteTarget> writes) {
-    for (WriteTarget& write : writes) write.occurrence = 0;
-    return writes;
-  }
 
   void Add(const HistoryStep::Key& key, const std::string& actor, const std::string& label,
            const std::string& snapshot, size_t log_lines) {
@@ -186,7 +152,6 @@ void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
             std::vector<HistoryStep>& steps) {
   const Segment& segment = history[index];
   const RunRecord& record = *segment.record;
-  const std::vector<WriteTarget> targets = TargetsOf(record, snapshots);
   RunSteps run(index, steps);
   run.AddStart(segment.request.snapshot);
   const size_t start = steps.size() - 1;
@@ -198,9 +163,9 @@ void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
     const WriteRecord& write = record.writes[at];
     if (write.periodic() && !IsPoll(write)) continue;
     if (IsControllers(write)) {
-      run.AddOwnWrite(write, targets[at], LabelWithChanges(segment, at, snapshots));
+      run.AddOwnWrite(write, TargetOf(write, snapshots), LabelWithChanges(segment, at, snapshots));
     } else {
-      run.AddOtherWrite(write, targets[at]);
+      run.AddOtherWrite(write, TargetOf(write, snapshots));
     }
     if (write.faulted() && !faulted) faulted = steps.size() - 1;
   }
@@ -213,18 +178,9 @@ void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
 }  // namespace
 
 std::string LabelWithChanges(const Segment& segment, size_t index, SnapshotStore& snapshots) {
-  const WriteRecord& write = segment.record->writes[index];
-  const std::string label = LabelInTimeline(TargetOf(write, snapshots));
-  if (write.snapshot().empty() || !IsOneOf(write.verb(), {"update", "patch", "apply"}))
-    return label;
-  const Subject family = snapshots.SubjectOf(write);
-  for (const auto& [subject, after] : snapshots.Get(write.snapshot()).objects) {
-    if (after->family != family || after->name != write.name()) continue;
-    const Object* before = snapshots.Get(StateBefore(segment, index)).FindUid(after->uid);
-    const std::string changes = before == nullptr ? "" : ChangesText(*before, *after);
-    if (!changes.empty()) return absl::StrCat(label, " [", changes, "]");
-  }
-  return label;
+  const std::string label = LabelInTimeline(TargetOf(segment.record->writes[index], snapshots));
+  const std::string changes = ChangesBy(segment, index, snapshots);
+  return changes.empty() ? label : absl::StrCat(label, " [", changes, "]");
 }
 
 std::string FirstNewError(const History& history, const RunRecord& reference) {

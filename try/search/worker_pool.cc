@@ -343,9 +343,12 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   if (request.old_version) command = {"sh", "-c", "exec env " + campaign.upgrade_from()};
   run.mutable_command()->Assign(command.begin(), command.end());
   *run.mutable_environment() = options_.open.environment();
-  *run.mutable_fault() = ToProto(request.fault);
-  run.mutable_fault()->set_skipped_versions(request.skipped_versions);
-  run.mutable_fault()->set_skipped_seconds(request.skipped_seconds);
+  *run.mutable_fault() = request.fault;
+  run.set_skipped_versions(request.skipped_versions);
+  run.set_skipped_seconds(request.skipped_seconds);
+  run.set_without_cluster_faults(request.without_cluster_faults);
+  run.set_extended_step(request.extended_step);
+  run.set_extended_seconds(request.extended_seconds);
   run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);
   if (request.shortcuts >= Shortcuts::kLearned) {
     run.mutable_longest_wait_ms()->Assign(longest_wait_ms_.begin(), longest_wait_ms_.end());

@@ -6,17 +6,21 @@
 #include <functional>
 #include <set>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 
 namespace try_ {
 namespace {
 
 bool MatchesTarget(const WriteTarget& target, const WriteRecord& write) {
-  if (!write.changed() || write.by() != target.by || write.step() != target.step) return false;
-  return write.verb() == target.verb && write.group() == target.group &&
-         write.kind() == target.kind && write.subresource() == target.subresource &&
-         fnmatch(target.name_space.c_str(), write.namespace_().c_str(), 0) == 0 &&
-         fnmatch(target.name.c_str(), write.name().c_str(), 0) == 0;
+  if (!write.changed() || write.by() != target.by() || write.step() != target.step()) return false;
+  return write.verb() == target.verb() && write.group() == target.group() &&
+         write.kind() == target.kind() && write.subresource() == target.subresource() &&
+         fnmatch(target.namespace_().c_str(), write.namespace_().c_str(), 0) == 0 &&
+         fnmatch(target.name().c_str(), write.name().c_str(), 0) == 0;
 }
 
 uint32_t CountMatches(const WriteTarget& target, absl::Span<const WriteRecord> writes) {
@@ -25,21 +29,47 @@ uint32_t CountMatches(const WriteTarget& target, absl::Span<const WriteRecord> w
   }));
 }
 
-// Returns the kinds that the controller watches or writes.
-std::set<std::string> ObservedKinds(const RunRecord& record) {
-  std::set<std::string> kinds(record.watched.begin(), record.watched.end());
-  for (const WriteRecord& write : record.writes) {
-    if (write.by() == WriteRecord::CONTROLLER) kinds.insert(KindOf(write));
-  }
-  return kinds;
+std::string OperationText(const WriteTarget& write) {
+  if (write.verb() == "run") return "run a client";
+  if (write.verb() == "change") return "a change to external state";
+  const std::string object = absl::StrCat(write.kind(), " ", write.namespace_(),
+                                          write.namespace_().empty() ? "" : "/", write.name());
+  if (write.verb() == "exec") return absl::StrCat("run a command in ", object);
+  if (write.verb() == "send") return absl::StrCat("send ", write.subresource(), " to ", object);
+  if (write.verb() == "kill")
+    return absl::StrCat("kill container ", write.subresource(), " of ", object);
+  if (write.group() == "application")
+    return absl::StrCat(write.verb(), " ", object, " ", write.subresource());
+  return absl::StrCat(
+      write.verb(), " ", object,
+      write.subresource().empty() ? "" : absl::StrCat(" (", write.subresource(), ")"));
 }
 
-// A run cannot resume in the middle of a workload step, so only the step's last write counts, even
-// if it changes nothing.
-bool IsCrashPoint(const WriteRecord& write, SnapshotStore& snapshots) {
-  if (write.out_of_focus()) return false;
-  if (write.by() != WriteRecord::USER) return IsSignificant(write) || IsPoll(write);
-  return !write.snapshot().empty() && snapshots.Get(write.snapshot()).steps_done > write.step();
+// Returns the first fields that differ, such as "Ready=True, status.job". The only values are the
+// words of a status, which come first.
+std::string ChangesText(const Object& before, const Object& after) {
+  constexpr size_t kListedMax = 3;
+  std::vector<std::string> changes, others;
+  for (const std::string& path : ChangedPaths(before.fields, after.fields)) {
+    if (after.Text(path) == "outdated" && path.ends_with(".observedGeneration"))
+      continue;  // The spec has changed.
+    const std::string word = after.Text(path);
+    const bool is_word =
+        IsWithin(path, "status") && !word.empty() && absl::c_all_of(word, absl::ascii_isalpha);
+    const std::string list = path.substr(0, path.find('['));
+    if (is_word && (list == path || FieldTitle(path) != path)) {
+      changes.push_back(absl::StrCat(FieldTitle(path), "=", word));
+    } else if (!absl::c_linear_search(others, list)) {
+      others.push_back(list);
+    }
+  }
+  if (!changes.empty()) std::erase(others, "status.conditions");  // Reasons and messages.
+  changes.insert(changes.end(), others.begin(), others.end());
+  if (changes.size() > kListedMax) {
+    changes.resize(kListedMax);
+    changes.emplace_back("...");
+  }
+  return absl::StrJoin(changes, ", ");
 }
 
 }  // namespace
@@ -85,30 +115,91 @@ const std::string& StateBefore(const Segment& segment, size_t index) {
 }
 
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots) {
-  if (write.kind().empty()) return {.by = write.by(), .verb = write.verb(), .step = write.step()};
+  WriteTarget target;
+  target.set_by(write.by());
+  target.set_verb(write.verb());
+  target.set_step(write.step());
+  if (write.kind().empty()) return target;
   const Subject object = snapshots.SubjectOf(write);
-  return {.by = write.by(),
-          .verb = write.verb(),
-          .group = write.group(),
-          .kind = write.kind(),
-          .name_space = write.namespace_().empty() ? "" : object.name_space,
-          .name = object.name,
-          .subresource = write.subresource(),
-          .step = write.step()};
+  target.set_group(write.group());
+  target.set_kind(write.kind());
+  if (!write.namespace_().empty()) target.set_namespace_(object.name_space);
+  target.set_name(object.name);
+  target.set_subresource(write.subresource());
+  return target;
 }
 
 WriteTarget TargetAt(const RunRecord& record, size_t index, SnapshotStore& snapshots) {
   const WriteRecord& write = record.writes.at(index);
   WriteTarget target = TargetOf(write, snapshots);
-  if (write.changed()) target.occurrence = 1 + CountMatches(target, {record.writes.data(), index});
+  if (write.changed())
+    target.set_occurrence(1 + CountMatches(target, {record.writes.data(), index}));
   return target;
 }
 
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots) {
+  const Segment whole = WholeRun({}, record);  // A later occurrence needs no initial snapshot.
   std::vector<WriteTarget> targets;
-  for (size_t i = 0; i < record.writes.size(); ++i)
-    targets.push_back(TargetAt(record, i, snapshots));
+  std::set<std::string> labels;
+  for (size_t i = 0; i < record.writes.size(); ++i) {
+    WriteTarget& target = targets.emplace_back(TargetAt(record, i, snapshots));
+    const bool needs_changes = target.occurrence() > 1 && target.by() == WriteRecord::CONTROLLER &&
+                               IsSignificant(record.writes[i]);
+    if (!needs_changes) continue;
+    target.set_changes(ChangesBy(whole, i, snapshots));
+    const bool is_unique = labels.insert(LabelOf(target)).second;
+    if (!is_unique) target.clear_changes();
+  }
   return targets;
+}
+
+std::string ChangesBy(const Segment& segment, size_t index, SnapshotStore& snapshots) {
+  const WriteRecord& write = segment.record->writes[index];
+  if (write.snapshot().empty() || !IsOneOf(write.verb(), {"update", "patch", "apply"})) return "";
+  const Subject family = snapshots.SubjectOf(write);
+  for (const auto& [subject, after] : snapshots.Get(write.snapshot()).objects) {
+    if (after->family != family || after->name != write.name()) continue;
+    const Object* before = snapshots.Get(StateBefore(segment, index)).FindUid(after->uid);
+    const std::string changes = before == nullptr ? "" : ChangesText(*before, *after);
+    if (!changes.empty()) return changes;
+  }
+  return "";
+}
+
+std::string FieldTitle(const std::string& path) {
+  absl::string_view type = path;
+  const bool is_condition =
+      absl::ConsumePrefix(&type, "status.conditions[") &&
+      (absl::ConsumeSuffix(&type, "].status") || absl::ConsumeSuffix(&type, "]"));
+  return is_condition ? std::string(type) : path;
+}
+
+std::string Ordinal(uint32_t number) {
+  constexpr const char* kSuffixes[] = {"th", "st", "nd", "rd"};
+  const bool regular = number % 10 > 3 || number % 100 / 10 == 1;
+  return absl::StrCat(number, kSuffixes[regular ? 0 : number % 10]);
+}
+
+std::string LabelWithoutWriter(const WriteTarget& write) {
+  if (write.verb().empty()) return "";
+  std::string label = OperationText(write);
+  if (!write.changes().empty()) {
+    absl::StrAppend(&label, " [", write.changes(), "]");
+  } else if (write.occurrence() > 1) {
+    absl::StrAppend(&label, ", ", Ordinal(write.occurrence()), " time");
+  }
+  if (write.step() > 0) absl::StrAppend(&label, ", after step ", write.step());
+  return label;
+}
+
+std::string LabelOf(const WriteTarget& write) {
+  const std::string label = LabelWithoutWriter(write);
+  if (write.by() == WriteRecord::CLUSTER) return "the cluster: " + label;
+  if (write.by() == WriteRecord::USER) return "the user: " + label;
+  if (write.by() == WriteRecord::EXTERNAL && write.group() != "application" &&
+      write.verb() != "change")
+    return "a Pod: " + label;
+  return label;
 }
 
 std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapshots) {
@@ -124,47 +215,13 @@ std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record
   for (const WriteRecord& write : record.writes) {
     if (write.by() != WriteRecord::CONTROLLER) continue;
     WriteTarget target = TargetOf(write, snapshots);
-    target.step = 0;
+    target.clear_step();
     last[LabelOf(target)] = &write;
   }
   std::erase_if(last, [](const decltype(last)::value_type& write) {
     return write.second->code() < kFirstError || write.second->code() == kConflict;
   });
   return last;
-}
-
-std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots) {
-  const RunRecord& record = *run.record;
-  const std::vector<WriteTarget> targets = TargetsOf(record, snapshots);
-  const std::set<std::string> observed = ObservedKinds(record);
-  std::vector<Segment> crashes;
-  Segment crash = run;
-  crash.crashed = true;
-  crash.writes = crash.converged = 0;
-  while (crash.writes < run.writes || crash.converged < run.converged) {
-    const bool converges_next = crash.converged < run.converged &&
-                                record.converged[crash.converged].writes() <= crash.writes;
-    if (converges_next) {
-      const protocol::Converged& point = record.converged[crash.converged++];
-      crash.snapshot = point.snapshot();
-      crash.crash_text = DescribeIdleCrash(point.step());
-    } else {
-      const WriteRecord& write = record.writes.at(crash.writes++);
-      const bool hidden = write.by() == WriteRecord::CLUSTER && !record.watched.empty() &&
-                          !observed.contains(KindOf(write));
-      if (hidden || !IsCrashPoint(write, snapshots)) continue;
-      crash.snapshot = write.snapshot();
-      crash.crash_text = Describe(Fault{.write = targets[crash.writes - 1]});
-    }
-    crashes.push_back(crash);
-  }
-  return crashes;
-}
-
-std::string DescribeIdleCrash(int32_t step) {
-  std::string text = "the controller crashes while idle";
-  if (step > 0) absl::StrAppend(&text, " after step ", step);
-  return text;
 }
 
 bool EndsConverged(const Segment& segment) {

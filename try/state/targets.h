@@ -42,9 +42,25 @@ const std::string& StateBefore(const Segment& segment, size_t index);
 WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots);
 
 // These return the target of one or each write, as protocol::WriteTarget defines it. The occurrence
-// is 0 for a write that changed nothing.
+// is 0 for a write that changed nothing. Only TargetsOf sets `changes`.
 WriteTarget TargetAt(const RunRecord& record, size_t index, SnapshotStore& snapshots);
 std::vector<WriteTarget> TargetsOf(const RunRecord& record, SnapshotStore& snapshots);
+
+// Returns the first fields that an update changes, such as "Ready=True, status.job". Returns "" for
+// other writes.
+std::string ChangesBy(const Segment& segment, size_t index, SnapshotStore& snapshots);
+
+// Returns the type of a condition for its path or that of its status, and otherwise `path`.
+std::string FieldTitle(const std::string& path);
+
+// Returns "1st", "2nd" and so on.
+std::string Ordinal(uint32_t number);
+
+// Returns a label such as "patch Job default/a (status) [Ready=True], after step 1", or "" for an
+// empty target. A repetition with the same changes is numbered instead: ", 3rd time".
+std::string LabelOf(const WriteTarget& write);
+// The same without "the user: " or "the cluster: ".
+std::string LabelWithoutWriter(const WriteTarget& write);
 
 // Returns the label of each write's target, such as "create Job default/a-*". Labels are unique
 // among the writes that changed the state.
@@ -54,14 +70,6 @@ std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapsh
 // conflict. The pointers refer to `record`.
 std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record,
                                                          SnapshotStore& snapshots);
-
-// Returns the prefixes of the whole run `run` that end in a crash: one after each significant write
-// that the controller could observe, after each poll, and at each convergence point. Each has a
-// unique `crash_text`.
-std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots);
-
-// Returns the `crash_text` for the convergence point after `step` workload steps.
-std::string DescribeIdleCrash(int32_t step);
 
 // Returns whether `segment` ends at a convergence point.
 bool EndsConverged(const Segment& segment);

@@ -102,8 +102,11 @@ func TestApplicationStub(t *testing.T) {
 	})
 	t.Run("requests and responses are lost", func(t *testing.T) {
 		target := &protocol.WriteTarget{Verb: "POST", Group: "application", Kind: "Service", Namespace: "default", Name: "web", Subresource: "/a"}
-		for kind, want := range map[protocol.Fault_Kind]string{protocol.Fault_LOST_REQUEST: service, protocol.Fault_LOST_RESPONSE: "Service default/web ['a']"} {
-			expect(t, script(t, c.start, &protocol.Fault{Kind: kind, Write: target}, "post a; curl -s web").ended.GetOutput(), []string{"504", want})
+		for fault, want := range map[*protocol.Fault]string{
+			{Action: "lost-request", Trigger: &protocol.Trigger{Moment: protocol.Trigger_BEFORE_WRITE, Write: target}}: service,
+			{Action: "lost-response", Trigger: &protocol.Trigger{Moment: protocol.Trigger_AFTER_WRITE, Write: target}}: "Service default/web ['a']",
+		} {
+			expect(t, script(t, c.start, fault, "post a; curl -s web").ended.GetOutput(), []string{"504", want})
 		}
 	})
 	t.Run("the clock does not jump during a call", func(t *testing.T) {

@@ -60,8 +60,8 @@ func TestARunDependsOnlyOnItsRequest(t *testing.T) {
 	}
 	first, _ := used.record(t, used.start, nil)
 	for _, text := range []string{
-		`kind: LOST_RESPONSE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`,
-		"kind: RACE order: 3", "kind: PAUSED_LEADER", "kind: SECOND_PROCESS", "",
+		`action: "lost-response" trigger {moment: AFTER_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`,
+		"action: 'race' order: 3", "action: 'paused-leader'", "action: 'second-process'", "",
 	} {
 		fault := parseFault(t, text)
 		used.record(t, used.start, fault) // the second run finds its responses in the memo

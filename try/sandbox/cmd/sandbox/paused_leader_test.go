@@ -49,13 +49,13 @@ func TestEachReplicaHasItsOwnHostName(t *testing.T) {
 		ServiceAccount: new("none"),
 	}})
 	const script = `[ "$(uname -n)" = "$HOSTNAME" ] && getent hosts "$HOSTNAME" && exec "$0" stops`
-	if s := finished(t, c.run(t, c.start, parseFault(t, "kind: PAUSED_LEADER"), "sh", "-c", script, os.Args[0])); !s.ended.FaultFired {
+	if s := finished(t, c.run(t, c.start, parseFault(t, "action: 'paused-leader'"), "sh", "-c", script, os.Args[0])); !s.ended.FaultFired {
 		t.Error("the second replica did not take over:", s.ended)
 	}
 }
 
 func TestOnlyALeaderThatIgnoresItsLossIsDeposed(t *testing.T) {
-	c, fault := given(t), parseFault(t, "kind: PAUSED_LEADER")
+	c, fault := given(t), parseFault(t, "action: 'paused-leader'")
 	for _, reaction := range []string{"exits", "stops", "continues"} {
 		s := finished(t, c.run(t, c.start, fault, "leading", reaction))
 		at := slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Name == "a" && w.Changed })

@@ -303,19 +303,19 @@ func TestContainersFromImages(t *testing.T) {
 		}
 	})
 	t.Run("faults kill a container or delete a Pod", func(t *testing.T) {
-		killed := c.script(t, c.start, parseFault(t, `kind: KILLED_CONTAINER pod: "default/d*" container: "main" write {}`), asksTwice)
+		killed := c.script(t, c.start, parseFault(t, `action: "killed-container" pod: "default/d*" container: "main" trigger {moment: BEFORE_CONVERGENCE}`), asksTwice)
 		status := c.podAtEnd(t, killed, "db").Status.ContainerStatuses[0]
 		if !killed.ended.FaultFired || status.RestartCount != 1 || status.LastTerminationState.Terminated.ExitCode != 137 || !status.Ready {
 			t.Error(status)
 		}
-		deleted := c.script(t, c.start, parseFault(t, `kind: DELETED_POD pod: "default/db" write {}`), asksTwice)
+		deleted := c.script(t, c.start, parseFault(t, `action: "deleted-pod" pod: "default/db" trigger {moment: BEFORE_CONVERGENCE}`), asksTwice)
 		if !deleted.ended.FaultFired || c.podAtEnd(t, deleted, "db") != nil {
 			t.Error(deleted.ended)
 		}
-		if absent := c.script(t, c.start, parseFault(t, `kind: DELETED_POD pod: "default/*" pod_index: 1 write {}`), asksTwice); absent.ended.FaultFired {
+		if absent := c.script(t, c.start, parseFault(t, `action: "deleted-pod" pod: "default/*" pod_index: 1 trigger {moment: BEFORE_CONVERGENCE}`), asksTwice); absent.ended.FaultFired {
 			t.Error("a fault without a Pod has fired")
 		}
-		if absent := c.script(t, c.start, parseFault(t, `kind: KILLED_CONTAINER pod: "default/db" container: "other" write {}`), asksTwice); absent.ended.FaultFired {
+		if absent := c.script(t, c.start, parseFault(t, `action: "killed-container" pod: "default/db" container: "other" trigger {moment: BEFORE_CONVERGENCE}`), asksTwice); absent.ended.FaultFired {
 			t.Error("a fault without a container has fired")
 		}
 	})

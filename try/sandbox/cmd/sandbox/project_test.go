@@ -236,7 +236,7 @@ func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 	expect(t, unmetIn(s.ended), []string{isPatched})
 	// A restart, and steps while the controller is down, wait just as long.
 	for _, run := range []*transcript{s, c.run(t, s.converged[1].Snapshot, nil, "sleep", "infinity"),
-		c.run(t, c.start, &protocol.Fault{Kind: protocol.Fault_EARLY_STEP, Steps: 2}, "sleep", "infinity")} {
+		c.run(t, c.start, &protocol.Fault{Action: "early-step", Steps: 2}, "sleep", "infinity")} {
 		if ms := patchMs(run); ms < 3*hour-1000 || ms > 4*hour {
 			t.Errorf("the patch follows after %d ms", ms)
 		}
@@ -245,7 +245,7 @@ func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 	if end := c.run(t, c.start, nil, "sh", "-c", "sleep 1; exit 3").ended; end.GetReason() != protocol.Ended_EXITED || !slices.Contains(end.Output, "process 1 exited with code 3") {
 		t.Errorf("one process exits: %v", end)
 	}
-	termination := &protocol.Fault{Kind: protocol.Fault_TERMINATION, Write: &protocol.WriteTarget{Verb: "create", Kind: "Secret", Namespace: "default", Name: "made", Occurrence: 1}}
+	termination := parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`)
 	if end := c.run(t, c.start, termination, "sh", "-c", "trap 'sleep 5; echo finished; exit' TERM; sleep infinity").ended; end.GetReason() != protocol.Ended_TERMINATED || !slices.Contains(end.Output, "finished") {
 		t.Errorf("SIGTERM: %v", end)
 	}

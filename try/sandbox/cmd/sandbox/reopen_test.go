@@ -49,7 +49,7 @@ func TestACampaignDoesNotDependOnEarlierOnes(t *testing.T) {
 		Apply:   []string{write(t, "task.yaml", task)},
 		PodStub: new(`touch "$STUB_DIR/earlier"`),
 	}})
-	earlier.record(t, earlier.start, parseFault(t, "kind: SECOND_PROCESS"))
+	earlier.record(t, earlier.start, parseFault(t, "action: 'second-process'"))
 
 	later := reused(t)
 	later.open(t, campaign())

@@ -309,20 +309,20 @@ func TestFaults(t *testing.T) {
 		id    string
 		want  []string
 	}{
-		{`kind: LOST_REQUEST write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`, c.start, []string{"create Secret 0", "create Secret 201", "update ConfigMap 200"}},
-		{`kind: LOST_RESPONSE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`, c.start, []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"}},
-		{`kind: TERMINATION write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`, c.start, []string{"create Secret 201"}},
-		{`kind: REJECTED_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1} code: 403`, c.start, []string{"create Secret 403", "create Secret 201", "update ConfigMap 200"}},
-		{`kind: REJECTED_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1} code: 500 max_rejections: 2`, c.start, []string{"create Secret 500", "create Secret 500", "create Secret 201", "update ConfigMap 200"}},
-		{`kind: DELAYED_WATCH group_kind: "/ConfigMap"`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
-		{`kind: DISCONNECTED_WATCH group_kind: "/ConfigMap" write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
-		{`kind: STALE_STATE snapshot: "` + c.start + `"`, end, []string{"create Secret 409", "update ConfigMap 409"}},
-		{`kind: DOWNTIME seconds: 604800`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
+		{`action: "lost-request" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`, c.start, []string{"create Secret 0", "create Secret 201", "update ConfigMap 200"}},
+		{`action: "lost-response" trigger {moment: AFTER_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`, c.start, []string{"create Secret 201", "create Secret 409", "update ConfigMap 200"}},
+		{`action: "shutdown" trigger {moment: AFTER_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`, c.start, []string{"create Secret 201"}},
+		{`action: "rejected-write" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}} code: 403`, c.start, []string{"create Secret 403", "create Secret 201", "update ConfigMap 200"}},
+		{`action: "rejected-write" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}} code: 500 max_rejections: 2`, c.start, []string{"create Secret 500", "create Secret 500", "create Secret 201", "update ConfigMap 200"}},
+		{`action: "delayed-watch" group_kind: "/ConfigMap"`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
+		{`action: "disconnected-watch" group_kind: "/ConfigMap" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
+		{`action: "stale-state" snapshot: "` + c.start + `"`, end, []string{"create Secret 409", "update ConfigMap 409"}},
+		{`action: "downtime" seconds: 604800`, c.start, []string{"create Secret 201", "update ConfigMap 200"}},
 	} {
 		t.Run(test.fault, func(t *testing.T) {
 			s := c.run(t, test.id, parseFault(t, test.fault), "follow")
 			expect(t, writes(s), test.want)
-			if isTerminated := strings.Contains(test.fault, "TERMINATION"); isTerminated != (s.ended.GetReason() == protocol.Ended_TERMINATED) {
+			if isTerminated := strings.Contains(test.fault, "shutdown"); isTerminated != (s.ended.GetReason() == protocol.Ended_TERMINATED) {
 				t.Errorf("it ended because of %q: %v", s.ended.GetReason(), s.failed.GetMessage())
 			}
 		})
@@ -334,7 +334,7 @@ func TestABusyClusterActsBetweenTwoWrites(t *testing.T) {
 	for isBusy, second := range map[bool]protocol.WriteRecord_Writer{false: protocol.WriteRecord_CONTROLLER, true: protocol.WriteRecord_CLUSTER} {
 		fault := &protocol.Fault{}
 		if isBusy {
-			fault.Kind = protocol.Fault_BUSY_CLUSTER
+			fault.Action = "busy-cluster"
 		}
 		s := c.run(t, c.start, fault, "hurry")
 		if len(s.writes) < 4 || s.writes[1].By != second {
@@ -346,7 +346,7 @@ func TestABusyClusterActsBetweenTwoWrites(t *testing.T) {
 func TestRejectionsEndWhenTheControllerIsIdle(t *testing.T) {
 	c := given(t)
 	for _, code := range []int{403, 429, 500} {
-		s := c.run(t, c.start, parseFault(t, fmt.Sprintf(`kind: REJECTED_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1} code: %d max_rejections: 1000`, code)), "follow")
+		s := c.run(t, c.start, parseFault(t, fmt.Sprintf(`action: "rejected-write" trigger {moment: BEFORE_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}} code: %d max_rejections: 1000`, code)), "follow")
 		got := writes(s)
 		if !s.ended.GetFaultFired() || len(got) < 4 {
 			t.Fatalf("%d: %+v after %q", code, s.ended, got)
@@ -365,7 +365,7 @@ const updateOfTask = `write {verb: "update" kind: "ConfigMap" namespace: "defaul
 
 func TestAConflictComesWithAWatchEvent(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, parseFault(t, "kind: CONFLICT "+updateOfTask), "follow")
+	s := c.run(t, c.start, parseFault(t, "action: 'conflict' trigger {moment: BEFORE_WRITE "+updateOfTask+"}"), "follow")
 	// This controller does not retry after a conflict.
 	expect(t, writes(s)[:4], []string{"create Secret 201", "update ConfigMap 409", "create Secret 409", "update ConfigMap 200"})
 	if s.writes[0].Conditional || !s.writes[1].Conditional || s.writes[1].Changed {
@@ -375,9 +375,9 @@ func TestAConflictComesWithAWatchEvent(t *testing.T) {
 
 func TestAnotherActorInterferesAtOnceOrAtConvergence(t *testing.T) {
 	c := given(t)
-	for fault, verb := range map[string]string{"DELETED_CHILD": "delete", "UNDONE_WRITE": "patch"} {
+	for fault, verb := range map[string]string{"deleted-child": "delete", "undone-write": "patch"} {
 		for _, isLate := range []bool{false, true} {
-			s := c.run(t, c.start, parseFault(t, fmt.Sprintf("kind: %s %s at_convergence: %t", fault, updateOfTask, isLate)), "follow")
+			s := c.run(t, c.start, parseFault(t, fmt.Sprintf("action: %q trigger {moment: AFTER_WRITE %s} at_convergence: %t", fault, updateOfTask, isLate)), "follow")
 			w := s.writes[slices.IndexFunc(s.writes, func(w *protocol.WriteRecord) bool { return w.Actor == "another actor" })]
 			objects, _ := c.store(t).ObjectsOf(w.Snapshot)
 			if w.Verb != verb || !w.Changed || (w.Ms-s.writes[1].Ms > 1000) != isLate || s.converged[0].Writes < 3 ||
@@ -390,7 +390,7 @@ func TestAnotherActorInterferesAtOnceOrAtConvergence(t *testing.T) {
 
 func TestALeaderLosesItsLeaseAndIsRestarted(t *testing.T) {
 	c := given(t)
-	if s := finished(t, c.run(t, c.start, parseFault(t, "kind: LOST_LEASE"), "electing")); !s.ended.FaultFired || s.ended.Restarts == 0 {
+	if s := finished(t, c.run(t, c.start, parseFault(t, "action: 'lost-lease' trigger {moment: AFTER_CONVERGENCE}"), "electing")); !s.ended.FaultFired || s.ended.Restarts == 0 {
 		t.Errorf("%+v", s.ended)
 	}
 }
@@ -408,7 +408,7 @@ func TestWorkloadSteps(t *testing.T) {
 			t.Errorf("after %s %s, %d steps are done", users[i].Verb, users[i].Name, w.StepsDone)
 		}
 	}
-	if first := c.run(t, c.start, &protocol.Fault{Kind: protocol.Fault_EARLY_STEP}, "follow").writes[0]; first.By != protocol.WriteRecord_USER || first.Name != "wanted" {
+	if first := c.run(t, c.start, &protocol.Fault{Action: "early-step", Steps: 1}, "follow").writes[0]; first.By != protocol.WriteRecord_USER || first.Name != "wanted" {
 		t.Errorf("first came %+v", first)
 	}
 }
@@ -548,7 +548,7 @@ func TestAWatchMayBeAWebSocket(t *testing.T) {
 printf '%s\r\n' 'GET /api/v1/namespaces/default/configmaps?watch=true HTTP/1.1' 'Host: 127.0.0.1' 'Origin: http://127.0.0.1' \
   'Upgrade: websocket' 'Connection: Upgrade' 'Sec-WebSocket-Version: 13' 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' '' >&3
 head -c 12 <&3; echo; grep --text --only-matching --max-count=1 '"name":"task"' <&3; sleep infinity`
-	for _, fault := range []*protocol.Fault{nil, {Kind: protocol.Fault_DELAYED_WATCH, GroupKind: "/ConfigMap"}} {
+	for _, fault := range []*protocol.Fault{nil, {Action: "delayed-watch", GroupKind: "/ConfigMap"}} {
 		s := c.run(t, c.start, fault, "bash", "-c", script)
 		expect(t, s.ended.GetOutput(), []string{"HTTP/1.1 101", `"name":"task"`})
 	}

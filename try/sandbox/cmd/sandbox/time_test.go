@@ -155,7 +155,7 @@ func TestOnlyACrashLoopEndsARun(t *testing.T) {
 
 func TestTerminationHasAGracePeriod(t *testing.T) {
 	c := given(t)
-	s := c.run(t, c.start, parseFault(t, `kind: TERMINATION write {verb: "apply" kind: "ConfigMap" namespace: "*" name: "a" occurrence: 1}`), "timed", "lingers")
+	s := c.run(t, c.start, parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE write {verb: "apply" kind: "ConfigMap" namespace: "*" name: "a" occurrence: 1}}`), "timed", "lingers")
 	if s.ended.GetReason() != protocol.Ended_TERMINATED || len(s.writes) != 2 {
 		t.Error(s.writes, s.ended)
 	}
@@ -165,7 +165,7 @@ func TestAProcessThatNeverBlocksIsKilledAfterSIGTERM(t *testing.T) {
 	c, s := given(t), &transcript{}
 	const script = `trap 'while :; do : >/dev/null; done' TERM; exec 3<>/dev/tcp/127.0.0.1/16443
 printf 'DELETE /api/v1/namespaces/default/configmaps/task HTTP/1.0\r\n\r\n' >&3; sleep infinity & wait`
-	fault := parseFault(t, `kind: TERMINATION write {verb: "delete" kind: "ConfigMap" namespace: "*" name: "task" occurrence: 1}`)
+	fault := parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE write {verb: "delete" kind: "ConfigMap" namespace: "*" name: "task" occurrence: 1}}`)
 	c.send(t, &protocol.RunRequest{Snapshot: c.start, Command: []string{"bash", "-c", script}, Fault: fault, TimeoutMs: 3000})
 	if c.receive(t, s, "ended"); s.ended.GetReason() != protocol.Ended_TERMINATED {
 		t.Error(s.ended, s.failed)
@@ -205,14 +205,14 @@ func TestTheClusterWaitsForANewLeader(t *testing.T) {
 	if lease := s.converged[0].LeaseMs; lease != 15000 {
 		t.Errorf("got a lease of %d ms", lease)
 	}
-	s = finished(t, c.run(t, busy.Snapshot, parseFault(t, "kind: DOWNTIME seconds: 600"), "follow"))
+	s = finished(t, c.run(t, busy.Snapshot, parseFault(t, "action: 'downtime' seconds: 600"), "follow"))
 	if own := s.writes[s.converged[0].Writes-1]; s.writes[0].By != protocol.WriteRecord_CLUSTER || own.Ms < 600000 {
 		t.Error(s.writes)
 	}
 }
 
 func TestJumpsDoNotDeposeALeader(t *testing.T) {
-	c, second := given(t), parseFault(t, "kind: SECOND_PROCESS")
+	c, second := given(t), parseFault(t, "action: 'second-process'")
 	for want, s := range map[int]*transcript{4: c.run(t, c.start, second, "electing"), 0: c.run(t, c.start, nil, "timed", "strict-leader")} {
 		const steps, elections = 3, 1
 		if finished(t, s); s.ended.Restarts > 0 || len(s.writes) != want+steps+elections {
@@ -226,7 +226,7 @@ func TestJumpsDoNotDeposeALeader(t *testing.T) {
 
 func TestMissedStepsHaveNoConvergencePointBetweenThem(t *testing.T) {
 	c := given(t)
-	s := finished(t, c.run(t, c.start, parseFault(t, "kind: MISSED_STEPS steps: 2"), "follow"))
+	s := finished(t, c.run(t, c.start, parseFault(t, "action: 'early-step' trigger {moment: AFTER_CONVERGENCE during: 'disconnected-watch'} steps: 2"), "follow"))
 	if len(s.converged) != 2 || s.converged[1].Step != 2 || !s.ended.FaultFired {
 		t.Error(s.converged, s.ended)
 	}
@@ -239,7 +239,7 @@ func TestRecreationWaitsForFinalizers(t *testing.T) {
 	if len(stuck.converged) != 2 || !strings.Contains(stuck.ended.GetObservations().GetBlockedStep().GetError(), "still terminating") {
 		t.Fatal(stuck.converged, stuck.ended, stuck.failed)
 	}
-	s := finished(t, c.run(t, stuck.converged[0].Snapshot, parseFault(t, "kind: EARLY_STEP steps: 2"), "timed", "finalizes"))
+	s := finished(t, c.run(t, stuck.converged[0].Snapshot, parseFault(t, "action: 'early-step' steps: 2"), "timed", "finalizes"))
 	if created := s.writes[len(s.writes)-2]; len(s.converged) != 1 || created.Code != 201 || !s.ended.FaultFired {
 		t.Error(s.writes, s.converged)
 	}

@@ -214,7 +214,11 @@ type Campaign struct {
 	// Follow each run to the end of the workload and through its idle polls, as `thorough` does. By
 	// default, most end once they have reached the state of the reference run.
 	WholeRuns *bool `protobuf:"varint,71,opt,name=whole_runs,json=wholeRuns" json:"whole_runs,omitempty"`
-	// The kinds of fault to inject. By default, all but `busy-cluster`, which `thorough` adds.
+	// The faults to inject, such as `crash`, or their families: `restarts`, `api`, `watches`,
+	// `leaders`, `pods`, `concurrency` or `all`. `no-NAME` excludes a fault or a family.
+	//
+	// [Faults](faults.md) has the names. The default is all but `busy-cluster`, which `thorough`
+	// adds.
 	Faults []string `protobuf:"bytes,25,rep,name=faults" json:"faults,omitempty"`
 	// Decides all random choices: those of the controller, the stubs and the API server, and the
 	// orders in races. The same seed gives the same runs.
@@ -224,8 +228,7 @@ type Campaign struct {
 	// Failures of Pods and Jobs to inject.
 	//
 	// `pod-fails`, `pod-evicted` and `job-lost` occur once per run, including the reference run.
-	// `jobs-pruned` deletes finished Jobs during a delayed restart. `busy` adds a run in which the
-	// built-in controllers act between your controller's writes.
+	// `jobs-pruned` deletes finished Jobs during each `downtime` fault.
 	ClusterFault []string `protobuf:"bytes,22,rep,name=cluster_fault,json=clusterFault" json:"cluster_fault,omitempty"`
 	// The shell command of an older version, which the controller replaces after each write.
 	UpgradeFrom *string `protobuf:"bytes,23,opt,name=upgrade_from,json=upgradeFrom" json:"upgrade_from,omitempty"`
@@ -1661,7 +1664,8 @@ func (x *Match) GetState() []string {
 // A fault matches if it fits each given key. In patterns, `*` stands for any text.
 type FaultMatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Names as in `faults`, or `upgrade`. A shutdown also counts as a crash.
+	// Names of [faults](faults.md) or of their families, or `upgrade`. A shutdown also counts as a
+	// crash.
 	Kind []string `protobuf:"bytes,1,rep,name=kind" json:"kind,omitempty"`
 	// For a crash or an upgrade that follows no write: before the first one, or at convergence.
 	At *string `protobuf:"bytes,2,opt,name=at" json:"at,omitempty"`
@@ -1838,7 +1842,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\x82\x15\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\x9d\x12\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1864,17 +1868,16 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x00R\bthorough\x12%\n" +
 	"\n" +
 	"whole_runs\x18G \x01(\bB\x06\x82\xb5\x18\x02\n" +
-	"\x00R\twholeRuns\x12\x84\x03\n" +
-	"\x06faults\x18\x19 \x03(\tB\xeb\x02\x82\xb5\x18\xe6\x02\n" +
-	"\bKIND,...R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
-	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +
-	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x10step-after-writeR\x11step-during-retryR\x11step-during-delayR\x0esecond-processR\x10killed-containerR\vdeleted-podR\fbusy-clusterR\x06faults\x12-\n" +
+	"\x00R\twholeRuns\x12&\n" +
+	"\x06faults\x18\x19 \x03(\tB\x0e\x82\xb5\x18\n" +
+	"\n" +
+	"\bNAME,...R\x06faults\x12-\n" +
 	"\x04seed\x18\x1b \x01(\r:\x011B\x16\x82\xb5\x18\x12\n" +
 	"\x01NZ\x010b\n" +
 	"1000000000R\x04seed\x12\x1f\n" +
 	"\x05focus\x18\x15 \x03(\tB\t\x82\xb5\x18\x05\n" +
-	"\x03CELR\x05focus\x12^\n" +
-	"\rcluster_fault\x18\x16 \x03(\tB9\x82\xb5\x185R\tpod-failsR\vpod-evictedR\bjob-lostR\vjobs-prunedR\x04busyR\fclusterFault\x12!\n" +
+	"\x03CELR\x05focus\x12X\n" +
+	"\rcluster_fault\x18\x16 \x03(\tB3\x82\xb5\x18/R\tpod-failsR\vpod-evictedR\bjob-lostR\vjobs-prunedR\fclusterFault\x12!\n" +
 	"\fupgrade_from\x18\x17 \x01(\tR\vupgradeFrom\x125\n" +
 	"\n" +
 	"states_max\x18\x18 \x01(\r:\x042000B\x10\x82\xb5\x18\fZ\x011b\a1000000R\tstatesMax\x12;\n" +
@@ -1979,12 +1982,10 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
 	"unfinishedR\tduplicateR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\brevisionR\n" +
 	"cumulativeR\treorderedR\bfailoverR\x05movedR\x04when\x12\x14\n" +
-	"\x05state\x18\b \x03(\tR\x05state\"\xd5\x06\n" +
+	"\x05state\x18\b \x03(\tR\x05state\"\xed\x03\n" +
 	"\n" +
-	"FaultMatch\x12\x81\x03\n" +
-	"\x04kind\x18\x01 \x03(\tB\xec\x02\x82\xb5\x18\xe7\x02\x18\x01R\x05crashR\vstale-stateR\rlost-responseR\flost-requestR\n" +
-	"early-stepR\bdowntimeR\x04raceR\vfailed-readR\rdelayed-watchR\x12disconnected-watchR\fmissed-stepsR\bshutdownR\rpaused-leaderR\n" +
-	"lost-leaseR\bconflictR\x0erejected-writeR\rdeleted-childR\fundone-writeR\x10step-after-writeR\x11step-during-retryR\x11step-during-delayR\x0esecond-processR\x10killed-containerR\vdeleted-podR\fbusy-clusterR\aupgradeR\x04kind\x12!\n" +
+	"FaultMatch\x12\x1a\n" +
+	"\x04kind\x18\x01 \x03(\tB\x06\x82\xb5\x18\x02\x18\x01R\x04kind\x12!\n" +
 	"\x02at\x18\x02 \x01(\tB\x11\x82\xb5\x18\rR\x05startR\x04idleR\x02at\x12q\n" +
 	"\x04verb\x18\x03 \x01(\tB]\x82\xb5\x18YR\x06createR\x06updateR\x05patchR\x05applyR\x06deleteR\x04execR\x06changeR\x04sendR\x03runR\x04POSTR\x03PUTR\x05PATCHR\x06DELETER\x04verb\x120\n" +
 	"\x02by\x18\x04 \x01(\tB \x82\xb5\x18\x1cR\n" +

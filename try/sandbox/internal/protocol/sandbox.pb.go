@@ -36,164 +36,60 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type Fault_Kind int32
+type Trigger_Moment int32
 
 const (
-	// No fault. If `seconds` is set, step `write.step` lasts until that long after the start.
-	Fault_NONE Fault_Kind = 0
-	// Store `write`, then respond with 504 Timeout.
-	Fault_LOST_RESPONSE Fault_Kind = 1
-	// Respond with 504 Timeout without storing `write`.
-	Fault_LOST_REQUEST Fault_Kind = 2
-	// Reject `write` with `code`. Also reject later writes to the same kind and subresource until
-	// `max_rejections` is reached, or for up to 15 s from when the controller is first idle.
-	Fault_REJECTED_WRITE Fault_Kind = 3
-	// Send SIGTERM after storing `write`.
-	Fault_TERMINATION Fault_Kind = 4
-	// Hold each batch of watch events for `group_kind` for `seconds`, and until the system is idle.
-	Fault_DELAYED_WATCH Fault_Kind = 5
-	// Disconnect watches of `group_kind` before `write`. Once the controller is idle, respond to
-	// reconnection attempts with 410 Gone.
-	Fault_DISCONNECTED_WATCH Fault_Kind = 6
-	// Serve initial reads that permit a stale response from the older `snapshot`, and refuse
-	// streaming lists.
-	Fault_STALE_STATE Fault_Kind = 7
-	// Apply the next `steps` workload steps before starting the controller. The built-in
-	// controllers act between them. Stops early at a step that must wait for a finalizer.
-	Fault_EARLY_STEP Fault_Kind = 8
-	// Let the built-in controllers finish their work and `seconds` pass before the start.
-	Fault_DOWNTIME Fault_Kind = 9
-	// Start a second process when the first one accesses a Lease.
-	Fault_SECOND_PROCESS Fault_Kind = 10
-	// Let the built-in controllers act between the controller's writes.
-	Fault_BUSY_CLUSTER Fault_Kind = 11
-	// Disable Campaign.cluster_fault for this run.
-	Fault_NO_CLUSTER_FAULTS Fault_Kind = 12
-	// Block all writes. The sandbox uses this to run a controller only for its webhooks.
-	Fault_BLACKHOLE_WRITES Fault_Kind = 13
-	// Pause the leader before `write` (by default, its first change) until a second process has
-	// taken its lock, then resume it. See docs/internals/proxy.md.
-	Fault_PAUSED_LEADER Fault_Kind = 14
-	// At the convergence point after `write.step` steps, disconnect all watches and apply `steps`
-	// steps as EARLY_STEP does. Then respond to reconnection attempts with 410 Gone.
-	Fault_MISSED_STEPS Fault_Kind = 15
-	// In each workload step, respond with `code` to the first three distinct gets or lists of
-	// `group_kind` that would succeed; with 404, only to lists. Informers' lists are exempt.
-	Fault_FAILED_READ Fault_Kind = 16
-	// Only `order`.
-	Fault_RACE Fault_Kind = 17
-	// Give the object of `write` a new resourceVersion just before it, as another writer would.
-	Fault_CONFLICT Fault_Kind = 18
-	// Delete the object of `write` just after it.
-	Fault_DELETED_CHILD Fault_Kind = 19
-	// Restore the fields that `write` has changed, just after it.
-	Fault_UNDONE_WRITE Fault_Kind = 20
-	// At the convergence point after `write.step` steps, fail all requests for the leader's lock
-	// for three lease durations. The next step is applied after two of them.
-	Fault_LOST_LEASE Fault_Kind = 21
-	// The next three apply `steps` steps as EARLY_STEP does, while the controller is busy.
-	// After storing `write`, and before the response.
-	Fault_STEP_AFTER_WRITE Fault_Kind = 22
-	// As LOST_REQUEST. The steps follow as soon as the controller waits, before any timer fires.
-	Fault_STEP_DURING_RETRY Fault_Kind = 23
-	// As DELAYED_WATCH. The steps follow when the controller first waits for held events in step
-	// `write.step`.
-	Fault_STEP_DURING_DELAY Fault_Kind = 24
-	// The next two hit `pod` just after `write`. If that has no verb, they do so when the system
-	// would otherwise have converged after `write.step` steps.
-	// Send SIGKILL to its `container`.
-	Fault_KILLED_CONTAINER Fault_Kind = 25
-	// Delete it, with its grace period.
-	Fault_DELETED_POD Fault_Kind = 26
+	Trigger_START        Trigger_Moment = 0 // Before the controller starts.
+	Trigger_BEFORE_WRITE Trigger_Moment = 1 // When `write` arrives, before the API server sees it.
+	Trigger_AFTER_WRITE  Trigger_Moment = 2 // When `write` is stored, before the controller gets the response.
+	// When the system would converge after `step`. It converges only after the recovery.
+	Trigger_BEFORE_CONVERGENCE Trigger_Moment = 3
+	Trigger_AFTER_CONVERGENCE  Trigger_Moment = 4 // At the convergence point after `step`, before the next step.
 )
 
-// Enum value maps for Fault_Kind.
+// Enum value maps for Trigger_Moment.
 var (
-	Fault_Kind_name = map[int32]string{
-		0:  "NONE",
-		1:  "LOST_RESPONSE",
-		2:  "LOST_REQUEST",
-		3:  "REJECTED_WRITE",
-		4:  "TERMINATION",
-		5:  "DELAYED_WATCH",
-		6:  "DISCONNECTED_WATCH",
-		7:  "STALE_STATE",
-		8:  "EARLY_STEP",
-		9:  "DOWNTIME",
-		10: "SECOND_PROCESS",
-		11: "BUSY_CLUSTER",
-		12: "NO_CLUSTER_FAULTS",
-		13: "BLACKHOLE_WRITES",
-		14: "PAUSED_LEADER",
-		15: "MISSED_STEPS",
-		16: "FAILED_READ",
-		17: "RACE",
-		18: "CONFLICT",
-		19: "DELETED_CHILD",
-		20: "UNDONE_WRITE",
-		21: "LOST_LEASE",
-		22: "STEP_AFTER_WRITE",
-		23: "STEP_DURING_RETRY",
-		24: "STEP_DURING_DELAY",
-		25: "KILLED_CONTAINER",
-		26: "DELETED_POD",
+	Trigger_Moment_name = map[int32]string{
+		0: "START",
+		1: "BEFORE_WRITE",
+		2: "AFTER_WRITE",
+		3: "BEFORE_CONVERGENCE",
+		4: "AFTER_CONVERGENCE",
 	}
-	Fault_Kind_value = map[string]int32{
-		"NONE":               0,
-		"LOST_RESPONSE":      1,
-		"LOST_REQUEST":       2,
-		"REJECTED_WRITE":     3,
-		"TERMINATION":        4,
-		"DELAYED_WATCH":      5,
-		"DISCONNECTED_WATCH": 6,
-		"STALE_STATE":        7,
-		"EARLY_STEP":         8,
-		"DOWNTIME":           9,
-		"SECOND_PROCESS":     10,
-		"BUSY_CLUSTER":       11,
-		"NO_CLUSTER_FAULTS":  12,
-		"BLACKHOLE_WRITES":   13,
-		"PAUSED_LEADER":      14,
-		"MISSED_STEPS":       15,
-		"FAILED_READ":        16,
-		"RACE":               17,
-		"CONFLICT":           18,
-		"DELETED_CHILD":      19,
-		"UNDONE_WRITE":       20,
-		"LOST_LEASE":         21,
-		"STEP_AFTER_WRITE":   22,
-		"STEP_DURING_RETRY":  23,
-		"STEP_DURING_DELAY":  24,
-		"KILLED_CONTAINER":   25,
-		"DELETED_POD":        26,
+	Trigger_Moment_value = map[string]int32{
+		"START":              0,
+		"BEFORE_WRITE":       1,
+		"AFTER_WRITE":        2,
+		"BEFORE_CONVERGENCE": 3,
+		"AFTER_CONVERGENCE":  4,
 	}
 )
 
-func (x Fault_Kind) Enum() *Fault_Kind {
-	p := new(Fault_Kind)
+func (x Trigger_Moment) Enum() *Trigger_Moment {
+	p := new(Trigger_Moment)
 	*p = x
 	return p
 }
 
-func (x Fault_Kind) String() string {
+func (x Trigger_Moment) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Fault_Kind) Descriptor() protoreflect.EnumDescriptor {
+func (Trigger_Moment) Descriptor() protoreflect.EnumDescriptor {
 	return file_try_sandbox_sandbox_proto_enumTypes[0].Descriptor()
 }
 
-func (Fault_Kind) Type() protoreflect.EnumType {
+func (Trigger_Moment) Type() protoreflect.EnumType {
 	return &file_try_sandbox_sandbox_proto_enumTypes[0]
 }
 
-func (x Fault_Kind) Number() protoreflect.EnumNumber {
+func (x Trigger_Moment) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Fault_Kind.Descriptor instead.
-func (Fault_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11, 0}
+// Deprecated: Use Trigger_Moment.Descriptor instead.
+func (Trigger_Moment) EnumDescriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12, 0}
 }
 
 type WriteRecord_Writer int32
@@ -245,7 +141,7 @@ func (x WriteRecord_Writer) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WriteRecord_Writer.Descriptor instead.
 func (WriteRecord_Writer) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16, 0}
 }
 
 type Obstacle_Kind int32
@@ -303,7 +199,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -356,7 +252,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
 }
 
 type Streak_End int32
@@ -405,7 +301,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
 }
 
 type Ended_Reason int32
@@ -413,7 +309,7 @@ type Ended_Reason int32
 const (
 	Ended_UNSPECIFIED Ended_Reason = 0
 	Ended_FINISHED    Ended_Reason = 1 // The system converged, and no further workload step can be applied.
-	Ended_TERMINATED  Ended_Reason = 2 // A TERMINATION fault stopped the controller.
+	Ended_TERMINATED  Ended_Reason = 2 // A shutdown fault stopped the controller.
 	Ended_EXITED      Ended_Reason = 3 // The controller is in a crash loop.
 	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not converge, or made no request.
 	Ended_CUT         Ended_Reason = 5 // The system converged, and RunRequest.may_be_cut has omitted the later steps.
@@ -463,7 +359,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
 }
 
 type Failure_Source int32
@@ -518,7 +414,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
 }
 
 type Facts_Field_Type int32
@@ -567,7 +463,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 0, 0}
 }
 
 type Request struct {
@@ -1280,9 +1176,16 @@ type RunRequest struct {
 	// Do not let jumps grow, whatever `longest_wait_ms` and `may_be_cut` permit.
 	AvoidsLongJumps bool `protobuf:"varint,11,opt,name=avoids_long_jumps,json=avoidsLongJumps,proto3" json:"avoids_long_jumps,omitempty"`
 	// Do not start `command`. The run shows what the workload and the cluster achieve on their own.
-	WithoutController bool `protobuf:"varint,12,opt,name=without_controller,json=withoutController,proto3" json:"without_controller,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	WithoutController    bool `protobuf:"varint,12,opt,name=without_controller,json=withoutController,proto3" json:"without_controller,omitempty"`
+	WithoutClusterFaults bool `protobuf:"varint,20,opt,name=without_cluster_faults,json=withoutClusterFaults,proto3" json:"without_cluster_faults,omitempty"` // Ignore Campaign.cluster_fault.
+	// The resourceVersions and the seconds to skip at the start.
+	SkippedVersions uint32 `protobuf:"varint,21,opt,name=skipped_versions,json=skippedVersions,proto3" json:"skipped_versions,omitempty"`
+	SkippedSeconds  uint32 `protobuf:"varint,22,opt,name=skipped_seconds,json=skippedSeconds,proto3" json:"skipped_seconds,omitempty"`
+	// The system does not converge after this many steps until this many seconds after the start.
+	ExtendedStep    int32  `protobuf:"varint,23,opt,name=extended_step,json=extendedStep,proto3" json:"extended_step,omitempty"`
+	ExtendedSeconds uint32 `protobuf:"varint,24,opt,name=extended_seconds,json=extendedSeconds,proto3" json:"extended_seconds,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *RunRequest) Reset() {
@@ -1397,6 +1300,41 @@ func (x *RunRequest) GetWithoutController() bool {
 		return x.WithoutController
 	}
 	return false
+}
+
+func (x *RunRequest) GetWithoutClusterFaults() bool {
+	if x != nil {
+		return x.WithoutClusterFaults
+	}
+	return false
+}
+
+func (x *RunRequest) GetSkippedVersions() uint32 {
+	if x != nil {
+		return x.SkippedVersions
+	}
+	return 0
+}
+
+func (x *RunRequest) GetSkippedSeconds() uint32 {
+	if x != nil {
+		return x.SkippedSeconds
+	}
+	return 0
+}
+
+func (x *RunRequest) GetExtendedStep() int32 {
+	if x != nil {
+		return x.ExtendedStep
+	}
+	return 0
+}
+
+func (x *RunRequest) GetExtendedSeconds() uint32 {
+	if x != nil {
+		return x.ExtendedSeconds
+	}
+	return 0
 }
 
 // A change by the client of RunRequest.record_at. It precedes the response to that client.
@@ -1604,18 +1542,23 @@ func (x *Paused) GetKubeconfig() string {
 	return ""
 }
 
-// Identifies one of the controller's writes independently of the order of unrelated writes.
+// Identifies a write independently of the order of unrelated writes. The sandbox injects faults
+// only at the controller's writes, but a crash can follow the write of any writer.
 type WriteTarget struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
-	Verb        string                 `protobuf:"bytes,1,opt,name=verb,proto3" json:"verb,omitempty"`
-	Group       string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	Kind        string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
-	Namespace   string                 `protobuf:"bytes,4,opt,name=namespace,proto3" json:"namespace,omitempty"` // In `namespace` and `name`, "*" matches any text.
-	Name        string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`           // Matched against generateName if the request has no name.
-	Subresource string                 `protobuf:"bytes,6,opt,name=subresource,proto3" json:"subresource,omitempty"`
-	Step        int32                  `protobuf:"varint,7,opt,name=step,proto3" json:"step,omitempty"` // As WriteRecord.step.
+	By          WriteRecord_Writer     `protobuf:"varint,1,opt,name=by,proto3,enum=try_.protocol.WriteRecord_Writer" json:"by,omitempty"`
+	Verb        string                 `protobuf:"bytes,2,opt,name=verb,proto3" json:"verb,omitempty"`
+	Group       string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
+	Kind        string                 `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
+	Namespace   string                 `protobuf:"bytes,5,opt,name=namespace,proto3" json:"namespace,omitempty"` // In `namespace` and `name`, "*" matches any text.
+	Name        string                 `protobuf:"bytes,6,opt,name=name,proto3" json:"name,omitempty"`           // Matched against generateName if the request has no name.
+	Subresource string                 `protobuf:"bytes,7,opt,name=subresource,proto3" json:"subresource,omitempty"`
+	Step        int32                  `protobuf:"varint,8,opt,name=step,proto3" json:"step,omitempty"` // As WriteRecord.step.
 	// Counts the matching writes of this run and step that have WriteRecord.changed set, from 1.
-	Occurrence    uint32 `protobuf:"varint,8,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
+	Occurrence uint32 `protobuf:"varint,9,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
+	// For reports: what a later occurrence changes, such as "Ready=True", if no earlier occurrence
+	// changes the same. Schedules omit it.
+	Changes       string `protobuf:"bytes,10,opt,name=changes,proto3" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1648,6 +1591,13 @@ func (x *WriteTarget) ProtoReflect() protoreflect.Message {
 // Deprecated: Use WriteTarget.ProtoReflect.Descriptor instead.
 func (*WriteTarget) Descriptor() ([]byte, []int) {
 	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *WriteTarget) GetBy() WriteRecord_Writer {
+	if x != nil {
+		return x.By
+	}
+	return WriteRecord_CONTROLLER
 }
 
 func (x *WriteTarget) GetVerb() string {
@@ -1706,28 +1656,45 @@ func (x *WriteTarget) GetOccurrence() uint32 {
 	return 0
 }
 
-// The fault to inject into a run. Each kind names the fields that it uses.
+func (x *WriteTarget) GetChanges() string {
+	if x != nil {
+		return x.Changes
+	}
+	return ""
+}
+
+// A fault: an action, and the trigger that says when it happens. For example:
+//
+//	action: "rejected-write"
+//	trigger { moment: BEFORE_WRITE write { verb: "create" kind: "Secret" ... } }
+//	code: 403
+//
+// The planner, the sandbox, schedules, rules and reports all use this message. An action is planned
+// in try/faults/actions/NAME.cc and injected in internal/faults/actions/NAME.go, which specifies
+// its effect and names the parameters that it uses.
 type Fault struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          Fault_Kind             `protobuf:"varint,1,opt,name=kind,proto3,enum=try_.protocol.Fault_Kind" json:"kind,omitempty"`
-	Write         *WriteTarget           `protobuf:"bytes,2,opt,name=write,proto3" json:"write,omitempty"`
-	GroupKind     string                 `protobuf:"bytes,3,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"` // "apps/StatefulSet", or "/Pod" for the core group.
-	Snapshot      string                 `protobuf:"bytes,4,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
-	Code          int32                  `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // HTTP status: 403, 429 or 500 for a write; 403, 404 or 504 for a read.
-	MaxRejections uint32                 `protobuf:"varint,6,opt,name=max_rejections,json=maxRejections,proto3" json:"max_rejections,omitempty"`
-	Seconds       uint32                 `protobuf:"varint,7,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	Steps         uint32                 `protobuf:"varint,8,opt,name=steps,proto3" json:"steps,omitempty"` // 0 means 1.
-	// With any kind, seeds the order of requests, responses, watch events and threads. With 0, events
-	// precede responses, and responses precede requests.
-	Order uint32 `protobuf:"varint,9,opt,name=order,proto3" json:"order,omitempty"`
-	// With any kind, the resourceVersions and the seconds to skip at the start.
-	SkippedVersions uint32 `protobuf:"varint,10,opt,name=skipped_versions,json=skippedVersions,proto3" json:"skipped_versions,omitempty"`
-	SkippedSeconds  uint32 `protobuf:"varint,12,opt,name=skipped_seconds,json=skippedSeconds,proto3" json:"skipped_seconds,omitempty"`
-	// Postpones DELETED_CHILD or UNDONE_WRITE until the system would otherwise have converged.
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Action  string                 `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"` // The name that users see, such as "lost-response". Empty means no fault.
+	Trigger *Trigger               `protobuf:"bytes,2,opt,name=trigger,proto3" json:"trigger,omitempty"`
+	// The kind whose reads or watches are affected: "apps/StatefulSet", or "/Pod" for the core
+	// group. Empty means all kinds.
+	GroupKind string `protobuf:"bytes,3,opt,name=group_kind,json=groupKind,proto3" json:"group_kind,omitempty"`
+	// An earlier snapshot that the API server can serve in this run. Schedules omit it.
+	Snapshot   string `protobuf:"bytes,4,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Code       uint32 `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"` // An HTTP status.
+	Seconds    uint32 `protobuf:"varint,6,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Steps      uint32 `protobuf:"varint,7,opt,name=steps,proto3" json:"steps,omitempty"`                            // The number of workload steps that the action applies.
+	StepLabels string `protobuf:"bytes,8,opt,name=step_labels,json=stepLabels,proto3" json:"step_labels,omitempty"` // Describes those steps for reports. Schedules omit it.
+	// Seeds the order of requests, responses, watch events and threads. With 0, events precede
+	// responses, and responses precede requests.
+	Order            uint32 `protobuf:"varint,9,opt,name=order,proto3" json:"order,omitempty"`
+	RefusesStreaming bool   `protobuf:"varint,10,opt,name=refuses_streaming,json=refusesStreaming,proto3" json:"refuses_streaming,omitempty"` // For reports: whether the client must give up streaming lists.
+	// Postpones another actor's write from the trigger until the system would have converged.
 	AtConvergence bool   `protobuf:"varint,11,opt,name=at_convergence,json=atConvergence,proto3" json:"at_convergence,omitempty"`
+	MaxRejections uint32 `protobuf:"varint,12,opt,name=max_rejections,json=maxRejections,proto3" json:"max_rejections,omitempty"`
 	Pod           string `protobuf:"bytes,13,opt,name=pod,proto3" json:"pod,omitempty"`                            // NAMESPACE/NAME, in which "*" matches any text.
 	PodIndex      uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
-	Container     string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of its RunningPod.containers.
+	Container     string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of that Pod's RunningPod.containers.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1762,16 +1729,16 @@ func (*Fault) Descriptor() ([]byte, []int) {
 	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *Fault) GetKind() Fault_Kind {
+func (x *Fault) GetAction() string {
 	if x != nil {
-		return x.Kind
+		return x.Action
 	}
-	return Fault_NONE
+	return ""
 }
 
-func (x *Fault) GetWrite() *WriteTarget {
+func (x *Fault) GetTrigger() *Trigger {
 	if x != nil {
-		return x.Write
+		return x.Trigger
 	}
 	return nil
 }
@@ -1790,16 +1757,9 @@ func (x *Fault) GetSnapshot() string {
 	return ""
 }
 
-func (x *Fault) GetCode() int32 {
+func (x *Fault) GetCode() uint32 {
 	if x != nil {
 		return x.Code
-	}
-	return 0
-}
-
-func (x *Fault) GetMaxRejections() uint32 {
-	if x != nil {
-		return x.MaxRejections
 	}
 	return 0
 }
@@ -1818,6 +1778,13 @@ func (x *Fault) GetSteps() uint32 {
 	return 0
 }
 
+func (x *Fault) GetStepLabels() string {
+	if x != nil {
+		return x.StepLabels
+	}
+	return ""
+}
+
 func (x *Fault) GetOrder() uint32 {
 	if x != nil {
 		return x.Order
@@ -1825,18 +1792,11 @@ func (x *Fault) GetOrder() uint32 {
 	return 0
 }
 
-func (x *Fault) GetSkippedVersions() uint32 {
+func (x *Fault) GetRefusesStreaming() bool {
 	if x != nil {
-		return x.SkippedVersions
+		return x.RefusesStreaming
 	}
-	return 0
-}
-
-func (x *Fault) GetSkippedSeconds() uint32 {
-	if x != nil {
-		return x.SkippedSeconds
-	}
-	return 0
+	return false
 }
 
 func (x *Fault) GetAtConvergence() bool {
@@ -1844,6 +1804,13 @@ func (x *Fault) GetAtConvergence() bool {
 		return x.AtConvergence
 	}
 	return false
+}
+
+func (x *Fault) GetMaxRejections() uint32 {
+	if x != nil {
+		return x.MaxRejections
+	}
+	return 0
 }
 
 func (x *Fault) GetPod() string {
@@ -1867,6 +1834,77 @@ func (x *Fault) GetContainer() string {
 	return ""
 }
 
+// The time at which a fault's action begins. A trigger occurs at most once in a run.
+type Trigger struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Moment Trigger_Moment         `protobuf:"varint,1,opt,name=moment,proto3,enum=try_.protocol.Trigger_Moment" json:"moment,omitempty"`
+	Write  *WriteTarget           `protobuf:"bytes,2,opt,name=write,proto3" json:"write,omitempty"` // At the START, it is the first write that Fault.snapshot lacks.
+	Step   int32                  `protobuf:"varint,3,opt,name=step,proto3" json:"step,omitempty"`  // Without `write`: the number of workload steps that are applied.
+	// Another action, such as "lost-request". If set, the moment begins that action instead. The
+	// fault's own action follows when the controller waits because of it, in the trigger's step.
+	During        string `protobuf:"bytes,4,opt,name=during,proto3" json:"during,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Trigger) Reset() {
+	*x = Trigger{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Trigger) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Trigger) ProtoMessage() {}
+
+func (x *Trigger) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Trigger.ProtoReflect.Descriptor instead.
+func (*Trigger) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Trigger) GetMoment() Trigger_Moment {
+	if x != nil {
+		return x.Moment
+	}
+	return Trigger_START
+}
+
+func (x *Trigger) GetWrite() *WriteTarget {
+	if x != nil {
+		return x.Write
+	}
+	return nil
+}
+
+func (x *Trigger) GetStep() int32 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *Trigger) GetDuring() string {
+	if x != nil {
+		return x.During
+	}
+	return ""
+}
+
 // A Pod that always restarts, is not terminating and runs a container from an image.
 type RunningPod struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1879,7 +1917,7 @@ type RunningPod struct {
 
 func (x *RunningPod) Reset() {
 	*x = RunningPod{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +1929,7 @@ func (x *RunningPod) String() string {
 func (*RunningPod) ProtoMessage() {}
 
 func (x *RunningPod) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[12]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +1942,7 @@ func (x *RunningPod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningPod.ProtoReflect.Descriptor instead.
 func (*RunningPod) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{12}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RunningPod) GetName() string {
@@ -1939,7 +1977,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1951,7 +1989,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[13]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1964,7 +2002,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{13}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Opened) GetSnapshot() string {
@@ -2035,7 +2073,7 @@ type SkippedInput struct {
 
 func (x *SkippedInput) Reset() {
 	*x = SkippedInput{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2085,7 @@ func (x *SkippedInput) String() string {
 func (*SkippedInput) ProtoMessage() {}
 
 func (x *SkippedInput) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[14]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2098,7 @@ func (x *SkippedInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedInput.ProtoReflect.Descriptor instead.
 func (*SkippedInput) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{14}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SkippedInput) GetFile() string {
@@ -2112,7 +2150,7 @@ type WriteRecord struct {
 	// Whether the write repeats earlier timer-driven writes, and so does not delay convergence.
 	Periodic bool `protobuf:"varint,18,opt,name=periodic,proto3" json:"periodic,omitempty"`
 	Election bool `protobuf:"varint,19,opt,name=election,proto3" json:"election,omitempty"` // Whether it acquires or releases a leader election lock.
-	// Whether a former leader began it after the grace period of a PAUSED_LEADER fault.
+	// Whether a former leader began it after the grace period of a paused-leader fault.
 	Deposed        bool               `protobuf:"varint,20,opt,name=deposed,proto3" json:"deposed,omitempty"`
 	ClusterPending bool               `protobuf:"varint,21,opt,name=cluster_pending,json=clusterPending,proto3" json:"cluster_pending,omitempty"` // Whether the built-in controllers have work left.
 	Violations     []*InvariantResult `protobuf:"bytes,22,rep,name=violations,proto3" json:"violations,omitempty"`                                // Of Campaign.invariant, in `snapshot`.
@@ -2137,7 +2175,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2187,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[15]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2200,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{15}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WriteRecord) GetNumber() uint32 {
@@ -2386,7 +2424,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2398,7 +2436,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[16]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2411,7 +2449,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{16}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Frame) GetFunction() string {
@@ -2453,7 +2491,7 @@ type PodGroup struct {
 
 func (x *PodGroup) Reset() {
 	*x = PodGroup{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2465,7 +2503,7 @@ func (x *PodGroup) String() string {
 func (*PodGroup) ProtoMessage() {}
 
 func (x *PodGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[17]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2478,7 +2516,7 @@ func (x *PodGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PodGroup.ProtoReflect.Descriptor instead.
 func (*PodGroup) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{17}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PodGroup) GetGroupKind() string {
@@ -2530,7 +2568,7 @@ type Converged struct {
 	Step     int32                  `protobuf:"varint,2,opt,name=step,proto3" json:"step,omitempty"`     // Workload steps applied so far.
 	Writes   uint32                 `protobuf:"varint,3,opt,name=writes,proto3" json:"writes,omitempty"` // The number of WriteRecords that precede it in this run.
 	// Time from the workload step, or from the start of the run, to the last relevant change. It
-	// excludes downtime, waiting for leader election or for a Pod, and a LOST_LEASE fault.
+	// excludes downtime, waiting for leader election or for a Pod, and a lost-lease fault.
 	DelayMs    int64              `protobuf:"varint,4,opt,name=delay_ms,json=delayMs,proto3" json:"delay_ms,omitempty"`
 	Violations []*InvariantResult `protobuf:"bytes,5,rep,name=violations,proto3" json:"violations,omitempty"`                 // Of both kinds of invariant.
 	Periodic   []*PeriodicChange  `protobuf:"bytes,6,rep,name=periodic,proto3" json:"periodic,omitempty"`                     // Changes that were still recurring.
@@ -2551,7 +2589,7 @@ type Converged struct {
 
 func (x *Converged) Reset() {
 	*x = Converged{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2601,7 @@ func (x *Converged) String() string {
 func (*Converged) ProtoMessage() {}
 
 func (x *Converged) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[18]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2614,7 @@ func (x *Converged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Converged.ProtoReflect.Descriptor instead.
 func (*Converged) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{18}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Converged) GetSnapshot() string {
@@ -2692,7 +2730,7 @@ type PeriodicChange struct {
 
 func (x *PeriodicChange) Reset() {
 	*x = PeriodicChange{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2704,7 +2742,7 @@ func (x *PeriodicChange) String() string {
 func (*PeriodicChange) ProtoMessage() {}
 
 func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[19]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2717,7 +2755,7 @@ func (x *PeriodicChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodicChange.ProtoReflect.Descriptor instead.
 func (*PeriodicChange) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{19}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PeriodicChange) GetGroupKind() string {
@@ -2760,7 +2798,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2810,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[20]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2823,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{20}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Question) GetViews() []*ClusterView {
@@ -2804,7 +2842,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2816,7 +2854,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[21]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2829,7 +2867,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{21}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Answer) GetHasWorkLeft() bool {
@@ -2878,7 +2916,7 @@ type Observations struct {
 
 func (x *Observations) Reset() {
 	*x = Observations{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +2928,7 @@ func (x *Observations) String() string {
 func (*Observations) ProtoMessage() {}
 
 func (x *Observations) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[22]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +2941,7 @@ func (x *Observations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observations.ProtoReflect.Descriptor instead.
 func (*Observations) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{22}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Observations) GetViews() []*ClusterView {
@@ -3037,7 +3075,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3049,7 +3087,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[23]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3062,7 +3100,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{23}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -3103,7 +3141,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3115,7 +3153,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3128,7 +3166,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -3185,7 +3223,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3197,7 +3235,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3210,7 +3248,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -3258,7 +3296,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3270,7 +3308,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3283,7 +3321,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -3398,7 +3436,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3410,7 +3448,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3423,7 +3461,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Condition) GetType() string {
@@ -3473,7 +3511,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3523,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3536,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -3534,7 +3572,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3546,7 +3584,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3559,7 +3597,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -3596,7 +3634,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3608,7 +3646,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3621,7 +3659,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -3666,7 +3704,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3678,7 +3716,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3691,7 +3729,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -3736,7 +3774,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3748,7 +3786,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3761,7 +3799,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -3798,7 +3836,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3810,7 +3848,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3823,7 +3861,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -3872,7 +3910,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3884,7 +3922,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3897,7 +3935,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -3974,7 +4012,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3986,7 +4024,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3999,7 +4037,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -4066,7 +4104,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4078,7 +4116,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4091,7 +4129,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -4267,7 +4305,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4279,7 +4317,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4292,7 +4330,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -4344,7 +4382,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4356,7 +4394,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4369,7 +4407,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -4506,7 +4544,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4518,7 +4556,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4531,7 +4569,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -4605,7 +4643,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4617,7 +4655,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4630,7 +4668,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -4688,7 +4726,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4700,7 +4738,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4713,7 +4751,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -4775,7 +4813,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4787,7 +4825,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4800,7 +4838,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -4921,7 +4959,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4933,7 +4971,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4946,7 +4984,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Origin) GetRequest() *RunRequest {
@@ -4983,7 +5021,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4995,7 +5033,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5008,7 +5046,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -5074,7 +5112,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5086,7 +5124,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5099,7 +5137,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -5219,7 +5257,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5231,7 +5269,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5244,7 +5282,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -5273,7 +5311,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5285,7 +5323,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5298,7 +5336,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -5333,7 +5371,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5345,7 +5383,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[55]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5358,7 +5396,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -5440,7 +5478,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x83\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdd\x05\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -5457,7 +5495,12 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"may_be_cut\x18\n" +
 	" \x01(\bR\bmayBeCut\x12*\n" +
 	"\x11avoids_long_jumps\x18\v \x01(\bR\x0favoidsLongJumps\x12-\n" +
-	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x1a>\n" +
+	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x124\n" +
+	"\x16without_cluster_faults\x18\x14 \x01(\bR\x14withoutClusterFaults\x12)\n" +
+	"\x10skipped_versions\x18\x15 \x01(\rR\x0fskippedVersions\x12'\n" +
+	"\x0fskipped_seconds\x18\x16 \x01(\rR\x0eskippedSeconds\x12#\n" +
+	"\rextended_step\x18\x17 \x01(\x05R\fextendedStep\x12)\n" +
+	"\x10extended_seconds\x18\x18 \x01(\rR\x0fextendedSeconds\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
@@ -5475,67 +5518,51 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x1e\n" +
 	"\n" +
 	"kubeconfig\x18\x02 \x01(\tR\n" +
-	"kubeconfig\"\xd3\x01\n" +
-	"\vWriteTarget\x12\x12\n" +
-	"\x04verb\x18\x01 \x01(\tR\x04verb\x12\x14\n" +
-	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
-	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x1c\n" +
-	"\tnamespace\x18\x04 \x01(\tR\tnamespace\x12\x12\n" +
-	"\x04name\x18\x05 \x01(\tR\x04name\x12 \n" +
-	"\vsubresource\x18\x06 \x01(\tR\vsubresource\x12\x12\n" +
-	"\x04step\x18\a \x01(\x05R\x04step\x12\x1e\n" +
+	"kubeconfig\"\xa0\x02\n" +
+	"\vWriteTarget\x121\n" +
+	"\x02by\x18\x01 \x01(\x0e2!.try_.protocol.WriteRecord.WriterR\x02by\x12\x12\n" +
+	"\x04verb\x18\x02 \x01(\tR\x04verb\x12\x14\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\x12\x12\n" +
+	"\x04kind\x18\x04 \x01(\tR\x04kind\x12\x1c\n" +
+	"\tnamespace\x18\x05 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x06 \x01(\tR\x04name\x12 \n" +
+	"\vsubresource\x18\a \x01(\tR\vsubresource\x12\x12\n" +
+	"\x04step\x18\b \x01(\x05R\x04step\x12\x1e\n" +
 	"\n" +
-	"occurrence\x18\b \x01(\rR\n" +
-	"occurrence\"\xe4\a\n" +
-	"\x05Fault\x12-\n" +
-	"\x04kind\x18\x01 \x01(\x0e2\x19.try_.protocol.Fault.KindR\x04kind\x120\n" +
-	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x1d\n" +
+	"occurrence\x18\t \x01(\rR\n" +
+	"occurrence\x12\x18\n" +
+	"\achanges\x18\n" +
+	" \x01(\tR\achanges\"\xcf\x03\n" +
+	"\x05Fault\x12\x16\n" +
+	"\x06action\x18\x01 \x01(\tR\x06action\x120\n" +
+	"\atrigger\x18\x02 \x01(\v2\x16.try_.protocol.TriggerR\atrigger\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x03 \x01(\tR\tgroupKind\x12\x1a\n" +
 	"\bsnapshot\x18\x04 \x01(\tR\bsnapshot\x12\x12\n" +
-	"\x04code\x18\x05 \x01(\x05R\x04code\x12%\n" +
-	"\x0emax_rejections\x18\x06 \x01(\rR\rmaxRejections\x12\x18\n" +
-	"\aseconds\x18\a \x01(\rR\aseconds\x12\x14\n" +
-	"\x05steps\x18\b \x01(\rR\x05steps\x12\x14\n" +
-	"\x05order\x18\t \x01(\rR\x05order\x12)\n" +
-	"\x10skipped_versions\x18\n" +
-	" \x01(\rR\x0fskippedVersions\x12'\n" +
-	"\x0fskipped_seconds\x18\f \x01(\rR\x0eskippedSeconds\x12%\n" +
-	"\x0eat_convergence\x18\v \x01(\bR\ratConvergence\x12\x10\n" +
+	"\x04code\x18\x05 \x01(\rR\x04code\x12\x18\n" +
+	"\aseconds\x18\x06 \x01(\rR\aseconds\x12\x14\n" +
+	"\x05steps\x18\a \x01(\rR\x05steps\x12\x1f\n" +
+	"\vstep_labels\x18\b \x01(\tR\n" +
+	"stepLabels\x12\x14\n" +
+	"\x05order\x18\t \x01(\rR\x05order\x12+\n" +
+	"\x11refuses_streaming\x18\n" +
+	" \x01(\bR\x10refusesStreaming\x12%\n" +
+	"\x0eat_convergence\x18\v \x01(\bR\ratConvergence\x12%\n" +
+	"\x0emax_rejections\x18\f \x01(\rR\rmaxRejections\x12\x10\n" +
 	"\x03pod\x18\r \x01(\tR\x03pod\x12\x1b\n" +
 	"\tpod_index\x18\x0e \x01(\rR\bpodIndex\x12\x1c\n" +
-	"\tcontainer\x18\x0f \x01(\tR\tcontainer\"\xf5\x03\n" +
-	"\x04Kind\x12\b\n" +
-	"\x04NONE\x10\x00\x12\x11\n" +
-	"\rLOST_RESPONSE\x10\x01\x12\x10\n" +
-	"\fLOST_REQUEST\x10\x02\x12\x12\n" +
-	"\x0eREJECTED_WRITE\x10\x03\x12\x0f\n" +
-	"\vTERMINATION\x10\x04\x12\x11\n" +
-	"\rDELAYED_WATCH\x10\x05\x12\x16\n" +
-	"\x12DISCONNECTED_WATCH\x10\x06\x12\x0f\n" +
-	"\vSTALE_STATE\x10\a\x12\x0e\n" +
-	"\n" +
-	"EARLY_STEP\x10\b\x12\f\n" +
-	"\bDOWNTIME\x10\t\x12\x12\n" +
-	"\x0eSECOND_PROCESS\x10\n" +
-	"\x12\x10\n" +
-	"\fBUSY_CLUSTER\x10\v\x12\x15\n" +
-	"\x11NO_CLUSTER_FAULTS\x10\f\x12\x14\n" +
-	"\x10BLACKHOLE_WRITES\x10\r\x12\x11\n" +
-	"\rPAUSED_LEADER\x10\x0e\x12\x10\n" +
-	"\fMISSED_STEPS\x10\x0f\x12\x0f\n" +
-	"\vFAILED_READ\x10\x10\x12\b\n" +
-	"\x04RACE\x10\x11\x12\f\n" +
-	"\bCONFLICT\x10\x12\x12\x11\n" +
-	"\rDELETED_CHILD\x10\x13\x12\x10\n" +
-	"\fUNDONE_WRITE\x10\x14\x12\x0e\n" +
-	"\n" +
-	"LOST_LEASE\x10\x15\x12\x14\n" +
-	"\x10STEP_AFTER_WRITE\x10\x16\x12\x15\n" +
-	"\x11STEP_DURING_RETRY\x10\x17\x12\x15\n" +
-	"\x11STEP_DURING_DELAY\x10\x18\x12\x14\n" +
-	"\x10KILLED_CONTAINER\x10\x19\x12\x0f\n" +
-	"\vDELETED_POD\x10\x1a\"@\n" +
+	"\tcontainer\x18\x0f \x01(\tR\tcontainer\"\x85\x02\n" +
+	"\aTrigger\x125\n" +
+	"\x06moment\x18\x01 \x01(\x0e2\x1d.try_.protocol.Trigger.MomentR\x06moment\x120\n" +
+	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x12\n" +
+	"\x04step\x18\x03 \x01(\x05R\x04step\x12\x16\n" +
+	"\x06during\x18\x04 \x01(\tR\x06during\"e\n" +
+	"\x06Moment\x12\t\n" +
+	"\x05START\x10\x00\x12\x10\n" +
+	"\fBEFORE_WRITE\x10\x01\x12\x0f\n" +
+	"\vAFTER_WRITE\x10\x02\x12\x16\n" +
+	"\x12BEFORE_CONVERGENCE\x10\x03\x12\x15\n" +
+	"\x11AFTER_CONVERGENCE\x10\x04\"@\n" +
 	"\n" +
 	"RunningPod\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
@@ -5940,9 +5967,9 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
-	(Fault_Kind)(0),                // 0: try_.protocol.Fault.Kind
+	(Trigger_Moment)(0),            // 0: try_.protocol.Trigger.Moment
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
 	(Obstacle_Kind)(0),             // 2: try_.protocol.Obstacle.Kind
 	(ErrorLine_Topic)(0),           // 3: try_.protocol.ErrorLine.Topic
@@ -5962,136 +5989,139 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Paused)(nil),                 // 17: try_.protocol.Paused
 	(*WriteTarget)(nil),            // 18: try_.protocol.WriteTarget
 	(*Fault)(nil),                  // 19: try_.protocol.Fault
-	(*RunningPod)(nil),             // 20: try_.protocol.RunningPod
-	(*Opened)(nil),                 // 21: try_.protocol.Opened
-	(*SkippedInput)(nil),           // 22: try_.protocol.SkippedInput
-	(*WriteRecord)(nil),            // 23: try_.protocol.WriteRecord
-	(*Frame)(nil),                  // 24: try_.protocol.Frame
-	(*PodGroup)(nil),               // 25: try_.protocol.PodGroup
-	(*Converged)(nil),              // 26: try_.protocol.Converged
-	(*PeriodicChange)(nil),         // 27: try_.protocol.PeriodicChange
-	(*Question)(nil),               // 28: try_.protocol.Question
-	(*Answer)(nil),                 // 29: try_.protocol.Answer
-	(*Observations)(nil),           // 30: try_.protocol.Observations
-	(*HotLoop)(nil),                // 31: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 32: try_.protocol.ClusterView
-	(*MetExpectation)(nil),         // 33: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 34: try_.protocol.ObjectView
-	(*Condition)(nil),              // 35: try_.protocol.Condition
-	(*Obstacle)(nil),               // 36: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 37: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 38: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 39: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 40: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 41: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 42: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 43: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 44: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 45: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 46: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 47: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 48: try_.protocol.Controlled
-	(*Failure)(nil),                // 49: try_.protocol.Failure
-	(*Snapshot)(nil),               // 50: try_.protocol.Snapshot
-	(*Origin)(nil),                 // 51: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 52: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 53: try_.protocol.Facts
-	nil,                            // 54: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 55: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 56: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 57: try_.protocol.ControlRequest.Cluster
-	nil,                            // 58: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 59: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 60: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 61: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 62: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 63: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 64: try_.config.Campaign
-	(*Step)(nil),                   // 65: try_.config.Step
+	(*Trigger)(nil),                // 20: try_.protocol.Trigger
+	(*RunningPod)(nil),             // 21: try_.protocol.RunningPod
+	(*Opened)(nil),                 // 22: try_.protocol.Opened
+	(*SkippedInput)(nil),           // 23: try_.protocol.SkippedInput
+	(*WriteRecord)(nil),            // 24: try_.protocol.WriteRecord
+	(*Frame)(nil),                  // 25: try_.protocol.Frame
+	(*PodGroup)(nil),               // 26: try_.protocol.PodGroup
+	(*Converged)(nil),              // 27: try_.protocol.Converged
+	(*PeriodicChange)(nil),         // 28: try_.protocol.PeriodicChange
+	(*Question)(nil),               // 29: try_.protocol.Question
+	(*Answer)(nil),                 // 30: try_.protocol.Answer
+	(*Observations)(nil),           // 31: try_.protocol.Observations
+	(*HotLoop)(nil),                // 32: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 33: try_.protocol.ClusterView
+	(*MetExpectation)(nil),         // 34: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 35: try_.protocol.ObjectView
+	(*Condition)(nil),              // 36: try_.protocol.Condition
+	(*Obstacle)(nil),               // 37: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 38: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 39: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 40: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 41: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 42: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 43: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 44: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 45: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 46: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 47: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 48: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 49: try_.protocol.Controlled
+	(*Failure)(nil),                // 50: try_.protocol.Failure
+	(*Snapshot)(nil),               // 51: try_.protocol.Snapshot
+	(*Origin)(nil),                 // 52: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 53: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 54: try_.protocol.Facts
+	nil,                            // 55: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 56: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 57: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 58: try_.protocol.ControlRequest.Cluster
+	nil,                            // 59: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 60: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 61: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 62: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 63: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 64: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 65: try_.config.Campaign
+	(*Step)(nil),                   // 66: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	13, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	14, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	46, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	47, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	16, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
-	29, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
-	21, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
-	23, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
-	26, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
-	28, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	44, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	49, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	48, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	30, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
+	22, // 6: try_.protocol.Response.opened:type_name -> try_.protocol.Opened
+	24, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
+	27, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
+	29, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
+	45, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	50, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	49, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	17, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	15, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	11, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	12, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	64, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	54, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	65, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	55, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	12, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	55, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	56, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	19, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	65, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
-	0,  // 23: try_.protocol.Fault.kind:type_name -> try_.protocol.Fault.Kind
-	18, // 24: try_.protocol.Fault.write:type_name -> try_.protocol.WriteTarget
-	22, // 25: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	1,  // 26: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	45, // 27: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	25, // 28: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
-	20, // 29: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
-	24, // 30: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	45, // 31: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	27, // 32: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	25, // 33: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	20, // 34: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	32, // 35: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	32, // 36: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	38, // 37: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	37, // 38: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	40, // 39: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	41, // 40: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	42, // 41: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	42, // 42: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	43, // 43: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	31, // 44: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	23, // 45: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	34, // 46: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	45, // 47: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	42, // 48: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	33, // 49: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	35, // 50: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	36, // 51: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 52: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 53: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	37, // 54: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	39, // 55: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 56: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	39, // 57: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 58: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	30, // 59: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	56, // 60: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	47, // 61: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	47, // 62: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	57, // 63: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	47, // 64: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	47, // 65: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	58, // 66: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	59, // 67: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 68: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	60, // 69: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	61, // 70: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	52, // 71: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	62, // 72: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	51, // 73: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	14, // 74: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	63, // 75: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 76: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	77, // [77:77] is the sub-list for method output_type
-	77, // [77:77] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	66, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	1,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
+	20, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
+	0,  // 25: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
+	18, // 26: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
+	23, // 27: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	1,  // 28: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	46, // 29: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	26, // 30: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	21, // 31: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
+	25, // 32: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
+	46, // 33: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	28, // 34: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	26, // 35: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	21, // 36: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
+	33, // 37: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	33, // 38: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	39, // 39: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	38, // 40: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	41, // 41: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	42, // 42: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	43, // 43: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	43, // 44: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	44, // 45: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	32, // 46: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	24, // 47: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	35, // 48: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	46, // 49: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	43, // 50: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	34, // 51: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	36, // 52: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	37, // 53: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 54: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 55: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	38, // 56: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	40, // 57: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 58: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	40, // 59: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 60: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	31, // 61: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	57, // 62: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	48, // 63: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	48, // 64: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	58, // 65: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	48, // 66: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	48, // 67: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	59, // 68: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	60, // 69: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 70: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	61, // 71: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	62, // 72: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	53, // 73: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	63, // 74: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	52, // 75: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	14, // 76: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	64, // 77: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 78: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	79, // [79:79] is the sub-list for method output_type
+	79, // [79:79] is the sub-list for method input_type
+	79, // [79:79] is the sub-list for extension type_name
+	79, // [79:79] is the sub-list for extension extendee
+	0,  // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -6125,7 +6155,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[38].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[39].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -6140,7 +6170,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   56,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

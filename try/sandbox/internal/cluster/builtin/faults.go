@@ -9,8 +9,7 @@ import (
 )
 
 // faults injects the values of cluster-fault. Each hits the first eligible object once. The snapshot
-// records that, so a restart does not repeat the fault. Only jobs-pruned recurs. The value "busy" is a
-// fault of single runs, which the search requests.
+// records that, so a restart does not repeat the fault. Only jobs-pruned recurs.
 type faults struct {
 	enabled    []string
 	isDowntime bool   // whether the controller's restart is being delayed

@@ -23,7 +23,7 @@ type Takeover interface {
 	MarkFired()
 }
 
-// Pause times the phases of a PAUSED_LEADER fault; see proxy.Phase.
+// Pause times the phases of a paused-leader fault; see proxy.Phase.
 //
 // Leader election does not fence: a correct leader keeps working until its renew deadline, which is
 // shorter than the lease, and may then shut down gracefully. So a resumed leader gets the duration
@@ -45,20 +45,14 @@ func (l *Leadership) NewPause(takeover Takeover, onPhase func()) *Pause {
 	return &Pause{leadership: l, takeover: takeover, onPhase: onPhase}
 }
 
-// IsInProgress reports whether the fault prevents convergence and long jumps. p may be nil.
+// IsInProgress reports whether the fault prevents convergence and long jumps.
 func (p *Pause) IsInProgress() bool {
-	if p == nil {
-		return false
-	}
 	phase := p.takeover.Phase()
 	return phase == proxy.Interrupted || phase == proxy.Probing
 }
 
-// Act advances the fault in an idle system, and reports whether that may be busy again. p may be nil.
+// Act advances the fault in an idle system, and reports whether that may be busy again.
 func (p *Pause) Act() bool {
-	if p == nil {
-		return false
-	}
 	phase := p.takeover.Phase()
 	elapsed := p.now().Sub(p.since)
 	switch {

@@ -30,7 +30,7 @@ func (s *Session) Reading(x *lockstep.Exchange, to application.Target) {
 // Call serves a mutating call of the controller to its application, which forward sends to the stub.
 // It counts as a write, so write faults apply. The controller does not run meanwhile.
 func (s *Session) Call(x *lockstep.Exchange, to application.Target, forward func() *response) (result *response) {
-	if s.injects(protocol.Fault_BLACKHOLE_WRITES) {
+	if s.onlyWrites != nil {
 		return s.blackhole(x)
 	}
 	defer func() {
@@ -42,7 +42,7 @@ func (s *Session) Call(x *lockstep.Exchange, to application.Target, forward func
 		By: protocol.WriteRecord_CONTROLLER, Verb: x.Method, Group: CallGroup, Kind: to.Kind,
 		Namespace: to.Namespace, Name: to.Name, Subresource: pathPattern(x.URL.Path),
 	}
-	a := &attempt{WriteRecord: record, exchange: x, resource: to.Kind, wouldChange: func() bool { return true }}
+	a := &Write{WriteRecord: record, exchange: x, Resource: to.Kind, wouldChange: func() bool { return true }}
 	if failure := s.admit(a); failure != nil {
 		return errorResponse(failure)
 	}

@@ -1,5 +1,7 @@
 package proxy
 
+import "cmp"
+
 const allKinds = "*"
 
 // disconnection models a connection that fails silently for so long that the API server discards
@@ -13,14 +15,11 @@ type disconnection struct {
 
 func (d *disconnection) affects(kind string) bool { return d.kind == kind || d.kind == allKinds }
 
-// Suspend disconnects all watches until the next call of Advance.
-func (s *Session) Suspend() { s.disconnect(allKinds) }
-
-// disconnect stops the events of a GROUP/KIND, or of allKinds. The first call of Advance after
-// Fault.seconds closes these watches, and resuming them fails with 410 Gone.
-func (s *Session) disconnect(kind string) {
-	s.disconnection = disconnection{kind: kind, closed: map[string]int{}}
-	s.holdFor(s.faultDuration())
+// Disconnect stops the events of a GROUP/KIND, or of all kinds if kind is empty. The next call of Advance closes
+// these watches, and resuming them fails with 410 Gone.
+func (s *Session) Disconnect(kind string) {
+	s.disconnection = disconnection{kind: cmp.Or(kind, allKinds), closed: map[string]int{}}
+	s.holdFor(0)
 }
 
 func (s *Session) endDisconnection() {

@@ -14,7 +14,6 @@ import (
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/host/lockstep"
-	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // The kubelet's streaming library serves each stream with goroutines and real timers, so the proxy
@@ -58,7 +57,7 @@ func (s *Session) exec(q *request) *response {
 	if !q.isSet("stdin") && !q.isSet("stdout") && !q.isSet("stderr") {
 		return textResponse(http.StatusBadRequest, "you must specify at least 1 of stdin, stdout, stderr")
 	}
-	a := s.newAttempt(q, "exec", func() bool { return true })
+	a := s.newWrite(q, "exec", func() bool { return true })
 	if denial := s.authorize(q); denial != nil {
 		a.Code = int32(denial.Code)
 		a.Message = apiserver.ErrorMessage(denial.Body)
@@ -67,7 +66,7 @@ func (s *Session) exec(q *request) *response {
 	}
 	// A request is lost before the upgrade, unless client-go would then silently repeat it over SPDY.
 	a.Step = s.host.Step()
-	isLost := s.injects(protocol.Fault_LOST_REQUEST) && s.target.matches(a.WriteRecord) && s.target.isNext()
+	isLost := s.LosesTarget && s.target.matches(a.WriteRecord) && s.target.isNext()
 	if isLost && !slices.Contains(websocket.Subprotocols(q.Request), execV5) {
 		return errorResponse(s.admit(a))
 	}
@@ -104,7 +103,7 @@ func (s *Session) exec(q *request) *response {
 	return nil
 }
 
-func (s *Session) execute(q *request, a *attempt, stdin []byte) (Result, *metav1.Status) {
+func (s *Session) execute(q *request, a *Write, stdin []byte) (Result, *metav1.Status) {
 	if failure := s.admit(a); failure != nil {
 		return Result{}, failure
 	}

@@ -7,8 +7,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/scheme"
-
-	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // maxFailedReads limits the failures in one workload step, so that a controller that exits on any
@@ -20,9 +18,16 @@ type directReads struct {
 	kinds  map[string]bool // by GROUP/KIND
 	listed map[string]bool // the custom kinds among them that were listed
 	failed map[string]bool // by URL, in this workload step
+
+	// The arguments of FailReads.
+	failingKind string
+	code        int32
 }
 
-// failsRead reports whether a FAILED_READ fault replaces a response that has the given status.
+// FailReads makes direct reads of a GROUP/KIND fail with an HTTP status. With 404, only lists fail.
+func (s *Session) FailReads(kind string, code int32) { s.reads.failingKind, s.reads.code = kind, code }
+
+// failsRead reports whether a failed-read fault replaces a response that has the given status.
 // Failing a read of a missing object would not expose a controller that takes errors for NotFound.
 func (s *Session) failsRead(q *request, code int) bool {
 	if q.isFromInformer() || q.info.Resource == "leases" || code != http.StatusOK {
@@ -33,11 +38,11 @@ func (s *Session) failsRead(q *request, code int) bool {
 	if isList && !scheme.Scheme.IsGroupRegistered(q.info.APIGroup) {
 		s.reads.listed[q.kind] = true
 	}
-	if s.fault.GetCode() == http.StatusNotFound && !isList { // that would say that the object is gone
+	if s.reads.code == http.StatusNotFound && !isList { // that would say that the object is gone
 		return false
 	}
 	url := q.URL.String()
-	isTarget := s.injects(protocol.Fault_FAILED_READ) && q.kind == s.fault.GroupKind
+	isTarget := q.kind == s.reads.failingKind
 	mayFail := !s.reads.failed[url] && len(s.reads.failed) < maxFailedReads
 	if !isTarget || !mayFail {
 		return false
@@ -50,28 +55,28 @@ func (s *Session) failsRead(q *request, code int) bool {
 // readError returns the response to a read that the fault fails. An API server that has just started
 // answers 403 until it has loaded the roles, and 404 until it serves the custom kinds.
 func (s *Session) readError(q *request) *metav1.Status {
-	switch code := s.fault.Code; code {
+	switch code := s.reads.code; code {
 	case http.StatusForbidden:
-		return apiError(code, metav1.StatusReasonForbidden, q.info.Resource+" is forbidden: the roles are not loaded yet")
+		return APIError(code, metav1.StatusReasonForbidden, q.info.Resource+" is forbidden: the roles are not loaded yet")
 	case http.StatusNotFound:
-		return apiError(code, metav1.StatusReasonNotFound, "the server could not find the requested resource")
+		return APIError(code, metav1.StatusReasonNotFound, "the server could not find the requested resource")
 	}
-	return timeout()
+	return Timeout()
 }
 
 // ListedCustom returns the custom kinds of ReadDirectly that were listed.
 func (s *Session) ListedCustom() []string { return slices.Sorted(maps.Keys(s.reads.listed)) }
 
-// HadReadToFail reports whether the controller has made a read of the sort that a FAILED_READ fault
+// HadReadToFail reports whether the controller has made a read of the sort that a failed-read fault
 // targets.
 func (s *Session) HadReadToFail() bool {
-	if s.fault.GetCode() == http.StatusNotFound {
-		return s.reads.listed[s.fault.GroupKind]
+	if s.reads.code == http.StatusNotFound {
+		return s.reads.listed[s.reads.failingKind]
 	}
-	return s.reads.kinds[s.fault.GetGroupKind()]
+	return s.reads.kinds[s.reads.failingKind]
 }
 
-// NextStep lets a FAILED_READ fault affect the same reads again.
+// NextStep lets a failed-read fault affect the same reads again.
 func (s *Session) NextStep() {
 	clear(s.reads.failed)
 }

@@ -5,15 +5,13 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"stopgap.dev/sandbox/internal/protocol"
 )
 
 func TestReadFailsWithTheFaultsCode(t *testing.T) {
 	f := newFixture(t)
 	f.create("a")
 	read := func(code int32) (get, list error) {
-		f.inject(&protocol.Fault{Kind: protocol.Fault_FAILED_READ, GroupKind: "/ConfigMap", Code: code})
+		f.begin(nil, func(s *Session) { s.FailReads("/ConfigMap", code) })
 		_, get = f.proxied.Get(t.Context(), "a", metav1.GetOptions{})
 		_, list = f.proxied.List(t.Context(), metav1.ListOptions{})
 		return get, list
@@ -28,7 +26,7 @@ func TestReadFailsWithTheFaultsCode(t *testing.T) {
 
 func TestReadOfExistingObjectFailsOncePerStep(t *testing.T) {
 	f := newFixture(t)
-	f.inject(&protocol.Fault{Kind: protocol.Fault_FAILED_READ, GroupKind: "/ConfigMap"})
+	f.begin(nil, func(s *Session) { s.FailReads("/ConfigMap", 504) })
 	get := func() error {
 		_, err := f.proxied.Get(t.Context(), "a", metav1.GetOptions{})
 		return err

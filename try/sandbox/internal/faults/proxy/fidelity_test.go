@@ -22,7 +22,7 @@ func TestWatchesEqualThoseOfTheServer(t *testing.T) {
 		if version := f.create("a", "example.dev/hold").ResourceVersion; options.ResourceVersion != "" {
 			options.ResourceVersion = version
 		}
-		f.inject(nil)
+		f.begin(nil, nil)
 		real, own := must(f.direct.Watch(t.Context(), options)), must(f.proxied.Watch(t.Context(), options))
 		patch := func(metadata string) {
 			must(f.proxied.Patch(t.Context(), "a", types.MergePatchType, fmt.Appendf(nil, `{"metadata": {%s}}`, metadata), metav1.PatchOptions{}))
@@ -48,7 +48,7 @@ func TestWatchesEqualThoseOfTheServer(t *testing.T) {
 
 func TestRenewalsAreStoredAndConflict(t *testing.T) {
 	f, ctx := newFixture(t), t.Context()
-	f.inject(nil)
+	f.begin(nil, nil)
 	own, real := f.client.CoordinationV1().Leases(f.namespace), kubernetes.NewForConfigOrDie(server.Config).CoordinationV1().Leases(f.namespace)
 	lease := must(own.Create(ctx, &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: coordinationv1.LeaseSpec{HolderIdentity: new("a")}}, metav1.CreateOptions{}))
 	for range 3 {
@@ -67,7 +67,7 @@ func TestRenewalsAreStoredAndConflict(t *testing.T) {
 
 func TestDerivedAllocationsAreStillExclusive(t *testing.T) {
 	f := newFixture(t)
-	f.inject(nil)
+	f.begin(nil, nil)
 	create := func(name, address string, port int32) (*corev1.Service, error) {
 		spec := corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, ClusterIP: address, Ports: []corev1.ServicePort{{Port: 80, NodePort: port}}}
 		return f.client.CoreV1().Services(f.namespace).Create(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: spec}, metav1.CreateOptions{})
@@ -100,7 +100,7 @@ func TestEventsAreStoredWhenThatMatters(t *testing.T) {
 			return apierrors.IsAlreadyExists(err)
 		},
 	} {
-		f.inject(nil)
+		f.begin(nil, nil)
 		before := server.Storage.Revision()
 		if must(create(metav1.ObjectMeta{Name: name})); server.Storage.Revision() != before || !isServed() {
 			t.Error(name)

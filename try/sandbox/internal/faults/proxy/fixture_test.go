@@ -69,8 +69,7 @@ func must[T any](value T, err error) T {
 
 // fixture is a run with its own namespace.
 type fixture struct {
-	Stubs // with Effects, the methods that these tests do not reach
-	Effects
+	Stubs     // the methods that these tests do not reach
 	t         *testing.T
 	namespace string
 	session   *Session
@@ -82,17 +81,14 @@ type fixture struct {
 	faulted   int
 }
 
-func (f *fixture) Step() int32                     { return 0 }
-func (f *fixture) IsLock(kind, _, _ string) bool   { return kind == "coordination.k8s.io/Lease" }
-func (f *fixture) AwaitsElection() bool            { return f.isStandby }
-func (f *fixture) Read(_, _, _ string)             {}
-func (f *fixture) Accessed(health.Access)          {}
-func (f *fixture) Responded(string, int, []byte)   {}
-func (f *fixture) Touch(_, _, _ string)            {}
-func (f *fixture) ApplySteps()                     {}
-func (f *fixture) Interfere(*protocol.WriteRecord) {}
-func (f *fixture) BeforeEvent(string)              {}
-func (f *fixture) RecordExternal()                 { f.revision = server.Storage.Revision() }
+func (f *fixture) Step() int32                   { return 0 }
+func (f *fixture) IsLock(kind, _, _ string) bool { return kind == "coordination.k8s.io/Lease" }
+func (f *fixture) AwaitsElection() bool          { return f.isStandby }
+func (f *fixture) Read(_, _, _ string)           {}
+func (f *fixture) Accessed(health.Access)        {}
+func (f *fixture) Responded(string, int, []byte) {}
+func (f *fixture) BeforeEvent(string)            {}
+func (f *fixture) RecordExternal()               { f.revision = server.Storage.Revision() }
 
 func (f *fixture) Observe(w *protocol.WriteRecord) bool {
 	w.Changed = server.Storage.Revision() != f.revision
@@ -112,12 +108,24 @@ func newFixture(t *testing.T) *fixture {
 	return &fixture{t: t, namespace: name, direct: admin.ConfigMaps(name), client: client, proxied: client.CoreV1().ConfigMaps(name)}
 }
 
-// inject starts a session, whose stale state is the current one.
-func (f *fixture) inject(fault *protocol.Fault) {
+// begin starts a session, and lets arm begin a fault in it. Both arguments may be nil.
+func (f *fixture) begin(trigger *protocol.Trigger, arm func(*Session)) {
 	f.session = inTurn(func() *Session {
-		shared.Session = shared.NewSession(Config{Host: f, Stubs: f, Effects: f, Fault: fault, StaleVersion: server.Storage.Revision(), MaxHold: time.Hour})
+		shared.Session = shared.NewSession(Config{Host: f, Stubs: f, Interceptor: f, Trigger: trigger, MaxHold: time.Hour})
+		if arm != nil {
+			arm(shared.Session)
+		}
 		return shared.Session
 	})
+}
+
+// BeforeWrite and AfterWrite fail the target.
+func (f *fixture) BeforeWrite(w *Write) { f.AfterWrite(w) }
+
+func (f *fixture) AfterWrite(w *Write) {
+	if w.IsTarget {
+		w.Error, f.session.fired = Timeout(), true
+	}
 }
 
 func (f *fixture) fired() bool { return inTurn(f.session.Fired) }

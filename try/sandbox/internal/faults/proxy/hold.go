@@ -1,10 +1,6 @@
 package proxy
 
-import (
-	"time"
-
-	"stopgap.dev/sandbox/internal/protocol"
-)
+import "time"
 
 // A controller with an outdated cache may retry without ever becoming idle. Held events are
 // released early once it has repeated one request this often.
@@ -21,20 +17,23 @@ type hold struct {
 	revision int64          // at that time
 }
 
-func (s *Session) faultDuration() time.Duration {
-	return time.Duration(s.fault.GetSeconds()) * time.Second
+// delay holds each batch of one kind's events.
+type delay struct {
+	kind   string // empty if there is no delay
+	length time.Duration
 }
+
+// DelayWatch holds each later batch of the events of a GROUP/KIND for length.
+func (s *Session) DelayWatch(kind string, length time.Duration) { s.delay = delay{kind, length} }
 
 // holdFor starts a hold or moves its end.
 func (s *Session) holdFor(d time.Duration) { s.hold.until = s.World.Now().Add(min(d, s.maxHold)) }
 
 // DelaysWatch reports whether the fault holds each batch of a kind's events.
-func (s *Session) DelaysWatch() bool {
-	return s.injects(protocol.Fault_DELAYED_WATCH) || s.injects(protocol.Fault_STEP_DURING_DELAY)
-}
+func (s *Session) DelaysWatch() bool { return s.delay.kind != "" }
 
 func (s *Session) isDelayed(kind string, revision int64) bool {
-	return s.DelaysWatch() && s.fault.GroupKind == kind && revision > s.hold.revision
+	return s.DelaysWatch() && s.delay.kind == kind && revision > s.hold.revision
 }
 
 // arrived notes an event that is about to be held or sent.
@@ -46,7 +45,7 @@ func (s *Session) arrived(kind string, revision int64) {
 	}
 	s.fired = true
 	if s.hold.until.IsZero() {
-		s.holdFor(s.faultDuration())
+		s.holdFor(s.delay.length)
 	}
 }
 

@@ -35,7 +35,8 @@ func errorResponse(status *metav1.Status) *response {
 	return jsonResponse(int(status.Code), jsonOf(status))
 }
 
-func apiError(code int32, reason metav1.StatusReason, message string) *metav1.Status {
+// APIError returns the API server's form of an error with an HTTP status.
+func APIError(code int32, reason metav1.StatusReason, message string) *metav1.Status {
 	return &metav1.Status{
 		TypeMeta: metav1.TypeMeta{Kind: "Status", APIVersion: "v1"},
 		Status:   metav1.StatusFailure, Code: code, Reason: reason, Message: message,

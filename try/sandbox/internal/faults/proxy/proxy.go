@@ -95,7 +95,7 @@ func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 
 // recordWriteOfPod makes the write a crash point of the controller.
 func (s *Session) recordWriteOfPod(q *request, result *response) {
-	w := s.newAttempt(q, q.verb(), nil).WriteRecord
+	w := s.newWrite(q, q.verb(), nil).WriteRecord
 	w.By, w.Code = protocol.WriteRecord_EXTERNAL, int32(result.Code)
 	if q.info.Verb == "create" && w.Name == "" {
 		w.Name, w.GenerateName = upstream.NameIn(q.Payload)
@@ -115,7 +115,7 @@ func (s *Session) serve(q *request) *response {
 		return s.event(q)
 	case s.World.Now().Before(s.LocksFailUntil) && s.isForLock(q):
 		s.fired = true
-		return errorResponse(timeout())
+		return errorResponse(Timeout())
 	case s.isBlackholed(q):
 		return s.blackhole(q.Exchange)
 	case info.Resource == "pods" && info.Subresource == "exec":
@@ -132,9 +132,9 @@ func (s *Session) isForLock(q *request) bool {
 	return s.host.IsLock(q.kind, q.info.Namespace, q.info.Name)
 }
 
-// isBlackholed reports whether a BLACKHOLE_WRITES fault blocks a request. Leader election continues.
+// isBlackholed reports whether Config.OnlyWrites blocks a request. Leader election continues.
 func (s *Session) isBlackholed(q *request) bool {
-	if !s.injects(protocol.Fault_BLACKHOLE_WRITES) || q.info.Resource == "leases" {
+	if s.onlyWrites == nil || q.info.Resource == "leases" {
 		return false
 	}
 	isBlockedWrite := q.isWrite() && !s.isExempt(q)

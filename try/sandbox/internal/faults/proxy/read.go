@@ -51,7 +51,7 @@ func (s *Session) readAt(version int64, q *request) *response {
 		return nil
 	}
 	if len(list.Items) == 0 {
-		return errorResponse(apiError(http.StatusNotFound, metav1.StatusReasonNotFound, fmt.Sprintf("%s %q not found", q.info.Resource, q.info.Name)))
+		return errorResponse(APIError(http.StatusNotFound, metav1.StatusReasonNotFound, fmt.Sprintf("%s %q not found", q.info.Resource, q.info.Name)))
 	}
 	return jsonResponse(http.StatusOK, list.Items[0])
 }

@@ -47,56 +47,43 @@ type Stubs interface {
 	BeforeEvent(groupKind string)
 }
 
-// Effects performs the parts of a write's fault that lie outside the proxy.
-type Effects interface {
-	// StepCluster performs at most one action of the built-in controllers.
-	StepCluster()
-	// Terminate sends SIGTERM to the controller.
-	Terminate()
-	// Touch gives an object a new resourceVersion.
-	Touch(groupKind, namespace, name string)
-	// Interfere deletes the object of the last write, undoes that write, or stops a Pod.
-	Interfere(*protocol.WriteRecord)
-	// ApplySteps applies the fault's workload steps.
-	ApplySteps()
-}
-
 // Config describes a run to the proxy.
 type Config struct {
-	Host         Host
-	Stubs        Stubs
-	Effects      Effects
-	Fault        *protocol.Fault // may be nil
-	StaleVersion int64           // the resourceVersion of a STALE_STATE fault's snapshot
-	MaxHold      time.Duration   // limits each period in which watch events are held
-	// Exempt selects the writes that a BLACKHOLE_WRITES fault lets through. It may be nil.
-	Exempt func(resource, namespace, name string) bool
+	Host        Host
+	Stubs       Stubs
+	Interceptor Interceptor
+	Trigger     *protocol.Trigger // decides Write.IsTarget; may be nil
+	MaxHold     time.Duration     // limits each period in which watch events are held
+	// OnlyWrites, if not nil, selects the only writes that get a response, apart from those to Leases.
+	OnlyWrites func(resource, namespace, name string) bool
 }
 
 // Session is the proxy's state for one run.
 type Session struct {
 	*Proxy
-	Takeover *Takeover // nil unless the fault is PAUSED_LEADER
 	// Trace has a line for each response and watch event; see protocol.Ended.log.
 	Trace []byte
-	// LocksFailUntil ends a LOST_LEASE fault.
+	// Until LocksFailUntil, all requests for a leader election lock fail.
 	LocksFailUntil time.Time
+	// LosesTarget announces that the Interceptor loses the request of the trigger's write.
+	LosesTarget bool
 
-	host    Host
-	stubs   Stubs
-	effects Effects
-	fault   *protocol.Fault
-	maxHold time.Duration
-	exempt  func(resource, namespace, name string) bool
+	host        Host
+	stubs       Stubs
+	interceptor Interceptor
+	moment      protocol.Trigger_Moment
+	maxHold     time.Duration
+	onlyWrites  func(resource, namespace, name string) bool
 
 	hasRequests, fired bool
 	writes             uint32
 	target             target
-	rejection          rejection
+	takeover           *Takeover // nil before BeginTakeover
 
 	watches           []*watch
 	watched, notified map[string]bool // by GROUP/KIND
 	hold              hold
+	delay             delay
 	stale             staleness
 	reads             directReads
 	disconnection     disconnection
@@ -110,36 +97,29 @@ type Session struct {
 
 // NewSession returns a session to assign to p.Session.
 func (p *Proxy) NewSession(c Config) *Session {
-	s := &Session{
-		Proxy:    p,
-		host:     c.Host,
-		stubs:    c.Stubs,
-		effects:  c.Effects,
-		fault:    c.Fault,
-		maxHold:  c.MaxHold,
-		exempt:   c.Exempt,
-		target:   target{WriteTarget: c.Fault.GetWrite()},
-		watched:  map[string]bool{},
-		notified: map[string]bool{},
-		hold:     hold{repeats: map[string]int{}},
-		reads:    directReads{kinds: map[string]bool{}, listed: map[string]bool{}, failed: map[string]bool{}},
-		stale:    staleness{only: c.Fault.GetGroupKind(), version: c.StaleVersion, readable: map[string]bool{}, served: map[string]bool{}},
-		senders:  map[*lockstep.Conn][]gostack.Process{},
-		events:   map[string]*response{},
+	return &Session{
+		Proxy:       p,
+		host:        c.Host,
+		stubs:       c.Stubs,
+		interceptor: c.Interceptor,
+		moment:      c.Trigger.GetMoment(),
+		maxHold:     c.MaxHold,
+		onlyWrites:  c.OnlyWrites,
+		target:      target{WriteTarget: c.Trigger.GetWrite()},
+		watched:     map[string]bool{},
+		notified:    map[string]bool{},
+		hold:        hold{repeats: map[string]int{}},
+		reads:       directReads{kinds: map[string]bool{}, listed: map[string]bool{}, failed: map[string]bool{}},
+		stale:       staleness{readable: map[string]bool{}, served: map[string]bool{}},
+		senders:     map[*lockstep.Conn][]gostack.Process{},
+		events:      map[string]*response{},
 	}
-	switch c.Fault.GetKind() {
-	case protocol.Fault_STALE_STATE:
-		s.stale.stage = allKindsStale
-	case protocol.Fault_PAUSED_LEADER:
-		s.Takeover = &Takeover{session: s, unguarded: map[string]bool{}}
-	}
-	return s
 }
 
 // HasRequests reports whether the controller has made any request.
 func (s *Session) HasRequests() bool { return s.hasRequests }
 
-// Fired reports whether the fault has affected a write, a read or a watch, or deposed a leader.
+// Fired reports whether a fault has affected a lock, a read or a watch, or deposed a leader.
 func (s *Session) Fired() bool { return s.fired }
 
 // Writes returns the number of writes attempted, except to locks.

@@ -10,11 +10,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/scheme"
-
-	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// stage is the progress of a STALE_STATE fault. Informers may catch up in any order. Custom kinds
+// stage is the progress of a stale-state fault. Informers may catch up in any order. Custom kinds
 // do so last, which is the harder case for a controller.
 type stage int
 
@@ -37,6 +35,12 @@ type staleness struct {
 	served    map[string]bool // kinds that were served from the older state
 	streams   bool
 	tolerated bool // some read has permitted the older state
+}
+
+// ServeStale serves the state at an older resourceVersion to the reads that permit it. kind is the only stale
+// GROUP/KIND, or empty for all kinds.
+func (s *Session) ServeStale(kind string, version int64) {
+	s.stale.stage, s.stale.only, s.stale.version = allKindsStale, kind, version
 }
 
 func (s *staleness) affects(kind string) bool {
@@ -86,11 +90,11 @@ func (s *Session) staleVersionFor(q *request) int64 {
 	return s.stale.version
 }
 
-// HadStaleTolerantRead reports whether any read has permitted the state of a STALE_STATE fault. A client that is
+// HadStaleTolerantRead reports whether any read has permitted the state of a stale-state fault. A client that is
 // refused a streaming list may fall back on a consistent list, which does not.
 func (s *Session) HadStaleTolerantRead() bool { return s.stale.tolerated }
 
-// refuseStreamingList returns the response of a cluster without that feature during a STALE_STATE
+// refuseStreamingList returns the response of a cluster without that feature during a stale-state
 // fault, and otherwise nil. A streaming list is consistent, but client-go then falls back on a list
 // that may be stale.
 func (s *Session) refuseStreamingList(q *request) *response {
@@ -99,10 +103,10 @@ func (s *Session) refuseStreamingList(q *request) *response {
 	}
 	s.stale.readable[q.kind] = true
 	s.stale.streams = true
-	if !s.injects(protocol.Fault_STALE_STATE) {
+	if s.stale.version == 0 {
 		return nil
 	}
-	return errorResponse(apiError(http.StatusUnprocessableEntity, metav1.StatusReasonInvalid,
+	return errorResponse(APIError(http.StatusUnprocessableEntity, metav1.StatusReasonInvalid,
 		`ListOptions.meta.k8s.io "" is invalid: sendInitialEvents: Forbidden: sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled`))
 }
 
@@ -136,7 +140,7 @@ func (s *Session) endStaleStage() {
 	}
 }
 
-// StaleReadable returns every GROUP/KIND that a STALE_STATE fault could have affected, sorted.
+// StaleReadable returns every GROUP/KIND that a stale-state fault could have affected, sorted.
 func (s *Session) StaleReadable() []string {
 	return slices.Sorted(maps.Keys(s.stale.readable))
 }

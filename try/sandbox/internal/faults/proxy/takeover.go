@@ -2,11 +2,11 @@ package proxy
 
 import "stopgap.dev/sandbox/internal/host/lockstep"
 
-// Phase is the progress of a PAUSED_LEADER fault.
+// Phase is the progress of a paused-leader fault.
 type Phase int
 
 const (
-	// Leading lasts until the first process attempts the fault's write as the leader.
+	// Leading lasts until the first process attempts its first change as the leader.
 	Leading Phase = iota
 	// Interrupted covers the pause and a grace period after it. The first process's writes fail, so
 	// that work in progress ends. The new leader's writes are held, so that work remains.
@@ -19,12 +19,10 @@ const (
 	Over
 )
 
-// Takeover controls the writes of two processes during a PAUSED_LEADER fault. Writes to locks
+// Takeover controls the writes of two processes during a paused-leader fault. Writes to locks
 // always proceed.
 type Takeover struct {
-	// IsSecond reports whether a process is the one that takes over. Set it before the first write.
-	IsSecond func(*lockstep.Process) bool
-
+	takesOver     func(*lockstep.Process) bool
 	session       *Session
 	phase         Phase
 	firstElected  bool
@@ -32,6 +30,12 @@ type Takeover struct {
 	unguarded     map[string]bool // what the second process wrote without being the leader
 	waiting       int
 	wakes         int
+}
+
+// BeginTakeover must precede the first write. takesOver reports whether a process is the second one.
+func (s *Session) BeginTakeover(takesOver func(*lockstep.Process) bool) *Takeover {
+	s.takeover = &Takeover{takesOver: takesOver, session: s, unguarded: map[string]bool{}}
+	return s.takeover
 }
 
 // Phase returns the current phase. Only the changes to Interrupted and Over happen by themselves.
@@ -53,31 +57,23 @@ func (t *Takeover) Wake() bool {
 }
 
 // wait holds a write until the next Wake. It returns false if the client has gone before that.
-func (t *Takeover) wait(a *attempt) bool {
+func (t *Takeover) wait(a *Write) bool {
 	wakes := t.wakes
 	t.waiting++
 	t.session.World.Wait(lockstep.Execution, func() bool { return t.wakes > wakes || a.exchange.Conn.Ended() })
 	return t.wakes > wakes
 }
 
-func (t *Takeover) isSecond(a *attempt) bool { return t.IsSecond(a.exchange.Conn.Owner) }
+func (t *Takeover) isSecond(a *Write) bool { return t.takesOver(a.exchange.Conn.Owner) }
 
 func (t *Takeover) isFirstDeposed() bool { return t.phase == Probing || t.phase == Deposed }
 
-// isPausePoint reports whether to pause the leader before a write: the fault's, or else its first change.
-func (t *Takeover) isPausePoint(a *attempt) bool {
-	if t.session.fault.Write == nil {
-		return a.wouldChange()
-	}
-	return t.session.isTarget(a)
-}
-
 // admit reports whether to perform a write. It may first hold it.
-func (t *Takeover) admit(a *attempt) bool {
-	if a.isLock || a.Group == "coordination.k8s.io" {
+func (t *Takeover) admit(a *Write) bool {
+	if a.IsLock || a.Group == "coordination.k8s.io" {
 		return true
 	}
-	what := a.groupKind() + "/" + a.Subresource + " " + a.Namespace + "/" + a.Name
+	what := a.GroupKind() + "/" + a.Subresource + " " + a.Namespace + "/" + a.Name
 	if t.isSecond(a) {
 		if !t.secondElected {
 			t.unguarded[what] = true
@@ -89,7 +85,7 @@ func (t *Takeover) admit(a *attempt) bool {
 		}
 		return true
 	}
-	if t.phase == Leading && t.firstElected && t.isPausePoint(a) {
+	if t.phase == Leading && t.firstElected && a.wouldChange() {
 		t.phase = Interrupted
 		a.Faulted = true
 		t.session.host.Record(a.WriteRecord)
@@ -103,7 +99,7 @@ func (t *Takeover) admit(a *attempt) bool {
 }
 
 // observe follows the election through a write that was performed.
-func (t *Takeover) observe(a *attempt) {
+func (t *Takeover) observe(a *Write) {
 	switch {
 	case !a.Election || !a.Changed:
 	case t.isSecond(a):

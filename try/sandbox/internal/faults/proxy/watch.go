@@ -157,7 +157,7 @@ func closeSocket(socket *websocket.Conn) {
 
 // expiredResponse is 410 Gone, which makes the client list again.
 func expiredResponse(q *request) *response {
-	status := apiError(http.StatusGone, metav1.StatusReasonExpired, "too old resource version")
+	status := APIError(http.StatusGone, metav1.StatusReasonExpired, "too old resource version")
 	if q.wantsSocket() {
 		return errorResponse(status)
 	}
@@ -190,7 +190,7 @@ func (s *Session) watch(q *request) *response {
 	s.watches = append(s.watches, w)
 	defer func() { s.watches = slices.DeleteFunc(s.watches, func(other *watch) bool { return other == w }) }()
 	if s.disconnection.awaited == q.kind {
-		s.disconnect(q.kind)
+		s.Disconnect(q.kind)
 	}
 	s.trace(q, 0, nil)
 	return s.Proxy.watch(q, w)

@@ -10,8 +10,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	events "k8s.io/apimachinery/pkg/watch"
-
-	"stopgap.dev/sandbox/internal/protocol"
 )
 
 // expectEvents checks the next events, and that no other follows at once.
@@ -45,7 +43,7 @@ func expectEvents(t *testing.T, w events.Interface, want ...string) {
 func staleFixture(t *testing.T, kind string) *fixture {
 	f := newFixture(t)
 	f.create("old")
-	f.inject(&protocol.Fault{Kind: protocol.Fault_STALE_STATE, GroupKind: kind})
+	f.begin(nil, func(s *Session) { s.ServeStale(kind, server.Storage.Revision()) })
 	f.create("new")
 	return f
 }
@@ -105,7 +103,7 @@ func TestInitialEventsAreStaleOnlyAtAnyVersion(t *testing.T) {
 
 func TestADelayIsBounded(t *testing.T) {
 	f := newFixture(t)
-	f.inject(&protocol.Fault{Kind: protocol.Fault_DELAYED_WATCH, GroupKind: "/ConfigMap", Seconds: 500})
+	f.begin(nil, func(s *Session) { s.DelayWatch("/ConfigMap", 500*time.Second) })
 	w := must(f.proxied.Watch(t.Context(), metav1.ListOptions{}))
 	if f.advance(time.Hour, false); f.fired() {
 		t.Fatal("it fired without an event")
@@ -123,8 +121,9 @@ func TestADisconnectedWatchMustListAgain(t *testing.T) {
 	for _, kind := range []string{"/ConfigMap", "/Secret"} {
 		f := newFixture(t)
 		from := metav1.ListOptions{ResourceVersion: f.create("a").ResourceVersion}
-		f.inject(&protocol.Fault{Kind: protocol.Fault_DISCONNECTED_WATCH, GroupKind: kind, Write: &protocol.WriteTarget{Verb: "create", Kind: "ConfigMap", Namespace: "*", Name: "b"}})
+		f.begin(nil, nil)
 		w := must(f.proxied.Watch(t.Context(), from))
+		inTurn(func() any { f.session.Disconnect(kind); return nil })
 		f.do("create b")
 		if f.advance(0, true); f.fired() != (kind == "/ConfigMap") {
 			t.Fatal(kind, "fired:", f.fired())

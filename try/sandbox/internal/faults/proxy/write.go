@@ -9,44 +9,31 @@ import (
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/cluster/upstream"
-	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/observe/health"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// attempt is one write of the controller while it is being served.
-type attempt struct {
-	*protocol.WriteRecord
-	exchange    *lockstep.Exchange
-	resource    string
-	wouldChange func() bool
-	isLock      bool // it is addressed to a leader election lock
-	matches     bool // it counts as an occurrence of the fault's target if it changes the state
-}
-
-func (a *attempt) groupKind() string { return a.Group + "/" + a.Kind }
-
-func (s *Session) newAttempt(q *request, verb string, wouldChange func() bool) *attempt {
+func (s *Session) newWrite(q *request, verb string, wouldChange func() bool) *Write {
 	info := q.info
 	record := &protocol.WriteRecord{
 		By: protocol.WriteRecord_CONTROLLER, Verb: verb, Group: info.APIGroup, Kind: strings.TrimPrefix(q.kind, info.APIGroup+"/"),
 		Namespace: info.Namespace, Name: info.Name, Subresource: info.Subresource,
 	}
-	return &attempt{WriteRecord: record, exchange: q.Exchange, resource: info.Resource, wouldChange: wouldChange}
+	return &Write{WriteRecord: record, exchange: q.Exchange, Resource: info.Resource, wouldChange: wouldChange}
 }
 
-// isExempt applies Config.Exempt to a write.
+// isExempt applies Config.OnlyWrites to a write.
 func (s *Session) isExempt(q *request) bool {
 	name := q.info.Name
 	if name == "" {
 		name, _ = upstream.NameIn(q.Payload)
 	}
-	return s.exempt != nil && s.exempt(q.info.Resource, q.info.Namespace, name)
+	return s.onlyWrites(q.info.Resource, q.info.Namespace, name)
 }
 
 // write forwards and records a write, and returns the response that the controller is to receive.
 func (s *Session) write(q *request) *response {
-	a := s.newAttempt(q, q.verb(), func() bool { return s.wouldChange(q) })
+	a := s.newWrite(q, q.verb(), func() bool { return s.wouldChange(q) })
 	if q.info.Verb == "create" && a.Name == "" {
 		a.Name, a.GenerateName = upstream.NameIn(q.Payload)
 	}
@@ -70,54 +57,57 @@ func (s *Session) write(q *request) *response {
 }
 
 // admit returns nil if a write is to be performed, and otherwise the error to respond with.
-func (s *Session) admit(a *attempt) *metav1.Status {
+func (s *Session) admit(a *Write) *metav1.Status {
 	a.Step = s.host.Step()
-	a.isLock = s.host.IsLock(a.groupKind(), a.Namespace, a.Name)
+	a.IsLock = s.host.IsLock(a.GroupKind(), a.Namespace, a.Name)
 	a.matches = s.target.matches(a.WriteRecord)
-	if !a.isLock {
+	if !a.IsLock {
 		a.Stack = s.stackOf(a.exchange)
 	}
-	if s.Takeover != nil && !s.Takeover.admit(a) {
-		return timeout()
+	if s.takeover != nil && !s.takeover.admit(a) {
+		return Timeout()
 	}
-	if !a.isLock {
+	if !a.IsLock {
 		s.stubs.RecordExternal()
 	}
 	if s.World.Err() != nil { // that snapshot was the goal of a repeated run
-		return timeout()
+		return Timeout()
 	}
-	failure := s.injectBefore(a)
-	if failure != nil {
+	if s.moment == protocol.Trigger_BEFORE_WRITE && a.matches && s.target.isNext() && a.wouldChange() {
+		s.target.count()
+		a.IsTarget, a.Faulted = true, true
+	}
+	s.interceptor.BeforeWrite(a)
+	if a.Error != nil {
 		s.writes++
 		s.host.Record(a.WriteRecord)
 	}
-	return failure
+	return a.Error
 }
 
 // complete records a write that was performed. It returns the error that replaces the response, if
 // any.
-func (s *Session) complete(a *attempt) *metav1.Status {
+func (s *Session) complete(a *Write) *metav1.Status {
 	request := a.Verb + " " + a.exchange.URL.Path + " " + a.Name // before a generated name is known
 	isRenewal := !s.host.Observe(a.WriteRecord)
 	if isOccurrence := !isRenewal && a.matches && a.Changed; isOccurrence {
 		isTarget := s.target.count()
-		if isTarget && s.followsWrite() {
-			s.hit(a)
+		if isTarget && s.moment == protocol.Trigger_AFTER_WRITE {
+			a.IsTarget, a.Faulted = true, true
 		}
 	}
-	if s.Takeover != nil {
-		s.Takeover.observe(a)
+	if s.takeover != nil {
+		s.takeover.observe(a)
 	}
 	s.host.Record(a.WriteRecord)
 	switch {
 	case a.Election:
 		s.extendStaleness()
-	case !isRenewal && !a.isLock:
+	case !isRenewal && !a.IsLock:
 		s.writes++
 		s.limitRetries(request, maxWriteRepeats)
-		if s.injects(protocol.Fault_BUSY_CLUSTER) {
-			s.effects.StepCluster()
-		}
 	}
-	return s.injectAfter(a)
+	a.IsLock = a.IsLock || a.Election || isRenewal
+	s.interceptor.AfterWrite(a)
+	return a.Error
 }

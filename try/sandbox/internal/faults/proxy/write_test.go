@@ -44,22 +44,22 @@ func TestFaultsHitTheSecondChangingWrite(t *testing.T) {
 		{"delete", "*", "delete held, delete held, delete missing", "delete a"},
 		{"delete", "*", "clear held, clear held, clear missing", "clear a"},
 	} {
-		for _, kind := range []protocol.Fault_Kind{protocol.Fault_LOST_REQUEST, protocol.Fault_LOST_RESPONSE, protocol.Fault_REJECTED_WRITE} {
-			t.Run(fmt.Sprint(kind, " ", test.target), func(t *testing.T) {
+		for _, moment := range []protocol.Trigger_Moment{protocol.Trigger_BEFORE_WRITE, protocol.Trigger_AFTER_WRITE} {
+			t.Run(fmt.Sprint(moment, " ", test.target), func(t *testing.T) {
 				f := newFixture(t)
 				f.create("a")
 				f.create("held", "example.dev/hold")
-				f.inject(&protocol.Fault{Kind: kind, Code: 403, Write: &protocol.WriteTarget{Verb: test.verb, Kind: "ConfigMap", Namespace: "test-*", Name: test.name, Occurrence: 2}})
+				f.begin(&protocol.Trigger{Moment: moment, Write: &protocol.WriteTarget{Verb: test.verb, Kind: "ConfigMap", Namespace: "test-*", Name: test.name, Occurrence: 2}}, nil)
 				for write := range strings.SplitSeq(test.before, ",") {
 					if f.do(write); f.fired() {
 						t.Fatal("it fired at", write)
 					}
 				}
 				before := server.Storage.Revision()
-				if err := f.do(test.target); !f.fired() || !apierrors.IsTimeout(err) && !apierrors.IsForbidden(err) {
+				if err := f.do(test.target); !f.fired() || !apierrors.IsTimeout(err) {
 					t.Fatalf("fired: %v, error: %v", f.fired(), err)
 				}
-				if isStored := server.Storage.Revision() > before; isStored != (kind == protocol.Fault_LOST_RESPONSE) {
+				if isStored := server.Storage.Revision() > before; isStored != (moment == protocol.Trigger_AFTER_WRITE) {
 					t.Error("stored:", isStored)
 				}
 				if f.do(test.target); f.faulted != 1 {

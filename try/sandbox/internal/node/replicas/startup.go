@@ -9,7 +9,7 @@ const StartupHorizons = 4
 const headStart = 2 * time.Second
 
 // startup follows a new process until it can work. The built-in controllers wait for it, so that it
-// finds the cluster as its predecessor left it. A DOWNTIME fault tests the other order.
+// finds the cluster as its predecessor left it. A downtime fault tests the other order.
 type startup struct {
 	phase      phase
 	began      time.Time

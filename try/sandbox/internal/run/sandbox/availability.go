@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/faults/actions"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -9,7 +10,7 @@ import (
 
 // disruptedBy returns the value of WriteRecord.disrupted for the write that the journal has observed.
 func (r *run) disruptedBy(w *protocol.WriteRecord) (groups []*protocol.PodGroup) {
-	isBuiltIn := w.By == protocol.WriteRecord_CLUSTER && w.Actor != otherActor
+	isBuiltIn := w.By == protocol.WriteRecord_CLUSTER && w.Actor != actions.OtherActor
 	if w.By != protocol.WriteRecord_CONTROLLER && !isBuiltIn {
 		return nil
 	}

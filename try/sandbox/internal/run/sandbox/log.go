@@ -41,7 +41,7 @@ func (l *runLog) append(line string) {
 // saveLog writes the files of Ended.log after a run has ended. It returns their name, or "" if that fails.
 func (r *run) saveLog() string {
 	bySuffix := map[string][]byte{"": r.log.text, ".trace": r.session.Trace}
-	if isExtended := r.request.Fault.GetSeconds() > 0; r.isReference() && !isExtended {
+	if isExtended := r.request.ExtendedSeconds > 0; r.isReference() && !isExtended {
 		r.session.StoreEvents()
 		bySuffix[".events"] = storedEvents(r.sandbox.upstream)
 	}

@@ -13,6 +13,9 @@ import (
 // realJump is the longest sleep in real time.
 const realJump = 100 * time.Millisecond
 
+// jumpDuringFault is the longest jump while a fault is in progress, as when a leader is losing its lock.
+const jumpDuringFault = time.Second
+
 // loop drives the run until it is over. See docs/internals/run-loop.md.
 func (r *run) loop() {
 	for r.settle() {
@@ -32,10 +35,10 @@ func (r *run) settle() bool {
 
 // act takes the most urgent action in an idle system, and reports whether there was one.
 func (r *run) act() bool {
-	if r.stubs.Supervise() || r.faults.pause.Act() || r.superviseReplicas() {
+	if r.stubs.Supervise() || r.superviseReplicas() {
 		return true
 	}
-	if r.faults.applyStepsIfWaiting() || r.steps.ApplyDue() {
+	if r.faults.Act() || r.steps.ApplyDue() {
 		return true
 	}
 	if isStuck := r.replicas.FollowStartup(); isStuck {
@@ -48,9 +51,7 @@ func (r *run) act() bool {
 	if r.leadership.ResumeStandbys() {
 		return true
 	}
-	if r.session.EndRejectionIn(r.faults.rejectionWhileIdle()) {
-		r.disturb()
-	}
+	r.faults.AfterShortTimers()
 	if !r.replicas.HoldsCluster() && r.builtIn.StepUntilWatched() {
 		return true
 	}
@@ -86,7 +87,7 @@ func (r *run) superviseReplicas() bool {
 	r.check(err)
 	switch event {
 	case replicas.Nothing:
-		return r.faults.addSecondProcess()
+		return false
 	case replicas.Exited:
 		r.leadership.SteppedDown()
 	case replicas.CrashLoop:
@@ -119,7 +120,7 @@ func (r *run) jumpOrConverge() {
 	horizonEnd := r.tracker.Deadline(now)
 	usual := min(r.tracker.Jump(now, nextTimer), s.horizon)
 	jump := r.lengthened(usual)
-	waits := []time.Time{r.faults.earliestConvergence(), r.steps.WaitsUntil(), s.kubelet.BusyUntil()}
+	waits := []time.Time{r.earliestConvergence(), r.steps.WaitsUntil(), s.kubelet.BusyUntil()}
 	shortEnd := r.short.Deadline(r.tracker, now)
 	isEarly := !shortEnd.IsZero()
 	switch {
@@ -135,12 +136,8 @@ func (r *run) jumpOrConverge() {
 		jump = min(jump, max(nextTimer, time.Second))
 	}
 	convergesAt := slices.MaxFunc(waits, time.Time.Compare)
-	if r.faults.isLockOutage() { // the leader must notice it as it would in real time
-		jump = min(jump, takeoverJump)
-		r.disturb()
-	}
-	if r.faults.pause.IsInProgress() {
-		jump = min(jump, takeoverJump)
+	if isFaultInProgress := r.faults.BeforeJump(); isFaultInProgress {
+		jump = min(jump, jumpDuringFault)
 		r.tracker.Restart(now)
 	} else if !now.Before(convergesAt) && r.replicas.IsWorking() {
 		r.converge(isEarly)
@@ -156,6 +153,14 @@ func (r *run) jumpOrConverge() {
 	r.journal.Jumped(jump)
 	r.advance(r.leadership.PrepareJump(jump, nextTimer))
 	r.stage.Jumped(now, r.Now().Sub(now)-usual)
+}
+
+// earliestConvergence implements RunRequest.extended_step. It returns the zero time in other steps.
+func (r *run) earliestConvergence() time.Time {
+	if r.request.ExtendedStep != r.state.StepsDone || !r.sandbox.world.Virtual() {
+		return time.Time{}
+	}
+	return r.began.Add(time.Duration(r.request.ExtendedSeconds) * time.Second)
 }
 
 // lengthened applies the shortcut of RunRequest.longest_wait_ms to a jump. The controller may be counting
@@ -184,12 +189,12 @@ func (r *run) lengthened(jump time.Duration) time.Duration {
 	return jump
 }
 
-func (r *run) mayBeCut() bool { return r.request.MayBeCut && r.faults.isOver() }
+func (r *run) mayBeCut() bool { return r.request.MayBeCut && r.faults.IsOver() }
 
 // advance lets at most d pass.
 func (r *run) advance(d time.Duration) {
 	began := r.Now()
-	isWaiting := r.replicas.IsDown() || r.replicas.AwaitsElection() || r.faults.isLockOutage() || r.builtIn.AwaitsPod()
+	isWaiting := r.replicas.IsDown() || r.replicas.AwaitsElection() || r.faults.ExcusesDelay() || r.builtIn.AwaitsPod()
 	passed := r.sandbox.world.Advance(d)
 	if isWaiting {
 		r.stage.Waited(began, passed)
@@ -220,7 +225,7 @@ func (r *run) converge(isEarly bool) {
 		r.awaitClient()
 		return
 	}
-	if r.faults.sendInterference() || r.faults.hitPodAtConvergence() {
+	if r.faults.BeforeConvergence() {
 		return
 	}
 	r.addView()
@@ -283,21 +288,21 @@ func (r *run) reportConverged(now time.Time, point *protocol.Converged) {
 
 // continueWorkload follows a convergence point.
 func (r *run) continueWorkload() {
-	hasBegunOutage := r.faults.beginLockOutage()
+	isFaultDue := r.faults.IsDueAfterConvergence()
 	hasSteps := r.steps.Left() > 0
-	if !hasSteps && !hasBegunOutage {
+	if !hasSteps && !isFaultDue {
 		r.stop(ending(protocol.Ended_FINISHED))
 		return
 	}
-	if !hasBegunOutage && r.mayBeCut() {
+	if !isFaultDue && r.mayBeCut() {
 		r.stop(ending(protocol.Ended_CUT))
 		return
 	}
 	r.beginStage()
 	if hasSteps {
 		r.steps.Continue()
-		r.faults.missSteps()
 	}
+	r.faults.AfterConvergence()
 }
 
 // awaitClient replaces continueWorkload for RunRequest.record_at. It serves the client until that writes.

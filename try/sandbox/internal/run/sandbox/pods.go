@@ -1,7 +1,6 @@
 package sandbox
 
 import (
-	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/protocol"
-	"stopgap.dev/sandbox/internal/run/workload"
 )
 
 // These methods connect a run to the Pods whose containers are programs. See docs/internals/pods.md.
@@ -203,54 +201,4 @@ func sortedSet(a, b []string) []string {
 	all := slices.Concat(a, b)
 	slices.Sort(all)
 	return slices.Compact(all)
-}
-
-// hitsPod reports whether the fault is KILLED_CONTAINER or DELETED_POD.
-func (in *injector) hitsPod() bool {
-	return in.injects(protocol.Fault_KILLED_CONTAINER) || in.injects(protocol.Fault_DELETED_POD)
-}
-
-// hitPodAtConvergence injects such a fault if it names no write and is due, and reports whether it was.
-func (in *injector) hitPodAtConvergence() bool {
-	isDue := in.hitsPod() && in.injectsInThisStep(in.fault.Kind) && in.fault.GetWrite().GetVerb() == "" && !in.hasSoughtPod
-	if isDue {
-		in.hitPod()
-	}
-	return isDue
-}
-
-func (in *injector) hitPod() {
-	r := in.run
-	k := r.sandbox.kubelet
-	in.hasSoughtPod = true
-	running := slices.DeleteFunc(k.RunningPods(), func(pod *protocol.RunningPod) bool { return !proxy.MatchesPattern(in.fault.Pod, pod.Name) })
-	i := int(in.fault.PodIndex)
-	if i >= len(running) || r.isOver() {
-		return
-	}
-	if in.injects(protocol.Fault_KILLED_CONTAINER) && !slices.Contains(running[i].Containers, in.fault.Container) {
-		return
-	}
-	in.fired = true
-	pod := k.Stored(running[i].Name)
-	if in.injects(protocol.Fault_DELETED_POD) {
-		in.interference = workload.Deletion(r.sandbox.kinds, pod)
-		in.sendInterference()
-		return
-	}
-	k.KillContainer(running[i].Name, in.fault.Container)
-	r.Record(&protocol.WriteRecord{
-		By: protocol.WriteRecord_CLUSTER, Actor: otherActor, Verb: "kill", Kind: "Pod", Subresource: in.fault.Container,
-		Namespace: pod.GetNamespace(), Name: pod.GetName(), Code: http.StatusOK, Faulted: true,
-	})
-}
-
-func (in *injector) podObstacle() string {
-	if !in.hasSoughtPod {
-		return ""
-	}
-	if in.injects(protocol.Fault_KILLED_CONTAINER) {
-		return fmt.Sprintf("container %s of Pod %s was not running", in.fault.Container, in.fault.Pod)
-	}
-	return fmt.Sprintf("no container of Pod %s was running", in.fault.Pod)
 }

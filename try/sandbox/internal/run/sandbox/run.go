@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/cluster/builtin"
+	"stopgap.dev/sandbox/internal/faults/actions"
 	"stopgap.dev/sandbox/internal/faults/leadership"
 	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/host/lockstep"
@@ -47,7 +48,7 @@ type run struct {
 	stubs    *stubs.Run
 	builtIn  *builtin.Run
 	steps    *workload.Progress
-	faults   *injector
+	faults   *actions.Injector
 	recorder *recorder.Recorder // nil unless a client replaces the workload
 
 	// The parts that observe.
@@ -79,6 +80,8 @@ type run struct {
 type runOptions struct {
 	isCautious bool               // no jump overruns a lease
 	goal       *protocol.Snapshot // nil unless the run repeats another up to there
+	// onlyWrites is as in proxy.Config.
+	onlyWrites func(resource, namespace, name string) bool
 }
 
 // ending is the cause of a run that ends without a failure of the sandbox.
@@ -137,7 +140,11 @@ func (s *sandbox) run(q *protocol.RunRequest) error {
 
 // begin restores the snapshot, injects any startup fault, and starts the controller.
 func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error) {
-	if err := s.network.Prepare(replicasFor(q.Fault)); err != nil {
+	faults, err := actions.NewInjector(q.Fault)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.network.Prepare(faults.Replicas()); err != nil {
 		return nil, err
 	}
 	state, staleVersion, err := s.enter(q)
@@ -146,11 +153,11 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 		return nil, err
 	}
 	objects := s.snapshots.ByKey()
-	s.world.Set(s.world.Now().Add(time.Duration(q.Fault.GetSkippedSeconds()) * time.Second))
+	s.world.Set(s.world.Now().Add(time.Duration(q.SkippedSeconds) * time.Second))
 	r := &run{
 		sandbox: s, request: q, options: options, began: s.world.Now(), state: state, name: q.Snapshot,
 		activity: convergence.NewActivity(), errors: health.NewErrors(), achievements: s.checks.NewAchievements(),
-		commands: commands{},
+		commands: commands{}, faults: faults,
 	}
 	if s.hasImages() && s.opened != nil {
 		r.short = convergence.NewShortHorizon(s.horizon, s.opened.Campaign.Horizon != nil)
@@ -162,10 +169,17 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	r.startWatchdog()
 	r.attachKubelet()
 	r.connectReplicas(objects, options.isCautious)
-	r.connectActors(objects, staleVersion)
+	r.connectActors(objects)
 	s.current, s.proxy.Session = r, r.session
 	r.noteGivenState()
-	r.faults.beforeStart()
+	s.server.Storage.Skip(int64(q.SkippedVersions))
+	if isWithinStep := state.RequestsDone > 0; isWithinStep && q.Fault.GetSteps() == 0 {
+		r.steps.Continue() // no convergence point lies within a step
+	}
+	if q.WithoutClusterFaults {
+		r.builtIn.DisableFaults()
+	}
+	r.startFaults(staleVersion)
 	r.beginStage()
 	if err := r.replicas.Add(); err != nil {
 		r.end()
@@ -190,7 +204,7 @@ func (s *sandbox) enter(q *protocol.RunRequest) (state *protocol.Snapshot, stale
 	if err := s.reach(state); err != nil {
 		return nil, 0, err
 	}
-	if q.Fault.GetKind() == protocol.Fault_STALE_STATE { // the storage has the history of the repeated run
+	if q.Fault.GetSnapshot() != "" { // the storage has the history of the repeated run
 		older, err := s.snapshots.Load(q.Fault.Snapshot)
 		if err != nil {
 			return nil, 0, err
@@ -200,12 +214,12 @@ func (s *sandbox) enter(q *protocol.RunRequest) (state *protocol.Snapshot, stale
 	return state, staleVersion, s.resumeWorld(state, q.Seed, q.Fault.GetOrder())
 }
 
-// restore ends the current World, and resets the cluster. For a STALE_STATE fault, it puts the older
+// restore ends the current World, and resets the cluster. If the fault names an older snapshot, it puts that
 // snapshot into the storage's history and returns its resourceVersion.
 func restore(s *sandbox, state *protocol.Snapshot, fault *protocol.Fault) (staleVersion int64, err error) {
 	s.endWorld()
 	s.world.Set(time.UnixMilli(state.TimeMs))
-	if fault.GetKind() != protocol.Fault_STALE_STATE {
+	if fault.GetSnapshot() == "" {
 		return 0, s.snapshots.Restore(state)
 	}
 	older, err := s.snapshots.Load(fault.Snapshot)
@@ -269,7 +283,7 @@ func (r *run) connectReplicas(objects journal.Objects, isCautious bool) {
 }
 
 // connectActors creates the journal, and the parts whose writes it records.
-func (r *run) connectActors(objects journal.Objects, staleVersion int64) {
+func (r *run) connectActors(objects journal.Objects) {
 	s, q := r.sandbox, r.request
 	r.journal = journal.New(journal.Config{Objects: objects, Locks: r.leadership, Tracker: r.tracker, Horizon: s.horizon, Now: r.began})
 	r.stubs = s.stubs.NewRun(stubs.RunConfig{
@@ -281,15 +295,13 @@ func (r *run) connectActors(objects journal.Objects, staleVersion int64) {
 		Exclude:      r.watchdog.exclude,
 		Fail:         r.stop,
 	})
-	r.faults = &injector{run: r, fault: q.Fault}
 	r.session = s.proxy.NewSession(proxy.Config{
-		Host:         r,
-		Stubs:        containers{r.stubs, r},
-		Effects:      r.faults,
-		Fault:        q.Fault,
-		StaleVersion: staleVersion,
-		MaxHold:      s.horizon / 4,
-		Exempt:       s.bootstrap.Permits,
+		Host:        r,
+		Stubs:       containers{r.stubs, r},
+		Interceptor: r.faults,
+		Trigger:     q.Fault.GetTrigger(),
+		MaxHold:     s.horizon / 4,
+		OnlyWrites:  r.options.onlyWrites,
 	})
 	r.stubs.Attach(r.session)
 	r.builtIn = s.cluster.NewRun(builtin.RunConfig{
@@ -328,7 +340,8 @@ func (r *run) admin(method, uri, contentType string, body []byte) (code int, res
 // isReference reports whether the run starts at the initial snapshot, with the controller and no fault.
 func (r *run) isReference() bool {
 	q := r.request
-	return q.Snapshot == r.sandbox.start && q.Fault.GetKind() == protocol.Fault_NONE && !q.WithoutController
+	isAltered := q.WithoutController || q.WithoutClusterFaults || r.options.onlyWrites != nil
+	return q.Snapshot == r.sandbox.start && q.Fault.GetAction() == "" && !isAltered
 }
 
 // absentProcess takes the controller's place for RunRequest.without_controller. It never acts or exits.
@@ -416,8 +429,8 @@ func (r *run) reportEnd(reason protocol.Ended_Reason) {
 		ReadDirectly:    session.ReadDirectly(),
 		ListedCustom:    session.ListedCustom(),
 		Locks:           r.leadership.Leases(),
-		FaultFired:      r.faults.hasFired(),
-		FaultObstacle:   r.faults.obstacle(),
+		FaultFired:      r.faults.HasFired(),
+		FaultObstacle:   r.faults.Obstacle(),
 		Restarts:        r.replicas.Restarts(),
 		WasPreempted:    s.world.WasPreempted,
 		PollsWhenIdle:   r.pollsWhenIdle,

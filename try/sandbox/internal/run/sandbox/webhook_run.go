@@ -22,9 +22,8 @@ func startForWebhooks(s *sandbox, q *protocol.OpenRequest, snapshot string) (web
 		Command:     q.Campaign.GetProcesses()[0].Command,
 		Environment: q.Environment,
 		TimeoutMs:   webhookRunTimeout.Milliseconds(),
-		Fault:       &protocol.Fault{Kind: protocol.Fault_BLACKHOLE_WRITES},
 		Seed:        uint64(q.Campaign.GetSeed()),
-	}, runOptions{})
+	}, runOptions{onlyWrites: s.bootstrap.Permits})
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,79 @@
+#include "try/faults/action.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/time.h"
+#include "base/check.h"
+#include "try/faults/actions.h"
+
+namespace try_ {
+namespace {
+
+std::string PodLabelOf(const Fault& fault) {
+  if (fault.pod_index() == 0) return fault.pod();
+  return absl::StrCat(fault.pod(), " (the ", Ordinal(fault.pod_index() + 1), ")");
+}
+
+// Replaces the variables of FaultAction::description. The caller has removed a quoted write.
+std::string Expanded(absl::string_view text, const Fault& fault) {
+  return absl::StrReplaceAll(
+      text, {{"$steps", fault.step_labels()},
+             {"$kind", TargetKindOf(fault)},
+             {"$pod", PodLabelOf(fault)},
+             {"$container", fault.container()},
+             {"$write",
+              StepOf(fault) == 0 ? "the first convergence" : absl::StrCat("step ", StepOf(fault))},
+             {"$code", fault.code() == 0 ? "" : absl::StrCat(" with HTTP ", fault.code())},
+             {"$duration", absl::FormatDuration(absl::Seconds(fault.seconds()))}});
+}
+
+}  // namespace
+
+Fault FaultAction::At(const Trigger& trigger) const {
+  Fault fault;
+  fault.set_action(name);
+  *fault.mutable_trigger() = trigger;
+  return fault;
+}
+
+size_t RankOf(absl::string_view name) {
+  const auto has_name = [&](const FaultAction* action) { return action->name == name; };
+  return absl::c_find_if(kFaultActions, has_name) - kFaultActions.begin();
+}
+
+const FaultAction* FindAction(absl::string_view name) {
+  const size_t rank = RankOf(name);
+  return rank < kFaultActions.size() ? kFaultActions[rank] : nullptr;
+}
+
+const FaultAction& ActionOf(const Fault& fault) {
+  static constexpr FaultAction kNoAction = {.name = "", .family = {}, .description = ""};
+  if (fault.action().empty()) return kNoAction;
+  const FaultAction* action = FindAction(fault.action());
+  STOPGAP_CHECK(action != nullptr, "a fault has an unknown action");
+  return *action;
+}
+
+Clause ClauseOf(const Fault& fault) {
+  const FaultAction& action = ActionOf(fault);
+  const std::string text = action.describe != nullptr ? action.describe(fault) : action.description;
+  if (fault.order() != 0)
+    return {Expanded(text, fault) + " (order ", absl::StrCat(fault.order()), ")"};
+  const std::vector<std::string> parts = absl::StrSplit(text, "$write");
+  const bool quotes_write = parts.size() > 1 && fault.trigger().has_write();
+  if (!quotes_write) return {Expanded(text, fault)};
+  return {Expanded(parts[0], fault), "\"" + LabelOf(fault.trigger().write()) + "\"",
+          Expanded(parts[1], fault)};
+}
+
+std::string Describe(const Fault& fault) {
+  const Clause clause = ClauseOf(fault);
+  return absl::StrCat(clause.before, clause.detail, clause.after);
+}
+
+}  // namespace try_

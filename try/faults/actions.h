@@ -1,0 +1,62 @@
+// The list of all actions. Code outside actions/ names one only to construct a fault. To learn
+// what a given fault does, ask for the traits of ActionOf(fault).
+
+#ifndef TRY_FAULTS_ACTIONS_H_
+#define TRY_FAULTS_ACTIONS_H_
+
+#include <array>
+#include <vector>
+
+#include "try/faults/action.h"
+
+namespace try_ {
+
+extern const FaultAction kBusyCluster;
+extern const FaultAction kConflict;
+extern const FaultAction kCrash;
+extern const FaultAction kDelayedWatch;
+extern const FaultAction kDeletedChild;
+extern const FaultAction kDeletedPod;
+extern const FaultAction kDisconnectedWatch;
+extern const FaultAction kDowntime;
+extern const FaultAction kEarlyStep;
+extern const FaultAction kFailedRead;
+extern const FaultAction kKilledContainer;
+extern const FaultAction kLostLease;
+extern const FaultAction kLostRequest;
+extern const FaultAction kLostResponse;
+extern const FaultAction kPausedLeader;
+extern const FaultAction kRace;
+extern const FaultAction kRejectedWrite;
+extern const FaultAction kSecondProcess;
+extern const FaultAction kShutdown;
+extern const FaultAction kStaleState;
+extern const FaultAction kUndoneWrite;
+
+// In the order in which the search starts them: the most productive and the cheapest first.
+inline constexpr std::array kFaultActions = {
+    &kCrash,           &kStaleState,        &kLostResponse, &kLostRequest,  &kEarlyStep,
+    &kKilledContainer, &kDeletedPod,        &kDowntime,     &kRace,         &kFailedRead,
+    &kDelayedWatch,    &kDisconnectedWatch, &kShutdown,     &kPausedLeader, &kLostLease,
+    &kConflict,        &kRejectedWrite,     &kDeletedChild, &kUndoneWrite,  &kSecondProcess,
+    &kBusyCluster};
+
+// The number of races without --thorough. The oracles use the same runs to find values that vary.
+// Six orders miss a race that half of all orders show once in 64 campaigns.
+inline constexpr uint32_t kOrders = 6;
+
+// These return the faults that the oracles' experiments need besides those without parameters.
+Fault RaceWith(uint32_t order);
+Fault StepsBeforeStart(uint32_t count);
+
+// Returns the prefixes of the whole run `run` that end in a crash: one after each significant write
+// that the controller could observe, after each poll, and at each convergence point. Each has a
+// unique `crash_text`.
+std::vector<Segment> CrashesOf(const Segment& run, SnapshotStore& snapshots);
+
+// Returns the crash at which the crashed `segment` ends. `targets` is TargetsOf its record.
+Fault CrashOf(const Segment& segment, const std::vector<WriteTarget>& targets);
+
+}  // namespace try_
+
+#endif  // TRY_FAULTS_ACTIONS_H_

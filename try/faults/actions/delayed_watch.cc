@@ -1,0 +1,39 @@
+// The watch events of one kind arrive late, for the whole run.
+
+#include <set>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "try/faults/actions.h"
+
+namespace try_ {
+namespace {
+
+Faults PlanDelayedWatches(const PlanInput& input) {
+  constexpr uint32_t kDelaySeconds = 5;
+  std::set<std::string> changed_kinds;
+  for (const WriteRecord& write : input.reference.writes) {
+    if (IsSignificant(write)) changed_kinds.insert(KindOf(write));
+  }
+  Faults faults;
+  for (const std::string& kind : changed_kinds) {
+    if (!absl::c_linear_search(input.reference.notified, kind)) continue;
+    Fault& fault = faults.emplace_back(kDelayedWatch.At(AtStart()));
+    fault.set_group_kind(kind);
+    fault.set_seconds(kDelaySeconds);
+  }
+  return faults;
+}
+
+}  // namespace
+
+const FaultAction kDelayedWatch = {
+    .name = "delayed-watch",
+    .family = Family::kWatches,
+    .description = "watch events for $kind are delayed by up to $duration",
+    .plan = PlanDelayedWatches,
+    .why_unplanned = "no watched object changes",
+    .ignores_writes = true,
+};
+
+}  // namespace try_

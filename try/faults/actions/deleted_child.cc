@@ -1,0 +1,31 @@
+// Another actor deletes an object that the controller has just written.
+
+#include <string>
+
+#include "try/faults/actions.h"
+
+namespace try_ {
+namespace {
+
+Faults PlanDeletedChildren(const PlanInput& input) {
+  return AtEach(kDeletedChild, AfterWrite, OncePerKind(input, WritesToChildren(input)), input);
+}
+
+std::string OmittedDeletedChildren(const PlanInput& input) {
+  return OmissionOfOncePerKind(input, WritesToChildren(input));
+}
+
+}  // namespace
+
+const FaultAction kDeletedChild = {
+    .name = "deleted-child",
+    .family = Family::kConcurrency,
+    .description = "another actor deletes the object just after $write",
+    .plan = PlanDeletedChildren,
+    .why_unplanned = "the controller creates no lasting object",
+    .omission = OmittedDeletedChildren,
+    .ends_at_convergence = true,
+    .edits_children = true,
+};
+
+}  // namespace try_

@@ -1,0 +1,24 @@
+// A write is not stored, and the controller gets a timeout.
+
+#include "try/faults/actions.h"
+
+namespace try_ {
+namespace {
+
+Faults PlanLostRequests(const PlanInput& input) {
+  return AtEach(kLostRequest, BeforeWrite, SampledOwnWrites(input), input);
+}
+
+}  // namespace
+
+const FaultAction kLostRequest = {
+    .name = "lost-request",
+    .family = Family::kApi,
+    .description = "the request $write is lost",
+    .plan = PlanLostRequests,
+    .is_basic = true,
+    .ends_at_convergence = true,
+    .fails_write = true,
+};
+
+}  // namespace try_

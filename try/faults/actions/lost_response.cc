@@ -1,0 +1,24 @@
+// A write is stored, but the controller gets a timeout.
+
+#include "try/faults/actions.h"
+
+namespace try_ {
+namespace {
+
+Faults PlanLostResponses(const PlanInput& input) {
+  return AtEach(kLostResponse, AfterWrite, SampledOwnWrites(input), input);
+}
+
+}  // namespace
+
+const FaultAction kLostResponse = {
+    .name = "lost-response",
+    .family = Family::kApi,
+    .description = "the response to $write is lost",
+    .plan = PlanLostResponses,
+    .ends_at_convergence = true,
+    .fails_write = true,
+    .hides_success = true,
+};
+
+}  // namespace try_

@@ -1,0 +1,53 @@
+// A write and its retries are rejected for some time.
+
+#include <array>
+#include <string>
+#include <vector>
+
+#include "try/faults/actions.h"
+
+namespace try_ {
+namespace {
+
+// This outlasts client-go's retry.DefaultRetry. Without a limit, a controller that reports each
+// error in a status that it watches would retry for as long as the rejections last.
+constexpr uint32_t kRejectionsMax = 10;
+
+// Most controllers treat these errors of the API server alike, so the codes take turns. A call to
+// the application gets each code, because its client has its own handling of errors.
+Faults PlanRejections(const PlanInput& input) {
+  constexpr std::array kCodes = {403u, 429u, 500u};
+  Faults faults;
+  size_t turn = 0;
+  for (Fault& fault : AtEach(kRejectedWrite, BeforeWrite, FirstOwnWrites(input), input)) {
+    const WriteTarget& target = fault.trigger().write();
+    std::vector<uint32_t> codes(kCodes.begin(), kCodes.end());
+    if (target.verb() == "exec") {
+      codes = {500};
+    } else if (!input.options.thorough && target.group() != "application") {
+      codes = {kCodes[turn++ % kCodes.size()]};
+    }
+    fault.set_max_rejections(kRejectionsMax);
+    for (const uint32_t code : codes) faults.emplace_back(fault).set_code(code);
+  }
+  return faults;
+}
+
+std::string OmittedRejections(const PlanInput& input) {
+  return SampledOwnWrites(input).empty() ? "" : "with each status code at each write";
+}
+
+}  // namespace
+
+const FaultAction kRejectedWrite = {
+    .name = "rejected-write",
+    .family = Family::kApi,
+    .description = "$write is temporarily rejected$code",
+    .plan = PlanRejections,
+    .omission = OmittedRejections,
+    .ends_at_convergence = true,
+    .fails_write = true,
+    .has_code = true,
+};
+
+}  // namespace try_

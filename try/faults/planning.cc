@@ -1,0 +1,162 @@
+#include "try/faults/planning.h"
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "try/faults/action.h"
+
+namespace try_ {
+namespace {
+
+bool WritesChild(const PlanInput& input, size_t index) {
+  const RunRecord& reference = input.reference;
+  const WriteRecord& write = reference.writes[index];
+  const Subject subject = input.snapshots.SubjectOf(write);
+  const Object* object = input.snapshots.Get(write.snapshot()).Find(subject);
+  if (!write.subresource().empty() || object == nullptr || object->is_deleting) return false;
+  const auto point = absl::c_find_if(
+      reference.converged, [&](const protocol::Converged& one) { return one.writes() > index; });
+  const bool lasts = point != reference.converged.end() &&
+                     input.snapshots.Get(point->snapshot()).FindUid(object->uid) != nullptr;
+  const bool is_initial = input.snapshots.Get(input.options.start).Find(subject) != nullptr;
+  const bool has_other_author = absl::c_any_of(reference.writes, [&](const WriteRecord& other) {
+    const bool is_same_object = other.kind() == write.kind() && other.name() == write.name();
+    const bool cluster_creates = other.by() == WriteRecord::CLUSTER && other.verb() == "create";
+    return is_same_object && (other.by() == WriteRecord::USER || cluster_creates);
+  });
+  return lasts && !is_initial && !has_other_author;
+}
+
+// Returns a copy of `fault` for each of the Pods, or for each of their containers.
+Faults ForEachPod(Fault fault, PodPart part,
+                  const google::protobuf::RepeatedPtrField<protocol::RunningPod>& running,
+                  SnapshotStore& snapshots) {
+  Faults faults;
+  std::map<std::string, uint32_t> counts;
+  for (const protocol::RunningPod& pod : running) {
+    STOPGAP_CHECK(!pod.containers().empty(), "a running Pod has a container");
+    const std::pair<std::string, std::string> parts = absl::StrSplit(pod.name(), '/');
+    const Subject subject = snapshots.SubjectOf("Pod", parts.first, parts.second);
+    fault.set_pod(absl::StrCat(subject.name_space, "/", subject.name));
+    fault.set_pod_index(counts[fault.pod()]++);
+    if (part == PodPart::kWhole) {
+      faults.push_back(fault);
+      continue;
+    }
+    for (const std::string& name : pod.containers()) faults.emplace_back(fault).set_container(name);
+  }
+  return faults;
+}
+
+}  // namespace
+
+bool IsFocused(const RunRecord& record) {
+  return absl::c_any_of(record.writes, [](const auto& write) { return write.out_of_focus(); });
+}
+
+std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most) {
+  if (all.size() <= most) return all;
+  std::vector<size_t> some;
+  for (size_t i = 0; i < most; ++i) some.push_back(all[i * (all.size() - 1) / (most - 1)]);
+  return some;
+}
+
+std::vector<size_t> SampledWrites(const RunRecord& record, const PlannerOptions& options) {
+  std::map<std::string, std::vector<size_t>> groups;
+  for (size_t i = 0; i < record.writes.size(); ++i) {
+    const WriteRecord& write = record.writes[i];
+    if (IsFaultTarget(write) || write.by() == WriteRecord::USER)
+      groups[absl::StrCat(write.step(), " ", GroupOf(write))].push_back(i);
+  }
+  std::set<size_t> targets;
+  for (const auto& [name, members] : groups) {
+    if (options.thorough) targets.insert(members.begin(), members.end());
+    targets.insert({members.front(), members.back()});
+  }
+  return {targets.begin(), targets.end()};
+}
+
+std::vector<size_t> SampledOwnWrites(const PlanInput& input) {
+  std::vector<size_t> writes = SampledWrites(input.reference, input.options);
+  std::erase_if(writes, [&](size_t i) { return input.targets[i].by() != WriteRecord::CONTROLLER; });
+  return writes;
+}
+
+std::vector<size_t> FirstOwnWrites(const PlanInput& input) {
+  std::vector<size_t> writes;
+  std::set<std::string> groups;
+  for (const size_t i : SampledOwnWrites(input)) {
+    const bool is_first = groups.insert(GroupOf(input.reference.writes[i])).second;
+    if (is_first || input.options.thorough) writes.push_back(i);
+  }
+  return writes;
+}
+
+std::vector<size_t> WritesToChildren(const PlanInput& input) {
+  std::vector<size_t> writes = FirstOwnWrites(input);
+  std::erase_if(writes, [&](size_t i) { return !WritesChild(input, i); });
+  return writes;
+}
+
+std::vector<size_t> OncePerKind(const PlanInput& input, std::vector<size_t> writes) {
+  if (input.options.thorough) return writes;
+  std::set<std::string> seen;
+  std::erase_if(writes, [&](size_t i) {
+    const WriteRecord& write = input.reference.writes[i];
+    return !seen.insert(absl::StrCat(write.verb(), " ", KindOf(write), " ", write.subresource()))
+                .second;
+  });
+  return writes;
+}
+
+std::string OmissionOfOncePerKind(const PlanInput& input, const std::vector<size_t>& writes) {
+  return OncePerKind(input, writes) == writes ? "" : "at more than one write to a kind";
+}
+
+Faults AtEach(const FaultAction& action, Trigger (*moment)(const WriteTarget&),
+              const std::vector<size_t>& writes, const PlanInput& input) {
+  Faults faults;
+  for (const size_t i : writes) faults.push_back(action.At(moment(input.targets[i])));
+  return faults;
+}
+
+Faults AtRunningPods(const FaultAction& action, PodPart part, const PlanInput& input) {
+  std::set<Fault> faults;
+  for (const protocol::Converged& point : input.reference.converged) {
+    input.snapshots.Get(point.snapshot());  // Records the generated names.
+    const Faults all = ForEachPod(action.At(BeforeConvergence(point.step())), part,
+                                  point.running_pods(), input.snapshots);
+    faults.insert(all.begin(), all.end());
+  }
+  std::set<std::string> seen;
+  size_t turn = part == PodPart::kWhole ? 1 : 0;  // The two hit different Pods at one write.
+  for (const size_t i : SampledOwnWrites(input)) {
+    const WriteRecord& write = input.reference.writes[i];
+    const Faults all = ForEachPod(action.At(AfterWrite(input.targets[i])), part,
+                                  write.running_pods(), input.snapshots);
+    if (all.empty()) continue;
+    const bool is_first_of_kind =
+        seen.insert(absl::StrCat(write.step(), " ", write.verb(), " ", KindOf(write))).second;
+    if (is_first_of_kind) faults.insert(all[turn++ % all.size()]);
+    if (input.options.thorough) faults.insert(all.begin(), all.end());
+  }
+  return {faults.begin(), faults.end()};
+}
+
+std::string StepLabelsOf(const Fault& fault, const std::vector<std::string>& workload) {
+  const auto first = static_cast<size_t>(StepOf(fault));
+  std::vector<std::string> labels;
+  for (size_t i = first; i < first + fault.steps(); ++i)
+    labels.push_back(absl::StrCat("step ", i + 1, " (", workload.at(i), ")"));
+  return absl::StrJoin(labels, " and ");
+}
+
+}  // namespace try_

@@ -1,0 +1,33 @@
+// The names by which the setting `faults` and the rules select actions.
+// See: docs/try/faults.md
+
+#ifndef TRY_FAULTS_SELECTION_H_
+#define TRY_FAULTS_SELECTION_H_
+
+#include "absl/status/status.h"
+#include "try/config/file.h"
+#include "try/faults/action.h"
+
+namespace try_ {
+
+// In a rule, it names the crash of the old version.
+inline constexpr char kUpgrade[] = "upgrade";
+
+// Returns the name that users write, such as "watches".
+const char* NameOf(Family family);
+
+// Returns whether `name` is that of the action, that of its family, or "all".
+bool NamesAction(absl::string_view name, const FaultAction& action);
+
+// Returns whether a campaign injects the action. The last item of `options.faults` that names the
+// action decides: {"api", "no-conflict"} selects the other faults of the API. If all items are
+// exclusions, they apply to the default selection.
+bool IsSelected(const FaultAction& action, const PlannerOptions& options);
+
+// Checks the names of faults in a project and in the flags. Errors: InvalidArgument, with the line
+// and the valid names.
+absl::Status CheckFaultNames(const config::File& file, const config::Campaign& flags);
+
+}  // namespace try_
+
+#endif  // TRY_FAULTS_SELECTION_H_

@@ -1,0 +1,127 @@
+// Package actions injects a protocol.Fault into a run. Injector waits for the fault's trigger, and each
+// action is a file with the action's name. try/faults/actions has the files that plan the actions.
+package actions
+
+import (
+	"strings"
+	"time"
+
+	"stopgap.dev/sandbox/internal/cluster/builtin"
+	"stopgap.dev/sandbox/internal/faults/leadership"
+	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/node/kubelet"
+	"stopgap.dev/sandbox/internal/node/replicas"
+	"stopgap.dev/sandbox/internal/observe/journal"
+	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/workload"
+)
+
+// all has every action by its name in Fault.action. A crash is not among them: the client starts a new run
+// from a snapshot instead.
+var all = map[string]func() action{
+	"busy-cluster":       func() action { return new(busyCluster) },
+	"conflict":           func() action { return new(conflict) },
+	"delayed-watch":      func() action { return new(delayedWatch) },
+	"deleted-child":      func() action { return new(deletedChild) },
+	"deleted-pod":        func() action { return new(deletedPod) },
+	"disconnected-watch": func() action { return new(disconnectedWatch) },
+	"downtime":           func() action { return new(downtime) },
+	"early-step":         func() action { return new(earlyStep) },
+	"failed-read":        func() action { return new(failedRead) },
+	"killed-container":   func() action { return new(killedContainer) },
+	"lost-lease":         func() action { return new(lostLease) },
+	"lost-request":       func() action { return new(lostRequest) },
+	"lost-response":      func() action { return new(lostResponse) },
+	"paused-leader":      func() action { return new(pausedLeader) },
+	"race":               func() action { return new(race) },
+	"rejected-write":     func() action { return new(rejectedWrite) },
+	"second-process":     func() action { return new(secondProcess) },
+	"shutdown":           func() action { return new(shutdown) },
+	"stale-state":        func() action { return new(staleState) },
+	"undone-write":       func() action { return new(undoneWrite) },
+}
+
+// action is one action in one run. An action embeds base, which implements every method but inject.
+type action interface {
+	// replicas returns the largest number of the controller's replicas that run at once. It may precede attach.
+	replicas() int
+	// attach precedes the controller's start.
+	attach(*Run, *protocol.Fault)
+	// inject is called once, at the trigger. w is the trigger's write, or nil if the trigger has none.
+	inject(w *proxy.Write)
+	// hasFired reports whether the action has had an effect. If it has not, obstacle says what was observed to
+	// prevent that, or returns "". These two are called only after inject.
+	hasFired() bool
+	obstacle() string
+
+	// The remaining methods are for an action that lasts. They are called only after inject, too.
+
+	// beforeWrite and afterWrite see each write of the controller, including that of the trigger.
+	beforeWrite(*proxy.Write)
+	afterWrite(*proxy.Write)
+	// holdsUpController reports whether an idle controller is waiting because of the action; see Trigger.during.
+	holdsUpController() bool
+	// These implement the methods of Injector with the same names.
+	act() bool
+	afterShortTimers()
+	beforeJump() bool
+	beforeConvergence() bool
+	excusesDelay() bool
+	// isPending reports whether a part of the action is still to come.
+	isPending() bool
+}
+
+// Run has the parts of a run that actions use.
+type Run struct {
+	World   *lockstep.World
+	Horizon time.Duration
+	State   *protocol.Snapshot
+	Kinds   workload.Kinds
+	// StaleVersion is the resourceVersion of Fault.snapshot, if the fault has one.
+	StaleVersion int64
+
+	Session    *proxy.Session
+	Replicas   *replicas.Set
+	Leadership *leadership.Leadership
+	BuiltIn    *builtin.Run
+	Kubelet    *kubelet.Kubelet
+	Steps      *workload.Progress
+	Journal    *journal.Journal
+
+	Admin        workload.API                            // makes a request as an administrator
+	Record       func(*protocol.WriteRecord)             // takes a snapshot after a write, and reports both
+	Touch        func(groupKind, namespace, name string) // gives an object a new resourceVersion
+	Advance      func(time.Duration)                     // lets at most this much virtual time pass
+	Disturb      func()                                  // restarts the horizon
+	ResetTimeout func()                                  // restarts the limit of real time
+	Check        func(error) bool                        // ends the run on an error, and reports whether there was none
+	IsOver       func() bool
+}
+
+// base is an action that has its whole effect in inject.
+type base struct {
+	*Run
+	fault *protocol.Fault
+}
+
+func (b *base) attach(r *Run, fault *protocol.Fault) { b.Run, b.fault = r, fault }
+
+func (*base) replicas() int            { return 1 }
+func (*base) hasFired() bool           { return true }
+func (*base) obstacle() string         { return "" }
+func (*base) beforeWrite(*proxy.Write) {}
+func (*base) afterWrite(*proxy.Write)  {}
+func (*base) holdsUpController() bool  { return true }
+func (*base) act() bool                { return false }
+func (*base) afterShortTimers()        {}
+func (*base) beforeJump() bool         { return false }
+func (*base) beforeConvergence() bool  { return false }
+func (*base) excusesDelay() bool       { return false }
+func (*base) isPending() bool          { return false }
+
+// duration returns Fault.seconds.
+func (b *base) duration() time.Duration { return time.Duration(b.fault.Seconds) * time.Second }
+
+// kindName returns Fault.group_kind for a message: "Pod" or "apps/StatefulSet".
+func (b *base) kindName() string { return strings.TrimPrefix(b.fault.GroupKind, "/") }

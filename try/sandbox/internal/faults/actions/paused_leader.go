@@ -1,0 +1,30 @@
+package actions
+
+import (
+	"stopgap.dev/sandbox/internal/faults/leadership"
+	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/host/lockstep"
+)
+
+// pausedLeader pauses the leader before its first change, until a second process has taken its lock. See
+// docs/internals/proxy.md.
+type pausedLeader struct {
+	base
+	pause *leadership.Pause
+}
+
+func (a *pausedLeader) replicas() int { return 2 }
+
+func (a *pausedLeader) inject(*proxy.Write) {
+	takeover := a.Session.BeginTakeover(func(p *lockstep.Process) bool { return a.pause.IsSecond(p) })
+	a.pause = a.Leadership.NewPause(takeover, func() {
+		a.ResetTimeout()
+		a.Disturb()
+	})
+}
+
+func (a *pausedLeader) act() bool { return a.pause.Act() }
+
+func (a *pausedLeader) beforeJump() bool { return a.pause.IsInProgress() }
+
+func (a *pausedLeader) hasFired() bool { return a.Session.Fired() }
