@@ -574,19 +574,6 @@ class EditOffers {
     }
   }
 
-  // The assumption one-realm-per-database: nobody else may stay behind in the database's realm.
-  bool MayLeaveTheRealm(const api::Key& resource) const {
-    if (!world_.truth.assumptions.Has(Assumption::kOneRealmPerDatabase)) return true;
-    const auto is_neighbor = [&](const Entry& entry) {
-      const api::Key& key = entry.object->key;
-      const bool is_resource =
-          key.kind == api::Kind::kPtahSchema || key.kind == api::Kind::kPtahMigration;
-      return is_resource && key != resource && key.namespace_ == resource.namespace_;
-    };
-    return world_.rivals.empty() &&
-           std::none_of(world_.objects.begin(), world_.objects.end(), is_neighbor);
-  }
-
   bool SomethingMayWrite() const {
     const auto& operations = world_.truth.operations;
     return std::any_of(operations.begin(), operations.end(), [this](const auto& operation) {
@@ -607,7 +594,7 @@ class EditOffers {
       Offer(Act::kEditAsAnother, key, 1);
       Offer(Act::kEditReference, key, 1);
       if (OtherDatabase(world_) >= 0 && !IsPointedAway(parts)) Offer(Act::kEditUrl, key, 1);
-      if (!parts.target.coordination_key().empty() && MayLeaveTheRealm(key))
+      if (!parts.target.coordination_key().empty() && MayLeaveTheRealm(world_, key))
         Offer(Act::kEditKey, key, 1);
       if (key.kind == api::Kind::kPtahMigration) Offer(Act::kForgeAuthor, key, 1);
       Offer(Act::kDelete, key, 1);
@@ -908,6 +895,18 @@ void NoteEdit(World& world, const Entry& before, const google::protobuf::Message
   if (was == nullptr ? is == nullptr : is != nullptr && *was == *is) return;
   const std::string& uid = api::MetaOf(after).uid();
   if (!Contains(world.truth.tampered_copies, uid)) world.truth.tampered_copies.push_back(uid);
+}
+
+bool MayLeaveTheRealm(const World& world, const api::Key& resource) {
+  if (!world.truth.assumptions.Has(Assumption::kOneRealmPerDatabase)) return true;
+  const auto is_neighbor = [&](const Entry& entry) {
+    const api::Key& key = entry.object->key;
+    const bool is_resource =
+        key.kind == api::Kind::kPtahSchema || key.kind == api::Kind::kPtahMigration;
+    return is_resource && key != resource && key.namespace_ == resource.namespace_;
+  };
+  return world.rivals.empty() &&
+         std::none_of(world.objects.begin(), world.objects.end(), is_neighbor);
 }
 
 void OfferEdits(const ActorContext&, const World& world, std::vector<WorldStep>& steps) {

@@ -22,6 +22,10 @@ namespace sim {
 // holder or modifies the unresolved-run annotation. Call before the write.
 void NoteEdit(World& world, const Entry& before, const google::protobuf::Message& after);
 
+// Returns whether a user may change the resource's coordination key. Under the assumption
+// one-realm-per-database, nobody else may stay behind in the database's realm.
+bool MayLeaveTheRealm(const World& world, const lifecycle::api::Key& resource);
+
 // List and apply the actions of ActGroup::kEdit.
 void OfferEdits(const ActorContext& context, const World& world, std::vector<WorldStep>& steps);
 void TakeEdit(const ActorContext& context, World& world, const WorldStep& step);

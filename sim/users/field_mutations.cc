@@ -287,6 +287,8 @@ void OfferFieldMutations(const std::vector<FieldMutation>& mutations, const Worl
     if (world.person.Left(Act::kAlter, key) == 0) continue;
     for (size_t at = 0; at < mutations.size(); ++at) {
       if (mutations[at].kind != key.kind) continue;
+      const bool changes_realm = mutations[at].path.fields.back()->name() == "coordination_key";
+      if (changes_realm && !MayLeaveTheRealm(world, key)) continue;
       if (Altered(*entry.object->message, mutations[at]) == nullptr) continue;
       OfferStep(steps,
                 {.action = UserStep{.act = Act::kAlter, .mutation = static_cast<int32_t>(at)},
