@@ -29,7 +29,6 @@ struct TryOptions {
   std::string shard = {};                 // "K/N".
   std::optional<uint32_t> runs_max = {};  // Planned runs, for all workloads together.
   absl::Duration time_budget = absl::InfiniteDuration();
-  std::string table = {};
   bool is_verbose = false;
   std::string schedule_dir = reports::kDefaultScheduleDir;
   reports::OutputFiles outputs = {};

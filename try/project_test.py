@@ -301,7 +301,7 @@ class FileTest(ProjectTestCase):
 
     def test_no_output_replaces_the_file(self):
         self.write({"stopgap.yaml": GOOD})
-        for flag in ("--table", "--html"):
+        for flag in ("--json", "--html"):
             self.assertIn("overwritten", self.stopgap(2, "try", flag, "./stopgap.yaml"))
         self.assertEqual(self.read(), GOOD)
 
@@ -528,10 +528,9 @@ class RulesTest(ProjectTestCase):
             self.assertEqual(messages, {causes[0]["title"]})
         self.assertIn("BUG 1", self.stopgap(1, "replay", causes[0]["schedule_file"]))
 
-        output = self.stopgap(0, "try", "--table=t.md", "--verbose", "--junit=r.xml")
+        output = self.stopgap(0, "try", "--verbose", "--junit=r.xml")
         self.assertRegex(output, r"rule used in \d+ runs: It's: #1\n\n"
                          r"verdict: no bugs in 2 workloads; .*\d rules? used\n")
-        self.assertIn("accepted: It's", self.read("t.a.md"))
         self.assertNotIn("<failure", self.read("r.xml"))
 
         self.edit("random-name", "good")

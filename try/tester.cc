@@ -131,9 +131,7 @@ struct Tester::Trial {
 };
 
 absl::Status Tester::Prepare(config::File file) {
-  RETURN_IF_ERROR(reports::CheckOutputs(options_.outputs, {options_.table, file.name}));
-  if (!options_.table.empty() && !file.name.empty() && base::IsSameFile(options_.table, file.name))
-    return base::UsageError(file.name, ": is named twice and would be overwritten");
+  RETURN_IF_ERROR(reports::CheckOutputs(options_.outputs, {file.name}));
   if (!options_.shard.empty()) {
     ASSIGN_OR_RETURN(shard_, reports::NewShard(options_.shard));
     if (options_.outputs.json.empty())

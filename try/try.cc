@@ -1,7 +1,6 @@
 #include "try/try.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -76,7 +75,6 @@ bool HasReplayArguments(Result& result) {
 }  // namespace
 
 absl::StatusOr<int> RunTry(const TryOptions& options) {
-  if (!options.table.empty()) RETURN_IF_ERROR(base::CheckWritableFile(options.table));
   RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   ASSIGN_OR_RETURN(config::File file, LoadFile(options));
   const bool can_accept = !file.name.empty() && options.example.empty();
@@ -85,8 +83,6 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   Tester tester(options);
   RETURN_IF_ERROR(tester.Prepare(std::move(file)));
   Project& project = tester.project();
-  const bool is_single = project.workloads().size() == 1;
-  bool has_tables = true;
   ASSIGN_OR_RETURN(TriggersByWorkload regressions, LoadRegressions(project, options));
   tester.SetTriggers(std::move(regressions));
 
@@ -106,10 +102,6 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
       result.mutable_campaign()->set_reference_file(
           tester.Save(search, environment, reports::kNoEvidence));
     }
-    if (std::filesystem::path table = options.table; !table.empty() && search.has_begun()) {
-      if (!is_single) table.replace_extension(result.workload() + table.extension().string());
-      has_tables &= reports::WriteOrWarn(table, environment.Redact(WriteTable(search)));
-    }
     return result;
   };
   ASSIGN_OR_RETURN(const std::vector<Result> results, tester.TestAll(explore));
@@ -119,7 +111,7 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
                                                 .unused_rules = project.UnusedRules(results),
                                                 .shard = tester.shard()});
   if (!options.accept.empty()) RETURN_IF_ERROR(project.Accept(published.all, options.accept));
-  return base::FinalExitCode(published.exit_code, has_tables);
+  return published.exit_code;
 }
 
 int FinishMerged(const reports::MergeOptions& options, Result merged) {

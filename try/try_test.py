@@ -156,14 +156,14 @@ class EnvironmentTest(unittest.TestCase):
             pathlib.Path(directory, "task.yaml").write_text(task, "utf-8")
             for arguments in (
                     ["try", "--crds", f"{EXAMPLES}/crds.yaml", "--apply", "task.yaml", "--env=KEY",
-                     "--schedule-dir=.", "--json=1.json", "--table=1.md", "--",
+                     "--schedule-dir=.", "--json=1.json", "--",
                      "sh", "-c", 'echo ${KEY:?}; exec "$0" random-name --with-bug', CONTROLLERS],
                     ["replay", "1/1.schedule", "--trust"]):
                 run = subprocess.run([STOPGAP, *arguments], cwd=directory, env=environment,
                                      text=True, check=False, capture_output=True)
                 self.assertIn("Job default/${KEY}-* was run", run.stdout, run.stderr)
                 self.assertNotIn(secret, run.stdout + run.stderr)
-            for name in ("1/1.schedule", "1.json", "1.md"):
+            for name in ("1/1.schedule", "1.json"):
                 self.assertNotIn(secret, pathlib.Path(directory, name).read_text("utf-8"))
 
 

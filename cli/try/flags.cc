@@ -95,8 +95,6 @@ void AddTry(const Parser& parser, Invocation& parsed) {
   command.AddSwitch(
       "--verbose", options.is_verbose,
       "Print the plans, all details of the findings, and each fault or field that is left out");
-  command.AddText("--table", "FILE", options.table,
-                  "Write a Markdown table of each write and the result of a crash after it");
 }
 
 void AddInit(const Parser& parser, Invocation& parsed) {

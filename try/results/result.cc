@@ -8,7 +8,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "base/check.h"
 #include "base/command.h"
@@ -432,55 +431,6 @@ reports::CauseReport DescriptionOf(Search& search, const Cause& cause,
   redactor.RedactFields(report);
   Summarize(report);
   return report;
-}
-
-std::string WriteTable(Search& search) {
-  // By snapshot: the result of a plain restart there, and the bugs that need an additional fault.
-  std::map<engine::Key128, std::string> outcomes;
-  std::map<engine::Key128, std::set<std::string>> with_fault;
-  for (size_t i = 0; i < search.results().size(); ++i) {
-    const RunResult& run = search.results()[i];
-    std::vector<std::string> bugs;
-    for (const Cause& cause : search.causes()) {
-      if (cause.IsBug() && std::count(cause.results.begin(), cause.results.end(), i) > 0)
-        bugs.push_back(TitleOf(search.results()[cause.results[0]].Leading()));
-    }
-    for (const size_t at : run.rules)
-      bugs.push_back("accepted: " + search.campaign().rules(static_cast<int>(at)).reason());
-    if (run.history[0].request.old_version) continue;
-    const Segment& last = run.history.back();
-    const engine::Key128 key = search.snapshots().KeyOf(last.request.snapshot);
-    if (!last.request.has_fault()) {
-      outcomes.emplace(key, "recovers");
-      if (!bugs.empty()) outcomes[key] = absl::StrJoin(bugs, "; ");
-      continue;
-    }
-    for (const std::string& bug : bugs)
-      with_fault[key].insert(absl::StrCat(bug, " if ", last.fault_text));
-  }
-  std::string text = "| write | result of a crash after it |\n| --- | --- |\n";
-  const auto& writes = search.reference().writes;
-  engine::Key128 last = search.snapshots().KeyOf(search.opened().snapshot());
-  std::string outcome = "not tested";
-  size_t no_ops = 0;
-  for (size_t i = 0; i < writes.size(); ++i) {
-    const std::string& snapshot = writes[i].snapshot();
-    const engine::Key128 key = snapshot.empty() ? last : search.snapshots().KeyOf(snapshot);
-    if (key == last) {
-      ++no_ops;
-      continue;
-    }
-    last = key;
-    if (writes[i].out_of_focus()) outcome = "not tested";
-    // A write that the controller never observes has no run and inherits the previous outcome.
-    if (const auto known = outcomes.find(key); known != outcomes.end()) outcome = known->second;
-    std::string cell = outcome;
-    for (const std::string& bug : with_fault[key]) absl::StrAppend(&cell, "; ", bug);
-    absl::StrAppend(&text, "| ", absl::StrReplaceAll(search.labels()[i], {{"|", "\\|"}}), " | ",
-                    absl::StrReplaceAll(cell, {{"|", "\\|"}}), " |\n");
-  }
-  if (no_ops > 0) absl::StrAppend(&text, "\nOmitted: ", Plural(no_ops, "no-op write"), ".\n");
-  return text;
 }
 
 }  // namespace try_

@@ -23,10 +23,6 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
 // still be running.
 reports::CauseReport DescriptionOf(Search& search, const Cause& cause, const Environment& redactor);
 
-// Returns the Markdown for --table: each write of the reference run and the bugs that a crash after
-// it exposes. Writes that change nothing are omitted.
-std::string WriteTable(Search& search);
-
 reports::RuleUse ReportOf(const config::Rule& rule, uint32_t runs);
 
 }  // namespace try_

@@ -37,10 +37,7 @@ class SearchResultTest : public testing::Test {
     Search search(options);
     ASSERT_EQ(Begin(search).ok(), error_.empty() || error_ == "silent");
     interrupted = interrupt;
-    if (search.has_begun()) {
-      search.Explore();
-      table_ = WriteTable(search);
-    }
+    if (search.has_begun()) search.Explore();
     const Environment redactor = WithSecretsOf(search, Environment({}));
     result_ = ResultOf(search, {}, "", redactor);
     redactor.RedactFields(result_);
@@ -69,7 +66,7 @@ class SearchResultTest : public testing::Test {
   SearchOptions options_;
   reports::Result result_;
   std::string error_;  // The second argument of the controller.
-  std::string text_, table_;
+  std::string text_;
 };
 
 TEST_F(SearchResultTest, NamesEachKindOfFaultThatIsNotPlanned) {
@@ -126,8 +123,6 @@ TEST_F(SearchResultTest, ReportsABugWithItsFault) {
   EXPECT_THAT(text_, HasSubstr("BUG 1  Job default/a-* was run more than once\n"));
   EXPECT_THAT(result_.causes(0).match(),
               HasSubstr("check: [progress, repeated, state], object: [Job default/a-*]"));
-  EXPECT_THAT(table_,
-              HasSubstr("| create Job default/a-* | Job default/a-* was run more than once; "));
 }
 
 TEST_F(SearchResultTest, AnIdAndItsAcceptanceSurviveALongerCampaign) {
@@ -321,12 +316,6 @@ TEST_F(SearchResultTest, AStepThatIsNotEarlyNeedsAnObservedObstacle) {
 TEST_F(SearchResultTest, ReportsRejectedWrites) {
   Run("status-rejected");
   EXPECT_THAT(text_, HasSubstr("update Status default/a (status) (404"));
-}
-
-TEST_F(SearchResultTest, WriteTableListsOtherFaults) {
-  AddStep(options_);
-  Run("random-name");
-  EXPECT_THAT(table_, HasSubstr("if the user applies step 1 (apply edit)"));
 }
 
 TEST_F(SearchResultTest, VerdictStatesAPrefixAndNondeterminism) {
