@@ -88,6 +88,15 @@ bool RemovesSurplus(const Difference& one, const Differences& all) {
 
 }  // namespace
 
+bool LosesSuccess(const History& history, const Differences& differences) {
+  const HarmContext context = HarmContextOf(history);
+  return absl::c_any_of(differences, [&](const Difference& one) {
+    const Harm harm = HarmOf(one, context);
+    return one.severity == Severity::kError &&
+           (harm == Harm::kUnmetCondition || harm == Harm::kUnmetEvidence);
+  });
+}
+
 Lead LeadOf(const History& history, const Differences& differences) {
   if (!HasError(differences)) return {};
   const HarmContext context = HarmContextOf(history);

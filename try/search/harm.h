@@ -33,6 +33,10 @@ struct Lead {
 // it is the first difference. `differences` are those of `history`, in the order of Verdict.
 Lead LeadOf(const History& history, const Differences& differences);
 
+// Returns whether an error is in a condition that states success, or in what an unmet `expect`
+// names.
+bool LosesSuccess(const History& history, const Differences& differences);
+
 }  // namespace try_
 
 #endif  // TRY_SEARCH_HARM_H_

@@ -9,9 +9,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/sha256.h"
+#include "try/faults/action.h"
 #include "try/oracles/state.h"
+#include "try/search/harm.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -200,7 +203,9 @@ Subject GeneralSubjectOf(const Difference& one) {
   if (subject.type == Subject::Type::kCommand) return {.type = subject.type, .name = subject.name};
   if (IsInStatus(one)) return {.type = subject.type, .kind = subject.kind};
   if (!one.owner) return subject;
-  return ObjectNamed(subject.kind, WithWord(subject.name_space, one.owner->name, "*"),
+  const bool is_beside_owner = subject.name_space == one.owner->name_space;
+  return ObjectNamed(subject.kind,
+                     is_beside_owner ? "" : WithWord(subject.name_space, one.owner->name, "*"),
                      WithWord(subject.name, one.owner->name, "*"));
 }
 
@@ -213,6 +218,31 @@ std::string CallsOf(const std::optional<HarmfulWrite>& write) {
     const std::string stem = name.substr(0, name.find_last_not_of("0123456789.") + 1);
     *calls += stem.ends_with(".func") || stem.ends_with("wrap") ? stem : name;
   });
+}
+
+// Returns the words of a message that have no digit, unlike times, counts, addresses and lines.
+std::string WordsOf(const std::string& message) {
+  std::vector<std::string> words =
+      absl::StrSplit(message, absl::ByAnyChar(" \t\","), absl::SkipEmpty());
+  std::erase_if(words,
+                [](const std::string& word) { return absl::c_any_of(word, absl::ascii_isdigit); });
+  return absl::StrJoin(words, " ");
+}
+
+// Returns the value of Root::fault for a controller that omits its very first reaction to a step.
+// No line of it has then written anything, so only the fault shows where it has dropped the work:
+// at a failed read, at a failed write, or by missing the event.
+std::string WayOfDropping(const History& history) {
+  const Fault& fault = history[0].request.fault;
+  const FaultAction* during = FindAction(fault.trigger().during());
+  const FaultAction& action = during != nullptr ? *during : ActionOf(fault);
+  if (action.fails_reads) return "read";
+  return action.fails_write ? "write" : "";
+}
+
+bool OmitsFirstReaction(const Departure& departure, const Course& reference) {
+  const auto first = absl::c_upper_bound(reference.own, reference.begin);
+  return departure.is_omitted() && first != reference.own.end() && *first == departure.index;
 }
 
 Root RootAt(const Departure& departure, const Difference& one, const std::string& calls) {
@@ -232,6 +262,9 @@ Root RootAt(const Departure& departure, const Difference& one, const std::string
   const bool is_about_behaviour =
       OracleOf(one) == OracleKind::kProgress || OracleOf(one) == OracleKind::kAvailability;
   if (omits_deletion || is_about_behaviour) root.check = one.kind;
+  const bool is_own_loop = (one.kind == kCrashLoop || one.kind == kHotLoop) &&
+                           one.object.type == Subject::Type::kController;
+  if (is_own_loop) root.value = WordsOf(one.found);
   const bool writes_wrong_status = one.kind == kField && IsInStatus(one) && !departure.is_omitted();
   if (writes_wrong_status && !is_record) root.value = one.found;
   // A condition's message often quotes the error, which depends on the fault.
@@ -258,20 +291,10 @@ void AddLinks(const Difference& one, const std::string& calls, const WriteRecord
   }
 }
 
-}  // namespace
-
-Roots RootsOf(const History& history, const Differences& differences, const History& reference,
-              SnapshotStore& snapshots) {
+// Returns the roots at the first write that is wrong or missing.
+Roots RootsOfDeparture(const History& history, const Differences& differences,
+                       const History& reference, SnapshotStore& snapshots) {
   if (differences.empty()) return {};
-  const auto is_failed_verification = [](const Difference& one) {
-    return one.kind == kVerify && one.severity == Severity::kError;
-  };
-  // All kinds of damage fail the same command, so only the faults tell their causes apart.
-  if (absl::c_any_of(differences, is_failed_verification)) {
-    return {{.subject = {Subject::Type::kCluster},
-             .check = kVerify,
-             .value = history.back().request.fault.action()}};
-  }
   const int64_t step = differences[0].step;
   const Course failing = CourseOf(history, step, snapshots);
   const Course usual = CourseOf(reference, step, snapshots);
@@ -286,7 +309,9 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
     const Difference& one = *at->second;
     if (one.object != lead->object) continue;
     const std::string calls = calls_of(one);
-    roots.insert(RootAt(earliest, one, calls));
+    Root root = RootAt(earliest, one, calls);
+    if (OmitsFirstReaction(earliest, usual)) root.fault = WayOfDropping(history);
+    roots.insert(root);
     const bool is_in_state = one.stem.has_value();
     if (failing.faulted != nullptr && is_in_state)
       AddLinks(one, calls, *failing.faulted, snapshots, roots);
@@ -303,20 +328,83 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
   return roots;
 }
 
+// Returns the write after which an invariant first fails, if the controller has made it.
+std::optional<HarmfulWrite> ViolatingWriteOf(const std::string& invariant, const History& history) {
+  const auto is_same = [&](const auto& violation) { return violation.invariant() == invariant; };
+  for (const Segment& segment : history) {
+    for (size_t i = 0; i < segment.writes; ++i) {
+      const WriteRecord& write = segment.record->writes[i];
+      if (absl::c_none_of(write.violations(), is_same)) continue;
+      if (write.by() != WriteRecord::CONTROLLER) return std::nullopt;
+      return HarmfulWrite{&segment, i, /*is_omitted=*/false};
+    }
+  }
+  return std::nullopt;
+}
+
+// Returns whether a field has a value in `state` that it never has in the reference run.
+bool HasUnusualValue(const Snapshot& state, const Difference& one, const Course& reference) {
+  if (one.kind != kField || !one.condition_status.empty()) return false;
+  const std::string value = Probe(state, one);
+  return absl::c_none_of(reference.states,
+                         [&](const Snapshot* usual) { return Probe(*usual, one) == value; });
+}
+
+}  // namespace
+
+Roots RootsOf(const History& history, const Differences& differences, const History& reference,
+              SnapshotStore& snapshots) {
+  const auto is_failed_verification = [](const Difference& one) {
+    return one.kind == kVerify && one.severity == Severity::kError;
+  };
+  const auto verification = absl::c_find_if(differences, is_failed_verification);
+  const bool fails_verification = verification != differences.end();
+  Differences others = differences;
+  Roots roots;
+  if (fails_verification) {
+    // Many kinds of damage fail the command with one message, so the fault tells them apart too.
+    roots.insert({.subject = {Subject::Type::kCluster},
+                  .check = kVerify,
+                  .value = WordsOf(verification->found),
+                  .fault = history.back().request.fault.action()});
+    // The damage itself connects the faults, if the external state shows it.
+    std::erase_if(others, [](const Difference& one) { return one.object != ExternalState(); });
+  }
+  const bool loses_success =
+      !fails_verification && HasError(others) && LosesSuccess(history, others);
+  for (Root root : RootsOfDeparture(history, others, reference, snapshots)) {
+    if (loses_success && !root.is_link()) {
+      Root graver = root;
+      graver.loses_success = true;
+      roots.insert(graver);
+    }
+    root.only_connects = !root.is_link() && (fails_verification || loses_success);
+    roots.insert(root);
+  }
+  return roots;
+}
+
 std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const History& history,
                                            const History& reference, SnapshotStore& snapshots) {
+  if (difference.kind == kInvariant) return ViolatingWriteOf(difference.field, history);
   const OracleKind oracle = OracleOf(difference);
   if (oracle != OracleKind::kState && oracle != OracleKind::kEffects) return std::nullopt;
-  const bool is_omitted = DepartureOf(difference, CourseOf(history, difference.step, snapshots),
-                                      CourseOf(reference, difference.step, snapshots))
-                              .is_omitted();
+  const Course usual = CourseOf(reference, difference.step, snapshots);
+  const bool is_omitted =
+      DepartureOf(difference, CourseOf(history, difference.step, snapshots), usual).is_omitted();
   std::optional<HarmfulWrite> last;
   for (const Segment& segment : is_omitted ? reference : history) {
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
       if (write.step() > difference.step || !write.changed() || write.snapshot().empty()) continue;
-      if (write.by() == WriteRecord::CONTROLLER && Affects(segment, i, difference, snapshots))
-        last = {&segment, i, is_omitted};
+      if (write.by() != WriteRecord::CONTROLLER || !Affects(segment, i, difference, snapshots))
+        continue;
+      // A write that builds on a wrong value, as by appending to a list, is not to blame for it.
+      const bool inherits_harm =
+          last && !is_omitted &&
+          HasUnusualValue(snapshots.Get(StateBefore(segment, i)), difference, usual) &&
+          HasUnusualValue(snapshots.Get(write.snapshot()), difference, usual);
+      if (!inherits_harm) last = {&segment, i, is_omitted};
     }
   }
   return last;
@@ -324,11 +412,13 @@ std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const H
 
 std::string IdOf(const Root& root) {
   constexpr size_t kDigits = 8;
-  const auto& [type, subject, path, check, value, write, calls] = root;
+  const auto& [type, subject, path, check, value, write, calls, fault, loses_success,
+               only_connects] = root;
   const std::string kind = KindNameOf(subject);
-  std::string encoded = absl::StrCat(static_cast<int>(type));
-  for (const std::string& member : {kind, subject.name_space, subject.name, subject.receiver, path,
-                                    std::string(check ? CheckOf(*check).name : ""), value, write})
+  std::string encoded = absl::StrCat(static_cast<int>(type), " ", loses_success);
+  for (const std::string& member :
+       {kind, subject.name_space, subject.name, subject.receiver, path,
+        std::string(check ? CheckOf(*check).name : ""), value, write, fault})
     absl::StrAppend(&encoded, " ", member.size(), ":", member);
   return absl::StrCat(absl::AsciiStrToLower(kind.substr(0, kind.find('.'))), "-",
                       base::Sha256Hex(encoded + calls).substr(0, kDigits));

@@ -31,12 +31,19 @@ struct Root {
   Subject subject = {};
   std::string path = {};                       // Of a field.
   std::optional<Difference::Kind> check = {};  // Set if the other members do not imply the problem.
-  std::string value = {};                      // The wrong value in a status.
+  std::string value = {};                      // The wrong value in a status, or a message.
   std::string write = {};                      // Equal for alike writes; see GroupOf.
   // The functions on the stack of the harmful write, if it has one. It omits lines, which move.
   std::string calls = {};
+  std::string fault = {};  // Set only if no write tells the causes of this harm apart.
 
-  bool is_link() const { return type > Type::kOmitted; }
+  // Whether a resource also ends without its evidence of success. Accepting a milder effect of a
+  // cause must not accept this one.
+  bool loses_success = false;
+  // Whether it only connects histories, whatever its type. It is not a part of the id.
+  bool only_connects = false;
+
+  bool is_link() const { return only_connects || type > Type::kOmitted; }
   friend auto operator<=>(const Root&, const Root&) = default;
 };
 using Roots = std::set<Root>;

@@ -687,7 +687,12 @@ void Search::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
     const config::Match& match = campaign().rules(at).match();
     if (match.id().empty() || absl::c_linear_search(match.id(), shown_id)) continue;
     Circumstances around = {.faults = run.faults};
-    for (const Root& root : run.roots) around.ids.insert(options_.id_of(root));
+    for (Root root : run.roots) {
+      if (root.is_link()) continue;
+      around.ids.insert(options_.id_of(root));
+      root.loses_success = true;  // A rule for the graver effect also accepts the milder one.
+      around.ids.insert(options_.id_of(root));
+    }
     const auto is_accepted = [&](const Difference& one) { return Matches(match, one, around); };
     if (std::erase_if(run.differences, is_accepted) == 0) continue;
     run.rules.insert(at);
