@@ -48,8 +48,7 @@ absl::StatusOr<Result> RepeatExactly(const ReplaySettings& settings, Search& sea
   finding.set_number(1);
   finding.add_seen_in(check.name());
   *finding.mutable_timeline() = TimelineOf(run, search.snapshots());
-  const bool is_warning = finding.severity() == reports::CauseReport::warning;
-  *(is_warning ? result.add_warnings() : result.add_causes()) = finding;
+  *result.add_causes() = finding;
   WithSecretsOf(search, environment).RedactFields(result);
   return result;
 }
@@ -102,17 +101,23 @@ class ReplayCommand {
     const absl::StatusOr<Result> result = RepeatExactly(settings_, search, environment);
     ClearProgress();
     if (!result.ok()) base::Warn(environment.Redact(std::string(result.status().message())));
-    // A page compares the run with the reference run.
-    if (!result.ok() || !options_.test.outputs.html.empty()) return std::nullopt;
+    // A page compares the run with the reference run. And only the oracles may let a replay pass,
+    // which it does with a warning.
+    const bool is_warning =
+        settings_.only_schedule->schedule.finding().severity() == reports::CauseReport::warning;
+    if (!result.ok() || is_warning || !options_.test.outputs.html.empty()) return std::nullopt;
     return Finish({*result}, search.results()[0], search, environment);
   }
 
   Result Follow(const ReplayGroup& group, Search& search, const Environment& environment) {
     if (search.has_begun()) search.Replay();
     ClearProgress();
+    const Environment redactor = WithSecretsOf(search, environment);
     for (const SavedTrigger& saved : search.triggers()) {
-      if (saved.report.outcome() == TriggerReport::gone)
-        *regression_.add_triggers() = RedactedTrigger(saved.trigger, search.campaign());
+      if (saved.report.outcome() != TriggerReport::gone) continue;
+      schedule::Trigger& kept = *regression_.add_triggers();
+      kept = RedactedTrigger(saved.trigger, search.campaign());
+      kept.set_faults(redactor.Redact(kept.faults()));
     }
     Result result = tester_.Collect(search, environment, /*schedules=*/{});
     if (!group.difference.empty()) result.mutable_campaign()->add_limits(group.difference);
@@ -173,11 +178,14 @@ class ReplayCommand {
         base::WriteFile(regression_file_, FormatSchedule(regression_, Environment({}))));
     base::Warn(absl::StrCat("saved ", regression_file_, "; commit it, and `try` runs it first"));
     const config::Workload* local = FindWorkload(replayed.name(), tester_.project());
-    if (local != nullptr && local->campaign.seed() != replayed.seed()) {
-      base::Warn(absl::StrCat("the bug was found with seed ", replayed.seed(),
-                              ", and may not show with the project's seed ",
-                              local->campaign.seed()));
-    }
+    if (local == nullptr) return absl::OkStatus();
+    const auto compare = [](const char* key, const auto& found_with, const auto& own) {
+      if (found_with == own) return;
+      base::Warn(absl::StrCat("the bug was found with ", key, " ", found_with,
+                              ", and may not show with the project's ", key, " ", own));
+    };
+    compare("seed", replayed.seed(), local->campaign.seed());
+    compare("horizon", replayed.horizon(), local->campaign.horizon());
     return absl::OkStatus();
   }
 

@@ -52,14 +52,33 @@ Environment EnvironmentOf(const config::Campaign& campaign) {
   return Environment({campaign.env().begin(), campaign.env().end()});
 }
 
-// Replaces all settings of `local` other than the host settings and its evidence of success, which
-// may have been confirmed since the recording.
+// Returns whether a schedule's value counts in a project. A flag may have set it, or it can only
+// make the replay stricter. Rules could make a bug pass, so they are always the project's.
+bool IsTakenFromSchedule(const config::Field& field) {
+  const std::string key = config::KeyOf(field);
+  if (IsHostSetting(key)) return false;
+  return config::SettingOf(field).has_flag() ||
+         IsOneOf(key,
+                 {"cluster-fault", "invariant", "converged-invariant", "at-most-once", "expect"});
+}
+
+// Replaces the settings of `local` that have flags, and adds the recorded checks that it lacks. Its
+// own evidence of success stays, because it may have been confirmed since the recording.
 void TakeFaultsAndChecks(config::Campaign recorded, config::Campaign& local) {
-  if (!local.expect().empty()) *recorded.mutable_expect() = local.expect();
-  std::vector<const config::Field*> fields = config::FieldsOf(*config::Campaign::descriptor());
-  std::erase_if(fields,
-                [](const config::Field* one) { return IsHostSetting(config::KeyOf(*one)); });
-  config::Campaign::GetReflection()->SwapFields(&recorded, &local, fields);
+  const google::protobuf::Reflection& access = *config::Campaign::GetReflection();
+  if (!local.expect().empty()) recorded.clear_expect();
+  for (const config::Field* field : config::FieldsOf(*config::Campaign::descriptor())) {
+    if (!IsTakenFromSchedule(*field)) continue;
+    if (config::SettingOf(*field).has_flag()) {
+      access.SwapFields(&recorded, &local, {field});
+      continue;
+    }
+    const auto own = access.GetRepeatedFieldRef<std::string>(local, field);
+    const Texts known(own.begin(), own.end());
+    for (const std::string& item : access.GetRepeatedFieldRef<std::string>(recorded, field)) {
+      if (!known.contains(item)) access.AddString(&local, field, item);
+    }
+  }
 }
 
 bool IsImageDigest(absl::string_view text) {
@@ -154,10 +173,12 @@ absl::Status AddScheduleToProject(const WrittenSchedule& source, const Project& 
     return base::UsageError(source.file, ": the project has no workload ", name, "; ",
                             kTrustRemedy);
   ASSIGN_OR_RETURN(const ScheduleFile parsed,
-                   ParseSchedule(source.text, source.file, EnvironmentOf(local->campaign)));
+                   ParseUntrustedSchedule(source.text, source.file, EnvironmentOf(local->campaign),
+                                          IsTakenFromSchedule));
   config::Workload own = *local;
+  RemoveKnownBugs(own.campaign);
   TakeFaultsAndChecks(parsed.settings.campaign, own.campaign);
-  const Texts keys = DifferingKeys(parsed.settings.campaign, own.campaign);
+  const Texts keys = DifferingKeys(source.schedule.campaign(), own.campaign);
   if (keys.contains("steps")) {  // Faults refer to steps by their numbers.
     return base::UsageError(source.file, ": has other steps than the workload ",
                             own.campaign.name(), "; ", kTrustRemedy);

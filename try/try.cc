@@ -43,15 +43,11 @@ std::string ScheduleTextOf(Search& search, const Cause& cause, const Environment
   const History& history = search.results()[cause.results[0]].history;
   schedule::Schedule schedule =
       RecordedScheduleOf(history, search.reference(), search.pool(), search.snapshots());
+  HideSecrets(WithSecretsOf(search, environment), *schedule.mutable_runs());
   config::Campaign& campaign = *schedule.mutable_campaign();
   campaign = search.campaign();
   *schedule.mutable_arguments() = ArgumentsOf(options);
-  // A replay shows known bugs too.
-  for (int at = campaign.rules_size(); at-- > 0;) {
-    const config::Rule& rule = campaign.rules(at);
-    if (IsForKnownBug(rule) && ActionOf(rule) == Action::kIgnore)
-      campaign.mutable_rules()->DeleteSubrange(at, 1);
-  }
+  RemoveKnownBugs(campaign);  // A replay shows them too.
   return FormatSchedule(std::move(schedule), environment);
 }
 

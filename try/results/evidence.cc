@@ -22,6 +22,7 @@
 #include "try/oracles/json.h"
 #include "try/results/inner_values.h"
 #include "try/results/schedule_file.h"
+#include "try/search/schedule.h"
 #include "try/search/timeline.h"
 
 namespace try_ {
@@ -260,7 +261,7 @@ Environment WithSecretsOf(Search& search, Environment environment) {
   }
   const std::string all_names = absl::StrJoin(names, " ");
   std::erase_if(values, [&](const std::string& one) { return absl::StrContains(all_names, one); });
-  for (const std::string& value : values) environment.Hide(value, "<redacted>");
+  for (const std::string& value : values) environment.Hide(value, kRedactedSecret);
   return environment;
 }
 

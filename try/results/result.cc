@@ -90,20 +90,22 @@ reports::CauseReport SummaryOf(Search& search, const Cause& cause) {
   return report;
 }
 
-// Returns a text that is equal for histories with the same harm and faults at the same places. A
-// place is the stack of the faulted write, or else its workload step.
-std::string TriggerKeyOf(const RunResult& run, const Environment& redactor) {
-  std::string sites, key;
+// Returns a text that is equal for histories with the same input up to the same harm, and with
+// faults at the same places. Two workloads thus share only the triggers of their common beginning.
+std::string TriggerKeyOf(const RunResult& run, const config::Campaign& campaign,
+                         const Environment& redactor) {
+  const std::vector<std::string> steps = config::StepNamesOf(campaign);
+  const auto steps_to_harm = absl::MakeSpan(steps).subspan(0, run.Leading().step + 1);
+  std::string key = InstallationOf(campaign) + absl::StrJoin(steps_to_harm, "\n");
+  std::string sites;
   for (const Segment& segment : run.history) {
     if (const auto index = FaultedWriteIn(segment))
       sites += CallSiteOf(segment.record->writes[*index]);
   }
   for (const InjectedFault& injected : run.faults) {
     const Fault& fault = injected.fault;
-    config::FaultMatch match = MatchFor(injected);
-    if (!sites.empty()) match.clear_in_step();
     absl::StrAppend(&key, fault.action(), fault.trigger().during(), fault.code(),
-                    match.ShortDebugString());
+                    MatchFor(injected).ShortDebugString());
   }
   for (const Root& root : run.roots) {
     if (!root.is_link()) key += RedactedIdOf(root, redactor);
@@ -118,8 +120,9 @@ void AddTriggers(Search& search, const Cause& cause, const Environment& redactor
     schedule::Trigger trigger =
         TriggerOf(ScheduleOf(run.history, search.snapshots()), search.campaign());
     trigger.set_faults(redactor.Redact(Describe(run.history)));
+    HideSecrets(redactor, *trigger.mutable_runs());
     reports::ShardFinding::Trigger& added = *finding.add_triggers();
-    added.set_key(TriggerKeyOf(run, redactor));
+    added.set_key(TriggerKeyOf(run, search.campaign(), redactor));
     added.add_cost(trigger.steps_size());
     for (const uint32_t part : ComplexityOf(run)) added.add_cost(part);
     google::protobuf::TextFormat::PrintToString(RedactedTrigger(trigger, search.campaign()),

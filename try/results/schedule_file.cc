@@ -20,6 +20,7 @@
 #include "google/protobuf/text_format.h"
 #include "google/protobuf/util/field_mask_util.h"
 #include "try/config/campaign.h"
+#include "try/oracles/rules.h"
 #include "try/search/schedule.h"
 
 namespace try_ {
@@ -77,16 +78,16 @@ void EditStrings(google::protobuf::Message& message, StringEdit edit) {
   }
 }
 
-// The finding keeps its placeholders, because it is only printed.
-void ExpandInheritedValues(const Environment& environment, Schedule& schedule) {
+// Reports print these fields whole, so that they are redacted again. The finding keeps its
+// placeholders.
+void ExpandNames(const Environment& environment,
+                 google::protobuf::RepeatedPtrField<schedule::Run>& runs) {
   const auto expand = [&](const config::Field& field, const std::string& text) {
-    return config::SettingOf(field).json() ? environment.ExpandJson(text)
-                                           : environment.Expand(text);
+    const bool is_name = IsOneOf(field.name(), {"namespace", "name", "known_names", "subresource",
+                                                "pod", "container", "kind", "group"});
+    return is_name ? environment.Expand(text) : text;
   };
-  EditStrings(*schedule.mutable_campaign(), expand);
-  for (schedule::Run& run : *schedule.mutable_runs()) EditStrings(run, expand);
-  if (schedule.has_reference_trace())
-    schedule.set_reference_trace(environment.Expand(schedule.reference_trace()));
+  for (schedule::Run& run : runs) EditStrings(run, expand);
 }
 
 absl::Status ErrorAtLine(const std::string& file, int line, absl::string_view problem) {
@@ -164,6 +165,24 @@ absl::StatusOr<Schedule> ParseWithLocations(const std::string& text, const std::
   return schedule;
 }
 
+// `prepare` edits the settings before they are validated.
+absl::StatusOr<ScheduleFile> ParseAndValidate(const std::string& text, const std::string& file,
+                                              const Environment& environment,
+                                              absl::FunctionRef<void(config::Campaign&)> prepare) {
+  TextFormat::ParseInfoTree locations;
+  ASSIGN_OR_RETURN(Schedule schedule, ParseWithLocations(text, file, locations));
+  if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
+  const bool is_edited = schedule.sha256() != ScheduleDigest(schedule);
+  prepare(*schedule.mutable_campaign());
+  ExpandNames(environment, *schedule.mutable_runs());
+  const TextFormat::ParseInfoTree* campaign_locations = locations.GetTreeForNested(
+      Schedule::descriptor()->FindFieldByNumber(Schedule::kCampaignFieldNumber), -1);
+  STOPGAP_CHECK(campaign_locations != nullptr, "the parser has not located the campaign");
+  ASSIGN_OR_RETURN(config::File settings,
+                   config::FromTextFormat(schedule.campaign(), file, *campaign_locations));
+  return ScheduleFile{std::move(schedule), std::move(settings), is_edited};
+}
+
 bool IsAlphanumericOr(absl::string_view others, const std::string& word) {
   return absl::c_all_of(
       word, [&](char c) { return absl::ascii_isalnum(c) || absl::StrContains(others, c); });
@@ -207,10 +226,24 @@ schedule::Trigger RedactedTrigger(schedule::Trigger trigger, const config::Campa
 
 schedule::Trigger ExpandedTrigger(schedule::Trigger trigger, const config::Campaign& workload) {
   const Environment environment({workload.env().begin(), workload.env().end()});
-  EditStrings(trigger, [&](const config::Field&, const std::string& text) {
-    return environment.Expand(text);
-  });
+  ExpandNames(environment, *trigger.mutable_runs());
   return trigger;
+}
+
+void HideSecrets(const Environment& redactor,
+                 google::protobuf::RepeatedPtrField<schedule::Run>& runs) {
+  const auto hide = [&](const config::Field& field, const std::string& text) {
+    return field.name() == "subresource" ? redactor.Redact(text) : text;
+  };
+  for (schedule::Run& run : runs) EditStrings(run, hide);
+}
+
+void RemoveKnownBugs(config::Campaign& campaign) {
+  for (int at = campaign.rules_size(); at-- > 0;) {
+    const config::Rule& rule = campaign.rules(at);
+    if (IsForKnownBug(rule) && ActionOf(rule) == Action::kIgnore)
+      campaign.mutable_rules()->DeleteSubrange(at, 1);
+  }
 }
 
 void AddFindingToSchedule(reports::CauseReport& finding) {
@@ -232,17 +265,28 @@ void AddFindingToSchedule(reports::CauseReport& finding) {
 
 absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file,
                                            const Environment& environment) {
-  TextFormat::ParseInfoTree locations;
-  ASSIGN_OR_RETURN(Schedule schedule, ParseWithLocations(text, file, locations));
-  if (!schedule.has_campaign()) return ErrorAtLine(file, 1, "expected a campaign");
-  const bool is_edited = schedule.sha256() != ScheduleDigest(schedule);
-  ExpandInheritedValues(environment, schedule);
-  const TextFormat::ParseInfoTree* campaign_locations = locations.GetTreeForNested(
-      Schedule::descriptor()->FindFieldByNumber(Schedule::kCampaignFieldNumber), -1);
-  STOPGAP_CHECK(campaign_locations != nullptr, "the parser has not located the campaign");
-  ASSIGN_OR_RETURN(config::File settings,
-                   config::FromTextFormat(schedule.campaign(), file, *campaign_locations));
-  return ScheduleFile{std::move(schedule), std::move(settings), is_edited};
+  const auto expand = [&](const config::Field& field, const std::string& value) {
+    return config::SettingOf(field).json() ? environment.ExpandJson(value)
+                                           : environment.Expand(value);
+  };
+  return ParseAndValidate(text, file, environment,
+                          [&](config::Campaign& campaign) { EditStrings(campaign, expand); });
+}
+
+absl::StatusOr<ScheduleFile> ParseUntrustedSchedule(
+    const std::string& text, const std::string& file, const Environment& environment,
+    absl::FunctionRef<bool(const config::Field&)> is_harmless) {
+  return ParseAndValidate(text, file, environment, [&](config::Campaign& campaign) {
+    Texts with_placeholder;
+    for (const auto& [key, value] : config::SettingsOf(campaign)) {
+      if (environment.Expand(value) != value) with_placeholder.insert(key);
+    }
+    for (const config::Field* field : config::FieldsOf(*config::Campaign::descriptor())) {
+      if (!is_harmless(*field) || with_placeholder.contains(config::KeyOf(*field)))
+        config::Campaign::GetReflection()->ClearField(&campaign, field);
+    }
+    campaign.clear_name();
+  });
 }
 
 absl::StatusOr<Schedule> ParseAsWritten(const std::string& text, const std::string& file) {

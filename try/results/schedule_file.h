@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "reports/report.pb.h"
 #include "try/config/file.h"
@@ -19,7 +20,14 @@ std::string FormatSchedule(schedule::Schedule schedule, const Environment& envir
 // Returns the trigger with placeholders for the values that `workload` inherits.
 schedule::Trigger RedactedTrigger(schedule::Trigger trigger, const config::Campaign& workload);
 
-// The reverse of RedactedTrigger.
+// Removes the values of Secrets from the paths and commands that triggers name.
+void HideSecrets(const Environment& redactor,
+                 google::protobuf::RepeatedPtrField<schedule::Run>& runs);
+
+// Removes the rules that accept known bugs.
+void RemoveKnownBugs(config::Campaign& campaign);
+
+// Restores the inherited values in the names that the trigger's faults aim at.
 schedule::Trigger ExpandedTrigger(schedule::Trigger trigger, const config::Campaign& workload);
 
 // Copies the description and the distinct triggers of a redacted finding into its `schedule`,
@@ -43,6 +51,13 @@ struct ScheduleFile {
 // the text is malformed or truncated, or has an invalid setting or run.
 absl::StatusOr<ScheduleFile> ParseSchedule(const std::string& text, const std::string& file,
                                            const Environment& environment = Environment({}));
+
+// Like ParseSchedule, for a file that the user has not consented to. Its settings are only those
+// for which `is_harmless` holds and that have no placeholder, because an expression or an error
+// message could reveal an inherited value in a form that is not redacted.
+absl::StatusOr<ScheduleFile> ParseUntrustedSchedule(
+    const std::string& text, const std::string& file, const Environment& environment,
+    absl::FunctionRef<bool(const config::Field&)> is_harmless);
 
 // Returns a schedule or a regression as it is written. Errors: as ParseSchedule, but it does not
 // validate the settings.

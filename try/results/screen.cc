@@ -130,9 +130,13 @@ std::string TriggersText(const Result& result) {
       passed += reasons.size();
     }
   }
-  if (gone > 0)
+  // A bug of the same report may be the saved one, with another trigger.
+  if (gone > 0 && !result.causes().empty()) {
+    absl::StrAppend(&text, "passed: ", Plural(passed, "saved trigger"), "\n");
+  } else if (gone > 0) {
     absl::StrAppend(&text, Plural(gone, "saved finding"), gone == 1 ? " is" : " are",
                     " gone, with ", Plural(passed, "trigger"), "\n");
+  }
   if (skipped > 0) absl::StrAppend(&text, "left out: ", Plural(skipped, "saved trigger"), "\n");
   return text;
 }

@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "base/status_macros.h"
 #include "try/search/schedule.h"
 #include "try/state/targets.h"
@@ -41,8 +43,19 @@ Fault WithoutOccurrence(Fault fault) {
   return fault;
 }
 
-// Returns whether `wanted` writes to a generated name, and `saved` differs only in that name.
-bool ReplacesGeneratedName(Fault saved, const Fault& wanted) {
+// Gives `saved` the redacted path of the call in `wanted`, if its own path fits that one.
+Fault RedactedLike(Fault saved, const Fault& wanted) {
+  const std::string& path = wanted.trigger().write().subresource();
+  const std::string pattern = absl::StrReplaceAll(path, {{kRedactedSecret, "*"}});
+  if (pattern != path && MatchesGlob(pattern, saved.trigger().write().subresource()))
+    saved.mutable_trigger()->mutable_write()->set_subresource(path);
+  return saved;
+}
+
+// Returns whether `wanted` writes to a generated name, and `saved` differs only in having a name
+// that is new.
+bool ReplacesGeneratedName(Fault saved, const Fault& wanted, const schedule::Run& run) {
+  if (absl::c_linear_search(run.known_names(), saved.trigger().write().name())) return false;
   const std::string& name = wanted.trigger().write().name();
   saved.mutable_trigger()->mutable_write()->set_name(name);
   return absl::StrContains(name, '*') && saved == wanted;
@@ -50,18 +63,18 @@ bool ReplacesGeneratedName(Fault saved, const Fault& wanted) {
 
 // Returns the items that a schedule would save as `wanted`. With `any_occurrence`, those that
 // differ from it only in the occurrence follow. Many fixes replace a generated name by a fixed one,
-// so without any such item, those with another name count.
+// so without any such item, those with a name that `run` does not know count.
 template <typename Item>
 std::vector<Item> Matching(const std::vector<Item>& items, const auto& fault_of,
-                           const Fault& wanted, bool any_occurrence) {
+                           const Fault& wanted, const schedule::Run& run, bool any_occurrence) {
   std::vector<Item> matches, other_occurrences, renamed;
   for (const Item& item : items) {
-    const Fault saved = AsScheduled(fault_of(item));
+    const Fault saved = RedactedLike(AsScheduled(fault_of(item)), wanted);
     if (saved == wanted) {
       matches.push_back(item);
     } else if (WithoutOccurrence(saved) == WithoutOccurrence(wanted)) {
       other_occurrences.push_back(item);
-    } else if (ReplacesGeneratedName(saved, wanted)) {
+    } else if (ReplacesGeneratedName(saved, wanted, run)) {
       renamed.push_back(item);
     }
   }
@@ -109,7 +122,7 @@ absl::StatusOr<std::vector<Segment>> Replayer::ExecuteAfter(const History& histo
   const auto fault_of = [](const RunRequest& one) { return one.fault; };
   ASSIGN_OR_RETURN(const std::vector<RunRequest> requests, RunsAfter(history, seed));
   std::vector<Segment> executed;
-  for (RunRequest request : Matching(requests, fault_of, run.fault(), any_occurrence)) {
+  for (RunRequest request : Matching(requests, fault_of, run.fault(), run, any_occurrence)) {
     if (request.old_version != run.old_version()) continue;
     request.seed += seed;
     ASSIGN_OR_RETURN(const Segment whole, Execute(request, runner_));
@@ -124,7 +137,7 @@ std::vector<Segment> Replayer::EndsOf(const Segment& whole, const schedule::Run&
   if (!run.has_crash()) return {whole};
   const std::vector<WriteTarget> targets = TargetsOf(*whole.record, snapshots_);
   const auto crash_of = [&](const Segment& one) { return CrashOf(one, targets); };
-  return Matching(CrashesOf(whole, snapshots_), crash_of, run.crash(), any_occurrence);
+  return Matching(CrashesOf(whole, snapshots_), crash_of, run.crash(), run, any_occurrence);
 }
 
 absl::StatusOr<std::vector<RunRequest>> Replayer::RunsAfter(const History& history, uint32_t seed) {

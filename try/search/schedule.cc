@@ -1,5 +1,6 @@
 #include "try/search/schedule.h"
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "try/config/campaign.h"
@@ -7,6 +8,25 @@
 #include "try/state/targets.h"
 
 namespace try_ {
+
+namespace {
+
+// Returns the value of schedule::Run::known_names.
+Texts KnownNamesOf(const schedule::Run& run, const History& history, SnapshotStore& snapshots) {
+  Texts kinds, names;
+  for (const Fault& fault : {run.fault(), run.crash()}) {
+    const WriteTarget& target = fault.trigger().write();
+    if (absl::StrContains(target.name(), '*')) kinds.insert(target.kind());
+  }
+  for (const Segment& segment : history) {
+    for (const WriteRecord& write : segment.record->writes) {
+      if (kinds.contains(write.kind())) names.insert(TargetOf(write, snapshots).name());
+    }
+  }
+  return names;
+}
+
+}  // namespace
 
 Fault AsScheduled(Fault fault) {
   fault.clear_snapshot();
@@ -23,6 +43,7 @@ schedule::Schedule ScheduleOf(const History& history, SnapshotStore& snapshots) 
     if (segment.request.has_fault()) *run.mutable_fault() = AsScheduled(segment.request.fault);
     if (segment.crashed)
       *run.mutable_crash() = AsScheduled(CrashOf(segment, TargetsOf(*segment.record, snapshots)));
+    for (const std::string& name : KnownNamesOf(run, history, snapshots)) run.add_known_names(name);
   }
   return schedule;
 }

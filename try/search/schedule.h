@@ -14,6 +14,9 @@
 
 namespace try_ {
 
+// Replaces the value of a Secret in all output. In a schedule's write, it matches any text.
+inline constexpr char kRedactedSecret[] = "<redacted>";
+
 // Returns the fault without the fields that depend on one execution or that only describe it.
 Fault AsScheduled(Fault fault);
 
