@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "try/state/text.h"
@@ -19,6 +20,17 @@ std::string JsonEscaped(const std::string& value) {
       value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}});
 }
 
+// Escapes all but the unreserved characters of RFC 3986, as for a password in a URL.
+std::string PercentEncoded(const std::string& value) {
+  std::string encoded;
+  for (const char c : value) {
+    const bool is_unreserved = absl::ascii_isalnum(c) || absl::StrContains("-._~", c);
+    encoded += is_unreserved ? std::string(1, c)
+                             : absl::StrFormat("%%%02X", static_cast<unsigned char>(c));
+  }
+  return encoded;
+}
+
 // Returns the forms in which `value` may appear in a log or an object.
 std::vector<std::string> FormsOf(const std::string& value) {
   if (value.size() < kRedactedBytesMin) return {};
@@ -29,6 +41,7 @@ std::vector<std::string> FormsOf(const std::string& value) {
   // Go's JSON encoder also escapes HTML.
   forms.push_back(
       absl::StrReplaceAll(forms.back(), {{"&", "\\u0026"}, {"<", "\\u003c"}, {">", "\\u003e"}}));
+  forms.push_back(PercentEncoded(value));
   forms.push_back(absl::Base64Escape(value));
   // Inside a longer text, the encoding depends on the value's offset.
   for (size_t skip = 0; skip < 3; ++skip) {

@@ -24,8 +24,8 @@ class Environment {
   // Makes Redact replace `value` by `placeholder` too. Inherited values keep their placeholders.
   void Hide(const std::string& value, const std::string& placeholder);
 
-  // Replaces inherited values by "${NAME}", also if they are JSON-escaped, in base64, split into
-  // lines or cut off by "...". Values under kRedactedBytesMin stay.
+  // Replaces inherited values by "${NAME}", also if they are escaped for JSON or a URL, in base64,
+  // split into lines or cut off by "...". Values under kRedactedBytesMin stay.
   std::string Redact(std::string text) const;
   // Redacts all strings in a report, except fixed words, file contents and Stopgap's own paths.
   void RedactFields(google::protobuf::Message& message) const;

@@ -51,7 +51,7 @@ void AddLeadingValue(absl::string_view rest, Candidates& values) {
   if (rest.empty() || rest[0] == '"' || rest[0] == '\'') return;
   if (rest.size() <= kBytesMax) AddCandidate(rest, values);
   rest = rest.substr(0, kBytesMax);
-  for (const char terminator : absl::string_view(" \t#;&,]}<@")) {
+  for (const char terminator : absl::string_view(" \t#;:&,]}<@")) {
     const size_t end = terminator == '@' ? rest.rfind(terminator) : rest.find(terminator);
     if (end != rest.npos) AddCandidate(rest.substr(0, end), values);
   }

@@ -24,6 +24,7 @@ TEST(InnerValuesTest, FindsAPasswordInEachFormat) {
            "host=db password=pass-word user=a",
            "Server=db;Password=pass-word;User=a",
            "db:5432:app:user:pass-word",
+           "user:pass-word:admin",
        }) {
     EXPECT_TRUE(InnerValuesOf(text).contains("pass-word")) << text;
     const std::string nested = R"({"auth": ")" + absl::Base64Escape(text) + R"("})";
