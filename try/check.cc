@@ -60,21 +60,11 @@ absl::StatusOr<std::vector<std::string>> Confirm(Search& search, const Environme
                    config::WithExpectations(base::ReadFile(name).value_or(""), name, entry, added));
   RETURN_IF_ERROR(base::WriteFile(name, text));
   std::string report;
-  for (const Unproven& one : search.success().unproven)
-    absl::StrAppend(&report, "confirmed: ", one.text, "\n");
+  for (const Unproven& one : search.success().unproven) absl::StrAppend(&report, one.text, "\n");
   for (const std::string& one : added)
     absl::StrAppend(&report, "added to ", name, ": expect '", one, "'\n");
   reports::Print(WithSecretsOf(search, environment).Redact(report));
   return added;
-}
-
-// Returns whether the expectations speak for all samples without evidence.
-bool CoversAll(const std::vector<std::string>& expectations, const Success& success) {
-  return !expectations.empty() && absl::c_all_of(success.unproven, [&](const Unproven& sample) {
-    const std::string prefix = sample.object.kind + ": ";
-    return !sample.follows_final_deletion &&
-           absl::c_any_of(expectations, [&](const auto& one) { return one.starts_with(prefix); });
-  });
 }
 
 // `planned` is the number of runs in the workload's plan.
@@ -113,9 +103,17 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   // must meet them.
   std::map<std::string, std::vector<std::string>> confirmed;  // By entry.
   config::Workload current;
+  bool may_confirm = false;
   std::vector<PlanSummary> plans;
   const auto show = [&](Search& search,
                         const Environment& environment) -> absl::StatusOr<reports::Result> {
+    if (may_confirm && search.has_begun() && !search.success().IsProven()) {
+      ASSIGN_OR_RETURN(const std::vector<std::string> added,
+                       Confirm(search, environment, tester.project().file().name, current.entry));
+      absl::c_copy(added, std::back_inserter(confirmed[current.entry]));
+      if (!added.empty()) return reports::Result();  // The workload is checked again.
+      base::Warn("found no state to confirm; write `expect` yourself");
+    }
     const History history = {WholeRun({.snapshot = search.opened().snapshot()}, *search.attempt())};
     if (search.has_begun()) {
       plans.push_back(search.Preview());
@@ -126,18 +124,6 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
     if (options.test.is_verbose || options.pauses)
       PrintDetails(search, environment, history, result);
     reports::CampaignReport& campaign = *result.mutable_campaign();
-    if (campaign.lacks_evidence() && options.confirms) {
-      ASSIGN_OR_RETURN(const std::vector<std::string> added,
-                       Confirm(search, environment, tester.project().file().name, current.entry));
-      absl::c_copy(added, std::back_inserter(confirmed[current.entry]));
-      if (CoversAll(added, search.success())) {
-        result.clear_inconclusive();
-        campaign.clear_lacks_evidence();
-        campaign.set_evidence(kExpectEvidence);
-      } else {
-        base::Warn("found no state to confirm; write `expect` yourself");
-      }
-    }
     SetReadiness(search.planned().size(), result);
     if (search.has_begun())
       campaign.set_reference_file(tester.Save(search, environment, result.headline()));
@@ -146,11 +132,19 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
       RETURN_IF_ERROR(PauseAt(options.pause_at.value_or(last), history, environment, search));
     return result;
   };
+  const auto check = [&](const config::Workload& workload, bool confirms) {
+    current = workload;
+    may_confirm = confirms;
+    for (const std::string& one : confirmed[workload.entry]) current.campaign.add_expect(one);
+    return tester.Test(current, show);
+  };
   std::vector<reports::Result> results;
   for (const config::Workload& workload : workloads) {
-    current = workload;
-    for (const std::string& one : confirmed[workload.entry]) current.campaign.add_expect(one);
-    ASSIGN_OR_RETURN(results.emplace_back(), tester.Test(current, show));
+    const size_t known = confirmed[workload.entry].size();
+    ASSIGN_OR_RETURN(results.emplace_back(), check(workload, options.confirms));
+    if (confirmed[workload.entry].size() == known) continue;
+    // The verdict is the one that `try` will reach with the new expectations.
+    ASSIGN_OR_RETURN(results.back(), check(workload, /*confirms=*/false));
   }
   for (const std::string& line : CostOf(plans, /*may_shorten=*/true)) base::Warn(line);
   reports::Print(absl::StrCat(WorkloadsText(results), OmissionsText(results),

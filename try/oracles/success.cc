@@ -32,7 +32,9 @@ void AddLostSuccess(const ClusterView& last, GivenObjects& given) {
   for (const ObjectView& object : last.objects()) {
     const auto known = given.find(SubjectOf(object));
     if (known == given.end() || object.is_terminating()) continue;
-    if (StatesSuccess(*known->second.back().object) && !StatesSuccess(object))
+    const bool loses_condition =
+        StatesSuccess(*known->second.back().object) && !StatesSuccess(object);
+    if (loses_condition || absl::c_linear_search(last.lapsed_uids(), object.uid()))
       known->second.push_back({.object = &object, .view = &last, .first_step = last.step()});
   }
 }
@@ -142,13 +144,14 @@ GivenObjects TouchedSamples(const GivenObjects& given, const std::set<Subject>& 
 // An expectation that holds after `step` because of the controller.
 struct Achievement {
   int32_t step;
-  std::string kind;  // As in protocol::MetExpectation.
+  const protocol::MetExpectation* expectation;
 };
 
 // The user's checks that fail without the controller, and pass with it.
 struct Achievements {
   std::vector<Achievement> expectations = {};
   bool has_verify = false;
+  std::set<Subject> succeed_alone = {};  // The samples that bring a true condition of their own.
 };
 
 bool IsMetAfter(int32_t step, const std::string& expectation, const RunRecord& run) {
@@ -171,34 +174,46 @@ Achievements AchievementsOf(const RunRecord& run, const RunRecord& without_contr
   for (const ClusterView& view : run.observations.views()) {
     for (const protocol::MetExpectation& met : view.met()) {
       if (met.is_achieved() && !IsMetAfter(view.step(), met.text(), without_controller)) {
-        all.expectations.push_back({view.step(), met.kind()});
+        all.expectations.push_back({view.step(), &met});
       } else {
         vacuous.insert(met.text());
       }
+    }
+  }
+  for (const ClusterView& view : without_controller.observations.views()) {
+    for (const ObjectView& object : view.objects()) {
+      if (object.is_custom() && StatesSuccess(object)) all.succeed_alone.insert(SubjectOf(object));
     }
   }
   return all;
 }
 
 // An expectation speaks for the steps up to its own. One about the kind of a sample speaks only for
-// that kind.
+// the objects of that kind for which it has been false.
 bool IsExpected(const Generation& generation, const GivenObjects& samples,
                 const Achievements& achievements) {
   return absl::c_any_of(achievements.expectations, [&](const Achievement& met) {
+    const std::string& kind = met.expectation->kind();
     const bool is_about_sample =
-        absl::c_any_of(samples, [&](const auto& one) { return one.first.kind == met.kind; });
-    return met.step >= generation.first_step &&
-           (!is_about_sample || met.kind == generation.object->kind());
+        absl::c_any_of(samples, [&](const auto& one) { return one.first.kind == kind; });
+    const bool is_about_object =
+        kind == generation.object->kind() &&
+        !absl::c_linear_search(met.expectation->vacuous_uids(), generation.object->uid());
+    return met.step >= generation.first_step && (!is_about_sample || is_about_object);
   });
 }
 
 // The simulated cluster sets the conditions of built-in objects, and a sample may bring its own.
-bool IsConditionOfController(const ObjectView& object, const OwnChanges& changes) {
-  return (object.is_custom() ? changes.objects : changes.statuses).contains(SubjectOf(object));
+bool IsConditionOfController(const ObjectView& object, const OwnChanges& changes,
+                             const Achievements& achievements) {
+  const Subject subject = SubjectOf(object);
+  if (changes.statuses.contains(subject)) return true;
+  return object.is_custom() && changes.objects.contains(subject) &&
+         !achievements.succeed_alone.contains(subject);
 }
 
 Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges& changes,
-                    const RunRecord& run) {
+                    const Achievements& achievements, const RunRecord& run) {
   const ObjectView& object = *generation.object;
   const int32_t step = generation.view->step();
   const std::string when = is_last     ? " ended"
@@ -208,7 +223,7 @@ Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges
                                   DescribeOutcome(object, *generation.view, run));
   if (!changes.HasAnyWhileCurrent(generation)) {
     absl::StrAppend(&text, "; the controller changed nothing after step ", generation.first_step);
-  } else if (StatesSuccess(object) && !IsConditionOfController(object, changes)) {
+  } else if (StatesSuccess(object) && !IsConditionOfController(object, changes, achievements)) {
     text += "; the controller did not write that condition";
   }
   if (const auto failure = FailedWorkOf(object, *generation.view)) {
@@ -237,13 +252,16 @@ void AddSample(const std::vector<Generation>& generations, const GivenObjects& s
     const bool is_left_over = !changes.HasAnyWhileCurrent(one);
     if (is_left_over && one.first_step > 0) success.ignored_steps.push_back(one.first_step);
     const bool has_condition = StatesSuccess(*one.object) && !is_left_over &&
-                               IsConditionOfController(*one.object, changes) &&
+                               IsConditionOfController(*one.object, changes, achievements) &&
                                !FailedWorkOf(*one.object, *one.view);
     if (has_condition) success.evidence.insert(SuccessConditionOf(*one.object)->type() + "=True");
+    if (has_condition && !changes.statuses.contains(SubjectOf(*one.object)))
+      success.may_hold_without_controller = true;
     if (has_condition || achievements.has_verify || IsExpected(one, samples, achievements))
       continue;
     if (outcomes.insert(DescribeOutcome(*one.object, *one.view, run)).second)
-      unproven.push_back(UnprovenAt(one, /*is_last=*/at + 1 == generations.size(), changes, run));
+      unproven.push_back(
+          UnprovenAt(one, /*is_last=*/at + 1 == generations.size(), changes, achievements, run));
   }
   success.unproven.insert(success.unproven.end(), unproven.rbegin(), unproven.rend());
 }
@@ -260,6 +278,7 @@ Success SuccessOf(const RunRecord& run, const RunRecord& without_controller) {
   std::set<std::string> vacuous;
   const Achievements achievements = AchievementsOf(run, without_controller, vacuous);
   if (!achievements.expectations.empty()) success.evidence.insert(kExpectEvidence);
+  success.may_hold_without_controller = !achievements.expectations.empty();
   if (achievements.has_verify) success.evidence.insert(kVerifyEvidence);
   for (const auto& [subject, generations] : samples)
     AddSample(generations, samples, run, changes, achievements, success);

@@ -40,6 +40,8 @@ struct Success {
   std::vector<std::string> vacuous = {};
   // The steps, from 1, that change a sample and after which the controller changes nothing.
   std::vector<int32_t> ignored_steps = {};
+  // Whether the run without the controller can refute some of the evidence.
+  bool may_hold_without_controller = false;
 
   bool IsProven() const { return !evidence.empty() && unproven.empty(); }
 };

@@ -254,7 +254,7 @@ const RunRecord* Search::RunWithoutController() {
 Success Search::EvidenceIn(const RunRecord& without_faults) {
   const Success success = SuccessOf(without_faults);
   const bool may_need_verify = campaign().has_verify() && !success.IsProven();
-  if (!may_need_verify && !success.evidence.contains(kExpectEvidence)) return success;
+  if (!may_need_verify && !success.may_hold_without_controller) return success;
   const RunRecord* without_controller = RunWithoutController();
   return without_controller == nullptr ? Success() : SuccessOf(without_faults, *without_controller);
 }

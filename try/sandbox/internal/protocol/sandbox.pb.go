@@ -3131,10 +3131,12 @@ type ClusterView struct {
 	FollowsDeletion bool                   `protobuf:"varint,2,opt,name=follows_deletion,json=followsDeletion,proto3" json:"follows_deletion,omitempty"` // Whether the last of them deletes an object.
 	// The custom resources, and all objects that are given or have an owner, a condition or an
 	// obstacle.
-	Objects       []*ObjectView      `protobuf:"bytes,3,rep,name=objects,proto3" json:"objects,omitempty"`
-	Unmet         []*InvariantResult `protobuf:"bytes,4,rep,name=unmet,proto3" json:"unmet,omitempty"` // The expectations for this step that do not hold.
-	BlockedWrite  *BlockedWrite      `protobuf:"bytes,5,opt,name=blocked_write,json=blockedWrite,proto3" json:"blocked_write,omitempty"`
-	Met           []*MetExpectation  `protobuf:"bytes,6,rep,name=met,proto3" json:"met,omitempty"` // The other expectations for this step.
+	Objects      []*ObjectView      `protobuf:"bytes,3,rep,name=objects,proto3" json:"objects,omitempty"`
+	Unmet        []*InvariantResult `protobuf:"bytes,4,rep,name=unmet,proto3" json:"unmet,omitempty"` // The expectations for this step that do not hold.
+	BlockedWrite *BlockedWrite      `protobuf:"bytes,5,opt,name=blocked_write,json=blockedWrite,proto3" json:"blocked_write,omitempty"`
+	Met          []*MetExpectation  `protobuf:"bytes,6,rep,name=met,proto3" json:"met,omitempty"` // The other expectations for this step.
+	// After the final deletions: the remaining objects for which Campaign.expect is false.
+	LapsedUids    []string `protobuf:"bytes,20,rep,name=lapsed_uids,json=lapsedUids,proto3" json:"lapsed_uids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3211,12 +3213,21 @@ func (x *ClusterView) GetMet() []*MetExpectation {
 	return nil
 }
 
+func (x *ClusterView) GetLapsedUids() []string {
+	if x != nil {
+		return x.LapsedUids
+	}
+	return nil
+}
+
 type MetExpectation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Text  string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
 	Kind  string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"` // Its KIND; empty if it has none.
 	// Whether it has become true in this run, other than by a write of the user.
-	IsAchieved    bool `protobuf:"varint,3,opt,name=is_achieved,json=isAchieved,proto3" json:"is_achieved,omitempty"`
+	IsAchieved bool `protobuf:"varint,3,opt,name=is_achieved,json=isAchieved,proto3" json:"is_achieved,omitempty"`
+	// The objects of its KIND for which it has never been false, so that it says nothing about them.
+	VacuousUids   []string `protobuf:"bytes,4,rep,name=vacuous_uids,json=vacuousUids,proto3" json:"vacuous_uids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3270,6 +3281,13 @@ func (x *MetExpectation) GetIsAchieved() bool {
 		return x.IsAchieved
 	}
 	return false
+}
+
+func (x *MetExpectation) GetVacuousUids() []string {
+	if x != nil {
+		return x.VacuousUids
+	}
+	return nil
 }
 
 type ObjectView struct {
@@ -5688,19 +5706,22 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\aHotLoop\x120\n" +
 	"\x05write\x18\x01 \x01(\v2\x1a.try_.protocol.WriteRecordR\x05write\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
-	"\x05paths\x18\x03 \x03(\tR\x05paths\"\xaa\x02\n" +
+	"\x05paths\x18\x03 \x03(\tR\x05paths\"\xcb\x02\n" +
 	"\vClusterView\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x05R\x04step\x12)\n" +
 	"\x10follows_deletion\x18\x02 \x01(\bR\x0ffollowsDeletion\x123\n" +
 	"\aobjects\x18\x03 \x03(\v2\x19.try_.protocol.ObjectViewR\aobjects\x124\n" +
 	"\x05unmet\x18\x04 \x03(\v2\x1e.try_.protocol.InvariantResultR\x05unmet\x12@\n" +
 	"\rblocked_write\x18\x05 \x01(\v2\x1b.try_.protocol.BlockedWriteR\fblockedWrite\x12/\n" +
-	"\x03met\x18\x06 \x03(\v2\x1d.try_.protocol.MetExpectationR\x03met\"Y\n" +
+	"\x03met\x18\x06 \x03(\v2\x1d.try_.protocol.MetExpectationR\x03met\x12\x1f\n" +
+	"\vlapsed_uids\x18\x14 \x03(\tR\n" +
+	"lapsedUids\"|\n" +
 	"\x0eMetExpectation\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1f\n" +
 	"\vis_achieved\x18\x03 \x01(\bR\n" +
-	"isAchieved\"\xbd\x03\n" +
+	"isAchieved\x12!\n" +
+	"\fvacuous_uids\x18\x04 \x03(\tR\vvacuousUids\"\xbd\x03\n" +
 	"\n" +
 	"ObjectView\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x12\n" +

@@ -8,6 +8,13 @@ type Achievements struct {
 	expectations []*Invariant
 	wasFalse     map[*Invariant]bool // in the last state
 	achieved     map[*Invariant]bool
+	everFalse    map[application]bool
+}
+
+// application is an expectation with a kind, applied to one object.
+type application struct {
+	expectation *Invariant
+	object      string // see NameOf
 }
 
 // NewAchievements returns the Achievements of a run that has not started.
@@ -16,7 +23,7 @@ func (c *Checks) NewAchievements() *Achievements {
 	for _, ofStep := range c.StepExpectations { // their order does not matter
 		all = append(all, ofStep...)
 	}
-	return &Achievements{expectations: all, wasFalse: map[*Invariant]bool{}, achieved: map[*Invariant]bool{}}
+	return &Achievements{expectations: all, wasFalse: map[*Invariant]bool{}, achieved: map[*Invariant]bool{}, everFalse: map[application]bool{}}
 }
 
 // IsEmpty reports whether there are no expectations, so that no state is needed.
@@ -24,6 +31,7 @@ func (a *Achievements) IsEmpty() bool { return len(a.expectations) == 0 }
 
 // Given records the state at the start of the run, or after a write of the user.
 func (a *Achievements) Given(state State) {
+	a.noteViolators(state)
 	for _, one := range a.expectations {
 		a.wasFalse[one] = !one.Require(state).Holds
 	}
@@ -31,6 +39,7 @@ func (a *Achievements) Given(state State) {
 
 // Reached records a state in which the cluster is idle.
 func (a *Achievements) Reached(state State) {
+	a.noteViolators(state)
 	for _, one := range a.expectations {
 		holds := one.Require(state).Holds
 		if holds && a.wasFalse[one] {
@@ -38,6 +47,25 @@ func (a *Achievements) Reached(state State) {
 		}
 		a.wasFalse[one] = !holds
 	}
+}
+
+func (a *Achievements) noteViolators(state State) {
+	for _, one := range a.expectations {
+		for _, o := range one.Violators(state) {
+			a.everFalse[application{one, NameOf(o)}] = true
+		}
+	}
+}
+
+// VacuousUIDs returns the value of MetExpectation.vacuous_uids. For example, `App: object.metadata.name != "a" ||
+// has(object.status)` is vacuous for every App but a.
+func (a *Achievements) VacuousUIDs(expectation *Invariant, state State) (uids []string) {
+	for _, o := range state.Objects {
+		if o.GetKind() == expectation.Kind && !a.everFalse[application{expectation, NameOf(o)}] {
+			uids = append(uids, string(o.GetUID()))
+		}
+	}
+	return uids
 }
 
 // Has reports whether the expectation is achieved.

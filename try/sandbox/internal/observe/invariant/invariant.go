@@ -120,6 +120,20 @@ func (r *Invariant) Check(s State) *protocol.InvariantResult {
 	return result
 }
 
+// Violators returns all objects of the expression's kind for which it does not hold.
+func (r *Invariant) Violators(s State) (violators []*unstructured.Unstructured) {
+	variables := s.variables()
+	for _, o := range s.Objects {
+		if o.GetKind() != r.Kind {
+			continue
+		}
+		if holds, _ := r.holds(s.bind(o, variables)); !holds {
+			violators = append(violators, o)
+		}
+	}
+	return violators
+}
+
 // Require is like Check, but also fails if there is no object of the expression's kind.
 func (r *Invariant) Require(s State) *protocol.InvariantResult {
 	result := r.Check(s)

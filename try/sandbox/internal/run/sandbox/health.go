@@ -34,9 +34,18 @@ func (r *run) addView() {
 	r.achievements.Reached(state)
 	for _, one := range s.expectationsAfter(step) {
 		if result := one.Require(state); result.Holds {
-			view.Met = append(view.Met, &protocol.MetExpectation{Text: one.Text, Kind: one.Kind, IsAchieved: r.achievements.Has(one)})
+			view.Met = append(view.Met, &protocol.MetExpectation{
+				Text: one.Text, Kind: one.Kind, IsAchieved: r.achievements.Has(one), VacuousUids: r.achievements.VacuousUIDs(one, state),
+			})
 		} else {
 			view.Unmet = append(view.Unmet, result)
+		}
+	}
+	if followsFinalDeletion := view.FollowsDeletion && r.steps.Left() == 0; followsFinalDeletion {
+		for _, one := range s.checks.Expectations {
+			for _, o := range one.Violators(state) {
+				view.LapsedUids = append(view.LapsedUids, string(o.GetUID()))
+			}
 		}
 	}
 }
