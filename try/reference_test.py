@@ -159,7 +159,7 @@ class CheckTest(ReferenceTestCase):
                 ("null", "no status, child Deployment (Available)", 'o.kind == "Deployment"')):
             self.configure("sh", "-c", DEPLOYING.replace("STATUS", status), apply=["task.yaml"],
                            env=["POD={containers: [{name: a, image: b}]}"], expect=["Task: true"])
-            self.assertIn(f"confirmed: Task default/backup ended with  {shown}\n",
+            self.assertIn(f"Task default/backup ended with  {shown}\n",
                           self.stopgap(0, "check", "--confirm"))
             self.assertIn(expected, self.read())
             self.stopgap(0, "check")

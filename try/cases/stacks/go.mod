@@ -1,0 +1,3 @@
+module example.dev/stacks
+
+go 1.22
