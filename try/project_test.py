@@ -503,6 +503,16 @@ class InitTest(ProjectTestCase):
         self.assertEqual(config["workloads"], {"task": {"sample": "manifests/task.yaml", "apply": [
             f"manifests/{name}.yaml" for name in ("account", "binding", "role", "login")]}})
 
+    def test_a_sample_needs_no_object_of_the_bundle_and_a_word_has_no_next_version(self):
+        config, _ = self.init({
+            "deploy/all.yaml": OPERATOR, "deploy/crds/tasks.yaml": CRD.replace(
+                "required: [command]", "x-kubernetes-preserve-unknown-fields: true"),
+            "parts/account.yaml": OPERATOR.partition("---")[0],
+            "examples/task.yaml": TASK.replace("backup", "backup, namespace: system").replace(
+                "save", "save, serviceAccountName: operator, version: stable")})
+        self.assertEqual(config["workloads"], {"task": {"sample": "examples/task.yaml"}})
+        self.assertIn("ready in 3 of 3", self.stopgap(0, "check", "--", "good"))
+
     def test_no_operator(self):
         self.assertIn("found no install bundle", self.stopgap(2, "init"))
         self.assertFalse((self.root / "stopgap.yaml").exists())

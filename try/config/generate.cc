@@ -186,7 +186,10 @@ std::string ToggleFieldOf(const Yaml& sample) {
 
 std::string VersionFieldOf(const Yaml& sample) {
   return FindField(sample, [](const std::string& key, const Yaml& value) {
-    return value.is_string() && (key == "image" || key == "version" || key == "tag");
+    if (!value.is_string()) return false;
+    // A version such as "stable" has no successor, whereas any image can get a tag.
+    const bool has_number = absl::c_any_of(value.get<std::string>(), absl::ascii_isdigit);
+    return key == "image" || (has_number && (key == "version" || key == "tag"));
   });
 }
 

@@ -153,7 +153,8 @@ std::string FileWith(const Reference& reference, const Sample& from, const Objec
 }
 
 // Fills `needs` and `missing`.
-void FollowReferences(const std::string& file, const ObjectsByFile& usable, Sample& sample) {
+void FollowReferences(const std::string& file, const ObjectsByFile& usable,
+                      const std::vector<Yaml>& bundle, Sample& sample) {
   std::vector<Reference> references;
   for (const Yaml& object : usable.at(file)) {
     const size_t first = references.size();
@@ -166,6 +167,12 @@ void FollowReferences(const std::string& file, const ObjectsByFile& usable, Samp
       references.push_back({"binding", TextAt(object, {"metadata", "name"}), false});
   }
   for (const Reference& reference : references) {
+    const bool is_installed = absl::c_any_of(bundle, [&](const Yaml& one) {
+      const std::string name_space = TextAt(one, {"metadata", "namespace"});
+      return Satisfies(one, reference) &&
+             (name_space.empty() || name_space == reference.name_space);
+    });
+    if (is_installed) continue;
     const std::string found =
         reference.is_certain ||
                 Mentions(reference.kind, {"secret", "configmap", "serviceaccount", "binding"})
@@ -175,7 +182,7 @@ void FollowReferences(const std::string& file, const ObjectsByFile& usable, Samp
     if (found.empty() || found == sample.file || absl::c_linear_search(sample.needs, found))
       continue;
     sample.needs.push_back(found);
-    FollowReferences(found, usable, sample);
+    FollowReferences(found, usable, bundle, sample);
   }
 }
 
@@ -209,6 +216,7 @@ ObjectsByFile UsableFiles(const Repository& files, const std::vector<Yaml>& crds
 }  // namespace
 
 std::vector<std::vector<Sample>> FindSamples(const Repository& files, const std::vector<Yaml>& crds,
+                                             const std::vector<Yaml>& bundle,
                                              std::vector<std::string>& rejected) {
   const ObjectsByFile usable = UsableFiles(files, crds, rejected);
   std::map<std::string, std::map<decltype(RankOfSample({}, 0)), Sample>> by_kind;
@@ -218,7 +226,7 @@ std::vector<std::vector<Sample>> FindSamples(const Repository& files, const std:
     Sample sample;
     sample.file = path;
     sample.kind = TextAt(*first, {"kind"});
-    FollowReferences(path, usable, sample);
+    FollowReferences(path, usable, bundle, sample);
     const Yaml& fields = SpecFieldsOf(*first, crds);
     if (ScaleFieldOf(*first).empty() && TextAt(fields, {"replicas", "type"}) == "integer")
       sample.scale = "spec.replicas";

@@ -21,8 +21,10 @@ struct Sample {
 };
 
 // Returns the samples that fit `crds`, by kind. Kinds and samples are sorted with the likeliest to
-// work first. Appends "FILE: REASON" to `rejected` for the others in config/samples.
+// work first. Appends "FILE: REASON" to `rejected` for the others in config/samples. A sample needs
+// no file for an object that `bundle` has.
 std::vector<std::vector<Sample>> FindSamples(const Repository& files, const std::vector<Yaml>& crds,
+                                             const std::vector<Yaml>& bundle,
                                              std::vector<std::string>& rejected);
 
 }  // namespace try_::config

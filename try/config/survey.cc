@@ -200,7 +200,7 @@ Yaml ContainerOf(const Yaml& deployment) {
   return found;
 }
 
-// Returns the CRDs of the bundle that it finds.
+// Returns the objects of the bundle that it finds.
 std::vector<Yaml> FindBundle(const Repository& files, const std::string& scratch, size_t skipped,
                              Survey& survey) {
   for (const auto& [rank, length, tool, source] : BundleCandidates(files)) {
@@ -222,7 +222,7 @@ std::vector<Yaml> FindBundle(const Repository& files, const std::string& scratch
     survey.source = source;
     survey.name_space = RequiredNamespace(deployments[0], *objects);
     survey.deployments = std::move(deployments);
-    return OfKind(*objects, "CustomResourceDefinition");
+    return *objects;
   }
   return {};
 }
@@ -254,11 +254,12 @@ std::vector<Yaml> FindCrds(const Repository& files, Survey& survey) {
 Survey SurveyRepository(const std::string& scratch, size_t skipped) {
   const Repository files = ReadRepository();
   Survey survey;
-  std::vector<Yaml> crds = FindBundle(files, scratch, skipped, survey);
+  const std::vector<Yaml> bundle = FindBundle(files, scratch, skipped, survey);
+  std::vector<Yaml> crds = OfKind(bundle, "CustomResourceDefinition");
   if (crds.empty()) crds = FindCrds(files, survey);
   survey.program =
       FindProgram(files, survey.deployments.empty() ? Yaml() : ContainerOf(survey.deployments[0]));
-  survey.samples = FindSamples(files, crds, survey.rejected);
+  survey.samples = FindSamples(files, crds, bundle, survey.rejected);
   return survey;
 }
 
