@@ -628,6 +628,10 @@ class WorkloadsTest(ProjectTestCase):
                          r".*a: found: .*BUG 1")
         self.assertIn("shared), about", self.stopgap(0, "check"))
 
+    def test_a_small_workload_leaves_its_share_of_the_runs_to_the_others(self):
+        self.write({"stopgap.yaml": GOOD + "workloads: {a: {}, b: {faults: [lost-request]}}"})
+        self.assertRegex(self.stopgap(0, "try", "--max-runs=10"), "verdict: .*the first 10 of")
+
     def test_a_campaign_fits_one_screen_and_the_page_has_the_rest(self):
         self.write({"stopgap.yaml": "processes: [{command: [two-leaks]}]\n"
                     "workloads: {a: {}, b: {steps: [delete: Task/a]}}\n"})

@@ -106,6 +106,17 @@ void ExpandPatterns(const Environment& environment, config::Match& match) {
   for (config::FaultMatch& fault : *match.mutable_fault()) ExpandPatterns(environment, fault);
 }
 
+// Deals out at most `runs` runs in turn, to the plans that have any left.
+std::vector<size_t> SharesOf(size_t runs, const std::vector<size_t>& plan_sizes) {
+  std::vector<size_t> shares(plan_sizes.size());
+  for (size_t at = 0; runs > 0 && shares != plan_sizes; at = (at + 1) % shares.size()) {
+    if (shares[at] == plan_sizes[at]) continue;
+    ++shares[at];
+    --runs;
+  }
+  return shares;
+}
+
 absl::Status NoDirectory() {
   return base::UsageError("cannot create a directory in /dev/shm or /tmp");
 }
@@ -128,6 +139,7 @@ struct Tester::Trial {
   std::optional<Result> result = {};  // Set if nothing is left to test or to report.
   bool has_failed = false;            // Whether invalid input or the controller is the reason.
   PlanSummary plan = {};
+  std::string prefix = {};  // Starts its lines of progress, if there are several workloads.
 };
 
 absl::Status Tester::Prepare(config::File file) {
@@ -182,6 +194,7 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
   std::unique_ptr<Trial> owner(
       new Trial{InstallationFor(workload.campaign), Environment({entries.begin(), entries.end()})});
   Trial& trial = *owner;
+  trial.prefix = prefix;
   if (trial.installation->directory.name().empty()) return NoDirectory();
   for (const std::string& entry : entries) {
     if (!trial.environment.variables().contains(entry.substr(0, entry.find('='))))
@@ -208,10 +221,7 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
   settings.suspect = [this, &trial](const std::string& title) {
     WarnOnce("unconfirmed: " + WithSecretsOf(*trial.search, trial.environment).Redact(title));
   };
-  if (options_.runs_max) {  // An equal part of what the earlier workloads have left.
-    const size_t left = project_.workloads().size() - tested_++;
-    settings.runs_max = (runs_left_ + left - 1) / left;
-  }
+
   settings.pool.on_progress = [this, &trial, prefix] {
     ShowProgress(prefix + trial.search->Progress(RemainingMsExcept(trial)));
   };
@@ -258,7 +268,7 @@ void Tester::ReportReference(const config::Workload& workload, const absl::Statu
     const std::string message =
         WithSecretsOf(search, environment).Redact(std::string(status.message()));
     // Not Warn: the message may include several lines of the controller's output.
-    std::fprintf(stderr, "stopgap: %s\n",
+    std::fprintf(stderr, "stopgap: %s%s\n", trial.prefix.c_str(),
                  reports::Printable(project_.file().Locate(workload.entry, message)).c_str());
     untested.set_headline(message.substr(0, message.find('\n')));
     Save(search, environment, untested.headline());
@@ -288,19 +298,26 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(Body finish) {
   const bool takes_turns = workloads.size() > 1;
   std::vector<std::unique_ptr<Trial>> trials;
   planned_.clear();
-  std::vector<PlanSummary> plans;
+  std::vector<size_t> plan_sizes;
   for (const config::Workload& workload : workloads) {
     const std::string prefix = takes_turns ? workload.campaign.name() + ": " : "";
     ASSIGN_OR_RETURN(trials.emplace_back(), Begin(workload, prefix, nullptr));
     Trial& trial = *trials.back();
     if (!trial.result && trial.search->has_begun()) {
-      plans.push_back(trial.plan = trial.search->Prepare());
+      trial.search->Prepare();
       planned_.push_back(&trial);
-      runs_left_ -= std::min(runs_left_, trial.search->planned().size());
+      plan_sizes.push_back(trial.search->plan_size());
       ClearProgress();
-      if (options_.is_verbose) base::Warn(prefix + "plan: " + trial.plan.Text());
     }
     if (takes_turns) trial.search->Suspend();
+  }
+  const std::vector<size_t> shares = SharesOf(options_.runs_max.value_or(0), plan_sizes);
+  std::vector<PlanSummary> plans;
+  for (size_t at = 0; at < planned_.size(); ++at) {
+    Trial& trial = *planned_[at];
+    trial.plan = options_.runs_max ? trial.search->Queue(shares[at]) : trial.search->Queue();
+    plans.push_back(trial.plan);
+    if (options_.is_verbose) base::Warn(trial.prefix + "plan: " + trial.plan.Text());
   }
   for (const std::string& line : CostOf(plans, !options_.runs_max && !shard_)) base::Warn(line);
   absl::c_stable_sort(planned_, [](const Trial* a, const Trial* b) {

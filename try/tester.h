@@ -33,8 +33,7 @@ class Tester {
   // Saves the last result of a search, which shows a new bug. Returns its replay command, or "".
   using BugSaver = std::function<std::string(Search&, const Environment&)>;
 
-  explicit Tester(const TryOptions& options)
-      : options_(options), runs_left_(options.runs_max.value_or(0)) {}
+  explicit Tester(const TryOptions& options) : options_(options) {}
 
   // Builds the operator and installs the sandbox. Errors: InvalidArgument.
   absl::Status Prepare(config::File file);
@@ -93,8 +92,7 @@ class Tester {
   TriggersByWorkload triggers_;
   std::set<std::string> warned_;
   Roots announced_;  // Of the bugs of all workloads so far.
-  size_t runs_left_;
-  size_t tested_ = 0;  // Workloads.
+
   bool includes_failures_ = false;
 };
 

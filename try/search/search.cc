@@ -556,7 +556,7 @@ bool Search::NeedsWholeRun(const History& history) {
   return HasError(result.differences);
 }
 
-PlanSummary Search::Prepare() {
+void Search::Prepare() {
   STOPGAP_CHECK(has_begun() && !plan_, "a search is prepared once, after it has begun");
   CheckDeterminism();
   planner_.emplace(snapshots_, PlannerOptionsOf());
@@ -568,10 +568,14 @@ PlanSummary Search::Prepare() {
   }
   if (old_version_ != nullptr)
     upgrade_effects_ = EffectsOfUpgrade(*old_version_, pool_, snapshots_);
-  const PlanSummary summary = Select(*plan_);
+  plan_size_ = plan_->first().size();
   if (plan_size_ == 0)
     incomplete_.push_back("none of the selected faults applies to this workload");
-  return summary;
+}
+
+PlanSummary Search::Queue(std::optional<size_t> runs_max) {
+  if (runs_max) options_.runs_max = runs_max;
+  return Select(plan_.value());
 }
 
 void Search::ExploreDownTo(Risk risk) {
@@ -616,7 +620,10 @@ void Search::Inject(const Pending& next) {
 }
 
 void Search::Explore() {
-  if (!plan_) Prepare();
+  if (!plan_) {
+    Prepare();
+    Queue();
+  }
   ExploreDownTo(Risk::kLow);
   if (!pending_.empty() && !was_interrupted()) {
     incomplete_.push_back(absl::StrCat("the search reached its limit of ", campaign().states_max(),

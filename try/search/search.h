@@ -1,7 +1,7 @@
 // The search for bugs in one workload: injects faults, and groups the failing runs by cause.
 //
 // Call Open and Begin, then Explore or Replay, then read the results through the accessors. To
-// take turns with other searches, call Prepare, ExploreDownTo and Suspend before Explore.
+// take turns with other searches, call Prepare, Queue, ExploreDownTo and Suspend before Explore.
 
 #ifndef TRY_SEARCH_SEARCH_H_
 #define TRY_SEARCH_SEARCH_H_
@@ -114,9 +114,12 @@ class Search {
   // Returns the plan of Explore. Only Suspend may follow.
   PlanSummary Preview();
 
-  // Checks that the reference run repeats, executes the saved triggers, and queues and returns the
-  // plan. Call it at most once.
-  PlanSummary Prepare();
+  // Checks that the reference run repeats, executes the saved triggers, and makes the plan, whose
+  // size is then plan_size(). Call it at most once.
+  void Prepare();
+
+  // Queues and returns the plan, or its first `runs_max` runs. Call it once, after Prepare.
+  PlanSummary Queue(std::optional<size_t> runs_max = {});
 
   // Executes the plan up to its last run of at least this risk, and one run of each kind.
   void ExploreDownTo(Risk risk);

@@ -145,6 +145,7 @@ TEST_F(SearchTest, ProgressIncludesTheOtherWorkloads) {
   Search search(Options("good"));
   ASSERT_TRUE(Begin(search).ok());
   search.Prepare();
+  search.Queue();
   EXPECT_THAT(search.Progress(), testing::EndsWith(" left"));
   EXPECT_THAT(search.Progress(/*others_ms=*/1'200'000), testing::EndsWith(" left (21m in all)"));
 }
@@ -642,7 +643,8 @@ TEST_F(SearchTest, SharingTheFirstStepSavesRunsAndChangesNoResult) {
       options.first_steps = &first_steps;
       Search search(options);
       ASSERT_TRUE(Begin(search).ok());
-      const PlanSummary plan = search.Prepare();
+      search.Prepare();
+      const PlanSummary plan = search.Queue();
       search.Explore();
       EXPECT_EQ(OutcomesOf(search), alone) << controller << steps;
       EXPECT_EQ(search.pool().runs_done() + plan.shared, runs_alone) << controller << steps;
@@ -662,6 +664,7 @@ TEST_F(SearchTest, TakingTurnsChangesNoResult) {
   Search search(options);
   ASSERT_TRUE(Begin(search).ok());
   search.Prepare();
+  search.Queue();
   search.ExploreDownTo(Risk::kHighest);
   search.Suspend();
   EXPECT_EQ(spares.idle.size(), 2u);
