@@ -186,7 +186,15 @@ std::string ReferencePage() {
   std::string page =
       "# Reference of stopgap.yaml\n\n"
       "Generated from `try/config/campaign.proto` by `stopgap init --reference`.\n"
-      "[The project file](project.md) is the introduction.\n";
+      "[The project file](project.md) is the introduction.\n\n"
+      "## The keys that most projects need\n\n"
+      "| key | meaning |\n| --- | --- |\n";
+  for (const char* name : {"build", "processes", "install", "workloads", "sample", "apply", "steps",
+                           "expect", "env", "rules"}) {
+    const Field* field =
+        CommentedPool().FindFieldByName(absl::StrCat("try_.config.Campaign.", name));
+    absl::StrAppend(&page, "| [`", name, "`](#campaign) | ", ParagraphsOf(field).at(0), " |\n");
+  }
   std::vector<const Type*> types = {Campaign::descriptor()};
   for (size_t at = 0; at < types.size(); ++at) {
     const Type& type = *types[at];

@@ -104,7 +104,7 @@ std::string WithCauseOrRemedy(const Problem& problem, const Health& health) {
   if (ConcernsTheOutcome(problem) && !health.unreachable.empty())
     return absl::StrCat(problem.text, "; ", UnreachableText(health));
   if (problem.kind != Problem::Kind::kUnready) return problem.text;
-  const char* remedy = problem.lacks_input ? "give what it needs with `apply`, or " : "";
+  const char* remedy = problem.lacks_input ? "create what it needs with `apply: [FILE]`, or " : "";
   return absl::StrCat(problem.text, "; ", remedy,
                       "if that is intended, add a rule that matches {check: [unready], object: [",
                       SelectorOf(problem.object), "]}");

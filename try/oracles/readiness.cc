@@ -113,6 +113,8 @@ std::optional<std::string> StuckDependent(const ObjectView& owner, const Cluster
   seen.insert(owner.uid());
   for (const ObjectView& object : view.objects()) {
     if (!Owns(owner, object) || seen.contains(object.uid())) continue;
+    // The Pods of a completed Job are not ready, but nobody waits for them.
+    if (object.kind() == "Job" && StatesSuccess(object)) continue;
     const std::string owns = absl::StrCat("owns ", ViewName(object), ", which ");
     if (const auto chain = StuckDependent(object, view, seen)) return owns + *chain;
     if (const auto obstacle = ObstacleText(object, view)) return owns + *obstacle;
