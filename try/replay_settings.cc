@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "base/command.h"
 #include "base/status_macros.h"
+#include "google/protobuf/reflection.h"
 #include "google/protobuf/util/message_differencer.h"
 #include "try/config/campaign.h"
 #include "try/oracles/json.h"

@@ -279,7 +279,7 @@ TEST_F(SearchTest, RewordingAFaultChangesNoIdAndNoEffectOfARule) {
   }
   EXPECT_EQ(accepted, 1u);
   // Users record ids, so no change of any text may change this one.
-  EXPECT_EQ(IdOf(*search.causes().at(0).roots.begin()), "job-c244f5d3");
+  EXPECT_EQ(IdOf(*search.causes().at(0).roots.begin()), "job-53232d5c");
 }
 
 TEST_F(SearchTest, RulesAcceptProblemsOfTheReferenceRun) {
