@@ -249,7 +249,7 @@ class Matcher {
            spec.completions() == 1 && spec.completion_mode() == api::job_shape::kNonIndexed &&
            !spec.suspend() && spec.pod_replacement_policy() == api::job_shape::kReplaceFailed &&
            spec.active_deadline_seconds() == spec.template_().spec().active_deadline_seconds() &&
-           !HasUnknownField(spec);
+           !spec.manual_selector() && !HasUnknownField(spec);
   }
 
   // Every fixed label has its value, and the rest are what podMetadata may declare.

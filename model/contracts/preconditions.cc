@@ -25,7 +25,7 @@ constexpr char kWholeJob[] =
     "-spec.template.spec.service_account cleared,"
     "-spec.template.metadata{labels[controller-uid] removed|labels[job-name] removed|"
     "labels[batch.kubernetes.io/controller-uid] removed|"
-    "labels[batch.kubernetes.io/job-name] removed},-spec{suspend cleared|manual_selector|"
+    "labels[batch.kubernetes.io/job-name] removed},-spec{suspend cleared|manual_selector cleared|"
     "ttl_seconds_after_finished}";
 constexpr char kClaimOfJob[] =
     "metadata.uid,status.active_operation{id|type|job_name|job_uid|execution_binding_id|"
