@@ -165,6 +165,11 @@ Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view
   if (policy == nullptr || !policy->data().contains(selector.key()))
     obstacles.push_back("verification policy");
   if (world.person.Left(sim::Act::kStopInjection) > 0) obstacles.push_back("has no Pod");
+  const auto is_default_class = [](const sim::Entry& entry) {
+    return entry.object->key.kind == api::Kind::kPriorityClass &&
+           entry.object->As<api::PriorityClass>().global_default();
+  };
+  if (absl::c_count_if(world.objects, is_default_class) > 1) obstacles.push_back("globalDefault");
   if (HasUnreadableCopy(view)) obstacles.push_back(api::annotation::kUnresolvedRun);
   for (const sim::Entry& entry : world.objects) {
     const api::Key& key = entry.object->key;
@@ -259,6 +264,16 @@ bool DeletionWaitsForADependent(const sim::World& world, const ResourceView& vie
   });
 }
 
+// Whether the operator has let go of a deleted resource, and a user's own finalizer holds it.
+bool DeletionWaitsForItsUser(const ResourceView& view) {
+  bool has_foreign_finalizer = false;
+  for (const std::string& name : view.meta->finalizers()) {
+    if (name == api::kSchemaFinalizer || name == api::kMigrationFinalizer) return false;
+    has_foreign_finalizer |= name != api::kForegroundFinalizer && name != api::kOrphanFinalizer;
+  }
+  return IsDeleting(view) && has_foreign_finalizer;
+}
+
 std::string WhereItIsStuck(const ResourceView& view) {
   std::string text = absl::StrCat(api::ShortName(*view.key), ": ",
                                   IsDeleting(view) ? "is being deleted, but " : "",
@@ -325,7 +340,7 @@ bool EndState::AsksForAPerson(const ResourceView& view) const {
   if (IsBlockedByRejection(world_, view) || DeletionWaitsForADependent(world_, view)) return true;
   if (WaitsBehindAnotherResource(world_, view) || StatusNamesAny(view, LostPods(world_)))
     return true;
-  if (NamespaceWaitsForAPod(world_, view)) return true;
+  if (NamespaceWaitsForAPod(world_, view) || DeletionWaitsForItsUser(view)) return true;
   if (IsIdle(view) && IdleResourceAsks(view)) return true;
   if (!IsDeleting(view) && StatusNamesAny(view, ObstaclesToAnAttempt(world_, view))) return true;
   return absl::c_any_of(ObstaclesToAPass(world_, view), [&](const std::string& obstacle) {

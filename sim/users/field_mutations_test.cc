@@ -116,6 +116,23 @@ TEST(FieldMutationTest, RejectedChangeUsesNoBudget) {
   EXPECT_EQ(at.world.person.Left(*ParseAct("alter-job")), 1);
 }
 
+TEST(FieldMutationTest, OnlyTheLastResourceOfADatabaseChangesItsKey) {
+  ActorWorld at;
+  api::PtahMigration migration;
+  migration.mutable_metadata()->set_namespace_("test");
+  migration.mutable_spec()->mutable_target()->set_coordination_key("orders");
+  for (FieldMutation& one : FieldMutationsOf(api::KeyOf(migration), migration)) {
+    if (Describe(one) == "spec.target.coordinationKey: another")
+      at.actors.OfferFieldMutations({std::move(one)});
+  }
+  at.world.person.Edit(*ParseAct("alter-ptahmigration")) = 1;
+  for (const std::string name : {"first", "second"}) {
+    migration.mutable_metadata()->set_name(name);
+    at.Add(std::make_shared<api::PtahMigration>(migration));
+    EXPECT_EQ(at.Find(Act::kAlter).has_value(), name == "first");
+  }
+}
+
 TEST(FieldMutationTest, BlockingSpecChangeCanBeReverted) {
   ActorWorld at;
   auto migration = std::make_shared<api::PtahMigration>();
