@@ -100,7 +100,10 @@ class ReplayCommand {
     if (!settings_.only_schedule) return std::nullopt;
     const absl::StatusOr<Result> result = RepeatExactly(settings_, search, environment);
     ClearProgress();
-    if (!result.ok()) base::Warn(environment.Redact(std::string(result.status().message())));
+    if (!result.ok()) {
+      base::Warn(environment.Redact(absl::StrCat(
+          result.status().message(), "; injecting its faults and judging the results anew")));
+    }
     // A page compares the run with the reference run. And only the oracles may let a replay pass,
     // which it does with a warning.
     const bool is_warning =

@@ -109,4 +109,13 @@ def idles(app):
     add_finalizer(app)
 
 
+def copy_secret():
+    """Copies a Secret to another namespace, without any custom resource."""
+    data = get("Secret", "login")["data"]
+    kube.NAMESPACE = "default"
+    ensure("Secret", "login", data=data)
+
+
+if "copies" in WORDS:
+    copy_secret()
 kube.run(globals()[sys.argv[1]], ["Secret"], first_delay=0.02)

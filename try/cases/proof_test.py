@@ -177,6 +177,10 @@ class EvidenceTest(ProofTestCase):
         self.use("serves_main", apply=[APP, "objects/another.yaml"])
         self.assertIn("App shop/another ended", self.stopgap(3, "check", "--confirm"))
 
+    def test_a_copy_in_another_namespace_can_be_confirmed(self):
+        self.use("idles copies", apply=[self.write("login.yaml", LOGIN)])
+        self.assertIn('== "default"', self.stopgap(0, "check", "--confirm"))
+
     def test_an_expectation_must_outlast_the_deletion_of_another_object(self):
         self.use("serves_main", apply=[APP, self.write("login.yaml", LOGIN)],
                  **table.status('status.phase == "Running"'))

@@ -130,9 +130,15 @@ OutcomeFacts NamesakeFactsOf(const ObjectView& sample, const RunRecord& run, int
   }
   OutcomeFacts facts;
   for (const Subject& object : created) {
-    facts.push_back({"created " + TitleOf(object),
-                     absl::StrCat("objects.exists(o, o.kind == ", PrintJson(object.kind),
-                                  " && o.metadata.name == ", PrintJson(object.name), ")")});
+    // Without the namespace, the sample itself could pass for its copy.
+    const std::string in_namespace =
+        object.name_space.empty()
+            ? ""
+            : " && o.metadata[\"namespace\"] == " + PrintJson(object.name_space);
+    facts.push_back(
+        {"created " + TitleOf(object),
+         absl::StrCat("objects.exists(o, o.kind == ", PrintJson(object.kind),
+                      " && o.metadata.name == ", PrintJson(object.name), in_namespace, ")")});
   }
   return facts;
 }

@@ -80,8 +80,8 @@ struct OwnChanges {
   }
 };
 
-// Returns the given objects that the controller writes to, whose child it writes to, or to which it
-// reacts in a step that changes no other one.
+// Returns the given objects that the controller writes to, whose child or copy it writes to, or to
+// which it reacts in a step that changes no other one.
 std::set<Subject> TouchedObjects(const GivenObjects& given, const ClusterViews& views,
                                  const OwnChanges& changes) {
   std::set<std::string> parent_uids;
@@ -94,7 +94,12 @@ std::set<Subject> TouchedObjects(const GivenObjects& given, const ClusterViews& 
   std::set<Subject> touched;
   std::map<int32_t, std::set<Subject>> changed_by_step;
   for (const auto& [subject, generations] : given) {
-    if (changes.objects.contains(subject)) touched.insert(subject);
+    const auto is_it_or_its_copy = [&given, &subject = subject](const Subject& written) {
+      const bool is_copy =
+          written.kind == subject.kind && written.name == subject.name && !given.contains(written);
+      return written == subject || is_copy;
+    };
+    if (absl::c_any_of(changes.objects, is_it_or_its_copy)) touched.insert(subject);
     for (const Generation& one : generations) {
       if (parent_uids.contains(one.object->uid())) touched.insert(subject);
       changed_by_step[one.first_step].insert(subject);
