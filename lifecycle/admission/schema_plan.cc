@@ -81,7 +81,7 @@ absl::Status ReviewSourceJob(const api::PtahSchema& schema, const api::DirectRea
 }
 
 // Compares two ConfigMaps, ignoring server-assigned metadata.
-bool IsProjection(const api::ConfigMap& stored, const api::ConfigMap& expected) {
+bool IsSameConfigMap(const api::ConfigMap& stored, const api::ConfigMap& expected) {
   api::ConfigMap compared = expected;
   api::ObjectMeta& metadata = *compared.mutable_metadata();
   metadata.set_uid(stored.metadata().uid());
@@ -123,7 +123,8 @@ absl::Status ReviewChunkProjection(const api::PtahSchema& schema, const api::Pta
     return Refused("a plan chunk is missing or does not match the manifest");
   }
   const auto projection = Read<api::ConfigMap>(reader, namespace_, ref.name());
-  if (!projection || !IsProjection(*projection, schema::ProjectionOf(schema, plan, *chunk))) {
+  if (!projection ||
+      !schema::IsProjection(*projection, schema::ProjectionOf(schema, plan, *chunk))) {
     return Refused("a plan projection is missing or does not match its chunk");
   }
   return absl::OkStatus();
@@ -195,7 +196,7 @@ absl::Status ReviewProjection(const api::ConfigMap& projection, const api::Direc
                                                     projection.metadata().name());
   const api::PlanChunkRef* listed = FindChunk(*plan, projection.metadata().name());
   if (!chunk || !IsListed(listed, chunk->spec().data()) ||
-      !IsProjection(projection, schema::ProjectionOf(*schema, *plan, *chunk))) {
+      !IsSameConfigMap(projection, schema::ProjectionOf(*schema, *plan, *chunk))) {
     return Refused("the projection does not match the plan");
   }
   return absl::OkStatus();

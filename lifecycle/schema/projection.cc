@@ -11,9 +11,7 @@
 #include "lifecycle/rules/names_rule.h"
 
 namespace lifecycle::schema {
-namespace {
 
-// Compares the owner, labels, immutability and data. Ignores server-assigned fields.
 bool IsProjection(const api::ConfigMap& stored, const api::ConfigMap& expected) {
   if (stored.metadata().owner_references_size() != 1 ||
       !api::Equal(stored.metadata().owner_references(0), expected.metadata().owner_references(0))) {
@@ -29,8 +27,6 @@ bool IsProjection(const api::ConfigMap& stored, const api::ConfigMap& expected) 
          found->second == expected.binary_data().at(dispatch::kProjectionKey) &&
          stored.metadata().deletion_timestamp_ms() == 0;
 }
-
-}  // namespace
 
 api::ConfigMap ProjectionOf(const api::PtahSchema& schema, const api::PtahSchemaPlan& plan,
                             const api::PtahSchemaPlanChunk& chunk) {

@@ -23,6 +23,11 @@ namespace lifecycle::schema {
 api::ConfigMap ProjectionOf(const api::PtahSchema& schema, const api::PtahSchemaPlan& plan,
                             const api::PtahSchemaPlanChunk& chunk);
 
+// Returns whether a stored ConfigMap may be mounted as `expected`. It compares the owner, the
+// operator's labels, the immutability and the data, so other tools may add labels and annotations.
+// The manager and the admission of its Job must agree on this, or the create is refused forever.
+bool IsProjection(const api::ConfigMap& stored, const api::ConfigMap& expected);
+
 enum class Staged { kAll, kConflict };
 
 // Creates missing projections in index order and verifies existing ones. Returns kConflict if one

@@ -96,7 +96,8 @@ constexpr Precondition<Kind> kCreates[] = {
     {Kind::kJob, "Apply", kPlan, kCurrentPlan},
     {Kind::kJob, "Apply", kChunk, "gone,spec"},
     {Kind::kJob, "Apply", kProjection,
-     "gone,metadata{labels|owner_references|deletion_timestamp_ms},data,binary_data,immutable"},
+     "gone,metadata{labels|owner_references|deletion_timestamp_ms},-metadata.labels grows,data,"
+     "binary_data,immutable"},
     {Kind::kJob, "Apply", kPolicy, kSamePolicy},
     {Kind::kJob, "Apply", kDecision, "gone,metadata{uid|deletion_timestamp_ms},status disappears"},
     {Kind::kPod, "", kRequest,
