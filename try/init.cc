@@ -373,8 +373,9 @@ std::string NextStepAfter(const ProjectFile& file) {
   if (file.works) return absl::StrCat("Next, run: ", base::Program(), " try");
   if (!file.lacks_only_evidence)
     return absl::StrCat("It is not verified. Review it, and run: ", base::Program(), " check");
-  return absl::StrCat("If the sample's state is success, run: ", base::Program(),
-                      " check --confirm");
+  return absl::StrCat(
+      "If the sample's state is success, run: ", base::Program(),
+      " check --confirm\nOtherwise, name the objects that the sample lacks with `apply: [FILE]`.");
 }
 
 }  // namespace

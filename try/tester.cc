@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <functional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -270,6 +271,13 @@ void Tester::ReportReference(const config::Workload& workload, const absl::Statu
     // Not Warn: the message may include several lines of the controller's output.
     std::fprintf(stderr, "stopgap: %s%s\n", trial.prefix.c_str(),
                  reports::Printable(project_.file().Locate(workload.entry, message)).c_str());
+    const bool is_generated_change =
+        !workload.entry.empty() && workload.entry != workload.campaign.name() &&
+        absl::c_any_of(workload.campaign.steps(), std::mem_fn(&config::Step::has_patch));
+    if (is_generated_change)
+      WarnOnce(
+          "to leave out a change that the controller does not support, list the other workloads: "
+          "`generate: [create, delete, recreate]`");
     untested.set_headline(message.substr(0, message.find('\n')));
     Save(search, environment, untested.headline());
     trial.has_failed = !search.is_inconclusive();

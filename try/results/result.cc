@@ -83,6 +83,13 @@ reports::CauseReport SummaryOf(Search& search, const Cause& cause) {
     added->set_actual(Redacted(difference).found);
     added->set_text(LineOf(difference));
   }
+  // A resync with a longer period may still repair the state.
+  const bool has_waited_a_horizon =
+      search.opened().virtual_clock() && search.reference().horizon_ms == 0;
+  if (cause.IsBug() && OracleOf(differences[0]) == OracleKind::kState && has_waited_a_horizon) {
+    absl::StrAppend(report.mutable_differences(0)->mutable_text(),
+                    "; not repaired within the horizon of ", search.campaign().horizon());
+  }
   for (const std::string& fault : FaultsIn(run.history)) report.add_injected_faults(fault);
   AddPlaces(run, search, report);
   report.set_logged_error(FirstNewError(run.history, search.reference()));
