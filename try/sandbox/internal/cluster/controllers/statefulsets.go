@@ -127,7 +127,7 @@ func (s *stateful) replace() (act *Act, goOn bool) {
 	if text(s.set.spec, "updateStrategy", "type") == "OnDelete" {
 		return nil, true
 	}
-	for n := s.last; n >= max(s.first, s.partition()); n-- {
+	for n := s.last; n >= s.partition(); n-- {
 		pod := s.pods[n]
 		if pod == nil || pod.deleting {
 			return nil, false
@@ -142,9 +142,9 @@ func (s *stateful) replace() (act *Act, goOn bool) {
 	return nil, true
 }
 
-// partition returns the lowest ordinal that a rolling update replaces.
+// partition returns the lowest ordinal that a rolling update replaces. The field counts from the first ordinal.
 func (s *stateful) partition() int {
-	return number(0, s.set.spec, "updateStrategy", "rollingUpdate", "partition")
+	return s.first + number(0, s.set.spec, "updateStrategy", "rollingUpdate", "partition")
 }
 
 func (s *stateful) available(pod *object) bool { return !pod.deleting && s.w.isAvailable(s.set, pod) }
