@@ -25,7 +25,7 @@ func used(w *state, claim *object, onNode bool) bool {
 			continue
 		}
 		for _, volume := range list(pod.spec, "volumes") {
-			if text(volume, "persistentVolumeClaim", "claimName") == claim.name {
+			if holdsClaim(pod, volume, claim) {
 				return true
 			}
 		}

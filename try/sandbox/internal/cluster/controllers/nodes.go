@@ -76,11 +76,13 @@ func schedulingGate(pod *object) string {
 // unboundClaim describes the first claim that keeps a Pod from being scheduled, or returns "".
 func unboundClaim(w *state, pod *object) string {
 	for _, volume := range list(pod.spec, "volumes") {
-		name := text(volume, "persistentVolumeClaim", "claimName")
+		name := claimNameOf(pod, volume)
 		switch claim := w.find(claimKind, pod.namespace, name); {
 		case name == "":
 		case claim == nil:
 			return fmt.Sprintf("the PersistentVolumeClaim %s does not exist", name)
+		case isEphemeral(volume) && !controls(pod, claim):
+			return fmt.Sprintf("the PersistentVolumeClaim %s was not created for this Pod", name)
 		case claim.deleting:
 			return fmt.Sprintf("the PersistentVolumeClaim %s is terminating", name)
 		case text(claim.status, "phase") != "Bound":

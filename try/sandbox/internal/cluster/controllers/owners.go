@@ -17,11 +17,13 @@ func reference(owner *object) fields {
 	}
 }
 
+func controls(owner, o *object) bool { return text(o.controller, "uid") == owner.uid }
+
 // controlled returns the objects of a kind that an owner controls, sorted by name.
 func (w *state) controlled(owner *object, kind schema.GroupKind) []*object {
 	result := []*object{}
 	for _, o := range w.children[owner.uid] {
-		if o.kind == kind && text(o.controller, "uid") == owner.uid {
+		if o.kind == kind && controls(owner, o) {
 			result = append(result, o)
 		}
 	}

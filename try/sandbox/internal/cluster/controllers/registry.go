@@ -27,6 +27,7 @@ var (
 	jobController         = controller{"job-controller", "job", "job controller"}
 	ttlController         = controller{"ttl-after-finished-controller", "ttl-after-finished", "TTL controller"}
 	nodeController        = controller{"node-lifecycle-controller", "nodelifecycle", "node lifecycle controller"}
+	ephemeralController   = controller{"ephemeral-volume-controller", "ephemeral-volume", "ephemeral volume controller"}
 	volumeBinder          = controller{"persistentvolume-binder-controller", "persistentvolume-binder", "volume controller"}
 	claimProtector        = controller{"persistentvolumeclaim-protection-controller", "pvc-protection", "claim protection controller"}
 	volumeProtector       = controller{"persistentvolume-protection-controller", "pv-protection", "volume protection controller"}
@@ -72,6 +73,7 @@ var rules = []struct {
 	{kubelet, registerNode},
 	{nodeController, forEach(nodeKind, untaint)},
 	{provisioner, createStorageClass},
+	{ephemeralController, forEach(podKind, createEphemeralClaim)},
 	{volumeBinder, forEach(claimKind, bind)},
 	{provisioner, forEach(claimKind, provision)},
 	{claimProtector, forEach(claimKind, unprotectClaim)},

@@ -9,14 +9,20 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 )
 
-// podFrom builds a Pod from its owner's template.
-func podFrom(owner *object, name string, template fields) fields {
+// childFrom builds an object with the labels, annotations and spec of its owner's template.
+func childFrom(owner *object, name string, template fields) fields {
 	metadata := fields{
 		"name": name, "namespace": owner.namespace, "ownerReferences": []any{reference(owner)},
 		"labels": merged(part(template, "metadata", "labels")), "annotations": merged(part(template, "metadata", "annotations")),
-		"finalizers": list(template, "metadata", "finalizers"),
 	}
 	return fields{"metadata": metadata, "spec": merged(part(template, "spec"))}
+}
+
+// podFrom is childFrom for a Pod, which also gets the template's finalizers.
+func podFrom(owner *object, name string, template fields) fields {
+	pod := childFrom(owner, name, template)
+	part(pod, "metadata")["finalizers"] = list(template, "metadata", "finalizers")
+	return pod
 }
 
 // createPod returns a request that creates a Pod, or nil while its ServiceAccount is missing, since
