@@ -117,6 +117,7 @@ CASES = (
     # It takes several times as long as most others, so it starts first.
     Case("cronjob", ({
         "apply": ["objects/cronjob.yaml"],
+        "disable-controller": ["cronjob"],
         "expect": ["CronJob: has(object.status.lastSuccessfulTime)"],
         "processes": [{"command": [
             "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager --secure-port=0"

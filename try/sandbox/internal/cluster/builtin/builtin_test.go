@@ -173,6 +173,19 @@ func TestDowntimeStopsAtDeadlinesAndPrunesJobs(t *testing.T) {
 	}
 }
 
+func TestTimersAreLateInALongDowntime(t *testing.T) {
+	f := newFixture(t, "ttl-after-finished",
+		finishedJob("a", "ttlSecondsAfterFinished: 7200"), finishedJob("b", "ttlSecondsAfterFinished: 7260"))
+	var jumps []time.Duration
+	f.PassDowntime(4*time.Hour, func(d time.Duration) {
+		jumps = append(jumps, d)
+		f.clock.Elapsed += d
+	})
+	if !slices.Equal(jumps, []time.Duration{2 * time.Hour, time.Hour, time.Hour}) || len(f.store.Objects()) != 0 {
+		t.Error(jumps)
+	}
+}
+
 func TestAClusterFaultHitsOneObjectAndIsSaved(t *testing.T) {
 	running := func(name string) *unstructured.Unstructured {
 		return fake.Object(`{apiVersion: batch/v1, kind: Job, metadata: {name: %s, namespace: shop, uid: %[1]s}, status: {active: 1}}`, name)

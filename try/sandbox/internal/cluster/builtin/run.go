@@ -177,19 +177,21 @@ func (r *Run) Finish(advance func(time.Duration)) {
 	}
 }
 
-// PassDowntime lets the built-in controllers work alone for d, and then Finish.
+// PassDowntime lets the built-in controllers work alone for d, and then Finish. After the first hour,
+// their timers may be late, so that a CronJob does not start thousands of Jobs in a week of downtime.
 func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
 	r.setDowntime(true)
 	defer r.setDowntime(false)
 	r.Drain()
 	now := r.cluster.config.Now
-	end := now().Add(d)
+	end, punctualUntil := now().Add(d), now().Add(time.Hour)
 	for now().Before(end) && !r.config.IsOver() {
 		next := end
 		if at := r.Deadline(); at.After(now()) && at.Before(end) {
 			next = at
 		}
-		advance(next.Sub(now()))
+		shortestJump := min(now().Sub(punctualUntil), end.Sub(now()))
+		advance(max(next.Sub(now()), shortestJump))
 		r.Drain()
 	}
 	r.Finish(advance)

@@ -25,6 +25,7 @@ var (
 	daemonSetKind      = schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
 	revisionKind       = schema.GroupKind{Group: "apps", Kind: "ControllerRevision"}
 	jobKind            = schema.GroupKind{Group: "batch", Kind: "Job"}
+	cronJobKind        = schema.GroupKind{Group: "batch", Kind: "CronJob"}
 	sliceKind          = schema.GroupKind{Group: "discovery.k8s.io", Kind: "EndpointSlice"}
 	budgetKind         = schema.GroupKind{Group: "policy", Kind: "PodDisruptionBudget"}
 	definitionKind     = schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}

@@ -24,6 +24,7 @@ var (
 	replicaSetController  = controller{"replicaset-controller", "replicaset", "replicaset controller"}
 	statefulSetController = controller{"statefulset-controller", "statefulset", "statefulset controller"}
 	daemonSetController   = controller{"daemonset-controller", "daemonset", "daemonset controller"}
+	cronJobController     = controller{"cronjob-controller", "cronjob", "cronjob controller"}
 	jobController         = controller{"job-controller", "job", "job controller"}
 	ttlController         = controller{"ttl-after-finished-controller", "ttl-after-finished", "TTL controller"}
 	nodeController        = controller{"node-lifecycle-controller", "nodelifecycle", "node lifecycle controller"}
@@ -67,6 +68,7 @@ var rules = []struct {
 	{statefulSetController, runStatefulSet},
 	{daemonSetController, claimChildren(daemonSetKind, podKind, revisionKind)},
 	{daemonSetController, runDaemonSet},
+	{cronJobController, forEach(cronJobKind, runCronJob)},
 	{jobController, claimChildren(jobKind, podKind)},
 	{jobController, runJob},
 	{ttlController, forEach(jobKind, expire)},

@@ -15,6 +15,7 @@ var newFields = []struct {
 	{statefulSetKind, 23, []string{"status", "availableReplicas"}},
 	{jobKind, 24, []string{"status", "ready"}},
 	{jobKind, jobTrackingMinor, []string{"status", "uncountedTerminatedPods"}},
+	{jobKind, 28, []string{"metadata", "annotations", tickAnnotation}},
 	{jobKind, 29, []string{"status", "terminating"}},
 }
 

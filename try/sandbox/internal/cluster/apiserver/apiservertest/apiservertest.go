@@ -69,6 +69,7 @@ func StartControllers(t testing.TB, server *apiserver.Server, names ...string) {
 		"--kubeconfig="+kubeconfig, "--secure-port=0", "--leader-elect=false",
 		"--kube-api-qps=1000", "--kube-api-burst=1000", "--pvclaimbinder-sync-period=1s", "--flex-volume-plugin-dir="+t.TempDir(),
 		"--controllers="+strings.Join(names, ","))
+	manager.Env = append(os.Environ(), "TZ=UTC") // for CronJobs
 	var output strings.Builder
 	manager.Stderr, manager.SysProcAttr = &output, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := manager.Start(); err != nil {

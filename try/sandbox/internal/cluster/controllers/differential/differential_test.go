@@ -134,6 +134,10 @@ func (c *cluster) apply(step []fields) {
 			act.Verb = "create"
 			code, message = c.perform(act)
 		}
+		if code < http.StatusBadRequest && given["status"] != nil {
+			act.Verb, act.Subresource = "patch", "status"
+			code, message = c.perform(act)
+		}
 		if code >= http.StatusBadRequest {
 			c.Fatalf("%v: %s", given, message)
 		}
