@@ -8,6 +8,7 @@ import sys
 import application_bugs  # noqa: F401
 import availability_bugs  # noqa: F401
 import busy_bugs  # noqa: F401
+import cluster_bugs  # noqa: F401
 import common
 import correct  # noqa: F401
 import error_bugs  # noqa: F401

@@ -122,6 +122,12 @@ CASES = (
         "processes": [{"command": [
             "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager --secure-port=0"
             ' --kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false']}]},)),
+    # The tick lies within the reference run, but after the end of a run with an early step.
+    *bug("cron-suspended", "CronJob shop/backup.*suspend", "crashes", CHANGE,
+         {"env": ["SCHEDULE=25 * * * *"], "faults": ["crash", "early-step"]}),
+    Case("cron-forever", campaign(
+        "cron-suspended", {"env": ["SCHEDULE=*/5 * * * *"], "faults": ["crash"]},
+        {"expect": ["CronJob: has(object.status.lastSuccessfulTime)"]}, variant="fixed")),
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
     *bug("cloud-leak", "(?i)external", "crashes", cloud("sequential")),

@@ -36,10 +36,11 @@ std::optional<LateWrite> FindLateWrite(const RunRecord& reference, const std::st
   for (const WriteRecord& write : run->writes) {
     if (write.by() == WriteRecord::USER) break;
     if (!write.changed() || write.election()) continue;
+    const bool has_converged = write.ms() > FirstConvergenceMs(reference);
+    // The Job of an hourly CronJob must not hide the write of the controller that follows it.
+    if (has_converged && write.by() == WriteRecord::CLUSTER) continue;
     const int64_t delay_ms = write.ms() - std::exchange(changed_ms, write.ms());
-    const bool is_beyond_horizon =
-        delay_ms > horizon_ms && write.ms() > FirstConvergenceMs(reference);
-    if (is_beyond_horizon && write.by() != WriteRecord::CLUSTER) {
+    if (has_converged && delay_ms > horizon_ms) {
       return LateWrite{absl::StrCat(write.verb(), " ", TitleOf(snapshots.SubjectOf(write))),
                        delay_ms};
     }

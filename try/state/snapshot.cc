@@ -33,6 +33,8 @@ bool IsCreatedPeriodically(const Subject& object, const Mask& mask) {
 
 bool IsCompared(const std::vector<const protocol::Facts*>& chain, const Mask& mask) {
   if (chain[0]->is_history() || chain[0]->name() == "kube-root-ca.crt") return false;
+  if (absl::c_any_of(chain, [](const protocol::Facts* one) { return one->is_scheduled(); }))
+    return false;
   return mask.periodic_objects.empty() || absl::c_none_of(chain, [&](const protocol::Facts* one) {
            return IsCreatedPeriodically(StoredNameOf(*one), mask);
          });

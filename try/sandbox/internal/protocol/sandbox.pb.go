@@ -5121,6 +5121,8 @@ type Facts struct {
 	IsHistory bool   `protobuf:"varint,12,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"`   // A revision that a built-in controller keeps only for a rollback.
 	IsOneOff  bool   `protobuf:"varint,13,opt,name=is_one_off,json=isOneOff,proto3" json:"is_one_off,omitempty"`    // A Job, or a Pod that runs to completion and does not belong to one.
 	HasNoPods bool   `protobuf:"varint,15,opt,name=has_no_pods,json=hasNoPods,proto3" json:"has_no_pods,omitempty"` // A Job whose status counts no Pod, whether running or ended.
+	// A Job for a tick of a CronJob. Whether it exists depends on the time at which a run ends.
+	IsScheduled bool `protobuf:"varint,16,opt,name=is_scheduled,json=isScheduled,proto3" json:"is_scheduled,omitempty"`
 	// The object's metadata.managedFields as sorted lines, without times and the keys of list items.
 	// They decide what a later server-side apply removes.
 	FieldOwners   string `protobuf:"bytes,14,opt,name=field_owners,json=fieldOwners,proto3" json:"field_owners,omitempty"`
@@ -5252,6 +5254,13 @@ func (x *Facts) GetIsOneOff() bool {
 func (x *Facts) GetHasNoPods() bool {
 	if x != nil {
 		return x.HasNoPods
+	}
+	return false
+}
+
+func (x *Facts) GetIsScheduled() bool {
+	if x != nil {
+		return x.IsScheduled
 	}
 	return false
 }
@@ -5944,7 +5953,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\acommand\x18\x02 \x01(\tR\acommand\x12 \n" +
 	"\vcalled_kind\x18\xa0\x01 \x01(\tR\n" +
 	"calledKind\x12\x14\n" +
-	"\x05times\x18\x03 \x03(\tR\x05times\"\xc3\x04\n" +
+	"\x05times\x18\x03 \x03(\tR\x05times\"\xe6\x04\n" +
 	"\x05Facts\x122\n" +
 	"\x06fields\x18\x01 \x03(\v2\x1a.try_.protocol.Facts.FieldR\x06fields\x12\x14\n" +
 	"\x05times\x18\x02 \x03(\tR\x05times\x12\x12\n" +
@@ -5964,6 +5973,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"is_one_off\x18\r \x01(\bR\bisOneOff\x12\x1e\n" +
 	"\vhas_no_pods\x18\x0f \x01(\bR\thasNoPods\x12!\n" +
+	"\fis_scheduled\x18\x10 \x01(\bR\visScheduled\x12!\n" +
 	"\ffield_owners\x18\x0e \x01(\tR\vfieldOwners\x1a\x8f\x01\n" +
 	"\x05Field\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,9 @@ func OfObject(o *unstructured.Unstructured, crds []*unstructured.Unstructured, p
 	f.FieldOwners = fieldOwners(o)
 	kind := shapeOf(o.GroupVersionKind(), crds)
 	for _, name := range slices.Sorted(maps.Keys(o.Object)) {
+		if f.Kind == "CronJob" && name == "status" { // it only describes the Jobs of Facts.is_scheduled
+			continue
+		}
 		part := kind
 		if name == "metadata" { // a CRD does not describe it
 			part = builtInShape(corev1.SchemeGroupVersion.WithKind("ConfigMap"))
@@ -115,6 +119,7 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 	case kind == "Job.batch":
 		f.IsOneOff = true
 		f.HasNoPods = !countsPods(o)
+		f.IsScheduled = owner == "CronJob" && isTickOf(f.OwnerName, f.Name)
 	case kind == "Pod":
 		f.Address = text("status", "podIP")
 		f.IsOneOff = text("spec", "restartPolicy") != "Always" && owner != "Job"
@@ -122,6 +127,14 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 		f.Address = text("spec", "clusterIP")
 	}
 	return f
+}
+
+// tickSuffix matches the minutes since 1970.
+var tickSuffix = regexp.MustCompile(`-\d{8}$`)
+
+// isTickOf reports whether a Job has a name that the CronJob controller gives, unlike a Job that is started by hand.
+func isTickOf(cronJob, job string) bool {
+	return job != cronJob && job == cronJob+tickSuffix.FindString(job)
 }
 
 // Kubernetes assigns these fields. A template's hash may depend on a timestamp, and the template

@@ -1,0 +1,17 @@
+"""Controllers whose result depends on the work of Kubernetes' own controllers."""
+
+import os
+
+from common import FIXED, case, job_spec, owned_by
+from kube import ensure, get, set_status
+
+
+@case()
+def cron_suspended(app):
+    """Creates a CronJob with $SCHEDULE. Unless FIXED, a second attempt creates it suspended."""
+    is_retry = bool(get("ConfigMap", "settings"))
+    ensure("ConfigMap", "settings")
+    spec = {"schedule": os.environ["SCHEDULE"], "suspend": is_retry and not FIXED,
+            "jobTemplate": {"spec": job_spec()}}
+    ensure("CronJob", "backup", owned_by(app), spec=spec)
+    set_status(app, phase="Ready")
