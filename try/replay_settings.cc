@@ -46,7 +46,7 @@ bool IsHostSetting(const std::string& key) {
                         "real-horizon",
                         "timeout",
                         "service-account",
-                        "disable-controller"});
+                        "cluster-controllers"});
 }
 
 Environment EnvironmentOf(const config::Campaign& campaign) {

@@ -56,6 +56,7 @@ def text(source):
     import re  # See wire.py.
 
     source = re.sub(r"\b(App|app)(s?)\b(?!\.py|\.yaml|-stub)", lambda m: word(m[1]) + m[2], source)
-    source = re.sub(r"(?<=status\.)(?!lastSuccessfulTime)\w+", lambda m: word(m[0]), source)
+    source = re.sub(r"(?<=status\.)(?!lastSuccessfulTime|succeeded)\w+", lambda m: word(m[0]),
+                    source)
     return re.sub(r"(?<=^spec: )\{image: (.*), size", lambda m: (
         f"{{{word('image')}: {m[1]}, {word('size')}"), source, flags=re.M)

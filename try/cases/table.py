@@ -58,7 +58,7 @@ RESULTS = {controller: result for controllers, result in (
     # These set a Ready condition.
     ("fine-apply fine-retries fine-versioned fine-transitions fine-last-error claims-ready", {}),
     ("fails-at-once", {}),
-    ("hidden-by-delete requeue-after slow-start heartbeat configmap-lock",
+    ("hidden-by-delete requeue-after slow-start heartbeat configmap-lock success-policy",
      status("status.backedUp")),
     ("job-twice upgrade-renames", status('status.phase == "Done"')),
     ("status-skipped lease-abandoned", status('status.phase == "Accepted"')),
@@ -117,7 +117,7 @@ CASES = (
     # It takes several times as long as most others, so it starts first.
     Case("cronjob", ({
         "apply": ["objects/cronjob.yaml"],
-        "disable-controller": ["cronjob"],
+        "cluster-controllers": ["-cronjob"],
         "expect": ["CronJob: has(object.status.lastSuccessfulTime)"],
         "processes": [{"command": [
             "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager --secure-port=0"
@@ -128,6 +128,10 @@ CASES = (
     Case("cron-forever", campaign(
         "cron-suspended", {"env": ["SCHEDULE=*/5 * * * *"], "faults": ["crash"]},
         {"expect": ["CronJob: has(object.status.lastSuccessfulTime)"]}, variant="fixed")),
+    *bug("real-manager", *EXTRA_BACKUP,
+         {"cluster-controllers": ["real"], "expect": ["Job: object.status.succeeded == 1"],
+          "faults": ["crash"], "focus": ["ConfigMap: true"], "horizon": "1m"},
+         controller="success-policy", output="(?s)^(?!.*(not imitated|not deterministic))"),
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
     *bug("cloud-leak", "(?i)external", "crashes", cloud("sequential")),

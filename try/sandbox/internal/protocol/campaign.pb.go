@@ -277,8 +277,9 @@ type Campaign struct {
 	//
 	// By default it is that of the operator's Deployment, or is inferred from the role bindings.
 	ServiceAccount *string `protobuf:"bytes,51,opt,name=service_account,json=serviceAccount" json:"service_account,omitempty"`
-	// Built-in controllers to turn off, such as `job`.
-	DisableController []string `protobuf:"bytes,52,rep,name=disable_controller,json=disableController" json:"disable_controller,omitempty"`
+	// Changes to the built-in controllers: `real` runs kube-controller-manager in place of Stopgap's
+	// imitation, and an item such as `-job` turns one controller off.
+	ClusterControllers []string `protobuf:"bytes,52,rep,name=cluster_controllers,json=clusterControllers" json:"cluster_controllers,omitempty"`
 	// The images whose containers really run, by their name in a Pod, such as
 	// `{valkey/valkey: {pull: 'valkey/valkey:9'}}`.
 	//
@@ -605,9 +606,9 @@ func (x *Campaign) GetServiceAccount() string {
 	return ""
 }
 
-func (x *Campaign) GetDisableController() []string {
+func (x *Campaign) GetClusterControllers() []string {
 	if x != nil {
-		return x.DisableController
+		return x.ClusterControllers
 	}
 	return nil
 }
@@ -1842,7 +1843,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\x9d\x12\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\xb8\x12\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1898,8 +1899,8 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\atimeout\x18+ \x01(\t:\x021mB\f\x82\xb5\x18\bZ\x021sb\x021hR\atimeout\x12T\n" +
 	"\x03env\x182 \x03(\tBB\x82\xb5\x18>\n" +
 	"\fNAME[=VALUE]B\x06^[^=-]J&^(KUBECONFIG(=|$)|KUBERNETES_SERVICE_)R\x03env\x12C\n" +
-	"\x0fservice_account\x183 \x01(\tB\x1a\x82\xb5\x18\x16B\x14^(none|[^/]+/[^/]+)$R\x0eserviceAccount\x12-\n" +
-	"\x12disable_controller\x184 \x03(\tR\x11disableController\x122\n" +
+	"\x0fservice_account\x183 \x01(\tB\x1a\x82\xb5\x18\x16B\x14^(none|[^/]+/[^/]+)$R\x0eserviceAccount\x12H\n" +
+	"\x13cluster_controllers\x184 \x03(\tB\x17\x82\xb5\x18\x13B\x11^(real|-[a-z-]+)$R\x12clusterControllers\x122\n" +
 	"\x06images\x18B \x03(\v2\x12.try_.config.ImageB\x06\x82\xb5\x18\x02\x10\x01R\x06images\x12+\n" +
 	"\x06verify\x18C \x01(\v2\x13.try_.config.ClientR\x06verify\x12\x19\n" +
 	"\bpod_stub\x18< \x01(\tR\apodStub\x12\x1b\n" +

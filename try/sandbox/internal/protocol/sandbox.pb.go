@@ -5329,7 +5329,7 @@ func (x *ControlRequest_Start) GetHoldRequests() bool {
 // Runs built-in controllers until they have no work left or a request of theirs fails.
 type ControlRequest_Cluster struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Controllers   []string               `protobuf:"bytes,1,rep,name=controllers,proto3" json:"controllers,omitempty"`        // Names as in Campaign.disable_controller.
+	Controllers   []string               `protobuf:"bytes,1,rep,name=controllers,proto3" json:"controllers,omitempty"`        // Names as in Campaign.cluster_controllers, without "-".
 	Frozen        []string               `protobuf:"bytes,2,rep,name=frozen,proto3" json:"frozen,omitempty"`                  // UIDs of objects on which no controller acts.
 	PodStub       string                 `protobuf:"bytes,3,opt,name=pod_stub,json=podStub,proto3" json:"pod_stub,omitempty"` // Ends each running Pod. If empty, Pods keep running.
 	unknownFields protoimpl.UnknownFields

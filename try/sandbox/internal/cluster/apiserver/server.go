@@ -60,7 +60,8 @@ type Server struct {
 	Client  *http.Client // an administrator's client; request URLs must start with URL
 	Config  *rest.Config // an administrator's configuration
 	Storage *storage.Store
-	Minor   int // 34 for version 1.34; 0 if unknown
+	Minor   int    // 34 for version 1.34; 0 if unknown
+	Assets  string // the directory that contains kube-apiserver
 
 	options  Options
 	address  string
@@ -118,6 +119,7 @@ func (s *Server) start(ctx context.Context, timeout time.Duration) error {
 	if err != nil {
 		return err
 	}
+	s.Assets = filepath.Dir(program)
 	if s.Minor, err = minorOf(ctx, program); err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/cluster/manager"
 	"stopgap.dev/sandbox/internal/cluster/snapshot"
 	"stopgap.dev/sandbox/internal/cluster/webhooks"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -45,6 +46,7 @@ type Config struct {
 	// Send makes a request as an administrator.
 	Send    func(method, uri, contentType string, body []byte) (code int, response []byte, err error)
 	Kubelet Kubelet
+	Manager *manager.Manager // nil unless the real kube-controller-manager runs
 }
 
 // Kubelet runs the Pods' programs; see kubelet.Kubelet.
@@ -124,9 +126,38 @@ func (c *Cluster) refresh() error {
 	return nil
 }
 
+// setUpLimit ends Converge if the real controllers never come to rest. The first run continues their work.
+const setUpLimit = time.Minute
+
 // Converge performs actions outside a run, until none is left or one must wait for the controller.
 // prepare precedes each action. Pods take no time, and their programs do not start.
 func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error {
+	loops := livelocks{}
+	for end := c.config.Now().Add(setUpLimit); c.config.Now().Before(end); {
+		if err := c.convergeImitated(state, prepare); err != nil {
+			return err
+		}
+		writes, err := c.realWrites()
+		if err != nil {
+			return err
+		}
+		writes = slices.DeleteFunc(writes, func(w *manager.Write) bool { return loops.obstacle(w.Act) != "" })
+		switch {
+		case len(writes) > 0:
+			c.config.Manager.Perform(writes[0])
+			loops.performed(writes[0].Act)
+		case c.awaitsManager():
+			if err := c.config.Manager.Wait(); err != nil {
+				return err
+			}
+		default:
+			return nil
+		}
+	}
+	return nil
+}
+
+func (c *Cluster) convergeImitated(state *protocol.Snapshot, prepare func() error) error {
 	if err := c.refresh(); err != nil {
 		return err
 	}

@@ -56,9 +56,11 @@ type Run struct {
 	ownVersion uint64 // of the objects after the last action
 	// hasStartedPod is set from the start of a Pod's programs to the next write, which gets their effects.
 	hasStartedPod bool
+	// realRejection is the last write of kube-controller-manager that has failed since the last relevant change.
+	realRejection *protocol.BlockedWrite
 }
 
-// outlook is the result of IsPending. It holds for one version of the objects, until the deadline.
+// outlook is the result of isImitationPending. It holds for one version of the objects, until the deadline.
 type outlook struct {
 	isPending bool
 	awaitsPod bool
@@ -87,10 +89,16 @@ func (c *Cluster) NewRun(config RunConfig) *Run {
 func (r *Run) DisableFaults() { r.config.State.ClusterFaults = slices.Clone(r.cluster.faults.enabled) }
 
 // Deadline returns the next timer as of the last IsPending or Step, or the zero time.
-func (r *Run) Deadline() time.Time { return r.outlook.deadline }
+func (r *Run) Deadline() time.Time {
+	earliest := r.outlook
+	if manager := r.cluster.config.Manager; manager != nil {
+		earliest.addDeadline(manager.Deadline())
+	}
+	return earliest.deadline
+}
 
 // Unblock permits another attempt of a failing action. Call it after each relevant change.
-func (r *Run) Unblock() { r.isBlocked = false }
+func (r *Run) Unblock() { r.isBlocked, r.realRejection = false, nil }
 
 func (r *Run) check(err error) bool {
 	if err != nil {
@@ -101,10 +109,16 @@ func (r *Run) check(err error) bool {
 
 // IsPending reports whether the built-in controllers have work now. It starts no program.
 func (r *Run) IsPending() bool {
+	writes, err := r.cluster.realWrites()
+	r.check(err)
+	return r.isImitationPending() || len(writes) > 0
+}
+
+func (r *Run) isImitationPending() bool {
 	c := r.cluster
 	version, reports := c.config.Store.Version(), c.config.Kubelet.Version()
 	if r.outlook.hasExpired(c.config.Now()) || r.outlook.reports != reports {
-		r.Unblock() // the action that has become due precedes the failing one
+		r.isBlocked = false // the action that has become due precedes the failing one
 		clear(r.livelocks)
 	} else if r.outlook.version == version {
 		return r.outlook.isPending
@@ -126,7 +140,7 @@ func (r *Run) options() controllers.Options {
 
 // AwaitsPod reports whether a Pod is starting or terminating. It may miss that while IsPending holds.
 func (r *Run) AwaitsPod() bool {
-	r.IsPending()
+	r.isImitationPending()
 	return r.outlook.awaitsPod
 }
 
@@ -171,7 +185,7 @@ func (r *Run) Drain() {
 // Finish is like Drain, but also waits for the Pods. advance lets at most the given time pass.
 func (r *Run) Finish(advance func(time.Duration)) {
 	r.Drain()
-	for r.AwaitsPod() && !r.config.IsOver() {
+	for (r.AwaitsPod() || r.cluster.awaitsManager()) && !r.config.IsOver() {
 		advance(r.Deadline().Sub(r.cluster.config.Now()))
 		r.Drain()
 	}
@@ -202,7 +216,11 @@ func (r *Run) setDowntime(isDowntime bool) {
 	r.outlook.version = 0
 }
 
+// step prefers kube-controller-manager, as the imitated workload controllers precede the kubelet.
 func (r *Run) step() *controllers.Act {
+	if act := r.stepReal(); act != nil {
+		return act
+	}
 	act := r.next()
 	if act == nil {
 		return nil
@@ -212,10 +230,7 @@ func (r *Run) step() *controllers.Act {
 		r.startPod(act)
 		return cmp.Or(r.step(), act)
 	}
-	if c.config.Store.Version() != r.ownVersion {
-		clear(r.livelocks)
-	}
-	if obstacle := r.livelocks.obstacle(act); obstacle != "" {
+	if obstacle := r.livelockAt(act); obstacle != "" {
 		r.config.SetBlockedWrite(health.RejectedWrite(act, obstacle))
 		r.isBlocked = true
 		return nil
@@ -236,11 +251,7 @@ func (r *Run) step() *controllers.Act {
 	if webhooks.IsUnavailable(code, response) {
 		return nil // retried at the next idle point
 	}
-	if r.hasStartedPod {
-		r.hasStartedPod = false
-		r.config.External.Observe()
-	}
-	r.config.Record(w)
+	r.record(w)
 	isDiscarded := isAccepted && !act.HadEffect(c.config.Store.Objects())
 	if isDiscarded {
 		r.config.SetBlockedWrite(health.DiscardedWrite(act))
@@ -249,11 +260,27 @@ func (r *Run) step() *controllers.Act {
 	if !hasFailed {
 		r.livelocks.performed(act)
 	}
-	r.ownVersion = c.config.Store.Version()
 	// A webhook may deny a request because its own read has failed.
 	isDueToFault := r.config.Session.FailedReads() != failedReads
 	r.isBlocked = hasFailed && !c.mayRetry(act) && !isDueToFault
 	return act
+}
+
+// livelockAt returns why an action would only continue a livelock, or "".
+func (r *Run) livelockAt(act *controllers.Act) string {
+	if r.cluster.config.Store.Version() != r.ownVersion {
+		clear(r.livelocks)
+	}
+	return r.livelocks.obstacle(act)
+}
+
+func (r *Run) record(w *protocol.WriteRecord) {
+	if r.hasStartedPod {
+		r.hasStartedPod = false
+		r.config.External.Observe()
+	}
+	r.config.Record(w)
+	r.ownVersion = r.cluster.config.Store.Version()
 }
 
 func (r *Run) startPod(act *controllers.Act) {
@@ -272,11 +299,11 @@ func (r *Run) next() *controllers.Act {
 	if r.config.IsOver() {
 		return nil
 	}
-	isPending := r.IsPending()
+	isPending := r.isImitationPending()
 	if r.isBlocked {
 		return nil
 	}
-	r.config.SetBlockedWrite(nil)
+	r.config.SetBlockedWrite(r.realRejection)
 	if !isPending {
 		return nil
 	}

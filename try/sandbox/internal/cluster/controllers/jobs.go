@@ -19,6 +19,14 @@ func loseJob(w *state) *Act {
 	return nil
 }
 
+// pruneJob deletes a finished Job if Options.PruneJobs is set.
+func pruneJob(w *state, job *object) *Act {
+	if !w.options.PruneJobs || job.deleting || !finished(job) {
+		return nil
+	}
+	return w.remove(job, fields{"propagationPolicy": "Background"})
+}
+
 func finished(job *object) bool { return isTrue(job, "Complete") || isTrue(job, "Failed") }
 
 // isManaged reports whether the Job controller still has work to do for a Job.
@@ -67,9 +75,6 @@ func releaseOrphans(w *state) *Act {
 func expire(w *state, job *object) *Act {
 	if job.deleting || !finished(job) {
 		return nil
-	}
-	if w.options.PruneJobs {
-		return w.remove(job, fields{"propagationPolicy": "Background"})
 	}
 	ttl := number(-1, job.spec, "ttlSecondsAfterFinished")
 	for _, condition := range list(job.status, "conditions") {

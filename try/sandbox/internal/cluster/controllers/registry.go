@@ -71,6 +71,7 @@ var rules = []struct {
 	{cronJobController, forEach(cronJobKind, runCronJob)},
 	{jobController, claimChildren(jobKind, podKind)},
 	{jobController, runJob},
+	{clusterFault, forEach(jobKind, pruneJob)},
 	{ttlController, forEach(jobKind, expire)},
 	{kubelet, registerNode},
 	{nodeController, forEach(nodeKind, untaint)},

@@ -2,6 +2,7 @@ package controllers
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -17,6 +18,20 @@ func TestADisabledControllerDoesNothing(t *testing.T) {
 	for _, name := range []string{"", "jobs"} {
 		if _, err := Select(name); !strings.Contains(fmt.Sprint(err), "job-controller") {
 			t.Errorf("%q: %v", name, err)
+		}
+	}
+}
+
+func TestAControllerIsEitherImitatedOrRealOrOff(t *testing.T) {
+	setting, err := ParseSetting([]string{"real", "-job"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	type versions struct{ isImitated, isReal bool }
+	for c, want := range map[controller]versions{jobController: {}, cronJobController: {isReal: true}, volumeBinder: {isImitated: true}} {
+		got := versions{isImitated: !setting.Disabled[c.name], isReal: !slices.Contains(setting.Real, "-"+c.alias)}
+		if got != want {
+			t.Errorf("%s: got %+v, want %+v", c.name, got, want)
 		}
 	}
 }

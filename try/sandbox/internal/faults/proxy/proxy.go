@@ -32,6 +32,8 @@ type Proxy struct {
 	User     string             // whose permissions the controller has; empty for an administrator
 	// Session serves the controller's requests. If it is nil, they are only forwarded.
 	Session *Session
+	// Manager receives the writes of kube-controller-manager. It must be set if that program runs.
+	Manager Manager
 
 	programs gostack.Programs
 }
@@ -85,6 +87,9 @@ func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 	}
 	if info.Verb == "watch" {
 		return p.watch(q, nil)
+	}
+	if x.Conn.IsFromStub() && x.Conn.Owner.Role == lockstep.Manager && q.isWrite() {
+		return p.writeOfManager(q)
 	}
 	result := p.Upstream.Do(q.upstream())
 	if s := p.Session; s != nil && x.Conn.Owner.Role == lockstep.Pod && q.isWrite() && info.Resource != "events" {

@@ -29,6 +29,8 @@ const (
 	Command
 	// Pod is a container or its stub. It is like a Server whose timers are at most podLateness late.
 	Pod
+	// Manager is kube-controller-manager. It runs only during World.SettleManager.
+	Manager
 )
 
 // Container confines a program to a mount namespace, and to a PID and a user namespace of its own. It needs

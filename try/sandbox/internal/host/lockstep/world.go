@@ -63,6 +63,7 @@ const (
 	everything focus = iota
 	noControllers
 	onlyServers
+	onlyManager
 )
 
 // ErrAborted is the error of a World after Abort.
@@ -144,8 +145,8 @@ func (w *World) setOrder(seed uint64) {
 // Halt stops all programs and tasks where they are. It may be called in a task, which goes on until it waits.
 func (w *World) Halt() { w.fail(ErrHalted) }
 
-// Resume continues a halted World as after a crash of the controller: it kills the Controllers and Commands,
-// and ends their tasks and connections. order is as in Reset, but older programs keep theirs.
+// Resume continues a halted World as after a crash of the controller: it kills the Controllers, the Commands and
+// the Manager, and ends their tasks and connections. order is as in Reset, but older programs keep theirs.
 func (w *World) Resume(order uint64) error {
 	w.mu.Lock()
 	if w.err == ErrHalted {
@@ -153,7 +154,7 @@ func (w *World) Resume(order uint64) error {
 	}
 	w.mu.Unlock()
 	w.setOrder(order)
-	hasCrashed := func(p *Process) bool { return p != nil && p.isForeground() }
+	hasCrashed := func(p *Process) bool { return p != nil && (p.isForeground() || p.Role == Manager) }
 	for _, p := range slices.Clone(w.processes) {
 		if hasCrashed(p) {
 			p.Kill()
@@ -330,6 +331,10 @@ func (w *World) resume(t *task) {
 // isInFocus reports whether a program and its tasks may run. p is nil for a task of the sandbox.
 func (w *World) isInFocus(p *Process) bool {
 	switch {
+	case p != nil && p.Role == Manager:
+		return w.focus == onlyManager
+	case w.focus == onlyManager:
+		return false
 	case p == nil || p.Role == Server || p.Role == Pod:
 		return true
 	case p.Role == Command:
@@ -480,6 +485,12 @@ func (w *World) Aside(f func()) { w.with(max(w.focus, noControllers), f) }
 
 // SettlePods runs the Pods and the Servers until they are idle. A task may call it.
 func (w *World) SettlePods() { w.with(onlyServers, func() { w.Settle(Always) }) }
+
+// SettleManager runs the Manager until it is idle, and returns the time until its next timer. A task may call it.
+func (w *World) SettleManager() time.Duration {
+	w.with(onlyManager, func() { w.Settle(Always) })
+	return w.nextTimerOf(func(p *Process) bool { return p.Role == Manager })
+}
 
 // Together undoes Aside during f.
 func (w *World) Together(f func()) { w.with(everything, f) }

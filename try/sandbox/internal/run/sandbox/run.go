@@ -172,6 +172,10 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	r.connectActors(objects)
 	s.current, s.proxy.Session = r, r.session
 	r.noteGivenState()
+	if err := s.cluster.StartManager(); err != nil {
+		r.end()
+		return nil, err
+	}
 	s.server.Storage.Skip(int64(q.SkippedVersions))
 	if isWithinStep := state.RequestsDone > 0; isWithinStep && q.Fault.GetSteps() == 0 {
 		r.steps.Continue() // no convergence point lies within a step

@@ -129,9 +129,13 @@ func (u *setUp) defineKinds() (err error) {
 // prepareStubs creates the stubs and the built-in controllers. It starts no program.
 func (u *setUp) prepareStubs() error {
 	s, c := u.sandbox, u.campaign
-	disabled, err := controllers.Select(c.GetDisableController()...)
+	setting, err := controllers.ParseSetting(c.GetClusterControllers())
 	if err != nil {
-		return protocol.InputErrorf("disable-controller: %v", err)
+		return protocol.InputErrorf("cluster-controllers: %v", err)
+	}
+	manager, err := s.prepareManager(setting)
+	if err != nil {
+		return err
 	}
 	if c.GetAppStub() != "" && s.network.Router == nil {
 		return protocol.InputErrorf("app-stub cannot replace the resolver's configuration: %v", s.network.ResolverErr)
@@ -155,13 +159,14 @@ func (u *setUp) prepareStubs() error {
 			Kinds:           controllers.KindsOf(s.input.CRDObjects()),
 			RootCertificate: string(s.authority.Certificate),
 			Minor:           s.server.Minor,
-			Disabled:        disabled,
+			Disabled:        setting.Disabled,
 		},
 		Now:     s.world.Now,
 		Store:   s.snapshots,
 		Kinds:   s.kinds,
 		Send:    s.upstream.Admin,
 		Kubelet: s.kubelet,
+		Manager: manager,
 	})
 	var onBoundary func()
 	if c.GetThorough() && c.GetDependency() != "" && c.GetDependencyDump() != "" {
@@ -235,6 +240,9 @@ func (u *setUp) populate() (err error) {
 	}
 	if err := s.snapshots.HideExisting(); err != nil {
 		return fmt.Errorf("hiding the API server's own objects: %w", err)
+	}
+	if err := s.cluster.StartManager(); err != nil {
+		return err
 	}
 	for _, stage := range []workload.Stage{workload.Prerequisites, workload.Admission, workload.Rest} {
 		if err := u.applyStage(stage); err != nil {

@@ -93,7 +93,6 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	r.errors.Wrote(w, isRelevant)
 	w.Snapshot = r.name
 	w.Ms = now.Sub(r.began).Milliseconds()
-	w.ClusterPending = r.builtIn.IsPending()
 	w.AwaitsPod = r.builtIn.AwaitsPod()
 	w.Disrupted = r.disruptedBy(w)
 	w.RunningPods = r.sandbox.kubelet.RunningPods()
@@ -104,6 +103,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	if w.By == protocol.WriteRecord_USER {
 		r.noteGivenState()
 	}
+	w.ClusterPending = r.builtIn.IsPending() // kube-controller-manager runs now, and may call a webhook that writes
 	if w.By != protocol.WriteRecord_CONTROLLER {
 		return
 	}
