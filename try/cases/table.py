@@ -132,6 +132,8 @@ CASES = (
          {"cluster-controllers": ["real"], "expect": ["Job: object.status.succeeded == 1"],
           "faults": ["crash"], "focus": ["ConfigMap: true"], "horizon": "1m"},
          controller="success-policy", output="(?s)^(?!.*(not imitated|not deterministic))"),
+    Case("not-imitated", campaign("success-policy", {"faults": ["downtime"]}, variant="fixed"),
+         output=r"not imitated: .*Job spec.successPolicy; set `cluster-controllers: \[real]`"),
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
     *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
     *bug("cloud-leak", "(?i)external", "crashes", cloud("sequential")),

@@ -21,6 +21,7 @@
 #include "reports/result.h"
 #include "try/oracles/json.h"
 #include "try/results/inner_values.h"
+#include "try/results/missing_features.h"
 #include "try/results/schedule_file.h"
 #include "try/search/schedule.h"
 #include "try/search/timeline.h"
@@ -309,6 +310,7 @@ SavedReference SaveReference(const std::string& schedule_dir, Search& search,
   for (const std::string& line : search.health().conditions)
     page.mutable_campaign()->add_conditions(line);
   for (const std::string& line : search.unplanned()) page.mutable_campaign()->add_unplanned(line);
+  AddMissingFeatures(search, page);
   for (const Problem& problem : search.health().problems) page.add_inconclusive(problem.text);
   for (const Unproven& one : search.success().unproven) page.add_inconclusive(one.text);
   reports::CauseReport& trace = *page.add_causes();

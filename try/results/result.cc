@@ -18,6 +18,7 @@
 #include "try/config/edit.h"
 #include "try/faults/selection.h"
 #include "try/results/evidence.h"
+#include "try/results/missing_features.h"
 #include "try/results/places.h"
 #include "try/results/position.h"
 #include "try/results/schedule_file.h"
@@ -401,6 +402,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
     result.mutable_campaign()->set_written(WrittenIn(*search.attempt()));
   for (const SavedTrigger& saved : search.triggers())
     *result.mutable_campaign()->add_triggers() = saved.report;
+  AddMissingFeatures(search, result);
   if (!search.has_begun()) {
     result.add_incomplete("no faults were injected, because the reference run failed");
     AddHealth(search, result);

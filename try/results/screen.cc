@@ -14,6 +14,7 @@
 #include "reports/render/timeline.h"
 #include "reports/result.h"
 #include "try/oracles/problem.h"
+#include "try/results/missing_features.h"
 #include "try/results/verdict.h"
 
 namespace try_ {
@@ -171,7 +172,8 @@ std::string OmissionsText(const std::vector<Result>& workloads) {
     notes.insert(campaign.unplanned().begin(), campaign.unplanned().end());
   }
   if (runs == 0 && masked.empty() && notes.empty()) return "";
-  return absl::StrCat("skipped: ", Plural(CountUnplannedKinds(workloads), "kind"), " of fault, ",
+  return MissingFeaturesText(notes) +
+         absl::StrCat("skipped: ", Plural(CountUnplannedKinds(workloads), "kind"), " of fault, ",
                       Plural(runs, "planned run"), "; masked: ", Plural(masked.size(), "field"),
                       "; ", Plural(notes.size(), "note"), "\n");
 }

@@ -199,7 +199,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -252,7 +252,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type Streak_End int32
@@ -301,7 +301,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
 }
 
 type Ended_Reason int32
@@ -359,7 +359,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 0}
 }
 
 type Failure_Source int32
@@ -414,7 +414,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0}
 }
 
 type Facts_Field_Type int32
@@ -463,7 +463,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47, 0, 0}
 }
 
 type Request struct {
@@ -2907,9 +2907,10 @@ type Observations struct {
 	HotLoop            *HotLoop `protobuf:"bytes,14,opt,name=hot_loop,json=hotLoop,proto3" json:"hot_loop,omitempty"`                                   // Only after a TIMEOUT, if there is one.
 	// The images that containers have named at any convergence point, sorted: those that `images`
 	// has, and the others.
-	RealImages      []string `protobuf:"bytes,15,rep,name=real_images,json=realImages,proto3" json:"real_images,omitempty"`
-	SimulatedImages []string `protobuf:"bytes,16,rep,name=simulated_images,json=simulatedImages,proto3" json:"simulated_images,omitempty"`
-	UnusedImages    []string `protobuf:"bytes,17,rep,name=unused_images,json=unusedImages,proto3" json:"unused_images,omitempty"` // The names in Campaign.images that nothing has run.
+	RealImages      []string          `protobuf:"bytes,15,rep,name=real_images,json=realImages,proto3" json:"real_images,omitempty"`
+	SimulatedImages []string          `protobuf:"bytes,16,rep,name=simulated_images,json=simulatedImages,proto3" json:"simulated_images,omitempty"`
+	UnusedImages    []string          `protobuf:"bytes,17,rep,name=unused_images,json=unusedImages,proto3" json:"unused_images,omitempty"`          // The names in Campaign.images that nothing has run.
+	MissingFeatures []*MissingFeature `protobuf:"bytes,30,rep,name=missing_features,json=missingFeatures,proto3" json:"missing_features,omitempty"` // Sorted by name.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3063,6 +3064,66 @@ func (x *Observations) GetUnusedImages() []string {
 	return nil
 }
 
+func (x *Observations) GetMissingFeatures() []*MissingFeature {
+	if x != nil {
+		return x.MissingFeatures
+	}
+	return nil
+}
+
+// A kind or a field that a run has used. A real cluster may act on it, but the sandbox does not.
+type MissingFeature struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                     // "HorizontalPodAutoscaler" or "Job spec.successPolicy".
+	IsInManager   bool                   `protobuf:"varint,2,opt,name=is_in_manager,json=isInManager,proto3" json:"is_in_manager,omitempty"` // Whether `cluster-controllers: [real]` provides it.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MissingFeature) Reset() {
+	*x = MissingFeature{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MissingFeature) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MissingFeature) ProtoMessage() {}
+
+func (x *MissingFeature) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MissingFeature.ProtoReflect.Descriptor instead.
+func (*MissingFeature) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *MissingFeature) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MissingFeature) GetIsInManager() bool {
+	if x != nil {
+		return x.IsInManager
+	}
+	return false
+}
+
 // A write that the controller repeats with only short timers in between.
 type HotLoop struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3075,7 +3136,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3087,7 +3148,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3100,7 +3161,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -3143,7 +3204,7 @@ type ClusterView struct {
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3155,7 +3216,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3168,7 +3229,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -3234,7 +3295,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3307,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3320,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -3314,7 +3375,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3387,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3400,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -3454,7 +3515,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3466,7 +3527,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3479,7 +3540,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Condition) GetType() string {
@@ -3529,7 +3590,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3541,7 +3602,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3554,7 +3615,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -3590,7 +3651,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3602,7 +3663,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3615,7 +3676,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -3652,7 +3713,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3664,7 +3725,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3677,7 +3738,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -3722,7 +3783,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3734,7 +3795,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3747,7 +3808,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -3792,7 +3853,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3804,7 +3865,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3817,7 +3878,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -3854,7 +3915,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3866,7 +3927,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3879,7 +3940,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -3928,7 +3989,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4001,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4014,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -4030,7 +4091,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4042,7 +4103,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4055,7 +4116,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -4122,7 +4183,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4134,7 +4195,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4147,7 +4208,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -4323,7 +4384,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4335,7 +4396,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4348,7 +4409,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -4400,7 +4461,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4412,7 +4473,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4425,7 +4486,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -4562,7 +4623,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4574,7 +4635,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4587,7 +4648,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -4661,7 +4722,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4673,7 +4734,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4686,7 +4747,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -4744,7 +4805,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4756,7 +4817,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4769,7 +4830,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -4831,7 +4892,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4843,7 +4904,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4856,7 +4917,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -4977,7 +5038,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4989,7 +5050,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5002,7 +5063,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Origin) GetRequest() *RunRequest {
@@ -5039,7 +5100,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5051,7 +5112,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5064,7 +5125,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -5132,7 +5193,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5144,7 +5205,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5157,7 +5218,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -5284,7 +5345,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5296,7 +5357,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5309,7 +5370,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -5338,7 +5399,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5350,7 +5411,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5363,7 +5424,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -5398,7 +5459,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5410,7 +5471,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[56]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5423,7 +5484,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -5690,7 +5751,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\x82\a\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xcc\a\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
 	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
@@ -5711,7 +5772,11 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\vreal_images\x18\x0f \x03(\tR\n" +
 	"realImages\x12)\n" +
 	"\x10simulated_images\x18\x10 \x03(\tR\x0fsimulatedImages\x12#\n" +
-	"\runused_images\x18\x11 \x03(\tR\funusedImages\"g\n" +
+	"\runused_images\x18\x11 \x03(\tR\funusedImages\x12H\n" +
+	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\"H\n" +
+	"\x0eMissingFeature\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\"\n" +
+	"\ris_in_manager\x18\x02 \x01(\bR\visInManager\"g\n" +
 	"\aHotLoop\x120\n" +
 	"\x05write\x18\x01 \x01(\v2\x1a.try_.protocol.WriteRecordR\x05write\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
@@ -5998,7 +6063,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Trigger_Moment)(0),            // 0: try_.protocol.Trigger.Moment
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -6032,46 +6097,47 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Question)(nil),               // 29: try_.protocol.Question
 	(*Answer)(nil),                 // 30: try_.protocol.Answer
 	(*Observations)(nil),           // 31: try_.protocol.Observations
-	(*HotLoop)(nil),                // 32: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 33: try_.protocol.ClusterView
-	(*MetExpectation)(nil),         // 34: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 35: try_.protocol.ObjectView
-	(*Condition)(nil),              // 36: try_.protocol.Condition
-	(*Obstacle)(nil),               // 37: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 38: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 39: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 40: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 41: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 42: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 43: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 44: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 45: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 46: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 47: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 48: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 49: try_.protocol.Controlled
-	(*Failure)(nil),                // 50: try_.protocol.Failure
-	(*Snapshot)(nil),               // 51: try_.protocol.Snapshot
-	(*Origin)(nil),                 // 52: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 53: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 54: try_.protocol.Facts
-	nil,                            // 55: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 56: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 57: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 58: try_.protocol.ControlRequest.Cluster
-	nil,                            // 59: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 60: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 61: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 62: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 63: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 64: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 65: try_.config.Campaign
-	(*Step)(nil),                   // 66: try_.config.Step
+	(*MissingFeature)(nil),         // 32: try_.protocol.MissingFeature
+	(*HotLoop)(nil),                // 33: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 34: try_.protocol.ClusterView
+	(*MetExpectation)(nil),         // 35: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 36: try_.protocol.ObjectView
+	(*Condition)(nil),              // 37: try_.protocol.Condition
+	(*Obstacle)(nil),               // 38: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 39: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 40: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 41: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 42: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 43: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 44: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 45: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 46: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 47: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 48: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 49: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 50: try_.protocol.Controlled
+	(*Failure)(nil),                // 51: try_.protocol.Failure
+	(*Snapshot)(nil),               // 52: try_.protocol.Snapshot
+	(*Origin)(nil),                 // 53: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 54: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 55: try_.protocol.Facts
+	nil,                            // 56: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 57: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 58: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 59: try_.protocol.ControlRequest.Cluster
+	nil,                            // 60: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 61: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 62: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 63: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 64: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 65: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 66: try_.config.Campaign
+	(*Step)(nil),                   // 67: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	13, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	14, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	47, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	48, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	16, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
 	30, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
@@ -6079,80 +6145,81 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	24, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
 	27, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
 	29, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	45, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	50, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	49, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	46, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	51, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	50, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	17, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	15, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	11, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	12, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	65, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	55, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	66, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	56, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	12, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	56, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	57, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	19, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	66, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	67, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	1,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
 	20, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
 	0,  // 25: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
 	18, // 26: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
 	23, // 27: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
 	1,  // 28: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	46, // 29: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	47, // 29: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
 	26, // 30: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
 	21, // 31: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
 	25, // 32: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	46, // 33: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	47, // 33: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
 	28, // 34: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
 	26, // 35: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
 	21, // 36: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	33, // 37: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	33, // 38: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	39, // 39: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	38, // 40: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	41, // 41: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	42, // 42: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	43, // 43: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	43, // 44: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	44, // 45: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	32, // 46: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	24, // 47: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	35, // 48: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	46, // 49: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	43, // 50: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	34, // 51: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	36, // 52: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	37, // 53: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 54: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 55: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	38, // 56: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	40, // 57: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 58: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	40, // 59: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 60: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	31, // 61: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	57, // 62: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	48, // 63: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	48, // 64: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	58, // 65: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	48, // 66: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	48, // 67: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	59, // 68: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	60, // 69: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 70: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	61, // 71: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	62, // 72: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	53, // 73: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	63, // 74: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	52, // 75: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	14, // 76: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	64, // 77: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 78: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	79, // [79:79] is the sub-list for method output_type
-	79, // [79:79] is the sub-list for method input_type
-	79, // [79:79] is the sub-list for extension type_name
-	79, // [79:79] is the sub-list for extension extendee
-	0,  // [0:79] is the sub-list for field type_name
+	34, // 37: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	34, // 38: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	40, // 39: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	39, // 40: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	42, // 41: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	43, // 42: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	44, // 43: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	44, // 44: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	45, // 45: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	33, // 46: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	32, // 47: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
+	24, // 48: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	36, // 49: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	47, // 50: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	44, // 51: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	35, // 52: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	37, // 53: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	38, // 54: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 55: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 56: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	39, // 57: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	41, // 58: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 59: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	41, // 60: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 61: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	31, // 62: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	58, // 63: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	49, // 64: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	49, // 65: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	59, // 66: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	49, // 67: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	49, // 68: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	60, // 69: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	61, // 70: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 71: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	62, // 72: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	63, // 73: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	54, // 74: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	64, // 75: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	53, // 76: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	14, // 77: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	65, // 78: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 79: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	80, // [80:80] is the sub-list for method output_type
+	80, // [80:80] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -6186,7 +6253,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[39].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[40].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -6201,7 +6268,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   57,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -19,6 +19,9 @@ func (c *Cluster) StartManager() error {
 	return c.config.Manager.Start()
 }
 
+// HasManager reports whether the real kube-controller-manager runs.
+func (c *Cluster) HasManager() bool { return c.config.Manager != nil }
+
 func (c *Cluster) realWrites() ([]*manager.Write, error) {
 	if c.config.Manager == nil {
 		return nil, nil

@@ -26,6 +26,7 @@ func (r *run) addView() {
 		BlockedWrite:    r.errors.BlockedWrite(),
 	}
 	r.describePods(view)
+	r.missing.AddIdleCluster(s.snapshots.Objects(), r.Now())
 	r.views = append(r.views, view)
 	if r.achievements.IsEmpty() {
 		return
@@ -88,6 +89,7 @@ func (s *sandbox) expectationsAfter(step int) []*invariant.Invariant {
 func (r *run) observations() *protocol.Observations {
 	all := r.errors.Observations()
 	all.Views = r.views
+	all.MissingFeatures = r.missing.Sorted(r.sandbox.cluster.HasManager())
 	all.Unreachable, all.ApplicationRefused = r.unreachable, r.applicationRefused
 	all.RealImages, all.SimulatedImages, all.UnusedImages = r.realImages, r.simulatedImages, r.sandbox.kubelet.UnusedImages()
 	all.AppStubHasNoFiles = r.stubs.AppHasNoFiles()

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/cluster/builtin"
+	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/faults/actions"
 	"stopgap.dev/sandbox/internal/faults/leadership"
 	"stopgap.dev/sandbox/internal/faults/proxy"
@@ -65,6 +66,7 @@ type run struct {
 	errors       *health.Errors
 	views        []*protocol.ClusterView
 	achievements *invariant.Achievements
+	missing      controllers.MissingFeatures
 
 	// See Ended.
 	longestWaitMs   []int64
@@ -157,7 +159,7 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	r := &run{
 		sandbox: s, request: q, options: options, began: s.world.Now(), state: state, name: q.Snapshot,
 		activity: convergence.NewActivity(), errors: health.NewErrors(), achievements: s.checks.NewAchievements(),
-		commands: commands{}, faults: faults,
+		commands: commands{}, faults: faults, missing: controllers.MissingFeatures{},
 	}
 	if s.hasImages() && s.opened != nil {
 		r.short = convergence.NewShortHorizon(s.horizon, s.opened.Campaign.Horizon != nil)

@@ -14,11 +14,8 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"time"
-
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/cluster/builtin"
@@ -396,10 +393,6 @@ func (s *sandbox) limits() (limits []string) {
 	}
 	if warning := cmp.Or(s.pods.Warning, s.account.Warning); warning != "" && s.account.Name == "" {
 		limits = append(limits, warning)
-	}
-	isQuota := func(o *unstructured.Unstructured) bool { return o.GetKind() == "ResourceQuota" }
-	if slices.ContainsFunc(s.input.AllObjects(), isQuota) {
-		limits = append(limits, "no quota controller runs: a ResourceQuota is enforced only if its status is given, and its usage never decreases")
 	}
 	if !s.isolated {
 		limits = append(limits, "the controller can reach the host's network, and runs cannot execute in parallel; "+namespacesRemedy)

@@ -54,6 +54,7 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 	r.journal.Observe(w, s.snapshots.ByKey())
 	for _, change := range r.journal.Versions() {
 		o := cmp.Or(change.After, change.Before)
+		r.missing.AddObject(o)
 		if s.pods.Mounts(o.GetKind(), o.GetNamespace(), o.GetName()) {
 			r.check(s.pods.UpdateVolumes(len(r.replicas.All()), change.Before, s.snapshots.Objects()))
 		}

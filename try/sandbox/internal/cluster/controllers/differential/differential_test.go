@@ -46,10 +46,15 @@ func TestConvergedStatesMatchKubeControllerManager(t *testing.T) {
 	c, steps := newCluster(t), readSteps()
 	start := must(c.store.Save(&protocol.Snapshot{}))
 	var ours []map[string]string
+	missing := controllers.MissingFeatures{}
 	for _, step := range steps {
 		c.apply(step)
 		c.converge()
 		ours = append(ours, normalize(c.store.Objects()))
+		missing.AddIdleCluster(c.store.Objects(), time.Now())
+	}
+	for name := range missing {
+		t.Errorf("a scenario uses %s, which is reported as missing", name)
 	}
 	if err := c.store.Restore(must(c.store.Load(start))); err != nil {
 		t.Fatal(err)

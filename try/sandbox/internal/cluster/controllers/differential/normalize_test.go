@@ -15,12 +15,7 @@ import (
 
 // deliberate lists the fields in which our controllers differ on purpose, as a kind and a path.
 //
-// The scenarios also avoid this behavior, which we do not model:
-//   - Jobs: the back-off between Pods, podFailurePolicy, successPolicy and backoffLimitPerIndex.
-//   - Deployments: progressDeadlineSeconds, ReplicaFailure and proportional scaling.
-//   - DaemonSets: node selectors, taints and the limits of a rolling update. Every node gets a Pod,
-//     so that a workload runs on the single default node.
-//   - Volume expansion, which is immediate and needs no CSI driver.
+// The scenarios also avoid the behavior that we do not model; see docs/try/cluster.md.
 var deliberate = [][]string{
 	// Used only for latency metrics.
 	{"Endpoints", "metadata", "annotations", "endpoints.kubernetes.io/last-change-trigger-time"},
