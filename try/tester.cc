@@ -265,19 +265,22 @@ void Tester::ReportReference(const config::Workload& workload, const absl::Statu
     if (skipped.unusable() && status.ok()) continue;  // The report lists it.
     WarnOnce(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
   }
+  const bool is_generated = !workload.entry.empty() && workload.entry != workload.campaign.name();
+  const bool changes_sample =
+      absl::c_any_of(workload.campaign.steps(), std::mem_fn(&config::Step::has_patch));
+  const bool ignores_change =
+      !search.success().IsProven() && !search.success().ignored_steps.empty();
+  if (is_generated && changes_sample && (!status.ok() || ignores_change)) {
+    WarnOnce(
+        "to leave out a change that the controller does not support, list the other workloads: "
+        "`generate: [create, delete, recreate]`");
+  }
   if (!status.ok()) {
     const std::string message =
         WithSecretsOf(search, environment).Redact(std::string(status.message()));
     // Not Warn: the message may include several lines of the controller's output.
     std::fprintf(stderr, "stopgap: %s%s\n", trial.prefix.c_str(),
                  reports::Printable(project_.file().Locate(workload.entry, message)).c_str());
-    const bool is_generated_change =
-        !workload.entry.empty() && workload.entry != workload.campaign.name() &&
-        absl::c_any_of(workload.campaign.steps(), std::mem_fn(&config::Step::has_patch));
-    if (is_generated_change)
-      WarnOnce(
-          "to leave out a change that the controller does not support, list the other workloads: "
-          "`generate: [create, delete, recreate]`");
     untested.set_headline(message.substr(0, message.find('\n')));
     Save(search, environment, untested.headline());
     trial.has_failed = !search.is_inconclusive();

@@ -101,7 +101,8 @@ class CausesTest(ProofTestCase):
         has_reloaded = "objects.exists(o, has(o.data) && has(o.data.image))"
         self.use("reloads", **table.CHANGE, expect=[has_reloaded],
                  faults=["crash", "failed-read", "lost-request"])
-        self.bugs(3)
+        for bug in self.bugs(3):
+            self.assertEqual(len({"reads of" in faults for faults in bug["seen_in"]}), 1, bug["id"])
 
     def test_a_cause_is_the_same_in_two_namespaces(self):
         other = self.write("other.yaml", (HERE / APP).read_text().replace("shop", "other"))

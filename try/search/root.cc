@@ -233,11 +233,20 @@ std::string WordsOf(const std::string& message) {
 // No line of it has then written anything, so only the fault shows where it has dropped the work:
 // at a failed read, at a failed write, or by missing the event.
 std::string WayOfDropping(const History& history) {
-  const Fault& fault = history[0].request.fault;
+  const Fault& fault = history.back().request.fault;
   const FaultAction* during = FindAction(fault.trigger().during());
   const FaultAction& action = during != nullptr ? *during : ActionOf(fault);
   if (action.fails_reads) return "read";
   return action.fails_write ? "write" : "";
+}
+
+// A request that fails after a crash is no cause of its own if the crash alone does the same harm.
+void LinkWithPlainRestart(const History& history, Root root, Roots& roots) {
+  const bool has_other_fault = history.back().request.has_fault() && root.fault.empty();
+  if (history.size() != 2 || has_other_fault) return;
+  root.fault = absl::StrCat("crash ", history[0].writes, " ", history[0].converged);
+  root.only_connects = true;
+  roots.insert(root);
 }
 
 bool OmitsFirstReaction(const Departure& departure, const Course& reference) {
@@ -310,7 +319,10 @@ Roots RootsOfDeparture(const History& history, const Differences& differences,
     if (one.object != lead->object) continue;
     const std::string calls = calls_of(one);
     Root root = RootAt(earliest, one, calls);
-    if (OmitsFirstReaction(earliest, usual)) root.fault = WayOfDropping(history);
+    if (OmitsFirstReaction(earliest, usual)) {
+      root.fault = WayOfDropping(history);
+      LinkWithPlainRestart(history, root, roots);
+    }
     roots.insert(root);
     const bool is_in_state = one.stem.has_value();
     if (failing.faulted != nullptr && is_in_state)
