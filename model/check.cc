@@ -263,17 +263,11 @@ class FromHere {
   const State start_;
 };
 
-// Returns the start of the quiet phase from `last` as a lasso, if that phase hangs, and sets
-// `hang`. The loop is the first cycle of states, or else the steps after the stem.
-std::optional<engine::Lasso<sim::World>> LassoOfQuietPhase(OperatorSystem& system,
-                                                           const sim::World& last, Hang& hang) {
+// Returns the start of a quiet phase that hangs as a lasso. `moves` are its steps from `last`. The
+// loop is the first cycle of states, or else the steps after the stem.
+engine::Lasso<sim::World> LassoOfQuietPhase(OperatorSystem& system, const sim::World& last,
+                                            std::vector<Move> moves) {
   constexpr size_t kStepsShown = 80;
-  WalkCounts counts;
-  Walk walk(system, last, counts, /*faults=*/1);
-  walk.RunQuietPhase();
-  if (!walk.failure() || !walk.failure()->is_hang) return std::nullopt;
-  hang = {walk.failure()->property, walk.failure()->text};
-  std::vector<Move> moves = walk.moves();
   const bool goes_on = moves.size() > kStepsShown;
   if (goes_on) moves.resize(kStepsShown);
   const std::vector<engine::PathEntry> entries = PathOf(system, last, moves).entries;
@@ -289,16 +283,53 @@ std::optional<engine::Lasso<sim::World>> LassoOfQuietPhase(OperatorSystem& syste
   return engine::Lasso<sim::World>{{entries.begin(), loop}, {loop, entries.end()}, last, last};
 }
 
+// Returns the steps of a path from `last`, without their violations: a continuation does not know
+// the faults before it. `began_ms` is the time of the initial state.
+engine::Timeline ContinuationOf(OperatorSystem& system, const sim::World& last,
+                                const engine::Path& path, int64_t began_ms) {
+  FromHere from(system, last);
+  engine::Timeline continuation = TimelineOf(engine::Replay(from, path));
+  for (engine::TimelineStep& step : *continuation.mutable_steps()) {
+    step.clear_violations();
+    step.set_at_ms(step.at_ms() + last.now_ms - began_ms);
+  }
+  return continuation;
+}
+
+// Appends a quiet phase that has ended in a violation other than a hang. The recovery is then not
+// known to end, so the replay must not pass.
+void AddFailedRecovery(const engine::Timeline& continuation, const Walk::Failure& failure,
+                       ReplayDescription& description) {
+  auto& steps = *description.timeline.mutable_steps();
+  steps.MergeFrom(continuation.steps());
+  engine::PropertyViolation& violation = *steps.rbegin()->add_violations();
+  violation.set_property(std::string(InfoOf(failure.property).name));
+  violation.set_text(api::WithShortDigests(failure.text));
+  violation.set_event(-1);
+  AddViolated(failure.property, description.violated);
+}
+
 // Adds the lasso reachable from `last`, if any. `began_ms` is the time of the initial state.
 void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, int64_t began_ms,
                    ReplayDescription& description) {
   Hang hang = system.EndStateOf(last).DescribeHang();
-  // The future of an endless scenario is too large to search.
-  const std::optional<engine::Lasso<sim::World>> lasso =
-      system.IsEndless() && !spin
-          ? LassoOfQuietPhase(system, last, hang)
-          : engine::FindLasso(system, last,
+  std::optional<engine::Lasso<sim::World>> lasso;
+  if (system.IsEndless() && !spin) {  // Its future is too large to search.
+    WalkCounts counts;
+    Walk walk(system, last, counts, /*faults=*/1);
+    walk.RunQuietPhase();
+    if (!walk.failure()) return;
+    if (!walk.failure()->is_hang) {
+      const engine::Path path = PathOf(system, last, walk.moves());
+      return AddFailedRecovery(ContinuationOf(system, last, path, began_ms), *walk.failure(),
+                               description);
+    }
+    hang = {walk.failure()->property, walk.failure()->text};
+    lasso = LassoOfQuietPhase(system, last, walk.moves());
+  } else {
+    lasso = engine::FindLasso(system, last,
                               spin ? engine::LassoKind::kSpin : engine::LassoKind::kStuck);
+  }
   if (!lasso) return;
   const Property property = spin ? Property::kNoSpin : hang.property;
   engine::Cycle& cycle = *description.timeline.mutable_cycle();
@@ -307,14 +338,10 @@ void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, in
   engine::Path on;
   on.entries = lasso->stem;
   on.entries.insert(on.entries.end(), lasso->loop.begin(), lasso->loop.end());
-  FromHere from(system, last);
-  const engine::Timeline continuation = TimelineOf(engine::Replay(from, on));
+  const engine::Timeline continuation = ContinuationOf(system, last, on, began_ms);
   for (int at = 0; at < continuation.steps_size(); ++at) {
     const bool in_stem = static_cast<size_t>(at) < lasso->stem.size();
-    engine::TimelineStep& step = *(in_stem ? cycle.add_stem() : cycle.add_loop());
-    step = continuation.steps(at);
-    step.clear_violations();  // The continuation does not know the faults before it.
-    step.set_at_ms(step.at_ms() + last.now_ms - began_ms);
+    *(in_stem ? cycle.add_stem() : cycle.add_loop()) = continuation.steps(at);
   }
   for (const std::string& line : NewIn(lasso->ends, lasso->begins)) cycle.add_leaves(line);
   AddViolated(property, description.violated);
