@@ -29,7 +29,6 @@ ALLOWED_INCLUDES = {
     "engine": ("engine",),
     "sim": ("sim", "lifecycle/api"),
     "model": ("model", "engine", "sim", "lifecycle"),
-    "examples": ("examples", "sim/apiserver", "sim/values", "engine", "lifecycle/api"),
     "operator": ("operator", "lifecycle"),
     "operator/conformance": ("operator", "try/sandbox", "engine", "model", "sim", "lifecycle"),
     "reports": ("reports", "engine"),
@@ -43,7 +42,7 @@ ALLOWED_INCLUDES = {
     "cli/try": ("cli", "try", "reports", "engine"),
 }
 # The code that the gate's results depend on, which must be deterministic and silent.
-SIMULATION = ("engine", "examples", "lifecycle", "model", "sim", "reports/gate", "reports/tables")
+SIMULATION = ("engine", "lifecycle", "model", "sim", "reports/gate", "reports/tables")
 DIRECTORIES = tuple(dict.fromkeys(directory.split("/")[0] for directory in ALLOWED_INCLUDES))
 # Bazel runs a symlink to this file; resolve it to find the source tree.
 TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))

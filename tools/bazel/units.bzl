@@ -17,7 +17,6 @@ load(
 # The packages whose precompiled header has the lifecycle's protos. A change to those protos
 # rebuilds all of these packages.
 _LIFECYCLE_USERS = [
-    "examples",
     "gate",
     "lifecycle",
     "model",
