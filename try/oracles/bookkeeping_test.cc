@@ -16,7 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "nlohmann/json.hpp"
 #include "try/oracles/oracle.h"
-#include "try/sandbox/fake_facts.h"
+#include "try/testing/fake_facts.h"
 
 namespace try_ {
 namespace {

@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "try/config/file.h"
-#include "try/sandbox/fake_facts.h"
+#include "try/testing/fake_facts.h"
 
 namespace try_ {
 namespace {

@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "try/oracles/state.h"
-#include "try/sandbox/fake_facts.h"
 #include "try/state/text.h"
+#include "try/testing/fake_facts.h"
 
 namespace try_ {
 namespace {

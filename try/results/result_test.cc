@@ -1,4 +1,4 @@
-// Tests the reports of campaigns against the scripted controllers in try/sandbox/fake.cc.
+// Tests the reports of campaigns against the scripted controllers in try/testing/fake_sandbox.cc.
 
 #include "try/results/result.h"
 

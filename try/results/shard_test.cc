@@ -1,4 +1,4 @@
-// Tests sharded and time-limited campaigns against the controllers in try/sandbox/fake.cc.
+// Tests sharded and time-limited campaigns against the controllers in try/testing/fake_sandbox.cc.
 
 #include "try/results/shard.h"
 

@@ -1,4 +1,4 @@
-// Tests whole campaigns against the scripted controllers of try/sandbox/fake.cc.
+// Tests whole campaigns against the scripted controllers of try/testing/fake_sandbox.cc.
 #include "try/search/search.h"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// Sets up searches against the scripted controllers of try/sandbox/fake.cc.
+// Sets up searches against the scripted controllers of try/testing/fake_sandbox.cc.
 
 #ifndef TRY_SEARCH_TEST_UTIL_H_
 #define TRY_SEARCH_TEST_UTIL_H_
@@ -26,7 +26,7 @@ inline void AddRule(const std::string& field, const std::string& action, SearchO
 // Returns `options` with the fake sandbox and one process. `directory` must exist.
 inline SearchOptions WithFake(const std::vector<std::string>& command, const std::string& directory,
                               SearchOptions options = {}) {
-  options.pool.sandbox = {"try/sandbox/fake"};
+  options.pool.sandbox = {"try/testing/fake_sandbox"};
   options.pool.directory = directory;
   CampaignIn(options).add_processes()->mutable_command()->Assign(command.begin(), command.end());
   return options;

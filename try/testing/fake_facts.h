@@ -1,8 +1,8 @@
 // Stores objects as a sandbox would, for tests that have none. It knows no schema, and only the
 // timestamps of 2026-01-01. Package `facts` has the real rules and their tests.
 
-#ifndef TRY_SANDBOX_FAKE_FACTS_H_
-#define TRY_SANDBOX_FAKE_FACTS_H_
+#ifndef TRY_TESTING_FAKE_FACTS_H_
+#define TRY_TESTING_FAKE_FACTS_H_
 
 #include <filesystem>
 #include <fstream>
@@ -79,4 +79,4 @@ inline void SaveFakeObject(const std::string& directory, const std::string& dige
 
 }  // namespace try_::protocol
 
-#endif  // TRY_SANDBOX_FAKE_FACTS_H_
+#endif  // TRY_TESTING_FAKE_FACTS_H_

@@ -67,7 +67,7 @@
 #include "base/sha256.h"
 #include "google/protobuf/util/json_util.h"
 #include "nlohmann/json.hpp"
-#include "try/sandbox/fake_facts.h"
+#include "try/testing/fake_facts.h"
 
 namespace try_::protocol {
 namespace {
