@@ -4,7 +4,8 @@
     project_test.py STOPGAP TRACER FAKE_SANDBOX
     project_test.py STOPGAP TRACER --nightly
 
-Most cases use the scripted controllers of try/testing/fake_sandbox.cc. The others need an API server.
+Most cases use the scripted controllers of try/testing/fake_sandbox.cc.
+The others need an API server.
 """
 
 import json
