@@ -17,12 +17,38 @@ namespace {
 using google::protobuf::Descriptor;
 using google::protobuf::Message;
 
-using internal::KindRow;
+// Static properties of a kind.
+struct KindTraits {
+  bool has_status = false;  // Has a /status subresource.
+  bool namespaced = true;
+  bool shapes_pods = false;  // Affects Pod admission; see ShapesPods.
+};
+
+// A registry entry. The function pointers avoid looking up `metadata` by reflection.
+struct KindRow {
+  const char* name = nullptr;
+  const char* short_name = nullptr;
+  const char* api_version = nullptr;
+  KindTraits traits;
+  const Descriptor* (*descriptor)() = nullptr;
+  const Message& (*prototype)() = nullptr;
+  const ObjectMeta& (*meta)(const Message&) = nullptr;
+  ObjectMeta* (*mutable_meta)(Message*) = nullptr;
+};
 
 template <class T>
 constexpr KindRow MakeRow(const char* name, const char* short_name, const char* api_version,
                           KindTraits traits) {
-  return internal::MakeKindRow<T>(name, short_name, api_version, traits);
+  return {name,
+          short_name,
+          api_version,
+          traits,
+          [] { return T::descriptor(); },
+          []() -> const Message& { return T::default_instance(); },
+          [](const Message& object) -> const ObjectMeta& {
+            return static_cast<const T&>(object).metadata();
+          },
+          [](Message* object) { return static_cast<T*>(object)->mutable_metadata(); }};
 }
 
 constexpr const char* kCustom = kGroupVersion;
@@ -51,16 +77,7 @@ constexpr KindRow kRows[] = {
                            {.namespaced = false, .shapes_pods = true}),
 };
 
-// The kinds that the program has added, by number.
-std::array<KindRow, kOtherKindsMax>& OtherRows() {
-  static std::array<KindRow, kOtherKindsMax>& rows = *new std::array<KindRow, kOtherKindsMax>{};
-  return rows;
-}
-
-const KindRow& RowOf(Kind kind) {
-  const size_t at = static_cast<size_t>(kind);
-  return at < kAllKinds.size() ? kRows[at] : OtherRows()[at - kAllKinds.size()];
-}
+const KindRow& RowOf(Kind kind) { return kRows[static_cast<size_t>(kind)]; }
 
 const KindRow& RowOf(const Message& object) {
   const std::optional<Kind> kind = KindOfMessage(object);
@@ -70,28 +87,11 @@ const KindRow& RowOf(const Message& object) {
 
 }  // namespace
 
-void internal::AddKindRow(Kind kind, const KindRow& row) {
-  const size_t number = static_cast<size_t>(kind) - kAllKinds.size();
-  STOPGAP_CHECK(number < kOtherKindsMax && OtherRows()[number].name == nullptr, row.name);
-  OtherRows()[number] = row;
-}
-
-std::vector<Kind> KnownKinds() {
-  std::vector<Kind> kinds(kAllKinds.begin(), kAllKinds.end());
-  for (size_t i = 0; i < kOtherKindsMax; ++i) {
-    if (OtherRows()[i].name != nullptr) kinds.push_back(OtherKind(i));
-  }
-  return kinds;
-}
-
 const char* KindName(Kind kind) { return RowOf(kind).name; }
 
 std::optional<Kind> KindByName(absl::string_view name) {
   for (Kind kind : kAllKinds) {
     if (RowOf(kind).name == name) return kind;
-  }
-  for (size_t i = 0; i < kOtherKindsMax; ++i) {
-    if (OtherRows()[i].name != nullptr && OtherRows()[i].name == name) return OtherKind(i);
   }
   return std::nullopt;
 }
@@ -102,9 +102,7 @@ bool HasStatusSubresource(Kind kind) { return RowOf(kind).traits.has_status; }
 
 bool IsNamespaced(Kind kind) { return RowOf(kind).traits.namespaced; }
 
-bool IsCustom(Kind kind) {
-  return static_cast<size_t>(kind) >= kAllKinds.size() || RowOf(kind).api_version == kCustom;
-}
+bool IsCustom(Kind kind) { return RowOf(kind).api_version == kCustom; }
 
 bool ShapesPods(Kind kind) { return RowOf(kind).traits.shapes_pods; }
 
@@ -123,10 +121,6 @@ std::optional<Kind> KindOfMessage(const Message& message) {
   const Descriptor* const wanted = message.GetDescriptor();
   for (size_t i = 0; i < descriptors.size(); ++i) {
     if (descriptors[i] == wanted) return kAllKinds[i];
-  }
-  for (size_t i = 0; i < kOtherKindsMax; ++i) {
-    const KindRow& row = OtherRows()[i];
-    if (row.name != nullptr && row.descriptor() == wanted) return OtherKind(i);
   }
   return std::nullopt;
 }

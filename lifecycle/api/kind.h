@@ -81,22 +81,6 @@ inline constexpr std::array<Kind, 17> kAllKinds = {Kind::kPtahSchema,
                                                    Kind::kRuntimeClass,
                                                    Kind::kPriorityClass};
 
-// Static properties of a kind.
-struct KindTraits {
-  bool has_status = false;  // Has a /status subresource.
-  bool namespaced = true;
-  bool shapes_pods = false;  // Affects Pod admission; see ShapesPods.
-};
-
-// The maximum number of kinds that a program can register with AddKind.
-inline constexpr size_t kOtherKindsMax = 8;
-// Returns the Kind of a program-defined type; `number` is below kOtherKindsMax. Declare the type
-// with STOPGAP_OTHER_KIND and register it at startup with AddKind.
-constexpr Kind OtherKind(size_t number) { return static_cast<Kind>(kAllKinds.size() + number); }
-
-// Returns kAllKinds followed by the kinds registered with AddKind.
-std::vector<Kind> KnownKinds();
-
 // Returns the Kubernetes kind name, such as "PtahSchema".
 const char* KindName(Kind kind);
 // Inverse of KindName; nullopt for any other text.
@@ -107,7 +91,7 @@ const char* ApiVersionOf(Kind kind);
 bool HasStatusSubresource(Kind kind);
 // Returns false for cluster-scoped kinds, such as PtahRealm and PriorityClass.
 bool IsNamespaced(Kind kind);
-// Returns true for custom resources, including the kinds registered with AddKind.
+// Returns true for custom resources.
 bool IsCustom(Kind kind);
 // Returns whether objects of this kind affect Pod admission. An admission snapshot records their
 // UIDs and versions (docs/lifecycle/objects.md#admission-snapshot).
@@ -173,61 +157,10 @@ STOPGAP_KIND(PriorityClass);
 #undef STOPGAP_KIND
 }  // namespace internal
 
-// Associates the message type T, which must have a `metadata` field, with OtherKind(number). Use it
-// in the global namespace.
-#define STOPGAP_OTHER_KIND(T, number)                                                    \
-  template <>                                                                            \
-  struct lifecycle::api::internal::KindTrait<T> {                                        \
-    static constexpr ::lifecycle::api::Kind kKind = ::lifecycle::api::OtherKind(number); \
-  }
-
 // Returns the kind of a message type, at compile time.
 template <class T>
 constexpr Kind KindOf() {
   return internal::KindTrait<T>::kKind;
-}
-
-namespace internal {
-
-// A registry entry. The function pointers avoid looking up `metadata` by reflection.
-struct KindRow {
-  const char* name = nullptr;
-  const char* short_name = nullptr;
-  const char* api_version = nullptr;
-  KindTraits traits;
-  const google::protobuf::Descriptor* (*descriptor)() = nullptr;
-  const google::protobuf::Message& (*prototype)() = nullptr;
-  const ObjectMeta& (*meta)(const google::protobuf::Message&) = nullptr;
-  ObjectMeta* (*mutable_meta)(google::protobuf::Message*) = nullptr;
-};
-
-template <class T>
-constexpr KindRow MakeKindRow(const char* name, const char* short_name, const char* api_version,
-                              KindTraits traits) {
-  return {name,
-          short_name,
-          api_version,
-          traits,
-          [] { return T::descriptor(); },
-          []() -> const google::protobuf::Message& { return T::default_instance(); },
-          [](const google::protobuf::Message& object) -> const ObjectMeta& {
-            return static_cast<const T&>(object).metadata();
-          },
-          [](google::protobuf::Message* object) {
-            return static_cast<T*>(object)->mutable_metadata();
-          }};
-}
-
-void AddKindRow(Kind kind, const KindRow& row);
-
-}  // namespace internal
-
-// Registers a type declared with STOPGAP_OTHER_KIND. The strings become its KindName, ShortKindName
-// and ApiVersionOf, and must have static lifetime. Call it once per type, before any kind lookup.
-template <class T>
-void AddKind(const char* name, const char* short_name, const char* api_version, KindTraits traits) {
-  internal::AddKindRow(KindOf<T>(),
-                       internal::MakeKindRow<T>(name, short_name, api_version, traits));
 }
 
 }  // namespace lifecycle::api

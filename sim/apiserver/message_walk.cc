@@ -43,7 +43,7 @@ struct Plan {
 class Plans {
  public:
   Plans() {
-    for (const api::Kind kind : api::KnownKinds()) Add(api::DescriptorOf(kind));
+    for (const api::Kind kind : api::kAllKinds) Add(api::DescriptorOf(kind));
   }
   const Plan& Of(const Descriptor* descriptor) const {
     const auto found = plans_.find(descriptor);
