@@ -104,7 +104,7 @@ absl::StatusOr<std::vector<std::string>> NamesOf(const std::string& glob,
   for (const std::string& part : parts) {
     std::vector<std::string> longer;
     for (const std::string& name : all) {
-      if (!model::MatchesGlob(name, part)) continue;
+      if (!model::MatchesGlob(part, name)) continue;
       if (names.empty()) longer.push_back(name);
       for (const std::string& before : names) {
         longer.push_back(absl::StrCat(before, std::string(1, model::kPairSeparator), name));

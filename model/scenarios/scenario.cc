@@ -151,7 +151,7 @@ absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& dir
   return absl::InvalidArgumentError(absl::StrJoin(wrong, "; "));
 }
 
-bool MatchesGlob(absl::string_view name, absl::string_view glob) {
+bool MatchesGlob(absl::string_view glob, absl::string_view name) {
   return fnmatch(std::string(glob).c_str(), std::string(name).c_str(), 0) == 0;
 }
 

@@ -57,7 +57,7 @@ absl::StatusOr<std::vector<LoadedScenario>> LoadScenarios(const std::string& dir
                                                           const std::vector<std::string>& names);
 
 // Returns whether `name` matches a shell pattern, as in fnmatch(3).
-bool MatchesGlob(absl::string_view name, absl::string_view glob);
+bool MatchesGlob(absl::string_view glob, absl::string_view name);
 
 }  // namespace model
 

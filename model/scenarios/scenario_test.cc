@@ -329,13 +329,13 @@ TEST_F(ScenarioDirectoryTest, LoadsAPairAcrossDirectories) {
 }
 
 TEST(GlobTest, MatchesWildcards) {
-  EXPECT_TRUE(MatchesGlob("schema-always", "schema-*"));
-  EXPECT_TRUE(MatchesGlob("schema-always", "*a*a?s"));
+  EXPECT_TRUE(MatchesGlob("schema-*", "schema-always"));
+  EXPECT_TRUE(MatchesGlob("*a*a?s", "schema-always"));
   EXPECT_TRUE(MatchesGlob("schema-always", "schema-always"));
-  EXPECT_FALSE(MatchesGlob("schema-always", "schema"));
-  EXPECT_FALSE(MatchesGlob("schema-always", "migration-*"));
-  EXPECT_FALSE(MatchesGlob("", "?"));
-  EXPECT_TRUE(MatchesGlob("", "*"));
+  EXPECT_FALSE(MatchesGlob("schema", "schema-always"));
+  EXPECT_FALSE(MatchesGlob("migration-*", "schema-always"));
+  EXPECT_FALSE(MatchesGlob("?", ""));
+  EXPECT_TRUE(MatchesGlob("*", ""));
 }
 
 TEST(GoalTest, EveryAskedGoalHasItsOwnNumber) {
