@@ -32,9 +32,11 @@ type Programs struct {
 	known map[fileID]*program // nil for one that cannot be read
 }
 
+// fileID omits the device, which differs for each mount of an overlay.
 type fileID struct {
-	device, inode uint64
-	modified      syscall.Timespec
+	inode             uint64
+	sizeBytes         int64
+	modified, changed syscall.Timespec
 }
 
 // Process is a running Go program.
@@ -57,7 +59,7 @@ func (all *Programs) Open(pids []int) (processes []Process) {
 			continue
 		}
 		stat := info.Sys().(*syscall.Stat_t)
-		id := fileID{stat.Dev, stat.Ino, stat.Mtim}
+		id := fileID{stat.Ino, stat.Size, stat.Mtim, stat.Ctim}
 		if _, isKnown := all.known[id]; !isKnown {
 			all.known[id] = load(path, memory(pid), entry)
 		}
