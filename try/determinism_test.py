@@ -57,7 +57,7 @@ class DeterminismTest(unittest.TestCase):
 
     def check(self, command, shortcut, *settings):
         config = try_setup.write_config(self.directory, {
-            "processes": [{"command": [str(word) for word in command]}],
+            "processes": [{"command": [str(word) for word in command], "files": GO[:1]}],
             "crds": [str(EXAMPLES / "crds.yaml")],
             "apply": [str(EXAMPLES / "scripts.yaml"), str(EXAMPLES / "task.yaml")]}, *settings)
         campaign = ["try", config, *([] if NIGHTLY else [shortcut])]

@@ -915,6 +915,12 @@ class KustomizeTest(RealTestCase):
 
 
 class VerifiedInitTest(RealTestCase):
+    def setUp(self):
+        super().setUp()
+        # The bundles' scripts start these programs, which a controller sees only on its PATH.
+        self.environment["PATH"] = os.pathsep.join(
+            [f"{TREE}/.stopgap/kubectl/bin", os.environ["PATH"], os.path.dirname(CONTROLLERS)])
+
     def test_prefers_the_sample_that_makes_the_controller_work(self):
         idle = TASK.replace("Task", "Ax")
         files = {
@@ -979,7 +985,6 @@ class VerifiedInitTest(RealTestCase):
             "deploy/crds/all.yaml": CRD + "---\n" + CRD.replace("Task", "Ax").replace("task", "ax"),
             "examples/ax.yaml": TASK.replace("Task", "Ax"), "examples/task.yaml": TASK,
             "start": f"""
-                PATH={TREE}/.stopgap/kubectl/bin:$PATH
                 uid=$(kubectl get -n default axs backup -o 'jsonpath={{.metadata.uid}}') &&
                   owner="{{apiVersion: example.dev/v1, kind: Ax, name: backup, uid: $uid}}" &&
                   printf '%s\\n' "apiVersion: v1" "kind: ConfigMap" \\

@@ -91,10 +91,10 @@ class ReferenceTestCase(unittest.TestCase):
         config = yaml.safe_load(self.read())
         self.write("stopgap.yaml", {**config, "expect": [*config.get("expect", []), *expressions]})
 
-    def configure(self, *command, **settings):
+    def configure(self, *command, files=(), **settings):
         self.write("stopgap.yaml", "# Kept.\n" + yaml.dump({
-            "processes": [{"command": list(command)}], "crds": [str(EXAMPLES / "crds.yaml")],
-            **settings}))
+            "processes": [{"command": list(command), "files": list(files)}],
+            "crds": [str(EXAMPLES / "crds.yaml")], **settings}))
 
     def stopgap(self, code, *arguments):
         run = subprocess.run([STOPGAP, *arguments], cwd=self.root, text=True, check=False,
@@ -216,7 +216,7 @@ class CheckTest(ReferenceTestCase):
 
     def test_try_saves_an_interrupted_reference_run(self):
         marker = "touch started; while :; do kubectl get tasks; done"
-        self.configure("sh", "-c", WAITING.replace("exec sleep infinity", marker),
+        self.configure("sh", "-c", WAITING.replace("exec sleep infinity", marker), files=[".:rw"],
                        apply=["task.yaml"], env=["POD={containers: [{name: a, image: b}]}"])
         with subprocess.Popen([STOPGAP, "try"], cwd=self.root, text=True, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT) as run:

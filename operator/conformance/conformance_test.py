@@ -75,11 +75,16 @@ class Live:
     def replay(self, schedule, **options):
         return self.run("replay", "--live", schedule, **options)
 
-    def replacing(self, program, script):
-        """Returns an installation in which a shell script, run in the real one, is `program`."""
+    def script(self, name, text):
+        """Adds a shell script to the installation, in which it also runs. Returns its name."""
+        (self.directory / name).write_text(f"#!/bin/sh\ncd {self.directory}\n{text}\n")
+        (self.directory / name).chmod(0o755)
+        return name
+
+    def replacing(self, program, replacement):
+        """Returns an installation in which `program` is another file of the real one."""
         other = pathlib.Path(tempfile.mkdtemp(dir=self.directory))
-        (other / program).write_text(f"#!/bin/sh\ncd {self.directory}\n{script}\n")
-        (other / program).chmod(0o755)
+        (other / program).symlink_to(self.directory / replacement)
         for name in {"database", *map(os.path.basename, self.programs)} - {program}:
             (other / name).symlink_to(self.directory / name)
         return other
@@ -108,7 +113,7 @@ class ConformanceTest(unittest.TestCase):
             0, AGREES, "1 crash")
 
     def test_a_manager_that_creates_before_it_marks_diverges(self):
-        ptah = self.live.replacing("ptah-manager", 'exec ./ptah-manager-exchanged "$@"')
+        ptah = self.live.replacing("ptah-manager", "ptah-manager-exchanged")
         self.assert_ends(
             self.live.replay(self.live.crash("migration-approved", "after", "job-created"),
                              ptah=ptah),
@@ -133,9 +138,9 @@ class ConformanceTest(unittest.TestCase):
     def test_a_runner_that_repeats_its_statements_diverges(self):
         # A second run would refuse the stale plan, so psql repeats the statements in the ledger.
         sql = f"'{example.HERE}/database' sql"
-        ptah = self.live.replacing(
-            "ptah-runner", f"""./ptah-runner && {sql} --command \\
-            "SELECT statement || ';' FROM ledger.changes" | {sql} 2>/dev/null""")
+        ptah = self.live.replacing("ptah-runner", self.live.script(
+            "repeating", f"""./ptah-runner && {sql} --command \\
+            "SELECT statement || ';' FROM ledger.changes" | {sql} 2>/dev/null"""))
         self.assert_ends(
             self.live.replay(self.live.crash("schema-approved", "after", "job-created"), ptah=ptah),
             125, r"DIVERGENCE at step \d+: run pod/", "live .* c2:integer.*ran twice")

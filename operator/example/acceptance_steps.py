@@ -15,6 +15,7 @@ import time
 import traceback
 
 HERE = pathlib.Path(__file__).resolve().parent
+DB_HOME = "/database"  # acceptance_test.py mounts it.
 MANAGER = "system:serviceaccount:ptah-system:ptah-operator"
 
 
@@ -24,14 +25,9 @@ def kubectl(*arguments, user="alice", **options):
          *arguments], text=True, **options)
 
 
-def home():
-    """Returns the database's HOME."""
-    return (pathlib.Path(sys.argv[2]).parent / "home").read_text().strip()
-
-
 def sql(database, statement):
     return subprocess.check_output([HERE / "database", "sql", "--dbname", database, "-c",
-                                    statement], text=True, env={**os.environ, "HOME": home()})
+                                    statement], text=True, env={**os.environ, "HOME": DB_HOME})
 
 
 def allow_connections(value):
@@ -88,7 +84,7 @@ def violate_invariants():
             kubectl("patch", resource, "--subresource=status", "--type=merge",
                     "--patch", json.dumps({"status": status}), user=MANAGER)
     sql("postgres", (HERE / "registry/orders/v1/002_add_total.sql").read_text())
-    pathlib.Path(home(), "dump").unlink()
+    pathlib.Path(DB_HOME, "dump").unlink()
 
 
 def main():

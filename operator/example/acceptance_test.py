@@ -23,6 +23,7 @@ import cases  # noqa: E402
 import try_setup  # noqa: E402
 
 FAMILIES = ("PtahMigration", "PtahSchema")
+STUBS_HOME = "/var/run/secrets/stopgap/commands-home"  # It has the socket of PostgreSQL.
 
 
 def ask(sandbox, request, awaited, writes):
@@ -51,10 +52,11 @@ def run_steps(directory, tracer, manager, runner):
         opened = ask(sandbox, {"open": {
             "assets": os.environ.get("KUBEBUILDER_ASSETS", os.environ["STOPGAP_KUBERNETES"]),
             "tracer": tracer, "campaign": {
+                "processes": [{"files": [f"{directory}:rw", f"{STUBS_HOME}:/database:rw"]}],
                 "crds": settings["crds"], "invariant": settings["invariant"], "horizon": "2m",
                 "apply": [example.CONFIG / "rbac", example.CONFIG / "webhook",
                           example.HERE / "namespace.yaml"],
-                "dependency": f"echo ~ >{directory}/home; {settings['dependency']}",
+                "dependency": settings["dependency"],
                 "dependency_dump": settings["dependency-dump"], "pod_stub": settings["pod-stub"]},
         }}, "opened", writes)
         ended = ask(sandbox, {"run": {"snapshot": opened["snapshot"], "command": command,

@@ -226,3 +226,16 @@ def address_twice(app):
         set_status(app, address="192.0.2.1")
     holders = [item for item in list_objects("App") if item.get("status", {}).get("address")]
     log_damage(len(holders) > 1, "two Apps have one address")
+
+
+@case()
+def local_file(app):
+    """Remembers a name only in a file of its working directory, which a new container lacks."""
+    if app.get("status", {}).get("phase") == "Ready":
+        return
+    with open("backup-id", "a+") as file:
+        if not file.tell():
+            file.write(uid_of(app) if FIXED else os.urandom(16).hex())
+        file.seek(0)
+        ensure("ConfigMap", f"backup-{file.read()}")
+    set_status(app, phase="Ready")

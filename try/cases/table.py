@@ -139,6 +139,7 @@ CASES = (
     *bug("cloud-leak", "(?i)external", "crashes", cloud("sequential")),
     *bug("folder-twice", "external.*folders", 'crashes after "POST Service shop/web /folders',
          APP, output="(?s)^(?!.*wrote no file)"),
+    *bug("local-file", *EXTRA_BACKUP),
     *bug("crash-loop", "crash loop", 'crashes after "create ConfigMap shop/request'),
     *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
     *bug("marks-late", "Job shop/step.*more than once", 'crashes after "create Job',

@@ -343,6 +343,8 @@ void AddRestrictions(const Search& search, reports::Result& result) {
     if (std::find(kinds.begin(), kinds.end(), kind) == kinds.end()) kinds.push_back(kind);
   }
   if (!kinds.empty()) campaign.add_limits("faults limited to " + absl::StrJoin(kinds, ", "));
+  if (search.opened().keeps_files())
+    campaign.add_limits("files outside $HOME and $TMPDIR survive crashes");
   if (!search.opened().isolated() && WorksAsLeader(search.reference()))
     campaign.add_limits("a paused leader cannot be tested on the host's network");
   if (search.opened().virtual_clock() && !search.nondeterminism().empty()) {

@@ -64,17 +64,31 @@ absl::StatusOr<pid_t> ForkTraced(long options, const std::function<absl::Status(
   return child;
 }
 
+bool IsContainer(const Request& request) {
+  return request.placement == Request::Placement::kNewContainer ||
+         request.placement == Request::Placement::kJoinedContainer;
+}
+
+// The client gives the tracer a PID namespace only in a network of its own.
+bool IsIsolated() { return getpid() == 1; }
+
+constexpr int kProcFlags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
+
+// Mounts the /proc of the caller's PID namespace.
+absl::Status MountProc() {
+  if (mount("proc", "/proc", "proc", kProcFlags, nullptr) == 0) return absl::OkStatus();
+  return SystemError("cannot mount /proc");
+}
+
 // Gives the first process of a container its /proc. As root, it could otherwise write the host's
 // kernel settings there, because those check the user instead of a capability.
 absl::Status MountProcOfContainer() {
-  constexpr int kFlags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
-  if (mount("proc", "/proc", "proc", kFlags, nullptr) != 0)
-    return SystemError("cannot mount the container's /proc");
+  RETURN_IF_ERROR(MountProc());
   for (const char* path : {"/proc/sys", "/proc/sysrq-trigger", "/proc/irq", "/proc/bus", "/proc/fs",
                            "/proc/acpi", "/proc/scsi"}) {
     if (access(path, F_OK) != 0) continue;
     if (mount(path, path, nullptr, MS_BIND, nullptr) != 0 ||
-        mount(nullptr, path, nullptr, MS_BIND | MS_REMOUNT | MS_RDONLY | kFlags, nullptr) != 0)
+        mount(nullptr, path, nullptr, MS_BIND | MS_REMOUNT | MS_RDONLY | kProcFlags, nullptr) != 0)
       return SystemError(std::string("cannot protect ") + path);
   }
   std::error_code has_none;
@@ -86,14 +100,17 @@ absl::Status MountProcOfContainer() {
   return absl::OkStatus();
 }
 
-// `files` and `text` are as in Request::Type::kStart.
-absl::Status Execute(const Request& request, const std::vector<int>& files, std::string& text) {
+// `files` and `text` are as in Request::Type::kStart. `is_isolated` is the tracer's IsIsolated.
+absl::Status Execute(const Request& request, const std::vector<int>& files, std::string& text,
+                     bool is_isolated) {
   for (int i = 0; i <= STDERR_FILENO; ++i) dup2(files[i], i);
   for (size_t i = STDERR_FILENO + 1; i < files.size(); ++i) {
     if (setns(files[i], 0) != 0) return SystemError("setns");
   }
   if (request.placement == Request::Placement::kNewContainer)
     RETURN_IF_ERROR(MountProcOfContainer());
+  if (request.placement == Request::Placement::kOwnRoot && is_isolated)
+    RETURN_IF_ERROR(MountProc());
   std::vector<char*> words;
   for (size_t at = text.find('\0') + 1; at < text.size(); at = text.find('\0', at) + 1)
     words.push_back(&text[at]);
@@ -106,7 +123,7 @@ absl::Status Execute(const Request& request, const std::vector<int>& files, std:
   setsid();
   for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
   personality(ADDR_NO_RANDOMIZE);  // Addresses decide the order of some hash tables.
-  const bool is_container = request.placement != Request::Placement::kHost;
+  const bool is_container = IsContainer(request);
   // Whoever started Stopgap may have left descriptors of the host open.
   if (is_container && syscall(SYS_close_range, STDERR_FILENO + 1, ~0u, 0) != 0)
     return SystemError("close_range");
@@ -126,7 +143,7 @@ absl::Status Execute(const Request& request, const std::vector<int>& files, std:
 // stopped meanwhile, and keep the container's first process from ending.
 absl::StatusOr<pid_t> ForkPlaced(const Request& request, const std::deque<Scheduler>& programs,
                                  const std::function<absl::StatusOr<pid_t>()>& fork) {
-  if (request.placement == Request::Placement::kHost) return fork();
+  if (!IsContainer(request)) return fork();
   const auto enter_namespace_of = [](pid_t process) {
     const int name_space = open(ProcPath(process, "ns/pid").c_str(), O_RDONLY | O_CLOEXEC);
     const bool has_entered = setns(name_space, CLONE_NEWPID) == 0;
@@ -147,7 +164,7 @@ Scheduler::Start StartOf(const Request& request, pid_t process) {
                             .entropy = request.value,
                             .order = request.order,
                             .is_init = request.placement == Request::Placement::kNewContainer};
-  if (request.placement != Request::Placement::kHost)
+  if (IsContainer(request))
     start.identity.emplace(Identity::Account{.user = request.user, .group = request.group});
   return start;
 }
@@ -170,19 +187,6 @@ bool Receive(Request& request, std::vector<int>& files, std::string& text) {
   text.resize(request.size);
   return text.empty() ||
          recv(STDIN_FILENO, text.data(), text.size(), MSG_WAITALL) == std::ssize(text);
-}
-
-// The client gives the tracer a PID namespace only in a network of its own.
-bool IsIsolated() { return getpid() == 1; }
-
-// As the first process of a PID namespace, gives the programs a /proc with their own ids.
-absl::Status MountProc() {
-  if (!IsIsolated()) return absl::OkStatus();
-  if (unshare(CLONE_NEWNS) != 0 ||
-      mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0) {
-    return SystemError("cannot mount /proc");
-  }
-  return absl::OkStatus();
 }
 
 struct SharedClock {
@@ -225,8 +229,12 @@ Nanos ReadMonotonic() {
 
 absl::Status Serve(const std::string& page_path) {
   ASSIGN_OR_RETURN(const SharedClock shared, OpenClock(page_path));
-  RETURN_IF_ERROR(MountProc());
-  SourcePorts ports(IsIsolated());
+  const bool is_isolated = IsIsolated();
+  if (is_isolated) {  // The programs need a /proc with their own ids.
+    if (unshare(CLONE_NEWNS) != 0) return SystemError("cannot create a mount namespace");
+    RETURN_IF_ERROR(MountProc());
+  }
+  SourcePorts ports(is_isolated);
   FileTimes file_times;
   bool has_containers = false;
   std::deque<Scheduler> programs;
@@ -240,13 +248,14 @@ absl::Status Serve(const std::string& page_path) {
     }
     if (request.type == Request::Type::kStart) {
       const auto fork = [&] {
-        return ForkTraced(Scheduler::kOptions, [&] { return Execute(request, files, text); });
+        return ForkTraced(Scheduler::kOptions,
+                          [&] { return Execute(request, files, text, is_isolated); });
       };
       ASSIGN_OR_RETURN(const pid_t process, ForkPlaced(request, programs, fork));
       for (const int file : files) close(file);
       programs.emplace_back(*shared.page, shared.patch, ports, file_times,
                             StartOf(request, process));
-      has_containers |= request.placement != Request::Placement::kHost;
+      has_containers |= IsContainer(request);
       if (request.placement == Request::Placement::kJoinedContainer)
         containers[request.program] = request.container;
     }

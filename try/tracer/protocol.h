@@ -25,6 +25,7 @@ struct Request {
   };
   enum class Placement : int32_t {
     kHost,
+    kOwnRoot,  // Like kHost, but it joins a mount namespace, which needs the tracer's /proc.
     // It is the first process of a PID namespace, for which it mounts /proc. The files in
     // /dev/.proc then cover those of that name.
     kNewContainer,

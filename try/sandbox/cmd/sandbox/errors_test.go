@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"stopgap.dev/sandbox/internal/host/isolate"
+	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -46,7 +46,7 @@ func TestAHotLoopIsATimeout(t *testing.T) {
 func TestTempDirIsResetForEachRun(t *testing.T) {
 	c := given(t)
 	for range 2 {
-		s := c.run(t, c.start, nil, "sh", "-c", "cd $TMPDIR; find . -type f | sort; echo left > behind")
+		s := c.run(t, c.start, nil, "sh", "-c", "cd $TMPDIR; find . -xdev -type f | sort; echo left > behind")
 		expect(t, s.ended.GetOutput(), []string{"./k8s-webhook-server/serving-certs/tls.crt", "./k8s-webhook-server/serving-certs/tls.key"})
 	}
 }
@@ -57,7 +57,7 @@ func TestWorksWithoutNamespacesInRealTime(t *testing.T) {
 	defer c.process.Wait()
 	defer c.input.Close()
 	about := c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{RealTime: new(true), RealHorizon: new("500ms"), Apply: []string{write(t, "task.yaml", task)}}})
-	if about.Isolated || about.VirtualClock || len(about.Limits) != 2 || !strings.Contains(about.Limits[0], "allow user namespaces") || !strings.Contains(about.Limits[1], "KUBECONFIG") {
+	if about.Isolated || !about.KeepsFiles || about.VirtualClock || len(about.Limits) != 2 || !strings.Contains(about.Limits[0], "allow user namespaces") || !strings.Contains(about.Limits[1], "KUBECONFIG") {
 		t.Errorf("opened: %+v", about)
 	}
 	expect(t, writes(c.run(t, c.start, nil, "follow")), []string{"create Secret 201", "update ConfigMap 200"})
@@ -65,7 +65,7 @@ func TestWorksWithoutNamespacesInRealTime(t *testing.T) {
 	if s.ended.GetReason() != protocol.Ended_EXITED {
 		t.Errorf("in-cluster configuration: %+v", s.ended)
 	}
-	if _, err := os.Stat(isolate.ServiceAccountDir); err == nil {
+	if _, err := os.Stat(kubelet.ServiceAccountDir); err == nil {
 		t.Error("files of a service account were left on this machine")
 	}
 }

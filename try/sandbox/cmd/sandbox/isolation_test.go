@@ -31,7 +31,7 @@ func TestEnvironmentAndHomeArePrivate(t *testing.T) {
 echo "key=$CLOUD_KEY given=$GIVEN host=$KUBERNETES_SERVICE_HOST home=$(ls -A ~) $PYTHONUSERBASE"
 touch ~/left
 grep -ao CLOUD_KEY /proc/$PPID/environ
-cat $1/prod.yaml
+cat $1/prod.yaml 2>/dev/null
 test -e $1/.kube/config && echo config
 test -S $1/agent && echo socket`} {
 		os.MkdirAll(filepath.Dir(filepath.Join(home, name)), 0o755)

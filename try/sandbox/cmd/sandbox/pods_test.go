@@ -339,7 +339,7 @@ func TestAnImageIsOlderThanItsContainers(t *testing.T) {
 
 func TestASnapshotThatDoesNotRepeatIsAnError(t *testing.T) {
 	c := reused(t)
-	c.open(t, withTools(t, &protocol.Campaign{Horizon: new("1m")}))
+	c.open(t, withTools(t, &protocol.Campaign{Horizon: new("1m"), Processes: writing(c.dir)}))
 	count := filepath.Join(c.dir, "count")
 	s := c.script(t, c.start, nil, "echo >>"+count+"; "+postPod("db", serving)+`sleep 15
 		api configmaps -o /dev/null -d '{"metadata": {"name": "run-'$(wc -l <`+count+`)'"}}'`)

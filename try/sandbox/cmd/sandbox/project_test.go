@@ -57,7 +57,7 @@ func (c *client) refuses(t *testing.T, q *protocol.OpenRequest, want string) {
 }
 
 func TestABundleInstallsTheOperator(t *testing.T) {
-	c := launchAlone(t)
+	c := reused(t)
 	bundle := write(t, "bundle.yaml", strings.Join([]string{versioned, hooks, permissions, operatorDeployment}, "\n---\n"))
 	q := &protocol.OpenRequest{Bundle: []string{bundle}, Campaign: &protocol.Campaign{
 		Processes: []*protocol.Process{{Command: []string{os.Args[0]}, Deployment: new("other")}},
@@ -89,7 +89,7 @@ func TestABundleInstallsTheOperator(t *testing.T) {
 }
 
 func TestAProcessFindsWhatItsPodWould(t *testing.T) {
-	c := launchAlone(t)
+	c := reused(t)
 	const everything = `{apiVersion: v1, kind: ServiceAccount, metadata: {name: operator, namespace: system}}
 ---
 {apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding, metadata: {name: all},
@@ -142,7 +142,7 @@ pod = {"metadata": {"name": "p"}, "spec": {"restartPolicy": "Never", "containers
 urllib.request.urlopen(urllib.request.Request("http://127.0.0.1:16443/api/v1/namespaces/default/pods", json.dumps(pod).encode(), {"Content-Type": "application/json"}))
 server.serve_forever(poll_interval=3600)
 `
-	c := launchAlone(t)
+	c := reused(t)
 	c.open(t, &protocol.OpenRequest{Bundle: []string{write(t, "bundle.yaml", service+"\n---\n"+operatorDeployment)}, Campaign: &protocol.Campaign{
 		Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}}},
 		PodStub:   new("curl -sf callback.system/done"),
@@ -154,9 +154,8 @@ server.serve_forever(poll_interval=3600)
 	}
 }
 
-// The controller's volume duplicates the sandbox's mounts, including that of the Pods' files.
 func TestPodsStartAfreshInEachRunOfAControllerWithAVolume(t *testing.T) {
-	c := launchAlone(t)
+	c := reused(t)
 	q := withTools(t, &protocol.Campaign{Processes: []*protocol.Process{{Command: []string{"sh"}, Args: &protocol.Arguments{}}},
 		Apply: []string{write(t, "pod.yaml", "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{"+shell("main", "sleep infinity")+"}]}}")}})
 	q.Bundle = []string{write(t, "bundle.yaml", permissions+"\n---\n"+operatorDeployment)}
@@ -169,9 +168,9 @@ func TestPodsStartAfreshInEachRunOfAControllerWithAVolume(t *testing.T) {
 }
 
 func TestVolumesAndFilesCoverADirectoryOfTheImage(t *testing.T) {
-	c, source := launchAlone(t), t.TempDir()
+	c, source := reused(t), t.TempDir()
 	files := []string{source + "/base:/stopgap-app", source + "/more:/stopgap-app", source + "/base/same:/stopgap-app/same"}
-	for i := range 30 { // a mount over the root for each would exceed the kernel's limit
+	for i := range 30 {
 		files = append(files, fmt.Sprint(source, "/base/same:/stopgap-", i))
 	}
 	for _, name := range []string{"base/conf/mode", "base/conf/hidden", "base/same", "base/lib/kept", "base/lib/replaced", "more/lib/replaced"} {
@@ -246,7 +245,7 @@ func TestSamplesStepsAndSeveralProcesses(t *testing.T) {
 		t.Errorf("one process exits: %v", end)
 	}
 	termination := parseFault(t, `action: "shutdown" trigger {moment: AFTER_WRITE write {verb: "create" kind: "Secret" namespace: "default" name: "made" occurrence: 1}}`)
-	if end := c.run(t, c.start, termination, "sh", "-c", "trap 'sleep 5; echo finished; exit' TERM; sleep infinity").ended; end.GetReason() != protocol.Ended_TERMINATED || !slices.Contains(end.Output, "finished") {
+	if end := c.run(t, c.start, termination, "sh", "-c", "trap 'sleep 5; echo finished; exit' TERM; sleep infinity & wait").ended; end.GetReason() != protocol.Ended_TERMINATED || !slices.Contains(end.Output, "finished") {
 		t.Errorf("SIGTERM: %v", end)
 	}
 }

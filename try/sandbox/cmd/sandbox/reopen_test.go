@@ -7,7 +7,7 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// spare is the sandbox of the tests that open their own campaign, and mount nothing.
+// spare is the sandbox of the tests that open their own campaign.
 var spare *client
 
 // reused returns that sandbox, with an empty directory for snapshots.
@@ -31,12 +31,13 @@ func reused(t *testing.T) *client {
 func TestACampaignDoesNotDependOnEarlierOnes(t *testing.T) {
 	campaign := func() *protocol.OpenRequest {
 		return &protocol.OpenRequest{Campaign: &protocol.Campaign{
-			Crds:  []string{write(t, "crd.yaml", versioned)},
-			Apply: []string{write(t, "task.yaml", task)},
+			Processes: []*protocol.Process{{Files: []string{"/var/run/secrets/stopgap:/private"}}},
+			Crds:      []string{write(t, "crd.yaml", versioned)},
+			Apply:     []string{write(t, "task.yaml", task)},
 		}}
 	}
 	// Few lines, because Ended.output has only the last ones.
-	const look = `hostname; env | sort | cksum; find "$HOME" "$TMPDIR" /var/run/secrets/stopgap/stubs | sort | cksum`
+	const look = `hostname; env | sort | cksum; find "$HOME" "$TMPDIR" /private/stubs -xdev | sort | cksum`
 	fresh := launchAlone(t)
 	fresh.open(t, campaign())
 	_, wantRun := fresh.record(t, fresh.start, nil)

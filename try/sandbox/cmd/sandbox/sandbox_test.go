@@ -19,7 +19,7 @@ import (
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver/apiservertest"
 	"stopgap.dev/sandbox/internal/cluster/snapshot"
-	"stopgap.dev/sandbox/internal/host/isolate"
+	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -200,6 +200,11 @@ func write(t *testing.T, name, text string) string {
 	return path
 }
 
+// writing returns the settings of a controller that may write a path of the host.
+func writing(path string) []*protocol.Process {
+	return []*protocol.Process{{Files: []string{path + ":rw"}}}
+}
+
 // given returns the sandbox that most tests share. Each run restores its own snapshot.
 func given(t *testing.T) *client {
 	t.Helper()
@@ -211,6 +216,7 @@ func given(t *testing.T) *client {
 		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
 			Apply:              []string{write(t, "task.yaml", task)},
 			Steps:              []*protocol.Step{{Action: &protocol.Step_Apply{Apply: wanted}}, {Action: &protocol.Step_Delete{Delete: "ConfigMap/wanted"}}},
+			Processes:          writing(dependency),
 			ExecStub:           new(`read line; echo "$line $EXEC"; exit 3`),
 			DependencyDump:     new("cat " + dependency),
 			DependencyRestore:  new("cat > " + dependency),
@@ -472,6 +478,7 @@ func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 	notes := filepath.Join(c.dir, "notes")
 	os.WriteFile(notes, nil, 0o644)
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
+		Processes:         writing(notes),
 		Thorough:          new(true),
 		Dependency:        new("BE_LEDGER=" + notes + " exec " + os.Args[0]),
 		DependencyDump:    new("echo >> " + notes + ".dumps; cat " + notes),
@@ -558,14 +565,14 @@ func TestInClusterConfiguration(t *testing.T) {
 	c := given(t)
 	s := c.run(t, c.start, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])
 	expect(t, s.ended.GetOutput(), []string{"v1.34.3"})
-	if _, err := os.Stat(isolate.ServiceAccountDir); err == nil {
+	if _, err := os.Stat(kubelet.ServiceAccountDir); err == nil {
 		t.Error("its files are there for others too")
 	}
 }
 
 func TestTheAPIHasItsClusterName(t *testing.T) {
 	c := given(t)
-	const curl = `cd ` + isolate.ServiceAccountDir + `; curl -sS -o /dev/null -w '%{http_code}\n' --cacert ca.crt https://$0/api/v1/namespaces/default`
+	const curl = `cd ` + kubelet.ServiceAccountDir + `; curl -sS -o /dev/null -w '%{http_code}\n' --cacert ca.crt https://$0/api/v1/namespaces/default`
 	for _, name := range []string{"kubernetes.default.svc", "kubernetes.default.svc.cluster.local", "kubernetes"} {
 		expect(t, c.run(t, c.start, nil, "sh", "-c", curl, name).ended.GetOutput(), []string{"200"})
 	}

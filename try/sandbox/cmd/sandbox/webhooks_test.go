@@ -24,7 +24,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"stopgap.dev/sandbox/internal/cluster/pki"
-	"stopgap.dev/sandbox/internal/host/isolate"
+	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -32,7 +32,7 @@ import (
 // hooked serves a mutating and a conversion webhook with controller-runtime's default
 // certificate, and then runs follow.
 func hooked(ctx context.Context, config *rest.Config, client clients.Interface) error {
-	serveWebhooks(filepath.Join(os.TempDir(), isolate.WebhookCertDir))
+	serveWebhooks(filepath.Join(os.TempDir(), kubelet.WebhookCertDir))
 	if name := os.Getenv("FIRST_SECRET"); name != "" {
 		client.CoreV1().Secrets("default").Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
 	}
@@ -59,7 +59,7 @@ func issuing(ctx context.Context, config *rest.Config, client clients.Interface)
 			return err
 		}
 	}
-	for _, dir := range []string{ownCertificateDir, filepath.Join(os.TempDir(), isolate.WebhookCertDir)} {
+	for _, dir := range []string{ownCertificateDir, filepath.Join(os.TempDir(), kubelet.WebhookCertDir)} {
 		if mounted, _ := os.ReadFile(dir + "/tls.crt"); !bytes.Equal(mounted, secret.Data["tls.crt"]) {
 			select {}
 		}
@@ -240,5 +240,5 @@ func TestAControllerThatExitsDuringSetUpIsExplained(t *testing.T) {
 		Processes:      []*protocol.Process{{Command: []string{"sh", "-c", "echo no package; exit 4"}}},
 		ServiceAccount: new("none"),
 		Apply:          []string{write(t, "task.yaml", task)},
-	}}, "exited with code 4; the sandbox does not run its init container fetch\n  no package")
+	}}, "exited with code 4; the sandbox does not run its init container fetch, which needs an entry in `images` or `processes`\n  no package")
 }

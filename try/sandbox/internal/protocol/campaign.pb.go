@@ -674,7 +674,8 @@ type Process struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The program, such as `[bin/manager]`, or a whole command.
 	//
-	// One word replaces the container's program, and several replace its whole `command`.
+	// One word replaces the container's program, and several replace its whole `command`. If `images`
+	// has the container's image, the command runs in that image.
 	Command []string `protobuf:"bytes,1,rep,name=command" json:"command,omitempty"`
 	// Replaces the container's `args`.
 	Args *Arguments `protobuf:"bytes,2,opt,name=args" json:"args,omitempty"`
@@ -688,10 +689,13 @@ type Process struct {
 	// Its Deployment in the bundle. Required if there are several.
 	Deployment *string `protobuf:"bytes,5,opt,name=deployment" json:"deployment,omitempty"`
 	// Its container. By default kubectl's choice, `manager`, or the first that is not a proxy.
-	Container *string `protobuf:"bytes,6,opt,name=container" json:"container,omitempty"`
-	// Files and directories of the image, as PATH:ABSOLUTE_PATH, such as `templates:/opt/templates`.
 	//
-	// An absolute path that exists on this machine is not replaced.
+	// A process that names an init container runs before the others.
+	Container *string `protobuf:"bytes,6,opt,name=container" json:"container,omitempty"`
+	// Further files and directories to mount, as PATH[:ABSOLUTE_PATH][:rw], such as `../shared` or
+	// `templates:/opt/templates`.
+	//
+	// They are read-only. With `:rw`, writes reach this machine and survive crashes and runs.
 	Files []string `protobuf:"bytes,7,rep,name=files" json:"files,omitempty"`
 	// The absolute path of its working directory. By default, the container's, or else the current
 	// one.
@@ -1910,7 +1914,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"dependency\x18? \x01(\tR\n" +
 	"dependency\x12'\n" +
 	"\x0fdependency_dump\x18@ \x01(\tR\x0edependencyDump\x12-\n" +
-	"\x12dependency_restore\x18A \x01(\tR\x11dependencyRestore\"\xdf\x02\n" +
+	"\x12dependency_restore\x18A \x01(\tR\x11dependencyRestore\"\xe8\x02\n" +
 	"\aProcess\x12\"\n" +
 	"\acommand\x18\x01 \x03(\tB\b\x82\xb5\x18\x04\x18\x018\x01R\acommand\x12*\n" +
 	"\x04args\x18\x02 \x01(\v2\x16.try_.config.ArgumentsR\x04args\x12%\n" +
@@ -1920,8 +1924,8 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\n" +
 	"deployment\x18\x05 \x01(\tR\n" +
 	"deployment\x12\x1c\n" +
-	"\tcontainer\x18\x06 \x01(\tR\tcontainer\x12*\n" +
-	"\x05files\x18\a \x03(\tB\x14\x82\xb5\x18\x10B\x0e^[^:]+:/[^:]+$R\x05files\x12)\n" +
+	"\tcontainer\x18\x06 \x01(\tR\tcontainer\x123\n" +
+	"\x05files\x18\a \x03(\tB\x1d\x82\xb5\x18\x19B\x17^[^:]+(:/[^:]+)?(:rw)?$R\x05files\x12)\n" +
 	"\vworking_dir\x18\b \x01(\tB\b\x82\xb5\x18\x04B\x02^/R\n" +
 	"workingDir\")\n" +
 	"\tArguments\x12\x1c\n" +

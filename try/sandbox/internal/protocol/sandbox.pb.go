@@ -1970,7 +1970,10 @@ type Opened struct {
 	ServiceAccount string                 `protobuf:"bytes,7,opt,name=service_account,json=serviceAccount,proto3" json:"service_account,omitempty"` // Whose RBAC applies to the controller; empty if none does.
 	// HOST:TARGET_PORT of each webhook in the inputs. Those of later steps count, because the
 	// controller's certificate names them from the start.
-	Webhooks      []string `protobuf:"bytes,8,rep,name=webhooks,proto3" json:"webhooks,omitempty"`
+	Webhooks []string `protobuf:"bytes,8,rep,name=webhooks,proto3" json:"webhooks,omitempty"`
+	// Whether the controller runs on the host's file system, where a crash discards only its HOME,
+	// its TMPDIR and its volumes.
+	KeepsFiles    bool `protobuf:"varint,9,opt,name=keeps_files,json=keepsFiles,proto3" json:"keeps_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2059,6 +2062,13 @@ func (x *Opened) GetWebhooks() []string {
 		return x.Webhooks
 	}
 	return nil
+}
+
+func (x *Opened) GetKeepsFiles() bool {
+	if x != nil {
+		return x.KeepsFiles
+	}
+	return false
 }
 
 // An input file or document that was not applied.
@@ -5656,7 +5666,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
 	"containers\x18\x02 \x03(\tR\n" +
-	"containers\"\x93\x02\n" +
+	"containers\"\xb4\x02\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -5665,7 +5675,9 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x06limits\x18\x05 \x03(\tR\x06limits\x12#\n" +
 	"\rvirtual_clock\x18\x06 \x01(\bR\fvirtualClock\x12'\n" +
 	"\x0fservice_account\x18\a \x01(\tR\x0eserviceAccount\x12\x1a\n" +
-	"\bwebhooks\x18\b \x03(\tR\bwebhooks\"V\n" +
+	"\bwebhooks\x18\b \x03(\tR\bwebhooks\x12\x1f\n" +
+	"\vkeeps_files\x18\t \x01(\bR\n" +
+	"keepsFiles\"V\n" +
 	"\fSkippedInput\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +

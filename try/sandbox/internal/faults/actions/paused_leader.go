@@ -16,7 +16,7 @@ type pausedLeader struct {
 func (a *pausedLeader) replicas() int { return 2 }
 
 func (a *pausedLeader) inject(*proxy.Write) {
-	takeover := a.Session.BeginTakeover(func(p *lockstep.Process) bool { return a.pause.IsSecond(p) })
+	takeover := a.Session.BeginTakeover(func(p *lockstep.Process) bool { return a.pause.IsSecond(a.Kubelet.ReplicaOf(p)) })
 	a.pause = a.Leadership.NewPause(takeover, func() {
 		a.ResetTimeout()
 		a.Disturb()

@@ -10,25 +10,30 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The real home directory stays visible, because controllers and interpreters are installed there.
+// Stubs see the real home directory, and so does a controller whose project is that directory.
 // Some programs find it through /etc/passwd instead of HOME, so its credentials are covered.
 
 var credentials = []string{".kube", ".aws", ".azure", ".config/gcloud", ".docker", ".ssh", ".gnupg", ".netrc", ".git-credentials", ".vault-token"}
 
-// pathsToHide returns the files in KUBECONFIG, and the credentials and bound sockets in the home
-// directory. It must run in the host's network namespace, since sockets are listed per namespace.
-func pathsToHide() (paths []string) {
+// Homes returns the user's home directories: HOME, and that of /etc/passwd. Call it before RestrictEnvironment.
+func Homes() []string {
 	homes := []string{os.Getenv("HOME")}
 	if account, err := user.Current(); err == nil && account.HomeDir != homes[0] {
 		homes = append(homes, account.HomeDir)
 	}
+	return homes
+}
+
+// pathsToHide returns the files in KUBECONFIG, and the credentials and bound sockets in the home
+// directory. It must run in the host's network namespace, since sockets are listed per namespace.
+func pathsToHide() (paths []string) {
 	for _, path := range filepath.SplitList(os.Getenv("KUBECONFIG")) {
 		if about, err := os.Stat(path); err == nil && about.Mode().IsRegular() {
 			paths = append(paths, path)
 		}
 	}
 	sockets, _ := os.ReadFile("/proc/net/unix")
-	for _, home := range homes {
+	for _, home := range Homes() {
 		if !filepath.IsAbs(home) {
 			continue
 		}

@@ -1,8 +1,8 @@
 // Package isolate runs the sandbox in Linux namespaces, as far as the kernel allows.
 //
 // A network namespace lets controllers with fixed ports run in parallel. A PID namespace makes the
-// kernel kill all processes when the sandbox exits. A mount namespace provides the files that a Pod
-// would have. No privileges are needed where user namespaces are allowed.
+// kernel kill all processes when the sandbox exits. A mount namespace hides the user's
+// credentials. No privileges are needed where user namespaces are allowed.
 package isolate
 
 import (
@@ -166,8 +166,12 @@ func SetUp() bool {
 func setUpLoopback() error {
 	// Buffers do not grow with the measured speed, so a message arrives in the same pieces every time.
 	// Without TIME_WAIT, even a server that does not set SO_REUSEADDR can start again at once.
+	// A container's root has no capability here, but may listen at any port.
 	const buffers = "4096 4194304 4194304"
-	for name, value := range map[string]string{"tcp_rmem": buffers, "tcp_wmem": buffers, "tcp_max_tw_buckets": "0", "tcp_congestion_control": "reno"} {
+	for name, value := range map[string]string{
+		"tcp_rmem": buffers, "tcp_wmem": buffers, "tcp_max_tw_buckets": "0", "tcp_congestion_control": "reno",
+		"ip_unprivileged_port_start": "0",
+	} {
 		os.WriteFile("/proc/sys/net/ipv4/"+name, []byte(value), 0)
 	}
 	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)

@@ -6,107 +6,29 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
+	"runtime"
+	"sync"
 
 	"golang.org/x/sys/unix"
 )
 
-// ServiceAccountDir is where in-cluster clients look for their credentials.
-const ServiceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
-
-// MountPrivate mounts the directory private at a fixed path in this mount namespace, and its
-// subdirectory account at ServiceAccountDir. It returns that path, which is the same in every sandbox
-// and so may appear in a controller's environment and output. The host remains unchanged.
-func MountPrivate(private, account string) (string, error) {
+// MountPrivate mounts the directory private at a fixed path in this mount namespace, and hides the service
+// account of a surrounding Pod. It returns that path, which is the same in every sandbox and so may appear in
+// a stub's environment and output. The host remains unchanged.
+func MountPrivate(private string) (string, error) {
 	const fixed = "/var/run/secrets/stopgap"
-	if err := cover("/var/run", "secrets", private); err != nil {
+	if err := Cover("/var/run", "secrets", private); err != nil {
 		return "", err
 	}
-	for _, mount := range [][2]string{{private, fixed}, {filepath.Join(private, account), ServiceAccountDir}} {
-		if err := errors.Join(os.MkdirAll(mount[0], 0o755), os.MkdirAll(mount[1], 0o755), unix.Mount(mount[0], mount[1], "", unix.MS_BIND, "")); err != nil {
-			return "", err
-		}
+	if err := errors.Join(os.MkdirAll(fixed, 0o755), unix.Mount(private, fixed, "", unix.MS_BIND, "")); err != nil {
+		return "", err
 	}
 	return fixed, os.Chmod(private, 0o755) // for programs that switch their user; its parent keeps others out
 }
 
-// Link makes the clean, absolute path a symbolic link to target in this mount namespace, and leaves
-// the host unchanged. It hides whatever is at that path. A read-only directory stays read-only.
-func Link(path, target, private string) error {
-	entry := path
-	for _, err := os.Stat(filepath.Dir(entry)); err != nil; _, err = os.Stat(filepath.Dir(entry)) {
-		entry = filepath.Dir(entry)
-	}
-	dir := filepath.Dir(entry)
-	// A cover is reused if possible, because each one over the root doubles the number of mounts.
-	if _, err := os.Lstat(entry); err == nil || coverOf(dir, private) == "" {
-		isReadOnly := unix.Access(dir, unix.W_OK) == unix.EROFS
-		if err := cover(dir, filepath.Base(entry), private); err != nil {
-			return err
-		}
-		if isReadOnly {
-			if err := ReadOnly(dir); err != nil {
-				return fmt.Errorf("keeping %s read-only: %w", dir, err)
-			}
-		}
-	}
-	writable := coverOf(dir, private)
-	if writable == "" {
-		return fmt.Errorf("the mount over %s is not visible", dir)
-	}
-	link := filepath.Join(writable, strings.TrimPrefix(path, dir))
-	return errors.Join(os.MkdirAll(filepath.Dir(link), 0o755), os.Symlink(target, link))
-}
-
-// Merge is like Link, but adds a directory's entries to an existing one, as a Dockerfile's COPY does.
-func Merge(path, target, private string) error {
-	if isSameFile(path, target) {
-		return nil
-	}
-	entries, notDirectory := os.ReadDir(target)
-	if about, err := os.Stat(path); err != nil || !about.IsDir() || notDirectory != nil {
-		return Link(path, target, private)
-	}
-	for _, entry := range entries {
-		if err := Merge(filepath.Join(path, entry.Name()), filepath.Join(target, entry.Name()), private); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// coverOf returns the directory that cover has mounted over dir, or "".
-func coverOf(dir, private string) string {
-	entries, _ := os.ReadDir(private)
-	for _, entry := range entries {
-		if path := filepath.Join(private, entry.Name()); isSameFile(path, dir) {
-			return path
-		}
-	}
-	return ""
-}
-
-func isSameFile(a, b string) bool {
-	first, _ := os.Stat(a)
-	second, _ := os.Stat(b)
-	return os.SameFile(first, second)
-}
-
-// ReadOnly forbids writes to a file or directory in this mount namespace. It does nothing before
-// Linux 5.12, which added mount_setattr(2).
-func ReadOnly(path string) error {
-	err := unix.Mount(path, path, "", unix.MS_BIND|unix.MS_REC, "")
-	if err == nil {
-		err = unix.MountSetattr(unix.AT_FDCWD, path, 0, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
-	}
-	if err == unix.ENOSYS {
-		return nil
-	}
-	return err
-}
-
-// cover mounts a new directory under private over dir. It shows all entries of dir but one.
-func cover(dir, omitted, private string) error {
+// Cover mounts a new directory under private over dir, so that new entries do not reach dir. The cover shows
+// all entries of dir but the one named omitted, which may be empty.
+func Cover(dir, omitted, private string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -131,18 +53,7 @@ func cover(dir, omitted, private string) error {
 			return err
 		}
 	}
-	if dir != "/" {
-		if err := unix.Mount(mirrored, dir, "", unix.MS_BIND|unix.MS_REC, ""); err != nil {
-			return fmt.Errorf("mounting over %s: %w", dir, err)
-		}
-		return nil
-	}
-	// A mount over the root does not change any process's root.
-	current, err := os.Getwd()
-	if err != nil {
-		return err
-	}
-	return errors.Join(unix.Mount(mirrored, mirrored, "", unix.MS_BIND|unix.MS_REC, ""), unix.Chroot(mirrored), os.Chdir(current))
+	return unix.Mount(mirrored, dir, "", unix.MS_BIND|unix.MS_REC, "")
 }
 
 // mirror makes the file, directory or symlink at from also appear at to.
@@ -164,4 +75,54 @@ func mirror(from, to string, kind os.FileMode) error {
 		}
 	}
 	return unix.Mount(from, to, "", unix.MS_BIND|unix.MS_REC, "")
+}
+
+// InMounts calls f on a thread in a mount namespace, or in that of this process if namespace is nil. f may
+// change the thread's namespace, root and working directory. It needs CAP_SYS_ADMIN and CAP_SYS_CHROOT.
+func InMounts(namespace *os.File, f func() error) error {
+	root, err := os.Open("/")
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	own, err := os.Open("/proc/thread-self/ns/mnt")
+	if err != nil {
+		return err
+	}
+	defer own.Close()
+	done := make(chan error)
+	mountingThread() <- func() {
+		err := enter(own, root)
+		if err == nil && namespace != nil {
+			err = unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNS)
+		}
+		if err == nil {
+			err = f()
+		}
+		done <- errors.Join(err, enter(own, root)) // so that the thread keeps no other namespace alive
+	}
+	return <-done
+}
+
+// mountingThread runs functions on a thread whose root can differ from that of the process.
+var mountingThread = sync.OnceValue(func() chan func() {
+	functions := make(chan func())
+	go func() {
+		runtime.LockOSThread() // never unlocked
+		for f := range functions {
+			f()
+		}
+	}()
+	return functions
+})
+
+// enter moves the calling thread into a mount namespace, with the given root.
+func enter(namespace, root *os.File) error {
+	if err := unix.Unshare(unix.CLONE_FS); err != nil {
+		return fmt.Errorf("giving a thread its own root: %w", err)
+	}
+	if err := unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNS); err != nil {
+		return fmt.Errorf("entering a mount namespace: %w", err)
+	}
+	return errors.Join(unix.Fchdir(int(root.Fd())), unix.Chroot("."))
 }

@@ -7,19 +7,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TempDir is a program's TMPDIR. As in a new container, each run finds it empty, except for
-// the webhook certificate that controller-runtime needs in order to start.
-type TempDir struct {
-	dir              string
-	certificate, key []byte
-}
-
-// WebhookCertDir is controller-runtime's default certificate directory, relative to TMPDIR.
-const WebhookCertDir = "k8s-webhook-server/serving-certs"
+// TempDir is the TMPDIR of a program that runs on the host's file system.
+type TempDir struct{ dir string }
 
 // NewTempDir creates dir, as a tmpfs if possible. It returns nil and no error if dir is mounted
-// noexec, because some controllers execute files from TMPDIR. The certificate and key are PEM or nil.
-func NewTempDir(dir string, canMount bool, certificate, key []byte) (*TempDir, error) {
+// noexec, because some programs execute files from TMPDIR.
+func NewTempDir(dir string, canMount bool) (*TempDir, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
@@ -32,13 +25,13 @@ func NewTempDir(dir string, canMount bool, certificate, key []byte) (*TempDir, e
 			return nil, err
 		}
 	}
-	return &TempDir{dir: dir, certificate: certificate, key: key}, nil
+	return &TempDir{dir: dir}, nil
 }
 
 // Path returns the directory's path.
 func (t *TempDir) Path() string { return t.dir }
 
-// Reset empties the directory and writes the certificate. It does nothing if t is nil.
+// Reset empties the directory. It does nothing if t is nil.
 func (t *TempDir) Reset() error {
 	if t == nil {
 		return nil
@@ -52,15 +45,5 @@ func (t *TempDir) Reset() error {
 			return err
 		}
 	}
-	if t.certificate == nil {
-		return nil
-	}
-	certificates := filepath.Join(t.dir, WebhookCertDir)
-	if err := os.MkdirAll(certificates, 0o755); err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(certificates, "tls.crt"), t.certificate, 0o644); err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(certificates, "tls.key"), t.key, 0o644)
+	return nil
 }

@@ -64,6 +64,7 @@ const (
 
 const (
 	onHost placement = iota
+	inOwnRoot
 	inNewContainer
 	inJoinedContainer
 )
@@ -116,16 +117,17 @@ func (t *tracer) start(p *Process, files []*os.File) error {
 	p.id = t.count
 	t.count++
 	q := request{kind: startRequest, program: p.id, value: p.Seed, order: p.world.orderSeed}
-	directory := ""
+	if p.Mounts != nil {
+		descriptors = append(descriptors, int(p.Mounts.Fd()))
+		q.placement = inOwnRoot
+	}
 	if c := p.Container; c != nil {
-		descriptors = append(descriptors, int(c.Mounts.Fd()))
-		directory = c.Directory
 		q.placement, q.user, q.group = inNewContainer, c.User, c.Group
 		if c.First != nil {
 			q.placement, q.container = inJoinedContainer, c.First.id
 		}
 	}
-	words := slices.Concat([]string{strconv.Itoa(len(p.Command)), directory}, p.Command, p.environment())
+	words := slices.Concat([]string{strconv.Itoa(len(p.Command)), p.Directory}, p.Command, p.environment())
 	text := strings.Join(words, "\x00") + "\x00"
 	q.size = uint64(len(text))
 	_, err := t.exchange(q, unix.UnixRights(descriptors...), text)

@@ -33,11 +33,9 @@ const (
 	Manager
 )
 
-// Container confines a program to a mount namespace, and to a PID and a user namespace of its own. It needs
-// the virtual clock. See try/tracer/identity.h.
+// Container gives a program a PID and a user namespace of its own. It needs Program.Mounts and the virtual
+// clock. See try/tracer/identity.h.
 type Container struct {
-	Mounts      *os.File // the namespace
-	Directory   string   // the working directory
 	User, Group uint32
 	// First, if not nil, is the running process whose PID namespace the program joins.
 	First *Process
@@ -48,6 +46,8 @@ type Program struct {
 	Role        Role
 	Command     []string
 	Environment []string         // NAME=VALUE; outside a container, added to that of this process
+	Mounts      *os.File         // its mount namespace; nil for that of this process
+	Directory   string           // its working directory; without Mounts, it may be empty for that of this process
 	Container   *Container       // nil for a program of the host
 	Account     string           // a Pod's user in the API; empty for an administrator
 	Network     *isolate.Network // nil for that of this process
@@ -64,6 +64,27 @@ func (p *Program) environment() []string {
 	}
 	all := (&exec.Cmd{Env: append(inherited, p.Environment...)}).Environ() // the last value of a name
 	return slices.Sorted(slices.Values(all))
+}
+
+// inRoot calls f on a thread that sees the program's files.
+func (p *Program) inRoot(f func() error) error {
+	if p.Mounts == nil {
+		return f()
+	}
+	return isolate.InMounts(p.Mounts, func() error {
+		if err := unix.Chdir(p.Directory); err != nil {
+			return fmt.Errorf("entering %s: %v", p.Directory, err)
+		}
+		return f()
+	})
+}
+
+func (p *Program) findExecutable() (path string, err error) {
+	err = p.inRoot(func() (err error) {
+		path, err = process.FindExecutable(p.Command[0])
+		return err
+	})
+	return path, err
 }
 
 // Process is a started Program.
@@ -94,7 +115,7 @@ const pipeBytes = 1 << 20
 // prints why, and exits with 126.
 func (w *World) Start(program Program) (*Process, error) {
 	if program.Container == nil {
-		path, err := process.FindExecutable(program.Command[0])
+		path, err := program.findExecutable()
 		if err != nil {
 			return nil, err
 		}
@@ -179,9 +200,6 @@ func (p *Process) Exited() bool { return p.ExitCode() >= 0 }
 
 // HasProcesses reports whether any of its processes exists. It needs the virtual clock.
 func (p *Process) HasProcesses() bool { return p.status.hasProcesses }
-
-// Terminate sends SIGTERM to the first process.
-func (p *Process) Terminate() { p.Signal(syscall.SIGTERM) }
 
 // Signal sends a signal to the first process.
 func (p *Process) Signal(signal syscall.Signal) {

@@ -29,10 +29,10 @@ func newFreeRunning() *freeRunning { return &freeRunning{others: process.Childre
 
 func (m *freeRunning) start(p *Process, files []*os.File) error {
 	c := &child{Cmd: exec.Command(p.Command[0], p.Command[1:]...), exited: make(chan struct{})}
-	c.Env = p.environment()
+	c.Env, c.Dir = p.environment(), p.Directory
 	c.Stdin, c.Stdout, c.Stderr = files[0], files[1], files[2]
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if err := p.Network.Do(c.Start); err != nil {
+	if err := p.inRoot(func() error { return p.Network.Do(c.Start) }); err != nil {
 		return err
 	}
 	go func() {

@@ -1,6 +1,6 @@
 // Package deployment lets the controller's processes stand in for the containers of the bundle's
-// Deployments. It provides their command lines, variables, volumes and image files, and the Pods that
-// they take for their own. Nothing here is safe for concurrent use.
+// Deployments. It creates the Pod objects that they take for their own, and describes those Pods to the
+// kubelet. Nothing here is safe for concurrent use.
 package deployment
 
 import (
@@ -12,7 +12,9 @@ import (
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"stopgap.dev/sandbox/internal/node/image"
 	"stopgap.dev/sandbox/internal/node/podfiles"
+	"stopgap.dev/sandbox/internal/node/rootfs"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/run/manifest"
 )
@@ -24,30 +26,31 @@ type Pods struct {
 	Warning   string               // why the bundle's RBAC is not applied
 	Idle      []*manifest.Manifest // the Deployments for which no process runs
 
-	home       string // the controller's HOME, which holds the volumes
-	containers []*container
-	notRun     []string    // the names of init containers
-	files      []imageFile // of all processes
+	containers  []*container // never empty
+	notRun      []string     // the names of the simulated init containers
+	certificate map[string][]byte
+	shipped     []string
 }
 
 // container is one process of the controller.
 type container struct {
 	podfiles.Container // empty without a Deployment
 	process            *protocol.Process
+	files              []rootfs.Mount
 	deployment         *ownDeployment // may be nil
 }
 
 // Choose finds the container of each process of a campaign in the bundle, and notes the Deployments that
-// have none in input.Skipped. home is the controller's HOME. All errors are input errors.
-func Choose(campaign *protocol.Campaign, input *manifest.Input, home string) (*Pods, error) {
-	files, err := imageFiles(campaign.GetProcesses())
-	if err != nil {
-		return nil, err
-	}
-	p := &Pods{home: home, files: files, Idle: slices.Clone(input.Deployments)}
+// have none in input.Skipped. All errors are input errors.
+func Choose(campaign *protocol.Campaign, input *manifest.Input, images []*protocol.FetchedImage) (*Pods, error) {
+	p := &Pods{Idle: slices.Clone(input.Deployments)}
 	accounts := map[string]bool{}
 	for _, process := range campaign.GetProcesses() {
-		c := &container{process: process}
+		files, err := filesOf(process)
+		if err != nil {
+			return nil, err
+		}
+		c := &container{process: process, files: files}
 		namesContainer := process.GetDeployment() != "" || process.GetContainer() != ""
 		if len(input.Deployments) > 0 || namesContainer {
 			if err := p.assign(c, input.Deployments, campaign.GetNamespace()); err != nil {
@@ -59,6 +62,13 @@ func Choose(campaign *protocol.Campaign, input *manifest.Input, home string) (*P
 		}
 		p.containers = append(p.containers, c)
 	}
+	if len(p.containers) == 0 { // each request names a command
+		p.containers = []*container{{}}
+	}
+	if !slices.ContainsFunc(p.containers, (*container).isMain) {
+		return nil, protocol.InputErrorf("each process stands for an init container; add one for the controller")
+	}
+	p.notRun = p.simulatedInitContainers(images)
 	if len(accounts) > 1 {
 		p.Account = "none"
 		p.Warning = "RBAC is not tested, because the processes have different ServiceAccounts"
@@ -80,13 +90,26 @@ func (p *Pods) assign(c *container, deployments []*manifest.Manifest, namespace 
 	if c.Pod, err = templateOf(m, namespace); err != nil {
 		return err
 	}
-	if c.Spec, err = containerOf(c.process, c.Pod); err != nil {
-		return err
+	c.Spec, err = containerOf(c.process, c.Pod)
+	return err
+}
+
+func (c *container) isMain() bool {
+	return !slices.ContainsFunc(c.Pod.Spec.InitContainers, func(init core.Container) bool { return init.Name == c.Spec.Name })
+}
+
+// simulatedInitContainers returns the names of those that have neither a process nor an image.
+func (p *Pods) simulatedInitContainers(images []*protocol.FetchedImage) (names []string) {
+	for _, c := range p.containers {
+		for _, init := range c.Pod.Spec.InitContainers {
+			runsIt := func(other *container) bool { return other.deployment == c.deployment && other.Spec.Name == init.Name }
+			runs := slices.ContainsFunc(p.containers, runsIt) || image.Match(images, init.Image) != nil
+			if !runs && !slices.Contains(names, init.Name) {
+				names = append(names, init.Name)
+			}
+		}
 	}
-	for _, init := range c.Pod.Spec.InitContainers {
-		p.notRun = append(p.notRun, init.Name)
-	}
-	return nil
+	return names
 }
 
 func deploymentOf(p *protocol.Process, all []*manifest.Manifest) (*manifest.Manifest, error) {
@@ -126,6 +149,9 @@ func templateOf(m *manifest.Manifest, namespace string) (pod core.PodTemplateSpe
 func containerOf(p *protocol.Process, pod core.PodTemplateSpec) (core.Container, error) {
 	wanted := cmp.Or(p.GetContainer(), pod.Annotations["kubectl.kubernetes.io/default-container"], "manager")
 	all := pod.Spec.Containers
+	if p.GetContainer() != "" {
+		all = slices.Concat(all, pod.Spec.InitContainers)
+	}
 	at := slices.IndexFunc(all, func(c core.Container) bool { return c.Name == wanted })
 	if at < 0 && p.GetContainer() == "" {
 		at = slices.IndexFunc(all, func(c core.Container) bool { return len(all) == 1 || !strings.HasSuffix(c.Name, "proxy") })
@@ -136,13 +162,10 @@ func containerOf(p *protocol.Process, pod core.PodTemplateSpec) (core.Container,
 	return all[at], nil
 }
 
-// InitNote returns a clause about the init containers, or "" if there are none.
+// InitNote returns a clause about the simulated init containers, or "" if there are none.
 func (p *Pods) InitNote() string {
 	if len(p.notRun) == 0 {
 		return ""
 	}
-	return "the sandbox does not run its init container " + strings.Join(p.notRun, " or ")
+	return "the sandbox does not run its init container " + strings.Join(p.notRun, " or ") + ", which needs an entry in `images` or `processes`"
 }
-
-// workingDir returns "" for the current directory.
-func (c *container) workingDir() string { return cmp.Or(c.process.GetWorkingDir(), c.Spec.WorkingDir) }

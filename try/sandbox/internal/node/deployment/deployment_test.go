@@ -2,8 +2,6 @@ package deployment
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -30,7 +28,7 @@ const bundle = `
 
 func choose(t *testing.T, processes string) (*Pods, error) {
 	campaign, input := fake.Input(t, `bundle: "bundle.yaml" campaign {`+processes+"}", map[string]string{"bundle.yaml": bundle})
-	return Choose(campaign, input, t.TempDir())
+	return Choose(campaign, input, nil)
 }
 
 func mustChoose(t *testing.T, processes string) *Pods {
@@ -41,16 +39,12 @@ func mustChoose(t *testing.T, processes string) *Pods {
 
 const mainProcess = `processes {command: "bin/operator" deployment: "main"}`
 
-func settings(colour string) []*unstructured.Unstructured {
-	return []*unstructured.Unstructured{fake.Object("{kind: ConfigMap, metadata: {name: settings, namespace: system}, data: {%s: x}}", colour)}
-}
-
 func TestAProcessGetsTheIdentityOfItsDeployment(t *testing.T) {
 	p := mustChoose(t, mainProcess)
 	if p.Account != "system/operator" || p.Namespace != "system" || len(p.Idle) != 1 || p.Idle[0].Title() != "Deployment/other" {
 		t.Errorf("%+v", p)
 	}
-	if p.containers[0].Spec.Name != "operator" || !strings.HasSuffix(p.InitNote(), "init container migrate") {
+	if p.containers[0].Spec.Name != "operator" || !strings.Contains(p.InitNote(), "init container migrate") {
 		t.Errorf("%s, %s", p.containers[0].Spec.Name, p.InitNote())
 	}
 	if p := mustChoose(t, mainProcess+`processes {command: "b" deployment: "other"}`); p.Account != "none" || p.Warning == "" {
@@ -63,54 +57,31 @@ func TestAnUnclearContainerIsAnInputError(t *testing.T) {
 		``:                                  "set the process's deployment to one of main, other",
 		`deployment: "absent"`:              "the bundle has no Deployment absent (found: main, other)",
 		`deployment: "main" container: "x"`: "the Deployment main has no container x",
-		`files: "absent:/etc/a"`:            "files: absent:/etc/a: no such file",
+		`deployment: "main" container: "migrate"`: "add one for the controller",
+		`files: "absent:/etc/a"`:                  "files: absent:/etc/a: no such file",
 	} {
 		_, err := choose(t, `processes {command: "a" `+settings+"}")
 		fake.CheckInputError(t, err, want)
 	}
 }
 
-func TestSettingsReplaceTheContainersArgumentsAndVariables(t *testing.T) {
-	for _, c := range []struct{ settings, given, want, mode string }{
-		{``, "new", "new serve --level=1", "bundle"},
-		{``, "new run", "new run --level=1", "bundle"},
-		{`args {words: "-a"} extra_args: "-b" env: "MODE=own"`, "new", "new serve -a -b", "own"},
-	} {
-		p := mustChoose(t, `processes {command: "old" deployment: "main" `+c.settings+"}")
-		line, err := p.CommandLine(CommandLine{Words: strings.Fields(c.given)}, 1, settings("red"))
-		fake.Check(t, err)
-		if strings.Join(line.Words, " ") != c.want || line.Variables["MODE"] != c.mode || line.Variables["POD"] != "main-1" {
-			t.Errorf("%+v: %v", c, line)
+func TestTheProcessesOfADeploymentShareAPod(t *testing.T) {
+	p := mustChoose(t, mainProcess+`processes {command: "b" deployment: "other"}
+		processes {command: "c" deployment: "main" container: "migrate" env: ["A=own", "B=own"]}`)
+	spec, err := p.Replica(Start{Replica: 1, Command: []string{"new"}, Variables: map[string]string{"B": "given"}})
+	fake.Check(t, err)
+	var got []string
+	for _, own := range spec.Pods {
+		for _, process := range own.Processes {
+			got = append(got, fmt.Sprintf("%s/%s %v %v", own.Pod.Name, process.Container, process.Command, process.Variables))
 		}
 	}
-}
-
-func TestSeveralProcessesRunUnderOneShellThatExitsWithThem(t *testing.T) {
-	line := supervise([]CommandLine{
-		{Words: []string{"sh", "-c", `echo "$OWN"; exit 3`}, Variables: map[string]string{"OWN": "it's mine", "SHARED": "secret"}},
-	}, map[string]string{"SHARED": "secret"})
-	output, err := exec.Command(line.Words[0], line.Words[1:]...).Output()
-	if err == nil || string(output) != "it's mine\nprocess 1 exited with code 3\n" || strings.Contains(line.Words[2], "secret") {
-		t.Errorf("%q, %v: %s", output, err, line.Words[2])
+	want := []string{"main-1/operator [new] map[B:given]", "main-1/migrate [c] map[A:own B:given]", "other-1/a [b] map[B:given]"}
+	if len(spec.Pods) != 2 || !slices.Equal(got, want) || p.InitNote() != "" {
+		t.Errorf("%q; %s", got, p.InitNote())
 	}
-}
-
-func TestVolumesFollowTheirObjects(t *testing.T) {
-	p := mustChoose(t, mainProcess)
 	if !p.Mounts("ConfigMap", "system", "settings") || p.Mounts("Secret", "system", "settings") {
 		t.Error("Mounts is wrong")
-	}
-	links := p.volumeLinks()
-	if len(links) != 1 {
-		t.Errorf("only the outer mount needs a link: %v", links)
-	}
-	_, err := p.CommandLine(CommandLine{Words: []string{"a"}}, 0, settings("red"))
-	fake.Check(t, err)
-	fake.Check(t, p.UpdateVolumes(1, settings("red")[0], settings("blue")))
-	for name, exists := range map[string]bool{"red": false, "blue": true} {
-		if _, err := os.Stat(links["/settings"] + "/" + name); (err == nil) != exists {
-			t.Errorf("%s: %v", name, err)
-		}
 	}
 }
 

@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/node/application"
 	"stopgap.dev/sandbox/internal/node/image"
+	"stopgap.dev/sandbox/internal/node/podnet"
 	"stopgap.dev/sandbox/internal/node/rootfs"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -87,22 +89,23 @@ func (k *Kubelet) confine(program *lockstep.Program, from *protocol.FetchedImage
 		return nil, err
 	}
 	const hostname = "client"
-	program.Container, program.Environment, err = k.createContainer(containerSpec{
+	err = k.createContainer(program, containerSpec{
 		image: from, dir: dir, mounts: []rootfs.Mount{{Source: shared, Target: clientDirectory}},
-		hostname: hostname, hosts: clientAddress.String() + "\t" + hostname + "\n", namespace: namespace,
+		hostname: hostname, hosts: clientAddress.String() + "\t" + hostname + "\n",
+		resolver: application.PodResolvConf(namespace), api: podnet.API,
 	})
 	if err != nil {
 		return nil, err
 	}
 	link, err := k.Node.AddPod(clientAddress, hostname)
 	if err != nil {
-		program.Container.Mounts.Close()
+		program.Mounts.Close()
 		return nil, err
 	}
 	program.Environment = append(program.Environment, "CLIENT_DIR="+clientDirectory)
 	program.Network = link.Network
 	return func() {
-		program.Container.Mounts.Close()
+		program.Mounts.Close()
 		link.Close()
 		os.RemoveAll(dir)
 	}, nil

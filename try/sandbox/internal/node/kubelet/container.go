@@ -31,9 +31,10 @@ const startErrorCode = 128
 
 // container is one container of a Pod, or the stub that stands for all of them.
 type container struct {
-	pod   *pod
-	spec  core.Container
-	image *protocol.FetchedImage // nil if it is simulated or the stub
+	pod     *pod
+	spec    core.Container
+	image   *protocol.FetchedImage // nil if it is simulated or a program of the host
+	process *Process               // nil unless it is one of the controller's processes
 
 	instance, previous *instance // nil before the first and the second start
 	restarts           int32
@@ -53,6 +54,8 @@ func newContainer(p *pod, spec core.Container, image *protocol.FetchedImage) *co
 }
 
 func (c *container) world() *lockstep.World { return c.pod.kubelet.World }
+
+func (c *container) isSimulated() bool { return c.image == nil && c.process == nil && c != c.pod.stub }
 
 func (c *container) isInit() bool { return slices.Contains(c.pod.init, c) }
 

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	securejoin "github.com/cyphar/filepath-securejoin"
 	"golang.org/x/sys/unix"
 	core "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,11 +23,8 @@ import (
 	"stopgap.dev/sandbox/internal/node/image"
 	"stopgap.dev/sandbox/internal/node/podfiles"
 	"stopgap.dev/sandbox/internal/node/podnet"
-	"stopgap.dev/sandbox/internal/node/rootfs"
 	"stopgap.dev/sandbox/internal/protocol"
 )
-
-const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 // logBytesMax is how much of an instance's output is kept, as after a rotation.
 const logBytesMax = 8 << 20
@@ -79,6 +75,9 @@ func (in *instance) output() io.Writer {
 	if c == c.pod.stub {
 		return in
 	}
+	if c.pod.replica != nil {
+		return c.pod.replica.spec.Output
+	}
 	return io.MultiWriter(in, c.pod.kubelet.prefixed(in.prefix()))
 }
 
@@ -91,18 +90,18 @@ func (k *Kubelet) prefixed(prefix string) *process.Tail {
 func (in *instance) launch() (err error) {
 	c := in.container
 	k := c.pod.kubelet
-	if c.image == nil && c != c.pod.stub {
+	if c.isSimulated() {
 		return nil
 	}
 	k.starts++
-	if in.dir, err = k.makeDirectory("pods", string(c.pod.spec.UID), strconv.Itoa(k.starts)); err != nil {
+	if in.dir, err = k.makeDirectory("pods", c.pod.id, strconv.Itoa(k.starts)); err != nil {
 		return err
 	}
 	in.terminationLog = filepath.Join(in.dir, "termination-log")
 	if err := os.WriteFile(in.terminationLog, nil, 0o666); err != nil {
 		return err
 	}
-	describe := in.imageProgram
+	describe := in.containerProgram
 	if c == c.pod.stub {
 		describe = in.stubProgram
 	}
@@ -111,63 +110,94 @@ func (in *instance) launch() (err error) {
 		return err
 	}
 	program.Role, program.Seed, program.Stdout = lockstep.Pod, k.Seed(), in.output()
-	in.process, err = k.World.Start(program)
+	if c.pod.replica != nil {
+		program.Role = lockstep.Controller
+	}
+	if in.process, err = k.World.Start(program); err != nil && c.process != nil {
+		return notStarted(c.process.Command[0], err)
+	}
 	return err
 }
 
-func (in *instance) inputs() *podfiles.Container { return in.container.pod.inputs(in.container.spec) }
+func (in *instance) inputs() *podfiles.Container {
+	c := in.container
+	inputs := c.pod.inputs(c.spec)
+	if c.process != nil {
+		inputs.Overrides = c.process.Variables
+	}
+	return inputs
+}
 
 func (p *pod) inputs(spec core.Container) *podfiles.Container {
-	return &podfiles.Container{Pod: core.PodTemplateSpec{ObjectMeta: p.spec.ObjectMeta, Spec: p.spec.Spec}, Spec: spec, Address: p.address}
+	inputs := &podfiles.Container{Pod: core.PodTemplateSpec{ObjectMeta: p.spec.ObjectMeta, Spec: p.spec.Spec}, Spec: spec, Address: p.address}
+	if p.replica != nil {
+		inputs.Certificate, inputs.Shipped = p.replica.spec.Certificate, p.replica.spec.Shipped
+	}
+	return inputs
 }
 
-// imageProgram builds the container's file system, and returns the program to run in it.
-func (in *instance) imageProgram() (program lockstep.Program, err error) {
+func (in *instance) variables() (map[string]string, error) {
+	objects := in.container.pod.kubelet.Store.Objects()
+	if in.container.image == nil {
+		return in.inputs().HostVariables(objects)
+	}
+	return in.inputs().Variables(objects)
+}
+
+// containerProgram builds the container's file system, and returns the program to run in it.
+func (in *instance) containerProgram() (program lockstep.Program, err error) {
 	c, p := in.container, in.container.pod
 	k := p.kubelet
-	variables, err := in.inputs().Variables(k.Store.Objects())
+	variables, err := in.variables()
 	if err != nil {
 		return program, err
 	}
-	if program.Command = commandOf(c.spec, c.image, variables); len(program.Command) == 0 {
+	if program.Command = c.command(variables); len(program.Command) == 0 {
 		return program, errors.New("neither it nor its image has a command; give the image an `entrypoint`")
 	}
-	mounts, err := in.mountsOf(variables)
-	if err != nil {
+	spec := containerSpec{
+		image: c.image, dir: in.dir, variables: variables, workingDirectory: c.spec.WorkingDir,
+		hostname: p.hostname(), hosts: p.hostsEntries(), resolver: application.PodResolvConf(p.spec.Namespace), api: podnet.API,
+	}
+	spec.user, spec.group = c.runAs()
+	if spec.mounts, err = in.mountsOf(variables); err != nil {
 		return program, err
 	}
-	k.hasRealPod = true
-	user, group := c.runAs()
-	box := containerSpec{
-		image: c.image, dir: in.dir, mounts: mounts, workingDirectory: c.spec.WorkingDir, user: user, group: group,
-		hostname: p.hostname(), hosts: p.hostsEntries(), namespace: p.spec.Namespace,
+	if p.replica != nil {
+		p.replica.adapt(&spec, c)
+	} else {
+		k.hasRealPod = true
+		delete(variables, "HOSTNAME") // the Pod's name, which need not be its host name
 	}
-	if program.Container, program.Environment, err = k.createContainer(box); err != nil {
-		return program, err
-	}
-	in.mounts = program.Container.Mounts
-	delete(variables, "HOSTNAME") // the Pod's name, which need not be its host name
-	for name, value := range variables {
-		program.Environment = append(program.Environment, name+"="+value)
-	}
-	program.Network = p.link.Network
+	err = k.createContainer(&program, spec)
+	in.mounts = program.Mounts
+	program.Network = p.network()
 	program.Account = fmt.Sprintf("system:serviceaccount:%s:%s", p.spec.Namespace, cmp.Or(p.spec.Spec.ServiceAccountName, "default"))
-	return program, nil
+	return program, err
 }
 
-// commandOf follows https://kubernetes.io/docs/tasks/inject-data-application/define-command-argument-container/.
-func commandOf(spec core.Container, image *protocol.FetchedImage, variables map[string]string) []string {
-	var given []string
-	for _, word := range slices.Concat(spec.Command, spec.Args) {
-		given = append(given, podfiles.Expand(word, variables))
+// command follows https://kubernetes.io/docs/tasks/inject-data-application/define-command-argument-container/.
+func (c *container) command(variables map[string]string) []string {
+	expand := func(words []string) (expanded []string) {
+		for _, word := range words {
+			expanded = append(expanded, podfiles.Expand(word, variables))
+		}
+		return expanded
 	}
-	switch {
-	case len(spec.Command) > 0:
-		return given
-	case len(spec.Args) > 0:
-		return slices.Concat(image.Entrypoint, given)
+	command, arguments := c.image.GetEntrypoint(), c.image.GetArguments()
+	if len(command) == 0 && len(c.spec.Args) == 0 { // the image's arguments begin with the program
+		command, arguments = arguments, nil
 	}
-	return slices.Concat(image.Entrypoint, image.Arguments)
+	if len(c.spec.Command) > 0 {
+		command, arguments = expand(c.spec.Command), nil
+	}
+	if len(c.spec.Args) > 0 {
+		arguments = expand(c.spec.Args)
+	}
+	if c.process != nil {
+		return c.process.commandLine(command, arguments)
+	}
+	return slices.Concat(command, arguments)
 }
 
 // runAs returns the IDs that the Pod asks for. Either may be nil.
@@ -192,103 +222,6 @@ func (p *pod) hostsEntries() string {
 		text += alias.IP + "\t" + strings.Join(alias.Hostnames, "\t") + "\n"
 	}
 	return text
-}
-
-// containerSpec describes a container of a Pod, or a client.
-type containerSpec struct {
-	image            *protocol.FetchedImage
-	dir              string // a new one
-	mounts           []rootfs.Mount
-	workingDirectory string // these three replace the image's, unless they are empty
-	user, group      *int64
-	hostname, hosts  string
-	namespace        string
-}
-
-// createContainer returns the confinement and the variables of a new container. Close its Mounts afterwards.
-func (k *Kubelet) createContainer(spec containerSpec) (*lockstep.Container, []string, error) {
-	k.used[spec.image.Name] = true
-	account, err := accountOf(spec)
-	if err != nil {
-		return nil, nil, err
-	}
-	var mounts []rootfs.Mount
-	for _, file := range []struct{ name, text string }{
-		{"hostname", spec.hostname + "\n"},
-		{"hosts", "127.0.0.1\tlocalhost\n::1\tlocalhost\n" + spec.hosts},
-		{"resolv.conf", application.PodResolvConf(spec.namespace)},
-	} {
-		path := filepath.Join(spec.dir, file.name)
-		if err := os.WriteFile(path, []byte(file.text), 0o644); err != nil {
-			return nil, nil, err
-		}
-		mounts = append(mounts, rootfs.Mount{Source: path, Target: "/etc/" + file.name})
-	}
-	directory := cmp.Or(spec.workingDirectory, spec.image.WorkingDirectory, "/")
-	namespace, err := rootfs.New(rootfs.Spec{
-		Image: spec.image.Root, Dir: spec.dir, Mounts: append(mounts, spec.mounts...), WorkingDirectory: directory,
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	host, port := podnet.API.Addr().String(), strconv.Itoa(int(podnet.API.Port()))
-	variables := slices.Concat(
-		[]string{"PATH=" + defaultPath, "HOME=" + account.home, "HOSTNAME=" + spec.hostname},
-		[]string{"KUBERNETES_SERVICE_HOST=" + host, "KUBERNETES_SERVICE_PORT=" + port, "KUBERNETES_SERVICE_PORT_HTTPS=" + port},
-		spec.image.Environment,
-	)
-	return &lockstep.Container{Mounts: namespace, Directory: directory, User: account.user, Group: account.group}, variables, nil
-}
-
-type account struct {
-	user, group uint32
-	home        string
-}
-
-// accountOf resolves the container's user and group with the image's /etc/passwd and /etc/group.
-func accountOf(spec containerSpec) (found account, err error) {
-	user, group, _ := strings.Cut(spec.image.User, ":")
-	if spec.user != nil {
-		user, group = fmt.Sprint(*spec.user), ""
-	}
-	if spec.group != nil {
-		group = fmt.Sprint(*spec.group)
-	}
-	const groupField, homeField = 3, 5
-	found.home = "/"
-	id, entry, err := lookUp(spec.image.Root, "/etc/passwd", cmp.Or(user, "0"))
-	if err != nil {
-		return found, err
-	}
-	found.user = id
-	if len(entry) > homeField {
-		found.home = entry[homeField]
-		group = cmp.Or(group, entry[groupField])
-	}
-	found.group, _, err = lookUp(spec.image.Root, "/etc/group", cmp.Or(group, "0"))
-	return found, err
-}
-
-// lookUp returns the ID of a name or a number, and the fields of its entry. A number needs none.
-func lookUp(root, file, wanted string) (id uint32, entry []string, err error) {
-	const nameField, idField = 0, 2
-	path, err := securejoin.SecureJoin(root, file)
-	if err != nil {
-		return 0, nil, err
-	}
-	text, _ := os.ReadFile(path) // an image need not have it
-	for line := range strings.Lines(string(text)) {
-		fields := strings.Split(strings.TrimSpace(line), ":")
-		if len(fields) > idField && (fields[nameField] == wanted || fields[idField] == wanted) {
-			entry, wanted = fields, fields[idField]
-			break
-		}
-	}
-	number, err := strconv.ParseUint(wanted, 10, 32)
-	if err != nil {
-		return 0, nil, fmt.Errorf("the image's %s has no entry for %s", file, wanted)
-	}
-	return uint32(number), entry, nil
 }
 
 // join starts a command in the running container.

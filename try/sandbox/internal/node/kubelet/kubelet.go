@@ -1,6 +1,6 @@
-// Package kubelet runs the programs that stand for the containers of Pods: those from the user's images, and
-// the Pod stub. It also runs the clients of a workload. It makes no request: the package controllers decides
-// when a Pod starts, and writes its Report.
+// Package kubelet runs the programs that stand for the containers of Pods: the controller, the user's images
+// and the Pod stub. It also runs the clients of a workload. It makes no request. The package controllers decides
+// when an application's Pod starts, and writes its Report; the package replicas decides when the controller does.
 //
 // Each Pod, container and probe is a task of a lockstep.World. See docs/internals/pods.md, and
 // https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/.
@@ -44,13 +44,16 @@ type Config struct {
 	Store Store
 	Dir   string // for its files; it need not exist
 
+	CanMount bool     // whether rootfs.New works; Images need it
+	Homes    []string // the user's home directories, which containers must not see
+
 	Images []*protocol.FetchedImage
 	Node   *podnet.Node // may be nil without Images
 	Token  string       // in each Pod's service account volume; the proxy knows a Pod by its connection
 
 	Stub            string   // the command; may be empty
 	HostEnvironment []string // NAME=VALUE, for the stub and the clients without an image
-	// IsOwn selects the controller's own Pods, which are always simulated.
+	// IsOwn selects the controller's own Pod objects. Their status is simulated; see StartReplica.
 	IsOwn func(pod *unstructured.Unstructured) bool
 }
 
@@ -64,28 +67,34 @@ type Run struct {
 // Kubelet holds the Pods whose programs have started. It is not safe for concurrent use.
 type Kubelet struct {
 	Config
-	run  Run
-	pods []*pod // oldest first
+	run      Run
+	pods     []*pod     // oldest first
+	replicas []*Replica // of the controller, until they are killed
 
-	version    uint64 // counts the changes of the reports
-	followed   uint64 // the Store's version at the last Sync
-	changedAt  time.Time
-	starts     int             // of containers; names their directories
-	used       map[string]bool // the names of the images that have run
-	hasRealPod bool            // one of them has run in a Pod, and not as a client
-	isDirty    bool            // Dir may have files
+	version          uint64 // counts the changes of the reports
+	followed         uint64 // the Store's version at the last Sync
+	changedAt        time.Time
+	starts           int             // of containers; names their directories
+	used             map[string]bool // the names of the images that have run
+	usedByController map[string]bool // those of them that have run in a Replica
+	hasRealPod       bool            // one of them has run in an application's Pod
+	isDirty          bool            // Dir may have files
 }
 
 // New returns a kubelet without Pods. Call Reset and Attach before any other method.
 func New(config Config) *Kubelet {
-	return &Kubelet{Config: config, used: map[string]bool{}, isDirty: true}
+	return &Kubelet{Config: config, used: map[string]bool{}, usedByController: map[string]bool{}, isDirty: true}
 }
 
-// Attach begins a run. The Pods of the last one go on, unless Reset has been called.
-func (k *Kubelet) Attach(run Run) { k.run = run }
+// Attach begins a run. The Pods of the last one go on, unless Reset has been called. Its Replicas end.
+func (k *Kubelet) Attach(run Run) {
+	k.killReplicas()
+	k.run = run
+}
 
 // Close forgets all Pods. The World must be closed.
 func (k *Kubelet) Close() {
+	k.killReplicas()
 	for _, p := range k.pods {
 		p.release()
 	}
@@ -98,35 +107,23 @@ func (k *Kubelet) Reset() error {
 	k.Close()
 	k.followed, k.starts = 0, 0
 	clear(k.used)
+	clear(k.usedByController)
 	k.hasRealPod = false
 	if !k.isDirty {
 		return nil
 	}
 	unix.Unmount(k.Dir, unix.MNT_DETACH) // fails if there is no mount
-	if err := makeEmpty(k.Dir); err != nil {
+	if err := errors.Join(os.RemoveAll(k.Dir), os.MkdirAll(k.Dir, 0o755)); err != nil {
 		return fmt.Errorf("removing the Pods' files: %w", err)
 	}
 	// Unlike the private directory, it is sure to allow programs, and it ends with the sandbox.
-	if k.Node != nil {
+	if k.CanMount {
 		if err := unix.Mount("tmpfs", k.Dir, "tmpfs", rootfs.MountFlags, "mode=0755"); err != nil {
 			return fmt.Errorf("mounting a tmpfs for the Pods' files: %w", err)
 		}
 	}
 	k.isDirty = false
 	return nil
-}
-
-// makeEmpty keeps the directory itself, which cannot be removed while another path shows it as a mount point.
-// The controller's volumes create such paths.
-func makeEmpty(dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(dir)
-	for _, entry := range entries {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, entry.Name())))
-	}
-	return err
 }
 
 // makeDirectory creates a directory below Dir, unless it exists. Each name is one level, whatever it contains.
@@ -216,7 +213,8 @@ func (k *Kubelet) ImagesIn(objects []*unstructured.Unstructured) (real, simulate
 // if a Pod has had a real container.
 func (k *Kubelet) UnusedImages() (names []string) {
 	for _, one := range k.Images {
-		if !k.used[one.Name] || !k.hasRealPod {
+		isUsed := k.usedByController[one.Name] || k.used[one.Name] && k.hasRealPod
+		if !isUsed {
 			names = append(names, one.Name)
 		}
 	}
@@ -337,8 +335,7 @@ func (k *Kubelet) HasHiddenState() bool {
 	if !k.isDirty {
 		return false
 	}
-	objects := k.Store.Objects()
-	if slices.ContainsFunc(k.pods, func(p *pod) bool { return !p.isOver(podWith(p.spec.UID, objects)) }) {
+	if slices.ContainsFunc(k.pods, func(p *pod) bool { return !p.isOver(podWith(p.spec.UID, k.Store.Objects())) }) {
 		return true
 	}
 	files, _ := filepath.Glob(filepath.Join(k.Dir, lastingDir, "*", "*"))

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/image"
 	"stopgap.dev/sandbox/internal/node/podnet"
@@ -23,8 +24,10 @@ type pod struct {
 	stored  *unstructured.Unstructured // as of the last Sync; nil if it is gone
 	spec    *core.Pod                  // the last version that was stored
 	address string
+	id      string // names its directory
 	dir     string
-	link    *podnet.Link // nil for a stub
+	replica *Replica     // nil unless it is one of the controller's
+	link    *podnet.Link // nil for a stub and for the controller
 	volumes map[string]*volume
 
 	init, main  []*container
@@ -43,11 +46,11 @@ func typed(stored *unstructured.Unstructured) (*core.Pod, error) {
 }
 
 func newPod(k *Kubelet, stored *unstructured.Unstructured, address, stub string) (p *pod, err error) {
-	p = &pod{kubelet: k, stored: stored, address: address, volumes: map[string]*volume{}}
+	p = &pod{kubelet: k, stored: stored, id: string(stored.GetUID()), address: address, volumes: map[string]*volume{}}
 	if p.spec, err = typed(stored); err != nil {
 		return nil, err
 	}
-	if p.dir, err = k.makeDirectory("pods", string(p.spec.UID)); err != nil {
+	if p.dir, err = k.makeDirectory("pods", p.id); err != nil {
 		return nil, err
 	}
 	if stub != "" {
@@ -67,7 +70,18 @@ func newPod(k *Kubelet, stored *unstructured.Unstructured, address, stub string)
 
 func (p *pod) name() string { return p.spec.Namespace + "/" + p.spec.Name }
 
+// network returns the namespaces of the Pod's containers.
+func (p *pod) network() *isolate.Network {
+	if p.replica != nil {
+		return p.replica.spec.Network
+	}
+	return p.link.Network
+}
+
 func (p *pod) hostname() string {
+	if p.replica != nil {
+		return p.network().Hostname()
+	}
 	const labelBytesMax = 63
 	name := cmp.Or(p.spec.Spec.Hostname, p.spec.Name)
 	return name[:min(len(name), labelBytesMax)]

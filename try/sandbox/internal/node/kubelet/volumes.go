@@ -36,11 +36,18 @@ func (in *instance) mountsOf(variables map[string]string) (mounts []rootfs.Mount
 		if err != nil {
 			return nil, fmt.Errorf("the volume %s: %w", mount.Name, err)
 		}
+		if c.process != nil && c.image == nil && v.spec.HostPath != nil && rootfs.IsSystemPath(mount.MountPath) {
+			continue // a program of the host has the node's /etc/localtime or /etc/ssl already
+		}
 		source, err := v.source(cmp.Or(mount.SubPath, podfiles.Expand(mount.SubPathExpr, variables)))
 		if err != nil {
 			return nil, fmt.Errorf("the path or subPath of the volume %s: %w", mount.Name, err)
 		}
-		mounts = append(mounts, rootfs.Mount{Source: source, Target: mount.MountPath, IsReadOnly: mount.ReadOnly || v.files != nil})
+		kind := rootfs.Writable
+		if mount.ReadOnly || v.files != nil {
+			kind = rootfs.ReadOnlyVolume
+		}
+		mounts = append(mounts, rootfs.Mount{Source: source, Target: filepath.Join("/", mount.MountPath), Kind: kind})
 	}
 	path := cmp.Or(c.spec.TerminationMessagePath, core.TerminationMessagePathDefault)
 	return append(mounts, rootfs.Mount{Source: in.terminationLog, Target: path}), nil
@@ -100,7 +107,7 @@ func (p *pod) directoryOf(spec core.Volume, objects []*unstructured.Unstructured
 	case spec.HostPath != nil:
 		return k.makeDirectory(lastingDir, "node")
 	}
-	return k.makeDirectory("pods", string(p.spec.UID), "volumes", spec.Name)
+	return k.makeDirectory("pods", p.id, "volumes", spec.Name)
 }
 
 // updateVolumes lets the projected files follow their objects at once. A kubelet takes up to a minute.

@@ -9,7 +9,6 @@ import (
 
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 )
 
 // claimStore holds one claim, whose name is empty.
@@ -30,8 +29,7 @@ var claimSource = core.VolumeSource{PersistentVolumeClaim: &core.PersistentVolum
 // Pod's UID.
 func instanceWith(dir, name, subPath string, source core.VolumeSource) *instance {
 	spec := &core.Pod{Spec: core.PodSpec{Volumes: []core.Volume{{Name: name, VolumeSource: source}}}}
-	spec.UID = types.UID(name)
-	p := &pod{kubelet: New(Config{Dir: dir, Store: claimStore{volumeName: name}}), spec: spec, volumes: map[string]*volume{}}
+	p := &pod{kubelet: New(Config{Dir: dir, Store: claimStore{volumeName: name}}), spec: spec, id: name, volumes: map[string]*volume{}}
 	mounts := []core.VolumeMount{{Name: name, SubPath: subPath}}
 	return &instance{container: &container{pod: p, spec: core.Container{VolumeMounts: mounts}}}
 }

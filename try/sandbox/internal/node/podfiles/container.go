@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -15,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// Container is a container of a Pod. Prepare and Update are for the controller's own.
+// Container is a container of a Pod.
 type Container struct {
 	Pod       core.PodTemplateSpec // with its name, namespace and UID
 	Spec      core.Container
@@ -29,48 +28,6 @@ type Container struct {
 
 // reserved are the variables that describe the image or the cluster, and not the sandbox.
 var reserved = regexp.MustCompile(`^(PATH|HOME|TMPDIR|KUBECONFIG|KUBERNETES_SERVICE_\w+)$`)
-
-// Prepare writes the container's volumes under the directory root, and returns its arguments (the
-// command followed by the args) and variables. Their references to variables are expanded, and paths
-// in volumes lead to root. It fails if a variable has no source or a file cannot be written.
-func (c *Container) Prepare(objects []*unstructured.Unstructured, root string) (arguments []string, variables map[string]string, err error) {
-	if variables, err = c.hostVariables(c.sources(objects)); err != nil {
-		return nil, nil, err
-	}
-	for _, word := range slices.Concat(c.Spec.Command, c.Spec.Args) {
-		arguments = append(arguments, c.relocate(Expand(word, variables), root))
-	}
-	for name, value := range variables {
-		if _, isOverridden := c.Overrides[name]; !isOverridden {
-			variables[name] = c.relocate(value, root)
-		}
-	}
-	return arguments, variables, c.write(c.Spec.VolumeMounts, objects, root)
-}
-
-// Update replaces the files that were written for the objects before. Like a kubelet, it skips
-// mounts with a subPath.
-func (c *Container) Update(before, objects []*unstructured.Unstructured, root string) error {
-	mounts := slices.DeleteFunc(slices.Clone(c.Spec.VolumeMounts), func(m core.VolumeMount) bool { return m.SubPath != "" })
-	if len(mounts) == 0 {
-		return nil
-	}
-	dir, err := openRoot(root)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	old, s := c.withCertificates(before), c.withCertificates(objects)
-	for _, mount := range mounts {
-		files := s.files(c.Pod.Spec.Volumes, mount.Name)
-		for name := range old.files(c.Pod.Spec.Volumes, mount.Name) {
-			if _, isKept := files[name]; !isKept && filepath.IsLocal(name) {
-				dir.Remove(pathIn(mount, name))
-			}
-		}
-	}
-	return c.write(mounts, objects, root)
-}
 
 // Mounts reports whether the Pod has a volume for a ConfigMap or Secret.
 func (c *Container) Mounts(kind, namespace, name string) bool {
@@ -105,54 +62,10 @@ func (c *Container) sources(objects []*unstructured.Unstructured) sources {
 	return slices.DeleteFunc(slices.Clone(objects), func(o *unstructured.Unstructured) bool { return o.GetNamespace() != c.Pod.Namespace })
 }
 
-func (c *Container) withCertificates(objects []*unstructured.Unstructured) sources {
-	s := c.sources(objects)
-	return append(s, c.certificates(s)...)
-}
-
-func (c *Container) write(mounts []core.VolumeMount, objects []*unstructured.Unstructured, root string) error {
-	if len(mounts) == 0 {
-		return nil
-	}
-	dir, err := openRoot(root)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	s := c.withCertificates(objects)
-	for _, mount := range mounts {
-		files := s.files(c.Pod.Spec.Volumes, mount.Name)
-		if _, isFile := files[mount.SubPath]; !isFile {
-			if err := dir.MkdirAll(pathIn(mount, ""), 0o700); err != nil {
-				return err
-			}
-		}
-		if err := writeMount(mount, files, dir); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-var absolutePath = regexp.MustCompile(`(^|[=, ])/[^=, ]*`)
-
-// relocate puts root before each path in text that lies in a volume.
-func (c *Container) relocate(text, root string) string {
-	return absolutePath.ReplaceAllStringFunc(text, func(match string) string {
-		start := strings.Index(match, "/")
-		for _, mount := range c.Spec.VolumeMounts {
-			if strings.HasPrefix(match[start:]+"/", filepath.Clean(mount.MountPath)+"/") {
-				return match[:start] + root + match[start:]
-			}
-		}
-		return match
-	})
-}
-
 // certificates returns Secrets that replace those of the Pod's volumes.
 func (c *Container) certificates(s sources) (secrets sources) {
 	for _, v := range c.Pod.Spec.Volumes {
-		if v.Secret == nil {
+		if v.Secret == nil || c.Certificate == nil {
 			continue
 		}
 		stored := s.data("Secret", v.Secret.SecretName)
@@ -187,9 +100,9 @@ func (c *Container) Variables(objects []*unstructured.Unstructured) (_ map[strin
 	return c.variables(s, inherited)
 }
 
-// hostVariables returns those for a program that runs outside the image.
-func (c *Container) hostVariables(s sources) (map[string]string, error) {
-	variables, err := c.variables(s, nil)
+// HostVariables returns those for a program that runs outside the image.
+func (c *Container) HostVariables(objects []*unstructured.Unstructured) (map[string]string, error) {
+	variables, err := c.Variables(objects)
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ type sources []*unstructured.Unstructured
 // the directory root. It fails if a variable has no source or a file cannot be written.
 func (c *Container) WriteForStub(objects []*unstructured.Unstructured, envFile, root string) error {
 	s := c.sources(objects)
-	variables, err := c.hostVariables(s)
+	variables, err := c.HostVariables(objects)
 	script := ""
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
 		if shellName.MatchString(name) {
@@ -67,9 +67,7 @@ func writeMount(mount core.VolumeMount, files map[string]string, root *os.Root) 
 	for name, content := range files {
 		if relative, _ := filepath.Rel(mount.SubPath, name); filepath.IsLocal(relative) {
 			path := pathIn(mount, relative)
-			if old, missing := root.ReadFile(path); missing != nil || string(old) != content { // a write wakes file watchers
-				err = errors.Join(err, root.MkdirAll(filepath.Dir(path), 0o700), root.WriteFile(path, []byte(content), 0o700))
-			}
+			err = errors.Join(err, root.MkdirAll(filepath.Dir(path), 0o700), root.WriteFile(path, []byte(content), 0o700))
 		}
 	}
 	return err
@@ -179,6 +177,7 @@ func (c *Container) Volume(v core.Volume, objects []*unstructured.Unstructured, 
 		}
 	}
 	s := c.sources(objects)
+	s = append(s, c.certificates(s)...)
 	for _, p := range projections {
 		data, items := s.projected(p)
 		for path, text := range data {

@@ -49,9 +49,7 @@ func FuzzNoNameLeadsAFileOutside(f *testing.F) {
 		var c Container
 		c.Pod.Spec.Volumes = []core.Volume{{VolumeSource: core.VolumeSource{ConfigMap: source}}}
 		c.Spec.VolumeMounts = []core.VolumeMount{{MountPath: mountPath, SubPath: subPath}}
-		// Both may refuse the names.
-		c.Prepare(objects, root)
-		c.Update(objects, nil, root)
+		c.WriteForStub(objects, root+"/env", root) // it may refuse the names
 		entries, _ := os.ReadDir(parent)
 		if text, _ := os.ReadFile(victim); string(text) != "good" || len(entries) != 2 {
 			t.Errorf("the parent directory has %v, and the victim %q", entries, text)

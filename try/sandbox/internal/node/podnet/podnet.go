@@ -112,7 +112,7 @@ func prepare(network *isolate.Network, more map[string]string) (handle *netlink.
 
 func (n *Node) addHost(network *isolate.Network, address netip.Addr) (err error) {
 	h := &host{address: address}
-	if h.end, err = n.connect(network, "pods", nil); err != nil {
+	if h.end, err = n.connect(network, "pods"); err != nil {
 		return err
 	}
 	if err := n.handle.RouteReplace(route(only(address), h.near, nodeAddress)); err != nil {
@@ -130,8 +130,8 @@ func (n *Node) addHost(network *isolate.Network, address netip.Addr) (err error)
 }
 
 // connect creates a veth pair between the node and a namespace, where its link has the given name.
-func (n *Node) connect(network *isolate.Network, name string, settings map[string]string) (e end, err error) {
-	if e.handle, err = prepare(network, settings); err != nil {
+func (n *Node) connect(network *isolate.Network, name string) (e end, err error) {
+	if e.handle, err = prepare(network, nil); err != nil {
 		return e, err
 	}
 	namespace, err := network.Open()
@@ -246,8 +246,7 @@ func (n *Node) AddPod(address netip.Addr, hostname string) (*Link, error) {
 
 func (l *Link) configure() error {
 	n := l.node
-	// A container's root has no capability here, so that it cannot change the network.
-	e, err := n.connect(l.Network, "eth0", map[string]string{"ipv4/ip_unprivileged_port_start": "0"})
+	e, err := n.connect(l.Network, "eth0")
 	if e.handle != nil {
 		defer e.handle.Close()
 	}

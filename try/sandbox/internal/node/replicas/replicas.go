@@ -1,5 +1,5 @@
-// Package replicas acts as the kubelet of the controller's Pods. It restarts a process that exits with a
-// back-off, recognizes crash loops, terminates processes with a grace period, and follows a new process
+// Package replicas decides when the kubelet starts and stops the controller. It replaces a replica that exits
+// after a back-off, recognizes crash loops, terminates replicas with a grace period, and follows a new replica
 // until it can work. It has no clock or programs of its own, and is not safe for concurrent use.
 //
 // See: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#container-restarts
@@ -31,7 +31,7 @@ const (
 	exitsDespiteProgress = 12
 )
 
-// Process is a started program; see lockstep.Process.
+// Process is one start of a replica; see kubelet.Replica.
 type Process interface {
 	Exited() bool
 	ExitCode() int

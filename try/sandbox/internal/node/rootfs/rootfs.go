@@ -1,5 +1,5 @@
-// Package rootfs builds the file system of a container: a writable layer over its image, its volumes and a
-// few devices. The result is a mount namespace in which nothing of the host is left.
+// Package rootfs builds the file system of a container: a writable layer over its image or over parts of the
+// host, its volumes and a few devices. The result is a mount namespace in which nothing else of the host is left.
 //
 // See: https://github.com/opencontainers/runtime-spec/blob/main/config-linux.md#default-filesystems
 package rootfs
@@ -11,31 +11,54 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 
 	securejoin "github.com/cyphar/filepath-securejoin"
 	"golang.org/x/sys/unix"
+
+	"stopgap.dev/sandbox/internal/host/isolate"
 )
 
 // MountFlags are for each file system that a container can write. Without MS_NOATIME, whether a read
 // updates a file's access time would depend on the ticks of the real clock.
 const MountFlags = unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOATIME
 
+// Kind decides how a Mount appears, and where writes to it go.
+type Kind int
+
+const (
+	// Writable passes writes to the source.
+	Writable Kind = iota
+	// ReadOnlyVolume rejects the container's writes. The mount points of other volumes are created in the source.
+	ReadOnlyVolume
+	// ReadOnly never changes the source.
+	ReadOnly
+	// Merged is like ReadOnly, but adds a directory's entries to an existing one, as a Dockerfile's COPY does.
+	Merged
+	// Layered keeps writes in the container's layer. It is ReadOnly for a file, and without overlayfs.
+	Layered
+	// Link is a symbolic link to the source. It replaces nothing.
+	Link
+)
+
 // Mount makes a file or directory of the sandbox appear in a container.
 type Mount struct {
 	Source, Target string
-	IsReadOnly     bool
+	Kind           Kind
 }
 
 // Spec describes a container's file system.
 type Spec struct {
-	Image            string // the directory of its files, which is never written
-	Dir              string // a new directory for the writable layer
-	Mounts           []Mount
-	WorkingDirectory string // is created if it is missing
+	Image  string  // the directory of its files, which is never written; empty for a root of only Mounts
+	Dir    string  // a new directory for the writable layer
+	Mounts []Mount // of two with the same target, the later one is on top
+	// Defaults holds files by directory and name. They are written if their directory is missing or empty.
+	Defaults map[string]map[string][]byte
+	// WorkingDirectory is created if it is missing: as a link to Project, unless that is empty.
+	WorkingDirectory string
+	// Project is the target of a Layered mount that accepts new entries even without overlayfs.
+	Project string
 }
 
 // fixedFiles describe one processor, as the tracer does. Without the flag constant_tsc, programs read the
@@ -50,54 +73,31 @@ var devices = []string{"null", "zero", "full", "random", "urandom", "tty"}
 
 var deviceLinks = map[string]string{
 	"fd": "/proc/self/fd", "stdin": "/proc/self/fd/0", "stdout": "/proc/self/fd/1", "stderr": "/proc/self/fd/2",
+	"ptmx": "pts/ptmx",
 }
 
 // New returns the mount namespace, for setns(2). It lasts until the file is closed and its processes are
 // gone. It needs CAP_SYS_ADMIN and CAP_SYS_CHROOT.
 func New(spec Spec) (namespace *os.File, err error) {
-	root, err := os.Open("/")
-	if err != nil {
-		return nil, err
-	}
-	defer root.Close()
-	own, err := os.Open("/proc/thread-self/ns/mnt")
-	if err != nil {
-		return nil, err
-	}
-	defer own.Close()
-	done := make(chan struct{})
-	mountingThread() <- func() {
-		defer close(done)
-		if err = enter(own, root); err == nil {
-			namespace, err = build(spec)
-		}
-		err = errors.Join(err, enter(own, root)) // so that the thread does not keep the new one alive
-	}
-	<-done
+	err = isolate.InMounts(nil, func() (err error) {
+		namespace, err = build(spec)
+		return err
+	})
 	return namespace, err
 }
 
-// mountingThread runs functions on a thread whose root can differ from that of the process.
-var mountingThread = sync.OnceValue(func() chan func() {
-	functions := make(chan func())
-	go func() {
-		runtime.LockOSThread() // never unlocked
-		for f := range functions {
-			f()
-		}
-	}()
-	return functions
-})
-
-// enter moves the calling thread into a mount namespace, with the given root.
-func enter(namespace, root *os.File) error {
-	if err := unix.Unshare(unix.CLONE_FS); err != nil {
-		return fmt.Errorf("giving a thread its own root: %w", err)
+// Check returns why New cannot work on this machine, or nil. It uses a temporary directory under dir.
+func Check(dir string) error {
+	scratch, err := os.MkdirTemp(dir, "root")
+	if err != nil {
+		return err
 	}
-	if err := unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNS); err != nil {
-		return fmt.Errorf("entering a mount namespace: %w", err)
+	defer os.RemoveAll(scratch)
+	namespace, err := New(Spec{Dir: scratch})
+	if err != nil {
+		return err
 	}
-	return errors.Join(unix.Fchdir(int(root.Fd())), unix.Chroot("."))
+	return namespace.Close()
 }
 
 func build(spec Spec) (*os.File, error) {
@@ -108,12 +108,16 @@ func build(spec Spec) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	root := tree(filepath.Join(spec.Dir, "root"))
+	root := &tree{Spec: spec, root: filepath.Join(spec.Dir, "root")}
 	steps := []func() error{
-		func() error { return root.mountOverlay(spec) },
+		root.readMountPoints,
+		root.mountRoot,
 		root.mountDevices,
 		root.writeFixedFiles,
-		func() error { return root.mountVolumes(spec) },
+		root.mountAll,
+		root.writeDefaults,
+		root.makeWorkingDirectory,
+		root.protect,
 		// The kernel lets the container mount its own /proc only while another one is in view.
 		func() error { return cmp.Or(root.removeUnlessDirectory("/proc"), root.bind("/proc", "/proc")) },
 		func() error { return root.pivot(namespace) },
@@ -127,24 +131,78 @@ func build(spec Spec) (*os.File, error) {
 	return namespace, nil
 }
 
-// tree is the directory that becomes a container's root. The links in it are the image's, so paths are
-// resolved within it.
-type tree string
+// tree is a container's root under construction. The links in it are the image's, so paths are resolved
+// within it.
+type tree struct {
+	Spec
+	root        string
+	mountPoints []string // of the sandbox, sorted
+	layers      int      // counts the overlays
+	readOnly    []string // the targets that stay writable until all mount points exist
+}
 
-func (t tree) resolve(path string) (string, error) { return securejoin.SecureJoin(string(t), path) }
+func (t *tree) resolve(path string) (string, error) { return securejoin.SecureJoin(t.root, path) }
 
-func (t tree) makeDirectory(path string) (resolved string, err error) {
-	if resolved, err = t.resolve(path); err != nil {
+// create calls write with the resolved path unless that exists, and returns it. If the parent directory is
+// read-only or belongs to a user that is not mapped, it gets a cover first.
+func (t *tree) create(path string, write func(resolved string) error) (resolved string, err error) {
+	if resolved, err = t.resolve(path); err != nil || exists(resolved) {
+		return resolved, err
+	}
+	parent := filepath.Dir(strings.TrimPrefix(resolved, t.root))
+	dir, err := t.makeDirectory(parent)
+	if err != nil {
 		return "", err
 	}
-	return resolved, os.MkdirAll(resolved, 0o755)
+	if err = write(resolved); err == nil || dir == t.root {
+		return resolved, err
+	}
+	if errors.Is(err, unix.EROFS) {
+		t.readOnly = append(t.readOnly, parent)
+	}
+	if err := isolate.Cover(dir, "", t.Dir); err != nil {
+		return "", err
+	}
+	return resolved, write(resolved)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+func isDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+func (t *tree) hasEntries(path string) bool {
+	dir, err := t.resolve(path)
+	entries, _ := os.ReadDir(dir)
+	return err == nil && len(entries) > 0
+}
+
+func (t *tree) makeDirectory(path string) (resolved string, err error) {
+	return t.create(path, func(resolved string) error { return os.Mkdir(resolved, 0o755) })
+}
+
+func (t *tree) makeFile(path string, data []byte) (resolved string, err error) {
+	return t.create(path, func(resolved string) error { return os.WriteFile(resolved, data, 0o644) })
+}
+
+func (t *tree) makeLink(path, destination string) error {
+	if dir, err := t.resolve(filepath.Dir(path)); err != nil || exists(filepath.Join(dir, filepath.Base(path))) {
+		return err
+	}
+	_, err := t.create(path, func(resolved string) error { return os.Symlink(destination, resolved) })
+	return err
 }
 
 // removeUnlessDirectory is for an entry of the root. As a link, it could lead a later mount elsewhere than an
 // earlier one.
-func (t tree) removeUnlessDirectory(name string) error {
-	path := filepath.Join(string(t), name)
-	if about, err := os.Lstat(path); err != nil || about.IsDir() {
+func (t *tree) removeUnlessDirectory(name string) error {
+	path := filepath.Join(t.root, name)
+	if info, err := os.Lstat(path); err != nil || info.IsDir() {
 		return nil
 	}
 	if err := os.Remove(path); err != nil {
@@ -153,46 +211,30 @@ func (t tree) removeUnlessDirectory(name string) error {
 	return nil
 }
 
-// makeReadOnly keeps the mount's other flags, which a user namespace cannot clear.
-func (t tree) makeReadOnly(target string) error {
-	var mount unix.Statfs_t
-	path, err := t.resolve(target)
-	if err == nil {
-		err = unix.Statfs(path, &mount)
-	}
-	if err == nil {
-		kept := uintptr(mount.Flags) & (unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC)
-		err = unix.Mount("", path, "", unix.MS_BIND|unix.MS_REMOUNT|unix.MS_RDONLY|kept, "")
-	}
-	if err != nil {
-		return fmt.Errorf("making %s read-only: %w", target, err)
-	}
-	return nil
-}
-
-func (t tree) mountOverlay(spec Spec) error {
-	upper, work := filepath.Join(spec.Dir, "upper"), filepath.Join(spec.Dir, "work")
-	if err := errors.Join(os.MkdirAll(string(t), 0o755), os.Mkdir(upper, 0o755), os.Mkdir(work, 0o755)); err != nil {
+func (t *tree) mountRoot() error {
+	if err := os.MkdirAll(t.root, 0o755); err != nil {
 		return err
 	}
-	var paths []any // without the commas and colons that would separate options
-	for _, dir := range []string{spec.Image, upper, work} {
-		file, err := os.Open(dir)
+	if t.Image != "" {
+		return t.overlay(t.Image, "/")
+	}
+	if err := unix.Mount("tmpfs", t.root, "tmpfs", MountFlags, "mode=0755"); err != nil {
+		return fmt.Errorf("cannot mount a tmpfs: %w", err)
+	}
+	for _, path := range []string{"/tmp", "/var/tmp", "/run"} {
+		dir, err := t.makeDirectory(path)
 		if err != nil {
 			return err
 		}
-		defer file.Close()
-		paths = append(paths, fmt.Sprint("/proc/self/fd/", file.Fd()))
+		if err := os.Chmod(dir, os.ModeSticky|0o777); err != nil {
+			return err
+		}
 	}
-	options := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s,userxattr", paths...)
-	if err := unix.Mount("overlay", string(t), "overlay", MountFlags, options); err != nil {
-		return fmt.Errorf("cannot mount an overlay file system, which needs Linux 5.11: %w", err)
-	}
-	return nil
+	return t.makeLink("/var/run", "/run")
 }
 
 // mountDevices uses the host's nodes. On a read-only mount they still work, but their modes cannot change.
-func (t tree) mountDevices() error {
+func (t *tree) mountDevices() error {
 	if err := t.removeUnlessDirectory("/dev"); err != nil {
 		return err
 	}
@@ -205,6 +247,9 @@ func (t tree) mountDevices() error {
 			return fmt.Errorf("mounting %s: %w", path, err)
 		}
 	}
+	if dir, err := t.makeDirectory("/dev/pts"); err == nil { // few programs need terminals, so this may fail
+		unix.Mount("devpts", dir, "devpts", unix.MS_NOSUID|unix.MS_NOEXEC, "newinstance,ptmxmode=0666")
+	}
 	dev, err := t.resolve("/dev")
 	for _, name := range devices {
 		err = errors.Join(err, t.bind("/dev/"+name, "/dev/"+name), t.makeReadOnly("/dev/"+name))
@@ -215,7 +260,7 @@ func (t tree) mountDevices() error {
 	return err
 }
 
-func (t tree) writeFixedFiles() error {
+func (t *tree) writeFixedFiles() error {
 	for _, path := range slices.Sorted(maps.Keys(fixedFiles)) {
 		file, err := t.resolve(path)
 		if err != nil {
@@ -228,40 +273,28 @@ func (t tree) writeFixedFiles() error {
 	return nil
 }
 
-// mountVolumes makes them read-only last, because one may hold the mount point of another.
-func (t tree) mountVolumes(spec Spec) error {
-	depth := func(m Mount) int { return strings.Count(filepath.Clean("/"+m.Target), "/") }
-	mounts := slices.Clone(spec.Mounts)
-	slices.SortStableFunc(mounts, func(a, b Mount) int { return cmp.Compare(depth(a), depth(b)) })
-	for _, m := range mounts {
-		if err := t.bind(m.Source, m.Target); err != nil {
-			return err
-		}
-	}
-	if _, err := t.makeDirectory(spec.WorkingDirectory); err != nil {
-		return fmt.Errorf("creating the working directory: %w", err)
-	}
-	for _, m := range mounts {
-		if !m.IsReadOnly {
+func (t *tree) writeDefaults() error {
+	for _, dir := range slices.Sorted(maps.Keys(t.Defaults)) {
+		if t.hasEntries(dir) {
 			continue
 		}
-		if err := t.makeReadOnly(m.Target); err != nil {
-			return err
+		for _, name := range slices.Sorted(maps.Keys(t.Defaults[dir])) {
+			if _, err := t.makeFile(filepath.Join(dir, name), t.Defaults[dir][name]); err != nil {
+				return fmt.Errorf("writing to %s: %w", dir, withoutPath(err))
+			}
 		}
 	}
 	return nil
 }
 
-func (t tree) bind(source, target string) error {
-	path, err := t.resolve(target)
-	if err == nil {
-		err = createMountPoint(source, path)
-	}
-	if err == nil {
-		err = unix.Mount(source, path, "", unix.MS_BIND|unix.MS_REC, "")
+func (t *tree) makeWorkingDirectory() (err error) {
+	if t.Project != "" {
+		err = t.makeLink(filepath.Clean(t.WorkingDirectory), t.Project)
+	} else {
+		_, err = t.makeDirectory(t.WorkingDirectory)
 	}
 	if err != nil {
-		return fmt.Errorf("mounting %s: %w", target, withoutPath(err))
+		return fmt.Errorf("creating the working directory: %w", withoutPath(err))
 	}
 	return nil
 }
@@ -274,23 +307,9 @@ func withoutPath(err error) error {
 	return err
 }
 
-func createMountPoint(source, path string) error {
-	about, err := os.Stat(source)
-	if err != nil {
-		return err
-	}
-	if about.IsDir() {
-		return os.MkdirAll(path, 0o755)
-	}
-	if _, err := os.Lstat(path); err == nil {
-		return nil
-	}
-	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, nil, 0o644))
-}
-
 // pivot makes the tree the namespace's root, and unmounts everything else. See: pivot_root(2).
-func (t tree) pivot(namespace *os.File) error {
-	root, err := os.Open(string(t))
+func (t *tree) pivot(namespace *os.File) error {
+	root, err := os.Open(t.root)
 	if err != nil {
 		return err
 	}

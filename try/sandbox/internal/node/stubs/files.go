@@ -49,7 +49,7 @@ type file struct {
 }
 
 func newDirectories(c Config, areSaved bool) (*directories, error) {
-	temporary, err := isolate.NewTempDir(filepath.Join(c.Dir, "commands-tmp"), c.CanMount, nil, nil)
+	temporary, err := isolate.NewTempDir(filepath.Join(c.Dir, "commands-tmp"), c.CanMount)
 	if err != nil {
 		return nil, err
 	}

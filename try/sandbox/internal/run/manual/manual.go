@@ -6,10 +6,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -23,7 +22,7 @@ import (
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/host/process"
 	"stopgap.dev/sandbox/internal/node/deployment"
-	"stopgap.dev/sandbox/internal/node/environment"
+	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/protocol"
 )
@@ -33,11 +32,14 @@ const idleTimeout = 2 * time.Minute
 
 // Config holds the parts of a sandbox that the client controls. The World must have a virtual clock.
 type Config struct {
-	Proxy       *proxy.Proxy
-	Environment *environment.Environment
-	Snapshots   *snapshot.Store
-	Cluster     *builtin.Cluster
-	Shell       stubs.Shell
+	Proxy     *proxy.Proxy
+	Snapshots *snapshot.Store
+	Cluster   *builtin.Cluster
+	Shell     stubs.Shell
+
+	Credentials kubelet.Credentials
+	// Start starts the controller, whose output goes to the writer.
+	Start func(deployment.Start, kubelet.Credentials, io.Writer) (*kubelet.Replica, error)
 }
 
 // Control is the state of a sandbox that its client controls. It is not safe for concurrent use.
@@ -46,7 +48,7 @@ type Control struct {
 	world    *lockstep.World
 	upstream *upstream.Client
 
-	holding  string // the kubeconfig file of programs whose requests are held
+	holding  netip.AddrPort // where requests are held
 	held     queue
 	programs []program
 	now      time.Time         // as last set
@@ -54,28 +56,21 @@ type Control struct {
 }
 
 type program struct {
-	*lockstep.Process
+	*kubelet.Replica
 	output *process.Tail
 }
 
-// Open prepares the files of the programs, and a port at which their requests are held.
+// Open prepares a port at which the programs' requests are held.
 func Open(config Config) (*Control, error) {
-	world, files := config.Proxy.World, config.Environment
-	c := &Control{
-		config: config, world: world, upstream: config.Proxy.Upstream,
-		holding: filepath.Join(files.Dir, "holding.kubeconfig"), now: world.Now(),
-	}
+	world := config.Proxy.World
+	c := &Control{config: config, world: world, upstream: config.Proxy.Upstream, now: world.Now()}
 	listener, err := world.Listen(nil, lockstep.Loopback(0), func(conn *lockstep.Conn) {
 		lockstep.ServeHTTP(conn, config.Proxy.TLS, c.hold)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("serving held requests: %w", err)
 	}
-	kubeconfig := files.Kubeconfig(listener.Address, "default")
-	err = errors.Join(os.WriteFile(c.holding, kubeconfig, 0o600), files.Temporary.Reset(), os.MkdirAll(files.Home(), 0o700))
-	if err != nil {
-		return nil, fmt.Errorf("preparing the programs' files: %w", err)
-	}
+	c.holding = listener.Address
 	return c, nil
 }
 
@@ -127,24 +122,16 @@ func (c *Control) perform(q *protocol.ControlRequest, reply *protocol.Controlled
 }
 
 func (c *Control) start(q *protocol.ControlRequest_Start) error {
-	if len(q.Command) == 0 {
-		return protocol.InputErrorf("the command is empty")
-	}
-	kubeconfig := c.config.Environment.KubeconfigPath()
+	credentials := c.config.Credentials
 	if q.HoldRequests {
-		kubeconfig = c.holding
+		credentials.Address = c.holding
 	}
 	output := &process.Tail{}
-	p, err := c.world.Start(lockstep.Program{
-		Command:     q.Command,
-		Environment: c.config.Environment.Variables(map[string]string{"KUBECONFIG": kubeconfig}),
-		Seed:        c.config.Shell.Seed(),
-		Stdout:      output,
-	})
+	replica, err := c.config.Start(deployment.Start{Command: q.Command}, credentials, output)
 	if err != nil {
-		return deployment.NotStarted(q.Command[0], err)
+		return err
 	}
-	c.programs = append(c.programs, program{Process: p, output: output})
+	c.programs = append(c.programs, program{Replica: replica, output: output})
 	return nil
 }
 

@@ -76,7 +76,7 @@ type commandUse struct {
 // captureCommands implements lockstep.World.AfterTurn. The first command of each kind is a crash point.
 func (r *run) captureCommands(p *lockstep.Process) {
 	s := r.sandbox
-	if p.Container != nil {
+	if hasOwnNetwork := p.Container != nil && p.Role == lockstep.Pod; hasOwnNetwork {
 		return
 	}
 	for _, command := range s.network.Node.Commands() {

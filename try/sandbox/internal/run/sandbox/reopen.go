@@ -99,11 +99,10 @@ func haveSameInstallation(a, b *protocol.OpenRequest) bool {
 	return proto.Equal(a, b)
 }
 
-// returnToBaseline undoes the last campaign, apart from its mounts. Its error is errUsed if the sandbox
+// returnToBaseline undoes the last campaign. Its error is errUsed if the sandbox
 // cannot serve q.
 func (s *sandbox) returnToBaseline(q *protocol.OpenRequest) error {
-	mayHideFiles := s.mounts != "" && q.WorkingDirectory != s.workingDirectory
-	if controlPlaneSettingsOf(q) != s.baseline.settings || mayHideFiles || !s.isReusable() {
+	if controlPlaneSettingsOf(q) != s.baseline.settings || !s.isReusable() {
 		return errUsed
 	}
 	s.endWorld()
@@ -117,26 +116,11 @@ func (s *sandbox) returnToBaseline(q *protocol.OpenRequest) error {
 	}
 	err := errors.Join(
 		s.network.ForgetCampaign(),
-		s.environment.WriteCredentials("default"),
-		s.environment.Reset(),
+		s.useNamespace("default"),
 		s.server.Restore(s.baseline.contents, s.baseline.revision),
 	)
 	if err != nil {
 		return fmt.Errorf("undoing the last campaign: %w", err)
 	}
 	return nil
-}
-
-// mountOnce makes the controller's files appear, unless an earlier campaign has done so. Mounts last as long
-// as the sandbox, so the error is errUsed if that campaign had others.
-func (s *sandbox) mountOnce() error {
-	wanted := s.pods.DescribeMounts()
-	if s.mounts == wanted {
-		return nil
-	}
-	if s.mounts != "" {
-		return errUsed
-	}
-	s.mounts = wanted
-	return s.pods.Mount(s.environment.Dir)
 }

@@ -13,7 +13,6 @@ import (
 	"stopgap.dev/sandbox/internal/faults/actions"
 	"stopgap.dev/sandbox/internal/faults/leadership"
 	"stopgap.dev/sandbox/internal/faults/proxy"
-	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/deployment"
 	"stopgap.dev/sandbox/internal/node/replicas"
 	"stopgap.dev/sandbox/internal/node/stubs"
@@ -367,9 +366,6 @@ func (r *run) launch(l replicas.Launch) (replicas.Process, error) {
 		return nil, err
 	}
 	if l.IsAlone {
-		if err := s.environment.Reset(); err != nil {
-			return nil, err
-		}
 		r.leadership.Restarted()
 		r.activity = convergence.NewActivity()
 	}
@@ -378,28 +374,8 @@ func (r *run) launch(l replicas.Launch) (replicas.Process, error) {
 		r.replicas.Read() // the run must not wait for a first request
 		return absentProcess{}, nil
 	}
-	given := deployment.CommandLine{Words: r.request.Command, Variables: r.request.Environment}
-	line, err := s.pods.CommandLine(given, l.Replica, s.snapshots.Objects())
-	if err != nil {
-		return nil, err
-	}
-	if l.IsAlone {
-		if err := s.pods.LinkTemporary(s.environment.Temporary); err != nil {
-			return nil, err
-		}
-	}
-	p, err := s.world.Start(lockstep.Program{
-		Role:        lockstep.Controller,
-		Command:     line.Words,
-		Environment: s.environment.Variables(line.Variables),
-		Network:     s.network.Of(l.Replica),
-		Seed:        s.entropy.Uint64(),
-		Stdout:      l.Output,
-	})
-	if err != nil {
-		return nil, deployment.NotStarted(given.Words[0], err)
-	}
-	return p, nil
+	start := deployment.Start{Replica: l.Replica, Command: r.request.Command, Variables: r.request.Environment}
+	return s.startReplica(start, s.credentials, l.Output)
 }
 
 // end records the last changes of the external state, and kills all programs.

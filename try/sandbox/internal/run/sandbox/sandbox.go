@@ -14,6 +14,8 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -27,10 +29,11 @@ import (
 	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/node/application"
 	"stopgap.dev/sandbox/internal/node/deployment"
-	"stopgap.dev/sandbox/internal/node/environment"
 	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/node/network"
+	"stopgap.dev/sandbox/internal/node/rootfs"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/convergence"
 	"stopgap.dev/sandbox/internal/observe/invariant"
@@ -53,7 +56,9 @@ type sandbox struct {
 	requests    <-chan *protocol.Request // during a run, only answers arrive
 	interrupted context.Context          // is done after an InterruptRequest
 	isolated    bool
-	environment *environment.Environment
+	private     string   // the directory of this sandbox alone
+	homes       []string // the user's home directories
+	mountErr    error    // why containers cannot have their own root, or nil
 
 	// The control plane, from the first OpenRequest on.
 	world        *lockstep.World
@@ -63,12 +68,11 @@ type sandbox struct {
 	upstream     *upstream.Client
 	proxy        *proxy.Proxy
 	network      *network.Network
+	credentials  kubelet.Credentials
 
 	// What campaigns leave behind; see returnToBaseline.
-	baseline         baseline
-	mounts           string // as deployment.Pods.DescribeMounts
-	workingDirectory string
-	hasServedHost    bool // after a pause or a recording
+	baseline      baseline
+	hasServedHost bool // after a pause or a recording
 
 	campaign
 
@@ -88,6 +92,7 @@ type campaign struct {
 	checks    *invariant.Checks
 	pods      *deployment.Pods
 	account   rbac.Account
+	namespace string // the controller's default
 	webhooks  *webhooks.Services
 	bootstrap *webhooks.Bootstrap
 	stubs     *stubs.Stubs
@@ -131,9 +136,7 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 				return err
 			}
 		}
-		if err := s.handle(q); errors.Is(err, errUsed) {
-			return err
-		} else if err != nil {
+		if err := s.handle(q); err != nil {
 			out.Fail(err)
 		}
 	}
@@ -142,18 +145,19 @@ func Serve(ctx context.Context, dir string, in io.Reader, out *protocol.Writer) 
 
 // isolate hides the host from the sandbox's programs, as far as this machine permits.
 func (s *sandbox) isolate() error {
-	s.environment = &environment.Environment{Dir: isolate.PrivateDir()}
+	s.private, s.homes = isolate.PrivateDir(), isolate.Homes()
+	s.mountErr = errors.New("namespaces are denied")
 	s.isolated = isolate.SetUp()
 	if s.isolated {
 		if err := isolate.HideCredentials(); err != nil {
 			return fmt.Errorf("hiding the host's credentials: %w", err)
 		}
-		if fixed, err := isolate.MountPrivate(s.environment.Dir, environment.AccountDir); err == nil {
-			s.environment.Dir = fixed
-			s.environment.IsInCluster = true
+		if fixed, err := isolate.MountPrivate(s.private); err == nil {
+			s.private = fixed
 		}
+		s.mountErr = rootfs.Check(s.private)
 	}
-	if err := isolate.RestrictEnvironment(stubs.Home(s.environment.Dir)); err != nil {
+	if err := isolate.RestrictEnvironment(stubs.Home(s.private)); err != nil {
 		return fmt.Errorf("restricting the environment: %w", err)
 	}
 	return nil
@@ -202,7 +206,7 @@ func (s *sandbox) startControlPlane(ctx context.Context, q *protocol.OpenRequest
 	if err != nil {
 		return fmt.Errorf("opening the campaign's keys: %w", err)
 	}
-	options := apiserver.Options{Dir: s.environment.Dir, Assets: q.Assets, Accounts: secret, Authority: secret}
+	options := apiserver.Options{Dir: s.private, Assets: q.Assets, Accounts: secret, Authority: secret}
 	if s.isolated { // no other user can connect, so the keys may be predictable
 		if options.Authority, err = pki.Derive(fmt.Sprint(q.Campaign.GetSeed())); err != nil {
 			return fmt.Errorf("creating the certificate authority: %w", err)
@@ -251,13 +255,30 @@ func (s *sandbox) openProxy() (err error) {
 	if s.network, err = network.Open(s.world, s.isolated, s.proxy.Serve); err != nil {
 		return err
 	}
-	s.environment.Address = s.network.Address
-	s.environment.Authority = s.authority.Certificate
-	s.environment.Token = token
-	if err := s.environment.WriteCredentials("default"); err != nil {
+	s.credentials = kubelet.Credentials{Address: s.network.Address, Authority: s.authority.Certificate, Token: token}
+	if err := s.useNamespace("default"); err != nil {
 		return err
 	}
-	return s.network.OpenRouter(s.environment.ResolvConfPath())
+	return s.network.OpenRouter(s.resolvConfPath())
+}
+
+func (s *sandbox) resolvConfPath() string { return filepath.Join(s.private, "resolv.conf") }
+
+// useNamespace sets the controller's default namespace, in which the stubs also resolve names.
+func (s *sandbox) useNamespace(namespace string) error {
+	s.namespace = namespace
+	return os.WriteFile(s.resolvConfPath(), []byte(application.ResolvConf(namespace)), 0o644)
+}
+
+// startReplica starts the controller's Pods; see kubelet.Kubelet.StartReplica.
+func (s *sandbox) startReplica(start deployment.Start, credentials kubelet.Credentials, output io.Writer) (*kubelet.Replica, error) {
+	start.Namespace = s.namespace
+	spec, err := s.pods.Replica(start)
+	if err != nil {
+		return nil, err
+	}
+	spec.Network, spec.Credentials, spec.Output = s.network.Of(start.Replica), credentials, output
+	return s.kubelet.StartReplica(spec)
 }
 
 // checkControlPlane fails if any response so far cannot be trusted.
@@ -373,7 +394,10 @@ func (s *sandbox) control(q *protocol.ControlRequest) (err error) {
 		return protocol.InputErrorf("a network namespace and the virtual clock are required: %s", strings.Join(s.limits(), "; "))
 	}
 	if s.manual == nil {
-		config := manual.Config{Proxy: s.proxy, Environment: s.environment, Snapshots: s.snapshots, Cluster: s.cluster, Shell: s.shell()}
+		config := manual.Config{
+			Proxy: s.proxy, Snapshots: s.snapshots, Cluster: s.cluster, Shell: s.shell(),
+			Credentials: s.credentials, Start: s.startReplica,
+		}
 		if s.manual, err = manual.Open(config); err != nil {
 			return err
 		}
@@ -400,8 +424,8 @@ func (s *sandbox) limits() (limits []string) {
 	if err := s.network.ResolverErr; err != nil {
 		limits = append(limits, fmt.Sprintf("kubernetes.default.svc does not resolve: %v", err))
 	}
-	if !s.environment.IsInCluster {
-		limits = append(limits, "in-cluster configuration is unavailable; the controller must use KUBECONFIG")
+	if s.mountErr != nil {
+		limits = append(limits, fmt.Sprintf("the controller runs on the host's files, and must use KUBECONFIG: %v", s.mountErr))
 	}
 	return limits
 }

@@ -19,7 +19,6 @@ import (
 	"stopgap.dev/sandbox/internal/cluster/rbac"
 	"stopgap.dev/sandbox/internal/cluster/snapshot"
 	"stopgap.dev/sandbox/internal/cluster/webhooks"
-	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/node/deployment"
 	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/node/stubs"
@@ -42,7 +41,7 @@ func open(s *sandbox, q *protocol.OpenRequest) error {
 	for name, value := range q.Environment {
 		os.Setenv(name, value)
 	}
-	s.dir, s.workingDirectory = cmp.Or(q.Directory, s.keys), q.WorkingDirectory
+	s.dir = cmp.Or(q.Directory, s.keys)
 	if err := os.Chdir(cmp.Or(q.WorkingDirectory, ".")); err != nil {
 		return fmt.Errorf("entering the working directory: %w", err)
 	}
@@ -71,6 +70,7 @@ func (s *sandbox) reportOpened(q *protocol.OpenRequest) {
 		Limits:         s.limits(),
 		ServiceAccount: s.account.Name,
 		Webhooks:       s.webhooks.Routes,
+		KeepsFiles:     s.mountErr != nil,
 		VirtualClock:   s.world.Virtual(),
 	})
 }
@@ -98,7 +98,7 @@ func (u *setUp) readInput() (err error) {
 // prepareController finds the controller's containers, and gives it a certificate for its webhooks.
 func (u *setUp) prepareController() (err error) {
 	s := u.sandbox
-	if s.pods, err = deployment.Choose(u.campaign, s.input, s.environment.Home()); err != nil {
+	if s.pods, err = deployment.Choose(u.campaign, s.input, u.request.Images); err != nil {
 		return err
 	}
 	webhooks.SkipUnserved(s.input, s.pods.Idle)
@@ -106,10 +106,6 @@ func (u *setUp) prepareController() (err error) {
 		return err
 	}
 	s.bootstrap = webhooks.NewBootstrap(s.webhooks, s.pods, s.horizon)
-	s.environment.Temporary, err = isolate.NewTempDir(filepath.Join(s.environment.Dir, "tmp"), s.isolated, s.webhooks.Certificate, s.webhooks.Key)
-	if err != nil {
-		return fmt.Errorf("creating the controller's TMPDIR: %w", err)
-	}
 	return nil
 }
 
@@ -144,9 +140,9 @@ func (u *setUp) prepareStubs() error {
 		Shell:      s.shell(),
 		Store:      s.snapshots,
 		Router:     s.network.Router,
-		Dir:        s.environment.Dir,
+		Dir:        s.private,
 		CanMount:   s.isolated,
-		Kubeconfig: s.environment.Kubeconfig(s.network.Address, "default"),
+		Kubeconfig: s.credentials.Kubeconfig("default"),
 	})
 	if err != nil {
 		return err
@@ -184,8 +180,9 @@ func (u *setUp) prepareStubs() error {
 func (u *setUp) prepareKubelet() error {
 	s := u.sandbox
 	config := kubelet.Config{
-		World: s.world, Seed: s.shell().Seed, Store: s.snapshots, Dir: filepath.Join(s.environment.Dir, "kubelet"),
-		Images: u.request.Images, Token: s.environment.Token, Stub: u.campaign.GetPodStub(), HostEnvironment: s.stubs.PodEnvironment(),
+		World: s.world, Seed: s.shell().Seed, Store: s.snapshots, Dir: filepath.Join(s.private, "kubelet"),
+		Images: u.request.Images, Token: s.credentials.Token, Stub: u.campaign.GetPodStub(), HostEnvironment: s.stubs.PodEnvironment(),
+		CanMount: s.mountErr == nil, Homes: s.homes,
 		IsOwn: func(pod *unstructured.Unstructured) bool { return s.pods.Owns(pod, s.snapshots.Objects) },
 	}
 	if len(config.Images) > 0 {
@@ -254,11 +251,6 @@ func (u *setUp) populate() (err error) {
 	}
 	certificate := map[string][]byte{"tls.crt": s.webhooks.Certificate, "tls.key": s.webhooks.Key, "ca.crt": s.authority.Certificate}
 	s.pods.UseCertificate(certificate, s.snapshots.Objects())
-	if s.isolated {
-		if err := s.mountOnce(); err != nil {
-			return err
-		}
-	}
 	return u.chooseAccount()
 }
 
@@ -315,7 +307,7 @@ func (u *setUp) chooseAccount() (err error) {
 		return err
 	}
 	s.proxy.User = s.account.User()
-	return s.environment.WriteCredentials(cmp.Or(s.pods.Namespace, s.account.Namespace(), u.campaign.GetNamespace()))
+	return s.useNamespace(cmp.Or(s.pods.Namespace, s.account.Namespace(), u.campaign.GetNamespace()))
 }
 
 // aggregateRoles fills in the rules of aggregated ClusterRoles, such as "edit".

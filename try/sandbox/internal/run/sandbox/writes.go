@@ -56,7 +56,7 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 		o := cmp.Or(change.After, change.Before)
 		r.missing.AddObject(o)
 		if s.pods.Mounts(o.GetKind(), o.GetNamespace(), o.GetName()) {
-			r.check(s.pods.UpdateVolumes(len(r.replicas.All()), change.Before, s.snapshots.Objects()))
+			r.check(s.kubelet.UpdateReplicas())
 		}
 	}
 	if w.By == protocol.WriteRecord_CONTROLLER && !r.journal.IsRenewal() {

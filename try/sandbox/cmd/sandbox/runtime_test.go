@@ -1,0 +1,80 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// statefulOperator takes the image of the controller's container.
+const statefulOperator = `
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
+  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: operator}
+spec:
+  selector: {matchLabels: {app: operator}}
+  template:
+    metadata: {labels: {app: operator}}
+    spec:
+      volumes:
+      - {name: data, persistentVolumeClaim: {claimName: data}}
+      - {name: scratch, emptyDir: {}}
+      - name: info
+        projected:
+          sources:
+          - serviceAccountToken: {path: token}
+          - downwardAPI: {items: [{path: app, fieldRef: {fieldPath: "metadata.labels['app']"}}]}
+      initContainers:
+      - name: prepare
+        image: tools
+        command: [sh, -c, "sleep 3; echo prepared >>/scratch/log"]
+        volumeMounts: [{name: scratch, mountPath: /scratch}]
+      containers:
+      - name: manager
+        image: %s
+        securityContext: {runAsUser: 999}
+        volumeMounts:
+        - {name: data, mountPath: /data}
+        - {name: scratch, mountPath: /scratch}
+        - {name: info, mountPath: /usr/share/stopgap-info}
+`
+
+func TestTheControllerIsAPodOfWhichOnlyClaimsSurviveACrash(t *testing.T) {
+	const script = `
+		for dir in /data /scratch /var; do echo started >>$dir/log; echo $dir $(cat $dir/log); done
+		[ -e /usr/bin/greet ] && echo image $(id -u) || echo host $(id -u)
+		[ -s /usr/share/stopgap-info/token ] && echo $(cat /usr/share/stopgap-info/app)
+		curl -sS -o /dev/null --cacert /var/run/secrets/kubernetes.io/serviceaccount/ca.crt --json '{"metadata": {"name": "a"}}' \
+			https://kubernetes.default.svc/api/v1/namespaces/default/configmaps
+		echo late >>/data/log
+		sleep infinity`
+	for image, root := range map[string]string{"tools": "image 999", "unmapped": fmt.Sprint("host ", os.Getuid())} {
+		c := reused(t)
+		q := withTools(t, &protocol.Campaign{Processes: []*protocol.Process{{Command: []string{"sh"}}}, ServiceAccount: new("none")})
+		q.Bundle = []string{write(t, "bundle.yaml", fmt.Sprintf(statefulOperator, image))}
+		c.open(t, q)
+		first := finished(t, c.run(t, c.start, nil, "sh", "-c", script))
+		want := []string{"/data started", "/scratch prepared started", "/var started", root, "operator"}
+		expect(t, first.ended.Output, want)
+		if got := strings.Join(writes(first), ", "); got != "create ConfigMap 201" {
+			t.Fatal(got)
+		}
+		want[0] = "/data started started"
+		expect(t, finished(t, c.run(t, first.writes[0].Snapshot, nil, "sh", "-c", script)).ended.Output, want)
+	}
+}
+
+func TestEachRestartDiscardsTheFilesOfTheProject(t *testing.T) {
+	c := given(t)
+	end := c.run(t, c.start, nil, "sh", "-c", "echo started >>left; cat left; exit 1").ended
+	expect(t, end.GetOutput(), []string{"started"})
+	if isOnHost := os.Remove("left") == nil; isOnHost || end.GetRestarts() == 0 {
+		t.Errorf("the file is on the host: %v; %v", isOnHost, end)
+	}
+}
