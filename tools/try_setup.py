@@ -3,11 +3,14 @@
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 
 import cases
 
 TREE = pathlib.Path(__file__).resolve().parent.parent
+# Arguments of subprocess.run for a user other than root.
+NOBODY = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}
 
 
 def prepare(tracer, *programs):
@@ -23,6 +26,26 @@ def prepare(tracer, *programs):
     os.environ.update(STOPGAP_TRACER=os.path.abspath(tracer),
                       STOPGAP_SANDBOX=str(TREE / ".stopgap/sandbox"),
                       STOPGAP_KUBERNETES=str(TREE / ".stopgap/kubernetes/bin"))
+
+
+def give(directory, user):
+    """Changes the owner of all files to NOBODY, or for {} to this process's user."""
+    owner = f"{user.get('user', os.getuid())}:{user.get('group', os.getgid())}"
+    subprocess.run(["chown", "-R", owner, directory], check=True)
+
+
+def install_for_nobody(stopgap, directory):
+    """Copies the programs to `directory`, because the checkout may be closed to NOBODY.
+
+    Gives that directory to NOBODY as its home. Returns the copy of `stopgap` and its environment.
+    """
+    environment = dict(os.environ, HOME=str(directory))
+    for name in ("STOPGAP_TRACER", "STOPGAP_SANDBOX", "STOPGAP_KUBERNETES"):
+        subprocess.run(["cp", "-RL", os.environ[name], directory / name], check=True)
+        environment[name] = str(directory / name)
+    program = shutil.copy(stopgap, directory / "stopgap")
+    give(directory, NOBODY)
+    return program, environment
 
 
 def write_config(directory, *settings):

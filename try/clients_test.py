@@ -4,7 +4,8 @@
     clients_test.py STOPGAP TRACER
 
 With its bug, a controller gets only the in-cluster configuration, and must be reported. Without the
-bug, it gets KUBECONFIG, and must pass. The builds take minutes, so only tools/nightly runs this.
+bug, it gets KUBECONFIG, and must pass. The first campaign runs without root, so all users must be
+able to read the checkout. The builds take minutes, so only tools/nightly runs this.
 """
 
 import json
@@ -39,7 +40,12 @@ def build(client, *command):
 
 
 class ClientsTest(unittest.TestCase):
-    def campaign(self, command, expect, faults):
+    @classmethod
+    def setUpClass(cls):
+        home = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.stopgap, cls.environment = try_setup.install_for_nobody(STOPGAP, home)
+
+    def campaign(self, command, expect, faults, user):
         """Returns the exit code, the titles of the bugs and the output."""
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         config = try_setup.write_config(directory, {
@@ -47,9 +53,11 @@ class ClientsTest(unittest.TestCase):
             "crds": [str(EXAMPLES / "crds.yaml")],
             "apply": [str(EXAMPLES / "task.yaml")],
             "expect": [expect]})
-        run = subprocess.run([STOPGAP, "try", config, f"--faults={faults}", "--json=report.json"],
-                             cwd=directory, text=True, check=False, stdout=subprocess.PIPE,
-                             stderr=subprocess.STDOUT)
+        try_setup.give(directory, user)
+        run = subprocess.run(
+            [self.stopgap, "try", config, f"--faults={faults}", "--json=report.json"],
+            cwd=directory, env=self.environment, text=True, check=False, stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, **user)
         self.assertIn(run.returncode, (0, 1), run.stdout)
         self.assertNotIn("not deterministic", run.stdout)
         bugs = json.loads((directory / "report.json").read_text())["causes"]
@@ -58,9 +66,9 @@ class ClientsTest(unittest.TestCase):
     def check(self, command, title, expect, faults="crash"):
         """`title` is that of the first bug. `expect` fails a controller that does nothing."""
         buggy = ["env", "--unset=KUBECONFIG", "WITH_BUG=1", *command]
-        code, titles, output = self.campaign(buggy, expect, faults)
+        code, titles, output = self.campaign(buggy, expect, faults, try_setup.NOBODY)
         self.assertEqual((code, titles[:1]), (1, [title]), output)
-        code, titles, output = self.campaign(command, expect, faults)
+        code, titles, output = self.campaign(command, expect, faults, user={})
         self.assertEqual((code, titles), (0, []), output)
 
     def test_controller_runtime(self):

@@ -25,6 +25,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
 import try_setup  # noqa: E402
+from try_setup import NOBODY, give  # noqa: E402
 
 STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 LOSS = "the cluster fails `verify`: 100 acknowledged keys are lost"
@@ -33,7 +34,6 @@ ONLY_COMMANDS = ["--faults=crash", "--focus=false"]
 # A container's script, which runs a command if it finds the lock of an earlier instance.
 LOCK = "[ ! -e /data/lock ] || { echo locked; %s; }; : >/data/lock; exec sleep infinity"
 IS_ROOT = os.getuid() == 0
-NOBODY = {"user": 65534, "group": 65534, "extra_groups": []} if IS_ROOT else {}
 
 
 def processes_with(word):
@@ -45,12 +45,6 @@ def processes_with(word):
         except OSError:  # It has exited.
             pass
     return found
-
-
-def give(directory, user):
-    """Changes the owner of all files to NOBODY, or for {} to this process's user."""
-    owner = f"{user.get('user', os.getuid())}:{user.get('group', os.getgid())}"
-    subprocess.run(["chown", "-R", owner, directory], check=True)
 
 
 def wait_until(condition):
@@ -83,13 +77,7 @@ class Fixture(unittest.TestCase):
         self.edit("redis.yaml", re.escape(f"{TREE}/examples/redis/"), "")
 
     def give_to_nobody(self):
-        """Lets NOBODY run Stopgap in the directory, although the checkout may be closed to it."""
-        self.program = shutil.copy(STOPGAP, self.directory / "stopgap")
-        for name in ("STOPGAP_TRACER", "STOPGAP_SANDBOX", "STOPGAP_KUBERNETES"):
-            subprocess.run(["cp", "-RL", os.environ[name], self.directory / name], check=True)
-            self.environment[name] = str(self.directory / name)
-        self.environment["HOME"] = str(self.directory)
-        give(self.directory, NOBODY)
+        self.program, self.environment = try_setup.install_for_nobody(STOPGAP, self.directory)
 
     def edit(self, name, pattern, replacement):
         file = self.directory / name
