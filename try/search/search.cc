@@ -463,7 +463,9 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
     return write.changed() && snapshots_.Get(write.snapshot()).has_hidden_state;
   });
   if (!planner.options().has_images && planner.options().thorough && has_running_stub)
-    unplanned_.emplace_back("more than two crashes: not while `pod-stub` runs");
+    unplanned_.emplace_back(
+        "more than two crashes: not while `pod-stub` runs, or with files in the controller's "
+        "claims");
   for (std::string& limit : LimitsOfContainers(*reference_, campaign()))
     unplanned_.push_back(std::move(limit));
   for (const std::string& image : reference_->observations.unused_images())

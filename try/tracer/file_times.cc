@@ -30,10 +30,10 @@ Nanos RealTime() {
 }
 
 absl::StatusOr<Nanos> Touch(int file) {
-  struct stat about;
-  if (file < 0 || futimens(file, nullptr) != 0 || fstat(file, &about) != 0)
+  struct stat info;
+  if (file < 0 || futimens(file, nullptr) != 0 || fstat(file, &info) != 0)
     return absl::UnavailableError(std::string("cannot set a file's time: ") + std::strerror(errno));
-  return NanosOf(about.st_mtim);
+  return NanosOf(info.st_mtim);
 }
 
 // Returns a real time that is after every timestamp so far, and not after any later one. RealTime
@@ -84,17 +84,17 @@ void FileTimes::TranslateResult(Tracee tracee) const {
   if (tracee.registers().rax != 0) return;
   if (tracee.call() == SYS_statx) {
     const uint64_t address = tracee.argument(4);
-    struct statx about;
-    if (!tracee.Read(address, &about, sizeof about)) return;
-    Translate(about.stx_ctime, about.stx_mtime,
-              {&about.stx_atime, &about.stx_btime, &about.stx_ctime, &about.stx_mtime});
-    tracee.Write(address, &about, sizeof about);
+    struct statx info;
+    if (!tracee.Read(address, &info, sizeof info)) return;
+    Translate(info.stx_ctime, info.stx_mtime,
+              {&info.stx_atime, &info.stx_btime, &info.stx_ctime, &info.stx_mtime});
+    tracee.Write(address, &info, sizeof info);
   } else {
     const uint64_t address = tracee.argument(tracee.call() == SYS_newfstatat ? 2 : 1);
-    struct stat about;
-    if (!tracee.Read(address, &about, sizeof about)) return;
-    Translate(about.st_ctim, about.st_mtim, {&about.st_atim, &about.st_ctim, &about.st_mtim});
-    tracee.Write(address, &about, sizeof about);
+    struct stat info;
+    if (!tracee.Read(address, &info, sizeof info)) return;
+    Translate(info.st_ctim, info.st_mtim, {&info.st_atim, &info.st_ctim, &info.st_mtim});
+    tracee.Write(address, &info, sizeof info);
   }
 }
 

@@ -54,8 +54,8 @@ std::optional<Nanos> DeadlineOf(Tracee& tracee, const TimedCall& call, const Pag
   return id ? *time - page.OffsetOf(*id) : page.Now() + *time;
 }
 
-bool IsUuidSource(int file, const struct stat& about) {
-  const bool may_be_in_proc = S_ISREG(about.st_mode) && about.st_size == 0;
+bool IsUuidSource(int file, const struct stat& info) {
+  const bool may_be_in_proc = S_ISREG(info.st_mode) && info.st_size == 0;
   std::error_code ignored;
   return may_be_in_proc && std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file),
                                                          ignored) == "/proc/sys/kernel/random/uuid";
@@ -69,21 +69,21 @@ std::optional<Wait> WaitForInput(Tracee& tracee, int process, const Page& page) 
   if ((flags & MSG_DONTWAIT) != 0) return std::nullopt;
   Wait wait;
   const int file = wait.descriptors.Add(process, tracee.argument(0), POLLIN);
-  struct stat about;
-  if (fstat(file, &about) != 0) return std::nullopt;
-  if (number == SYS_read && IsUuidSource(file, about)) {
+  struct stat info;
+  if (fstat(file, &info) != 0) return std::nullopt;
+  if (number == SYS_read && IsUuidSource(file, info)) {
     wait.uuid_file = file;
     return wait;
   }
-  if (S_ISREG(about.st_mode)) return std::nullopt;
-  wait.reads_entropy = number == SYS_read && S_ISCHR(about.st_mode) &&
-                       (about.st_rdev == makedev(1, 8) || about.st_rdev == makedev(1, 9));
+  if (S_ISREG(info.st_mode)) return std::nullopt;
+  wait.reads_entropy = number == SYS_read && S_ISCHR(info.st_mode) &&
+                       (info.st_rdev == makedev(1, 8) || info.st_rdev == makedev(1, 9));
   if (wait.reads_entropy) return wait;
   const int mode = fcntl(file, F_GETFL);
   if ((mode & O_NONBLOCK) != 0 || (mode & O_ACCMODE) == O_WRONLY) return std::nullopt;
   timeval limit = {};
   socklen_t size = sizeof limit;
-  if (S_ISSOCK(about.st_mode)) getsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &limit, &size);
+  if (S_ISSOCK(info.st_mode)) getsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &limit, &size);
   if (limit.tv_sec != 0 || limit.tv_usec != 0)
     wait.deadline = page.Now() + limit.tv_sec * kSecond + limit.tv_usec * kMicrosecond;
   wait.needs_kernel = (flags & MSG_WAITALL) != 0;
@@ -279,8 +279,8 @@ std::optional<Fifo> BlockedOpen(pid_t id) {
                      .path = parent / name,
                      .is_reader = (flags & O_ACCMODE) == O_RDONLY};
   const int file = Open(fifo, O_PATH);
-  struct stat about;
-  const bool is_fifo = fstat(file, &about) == 0 && S_ISFIFO(about.st_mode);
+  struct stat info;
+  const bool is_fifo = fstat(file, &info) == 0 && S_ISFIFO(info.st_mode);
   close(file);
   return is_fifo ? std::optional(fifo) : std::nullopt;
 }

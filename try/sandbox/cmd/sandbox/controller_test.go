@@ -209,8 +209,8 @@ func electing(ctx context.Context, config *rest.Config, client clients.Interface
 	if _, err := net.Listen("tcp", ":8080"); err != nil {
 		return err
 	}
-	about := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "process-"}}
-	if _, err := client.CoreV1().ConfigMaps("default").Create(ctx, about, metav1.CreateOptions{}); err != nil {
+	object := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "process-"}}
+	if _, err := client.CoreV1().ConfigMaps("default").Create(ctx, object, metav1.CreateOptions{}); err != nil {
 		return err
 	}
 	lock, err := resourcelock.New("leases", "default", "toy", client.CoreV1(), client.CoordinationV1(), resourcelock.ResourceLockConfig{Identity: rand.Text()})

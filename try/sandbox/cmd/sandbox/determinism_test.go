@@ -23,14 +23,14 @@ import (
 // curious prints one line for each kind of value that a real cluster chooses at random, and then runs
 // electing.
 func curious(ctx context.Context, config *rest.Config, client clients.Interface) error {
-	core, about := client.CoreV1(), metav1.ObjectMeta{GenerateName: "curious-"}
-	service, err := core.Services("default").Create(ctx, &corev1.Service{ObjectMeta: about, Spec: corev1.ServiceSpec{
+	core, metadata := client.CoreV1(), metav1.ObjectMeta{GenerateName: "curious-"}
+	service, err := core.Services("default").Create(ctx, &corev1.Service{ObjectMeta: metadata, Spec: corev1.ServiceSpec{
 		Type: corev1.ServiceTypeNodePort, Ports: []corev1.ServicePort{{Port: 80}},
 	}}, metav1.CreateOptions{})
 	if err != nil {
 		return err
 	}
-	pod, err := core.Pods("default").Create(ctx, &corev1.Pod{ObjectMeta: about, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "a", Image: "b"}}}}, metav1.CreateOptions{})
+	pod, err := core.Pods("default").Create(ctx, &corev1.Pod{ObjectMeta: metadata, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "a", Image: "b"}}}}, metav1.CreateOptions{})
 	if err != nil {
 		return err
 	}

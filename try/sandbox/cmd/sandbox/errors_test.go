@@ -56,9 +56,9 @@ func TestWorksWithoutNamespacesInRealTime(t *testing.T) {
 	defer os.RemoveAll(c.dir)
 	defer c.process.Wait()
 	defer c.input.Close()
-	about := c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{RealTime: new(true), RealHorizon: new("500ms"), Apply: []string{write(t, "task.yaml", task)}}})
-	if about.Isolated || !about.KeepsFiles || about.VirtualClock || len(about.Limits) != 2 || !strings.Contains(about.Limits[0], "allow user namespaces") || !strings.Contains(about.Limits[1], "KUBECONFIG") {
-		t.Errorf("opened: %+v", about)
+	opened := c.open(t, &protocol.OpenRequest{AllowHostNetwork: true, Campaign: &protocol.Campaign{RealTime: new(true), RealHorizon: new("500ms"), Apply: []string{write(t, "task.yaml", task)}}})
+	if opened.Isolated || !opened.KeepsFiles || opened.VirtualClock || len(opened.Limits) != 2 || !strings.Contains(opened.Limits[0], "allow user namespaces") || !strings.Contains(opened.Limits[1], "KUBECONFIG") {
+		t.Errorf("opened: %+v", opened)
 	}
 	expect(t, writes(c.run(t, c.start, nil, "follow")), []string{"create Secret 201", "update ConfigMap 200"})
 	s := c.run(t, c.start, nil, "sh", "-c", "unset KUBECONFIG; BE_CONTROLLER=inside exec "+os.Args[0])

@@ -51,7 +51,7 @@ func bind(w *state, claim *object) *Act {
 	if settled(claim, volume, size) {
 		return nil
 	}
-	notes := fields{"pv.kubernetes.io/bind-completed": "yes", "pv.kubernetes.io/bound-by-controller": "yes"}
+	annotations := fields{"pv.kubernetes.io/bind-completed": "yes", "pv.kubernetes.io/bound-by-controller": "yes"}
 	finalizers := append(without(claim.finalizers(), claimProtection), claimProtection)
 	binding := fields{"spec": fields{"claimRef": claimReference(claim), "capacity": fields{"storage": size}}}
 	if part(volume.spec, "claimRef") == nil {
@@ -59,7 +59,7 @@ func bind(w *state, claim *object) *Act {
 	}
 	return first(
 		w.patch(volume, binding),
-		w.patch(claim, fields{"metadata": fields{"finalizers": finalizers, "annotations": notes}, "spec": fields{"volumeName": volume.name}}),
+		w.patch(claim, fields{"metadata": fields{"finalizers": finalizers, "annotations": annotations}, "spec": fields{"volumeName": volume.name}}),
 		w.patchStatus(volume, fields{"phase": "Bound"}),
 		w.patchStatus(claim, fields{"phase": "Bound", "accessModes": list(volume.spec, "accessModes"), "capacity": fields{"storage": size}}),
 	)

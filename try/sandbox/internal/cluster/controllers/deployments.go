@@ -30,7 +30,7 @@ func rollOut(w *state, deployment *object) *Act {
 		}
 	}
 	wanted := replicasOf(deployment)
-	surge, unavailable := leeway(deployment, wanted)
+	surge, unavailable := tolerance(deployment, wanted)
 	room := wanted + surge
 	for _, set := range old {
 		room = max(0, room-max(replicasOf(set), len(active(w.controlled(set, podKind)))))
@@ -73,12 +73,12 @@ func scalePaused(w *state, deployment *object) *Act {
 }
 
 func updateReplicaSet(w *state, deployment, set *object, replicas, revision int) *Act {
-	notes := replicaSetNotes(deployment, revision)
+	annotations := replicaSetAnnotations(deployment, revision)
 	if former := revisionOf(set); former != revision && former > 0 {
-		notes[historyAnnotation] = strings.TrimPrefix(fmt.Sprint(text(set.metadata, "annotations", historyAnnotation), ",", former), ",")
+		annotations[historyAnnotation] = strings.TrimPrefix(fmt.Sprint(text(set.metadata, "annotations", historyAnnotation), ",", former), ",")
 	}
 	spec := fields{"replicas": replicas, "minReadySeconds": number(0, deployment.spec, "minReadySeconds")}
-	return w.patch(set, fields{"metadata": fields{"annotations": notes}, "spec": spec})
+	return w.patch(set, fields{"metadata": fields{"annotations": annotations}, "spec": spec})
 }
 
 // retire removes at most limit replicas from an old ReplicaSet: unavailable ones, then the oldest.
@@ -151,10 +151,10 @@ func createReplicaSet(w *state, deployment *object, old []*object, replicas int)
 	template = with(template, "metadata", with(part(template, "metadata"), "labels", labels))
 	selector := part(deployment.spec, "selector")
 	selector = with(selector, "matchLabels", merged(part(selector, "matchLabels"), label))
-	notes := replicaSetNotes(deployment, newestRevision(old)+1)
+	annotations := replicaSetAnnotations(deployment, newestRevision(old)+1)
 	return w.create(replicaSetKind, fields{
 		"metadata": fields{
-			"name": name, "namespace": deployment.namespace, "labels": labels, "annotations": notes,
+			"name": name, "namespace": deployment.namespace, "labels": labels, "annotations": annotations,
 			"ownerReferences": []any{reference(deployment)},
 		},
 		"spec": fields{
@@ -164,21 +164,21 @@ func createReplicaSet(w *state, deployment *object, old []*object, replicas int)
 	})
 }
 
-// replicaSetNotes returns the Deployment's annotations plus the rollout annotations.
-func replicaSetNotes(deployment *object, revision int) fields {
+// replicaSetAnnotations returns the Deployment's annotations plus the rollout annotations.
+func replicaSetAnnotations(deployment *object, revision int) fields {
 	replicas := replicasOf(deployment)
-	surge, _ := leeway(deployment, replicas)
-	notes := merged(part(deployment.metadata, "annotations"), fields{
+	surge, _ := tolerance(deployment, replicas)
+	annotations := merged(part(deployment.metadata, "annotations"), fields{
 		revisionAnnotation:                          strconv.Itoa(revision),
 		"deployment.kubernetes.io/desired-replicas": strconv.Itoa(replicas),
 		"deployment.kubernetes.io/max-replicas":     strconv.Itoa(replicas + surge),
 	})
-	delete(notes, "kubectl.kubernetes.io/last-applied-configuration")
-	return notes
+	delete(annotations, "kubectl.kubernetes.io/last-applied-configuration")
+	return annotations
 }
 
-// leeway returns maxSurge and maxUnavailable in Pods. Both default to 25%.
-func leeway(deployment *object, replicas int) (surge, unavailable int) {
+// tolerance returns maxSurge and maxUnavailable in Pods. Both default to 25%.
+func tolerance(deployment *object, replicas int) (surge, unavailable int) {
 	if text(deployment.spec, "strategy", "type") == "Recreate" || replicas == 0 {
 		return 0, 0
 	}
@@ -231,7 +231,7 @@ func countDeployment(w *state) *Act {
 // complete if Pods fail later.
 func deploymentConditions(w *state, deployment, latest *object, all, updated []*object) []any {
 	wanted := number(1, deployment.spec, "replicas")
-	_, unavailable := leeway(deployment, wanted)
+	_, unavailable := tolerance(deployment, wanted)
 	now := list(deployment.status, "conditions")
 	if w.countAvailable(w.controlled(deployment, replicaSetKind)...) >= wanted-unavailable {
 		now = w.conditions(now, "Available", "True", "MinimumReplicasAvailable", "Deployment has minimum availability.", "lastUpdateTime")

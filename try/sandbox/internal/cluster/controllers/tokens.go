@@ -35,9 +35,9 @@ func issueToken(w *state) *Act {
 		if secret.deleting || text(secret.all, "type") != tokenType {
 			continue
 		}
-		notes := part(secret.metadata, "annotations")
-		account := w.find(serviceAccountKind, secret.namespace, text(notes, accountName))
-		switch known := text(notes, accountUID); {
+		annotations := part(secret.metadata, "annotations")
+		account := w.find(serviceAccountKind, secret.namespace, text(annotations, accountName))
+		switch known := text(annotations, accountUID); {
 		case account == nil && known == "":
 			continue // the ServiceAccount may be created later
 		case account == nil, known != "" && known != account.uid:

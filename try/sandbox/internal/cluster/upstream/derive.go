@@ -146,8 +146,8 @@ func NameIn(body []byte) (name, generated string) {
 		return partial.Name, partial.GenerateName
 	}
 	if o, _, err := scheme.Codecs.UniversalDeserializer().Decode(body, nil, nil); err == nil {
-		if about, err := meta.Accessor(o); err == nil {
-			return about.GetName(), about.GetGenerateName()
+		if metadata, err := meta.Accessor(o); err == nil {
+			return metadata.GetName(), metadata.GetGenerateName()
 		}
 	}
 	return "", ""

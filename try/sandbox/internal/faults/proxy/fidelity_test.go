@@ -87,8 +87,8 @@ func TestDerivedAllocationsAreStillExclusive(t *testing.T) {
 func TestEventsAreStoredWhenThatMatters(t *testing.T) {
 	f := newFixture(t)
 	events := f.client.CoreV1().Events(f.namespace)
-	create := func(about metav1.ObjectMeta) (*corev1.Event, error) {
-		return events.Create(t.Context(), &corev1.Event{ObjectMeta: about, InvolvedObject: corev1.ObjectReference{Namespace: f.namespace}}, metav1.CreateOptions{})
+	create := func(metadata metav1.ObjectMeta) (*corev1.Event, error) {
+		return events.Create(t.Context(), &corev1.Event{ObjectMeta: metadata, InvolvedObject: corev1.ObjectReference{Namespace: f.namespace}}, metav1.CreateOptions{})
 	}
 	for name, isServed := range map[string]func() bool{
 		"list": func() bool {

@@ -28,7 +28,7 @@ func Homes() []string {
 // directory. It must run in the host's network namespace, since sockets are listed per namespace.
 func pathsToHide() (paths []string) {
 	for _, path := range filepath.SplitList(os.Getenv("KUBECONFIG")) {
-		if about, err := os.Stat(path); err == nil && about.Mode().IsRegular() {
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 			paths = append(paths, path)
 		}
 	}
@@ -53,11 +53,11 @@ func pathsToHide() (paths []string) {
 // returned true, and before RestrictEnvironment.
 func HideCredentials() error {
 	for _, path := range strings.Split(os.Getenv(hiddenVariable), "\n") {
-		about, err := os.Stat(path)
+		info, err := os.Stat(path)
 		if err != nil {
 			continue
 		}
-		if about.IsDir() {
+		if info.IsDir() {
 			err = unix.Mount("tmpfs", path, "tmpfs", unix.MS_RDONLY, "")
 		} else {
 			err = unix.Mount(os.DevNull, path, "", unix.MS_BIND, "")

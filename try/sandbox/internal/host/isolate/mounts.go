@@ -33,7 +33,7 @@ func Cover(dir, omitted, private string) error {
 	if err != nil {
 		return err
 	}
-	about, err := os.Stat(dir)
+	info, err := os.Stat(dir)
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func Cover(dir, omitted, private string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.Chmod(mirrored, about.Mode()|0o700); err != nil {
+	if err := os.Chmod(mirrored, info.Mode()|0o700); err != nil {
 		return err
 	}
 	for _, entry := range entries {

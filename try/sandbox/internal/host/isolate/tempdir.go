@@ -20,8 +20,8 @@ func NewTempDir(dir string, canMount bool) (*TempDir, error) {
 		unix.Unmount(dir, unix.MNT_DETACH) // that of an earlier campaign, if there is one
 	}
 	if !canMount || unix.Mount("tmpfs", dir, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=0777") != nil {
-		var about unix.Statfs_t
-		if err := unix.Statfs(dir, &about); err != nil || about.Flags&unix.ST_NOEXEC != 0 {
+		var info unix.Statfs_t
+		if err := unix.Statfs(dir, &info); err != nil || info.Flags&unix.ST_NOEXEC != 0 {
 			return nil, err
 		}
 	}

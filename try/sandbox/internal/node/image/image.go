@@ -278,7 +278,7 @@ func fromDirectory(dir string) (*protocol.FetchedImage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if about, err := os.Stat(root); err != nil || !about.IsDir() {
+	if info, err := os.Stat(root); err != nil || !info.IsDir() {
 		return nil, fmt.Errorf("%s is not a directory", dir)
 	}
 	sum := sha256.New()
@@ -297,25 +297,25 @@ func fromDirectory(dir string) (*protocol.FetchedImage, error) {
 // checkOwner requires the only IDs that the sandbox's user namespace maps. The overlay could neither copy
 // another file nor write to it.
 func checkOwner(path string) error {
-	var about unix.Stat_t
-	if err := unix.Lstat(path, &about); err != nil {
+	var info unix.Stat_t
+	if err := unix.Lstat(path, &info); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	if user, group := os.Geteuid(), os.Getegid(); int(about.Uid) != user || int(about.Gid) != group {
+	if user, group := os.Geteuid(), os.Getegid(); int(info.Uid) != user || int(info.Gid) != group {
 		return fmt.Errorf("%s belongs to %d:%d; the image's files must belong to your user and your group, %d:%d",
-			path, about.Uid, about.Gid, user, group)
+			path, info.Uid, info.Gid, user, group)
 	}
 	return nil
 }
 
 func describe(to io.Writer, path, name string) error {
-	about, err := os.Lstat(path)
+	info, err := os.Lstat(path)
 	if err != nil {
 		return err
 	}
 	target, _ := os.Readlink(path)
-	fmt.Fprintf(to, "%q %v %q\n", name, about.Mode(), target)
-	if !about.Mode().IsRegular() {
+	fmt.Fprintf(to, "%q %v %q\n", name, info.Mode(), target)
+	if !info.Mode().IsRegular() {
 		return nil
 	}
 	file, err := os.Open(path)
@@ -323,7 +323,7 @@ func describe(to io.Writer, path, name string) error {
 		return err
 	}
 	defer file.Close()
-	fmt.Fprintln(to, about.Size())
+	fmt.Fprintln(to, info.Size())
 	_, err = io.Copy(to, file)
 	return err
 }

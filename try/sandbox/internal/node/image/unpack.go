@@ -133,7 +133,7 @@ func (u unpacker) removeEarlier(target string) error {
 	if !u.written[target] {
 		return os.RemoveAll(target)
 	}
-	if about, err := os.Lstat(target); err != nil || !about.IsDir() {
+	if info, err := os.Lstat(target); err != nil || !info.IsDir() {
 		return nil
 	}
 	return u.removeEarlierIn(target)

@@ -93,11 +93,11 @@ func (d *directories) read() (files, error) {
 		if isKindDirectory {
 			return nil
 		}
-		about, err := entry.Info()
+		info, err := entry.Info()
 		if err != nil {
 			return err
 		}
-		one := file{Mode: about.Mode()}
+		one := file{Mode: info.Mode()}
 		switch {
 		case one.Mode.IsDir():
 		case one.Mode.IsRegular():

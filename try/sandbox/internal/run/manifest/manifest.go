@@ -146,11 +146,11 @@ func readPatch(patch *protocol.Patch) ([]byte, error) {
 // addObject adds an initial object, replacing an earlier one with the same identity.
 func (in *Input) addObject(m *Manifest) {
 	o := m.Object
-	about := func(o *unstructured.Unstructured) [4]string {
+	identity := func(o *unstructured.Unstructured) [4]string {
 		return [4]string{o.GroupVersionKind().Group, o.GetKind(), cmp.Or(o.GetNamespace(), in.namespace), o.GetName()}
 	}
 	earlier := slices.IndexFunc(in.Objects, func(other *Manifest) bool {
-		return o.GetName() != "" && about(other.Object) == about(o)
+		return o.GetName() != "" && identity(other.Object) == identity(o)
 	})
 	if earlier >= 0 {
 		in.skip(in.Objects[earlier].Origin(), "the same "+o.GetKind()+" is defined again at "+m.Origin())
@@ -187,13 +187,13 @@ func (in *Input) Unusable(origin string, problem error) {
 
 // read returns the objects in a file, or in all YAML and JSON files under a directory.
 func (in *Input) read(path string) ([]*Manifest, error) {
-	about, err := os.Stat(path)
+	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, protocol.InputErrorf("%s: no such file or directory", path)
 	} else if err != nil {
 		return nil, protocol.InputErrorf("%v", err)
 	}
-	if !about.IsDir() {
+	if !info.IsDir() {
 		return in.readFile(path, path, false)
 	}
 	files := []string{}
