@@ -11,6 +11,7 @@
 #include "lifecycle/dispatch/evidence.h"
 #include "lifecycle/dispatch/lingering_pods.h"
 #include "lifecycle/dispatch/realm.h"
+#include "lifecycle/dispatch/refusal.h"
 #include "lifecycle/dispatch/unknown_claim.h"
 #include "lifecycle/migration/retire.h"
 #include "lifecycle/migration/settle.h"
@@ -48,7 +49,7 @@ absl::Status ShowLingeringPods(const StoredJob* job, Pass& pass) {
       [&](api::PtahMigrationStatus& next) { ShowLingeringPod(*message, moment, next); });
 }
 
-// wait-for-a-deleted-migrations-run: renews the Lease and waits. The renewal's result is ignored,
+// wait-for-a-deleted-migrations-run: renews the Lease and waits. A failed renewal is only reported,
 // because the executor may run even if the Lease is lost.
 PassResult WaitForExecutor(const StoredJob* job, Pass& pass) {
   pass.client().Journal("wait-for-a-deleted-migrations-run");
@@ -56,7 +57,8 @@ PassResult WaitForExecutor(const StoredJob* job, Pass& pass) {
   const absl::Status shown = ShowLingeringPods(job, pass);
   // A failed Job read must not make an undispatched claim acquire the realm.
   if (job != nullptr || dispatch::MayHaveDispatched(pass.claim())) {
-    dispatch::TakeRealm(pass, pass.context());
+    if (dispatch::StepResult ended = dispatch::TakeRealm(pass, pass.context()))
+      dispatch::ReportRefusal(*std::move(ended), pass.key(), pass.client());
   }
   RETURN_IF_ERROR(shown);
   return PassResult::After(pass.timing().supervision_poll_ms);
