@@ -67,6 +67,10 @@ absl::Status Cluster::Open() {
   campaign.set_dependency(
       absl::StrCat("exec ", database, " serve ", ShellWord(installation_.ptah + "/database")));
   campaign.set_dependency_dump(database + " sql --command SELECT");  // Succeeds once it is ready.
+  // The Pod stub of RunControllers() needs these paths.
+  try_::config::Process& process = *campaign.add_processes();
+  process.add_files(installation_.ptah + "/ptah-runner");
+  process.add_files(installation_.temporary);
   RETURN_IF_ERROR(Exchange(request).status());
   return Control({});
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -53,6 +54,43 @@ test -S $1/agent && echo socket`} {
 		for range 2 {
 			expect(t, c.run(t, c.start, nil, "operator", home).ended.GetOutput(), test.want)
 		}
+	}
+}
+
+// Each kind of shell command runs this script, which fails if it sees too much or too little.
+const checksItsFiles = `set -e
+test ! -e "$OUTSIDE"
+test -e "$LISTED"
+test -e from-dependency
+echo "$1" >>"$REPORT"
+`
+
+func TestShellCommandsShareAContainerThatEachRunReplaces(t *testing.T) {
+	script, report := write(t, "check.sh", checksItsFiles), write(t, "report", "")
+	outside, listed := write(t, "outside", ""), write(t, "listed", "")
+	project := filepath.Dir(script)
+	c := launch(t)
+	defer c.close()
+	c.open(t, &protocol.OpenRequest{
+		WorkingDirectory: project,
+		Environment:      map[string]string{"OUTSIDE": outside, "LISTED": listed, "REPORT": report},
+		Campaign: &protocol.Campaign{
+			Apply:          []string{write(t, "task.yaml", task)},
+			Processes:      []*protocol.Process{{Files: []string{listed, report + ":/elsewhere:rw"}}},
+			Dependency:     new("mkdir from-dependency && sh check.sh dependency && exec sleep infinity"),
+			DependencyDump: new("sh check.sh dump"),
+			PodStub:        new("sh check.sh pod"),
+			Verify:         &protocol.Client{Command: new("sh check.sh verify")},
+		},
+	})
+	for range 2 { // the second mkdir would fail in the same container
+		finished(t, c.run(t, c.start, nil, "timed", "job"))
+	}
+	text, _ := os.ReadFile(report)
+	passed := slices.Compact(slices.Sorted(strings.FieldsSeq(string(text))))
+	expect(t, passed, []string{"dependency", "dump", "pod", "verify"})
+	if _, err := os.Stat(filepath.Join(project, "from-dependency")); err == nil {
+		t.Error("the dependency has written to the project")
 	}
 }
 

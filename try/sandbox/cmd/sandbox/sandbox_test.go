@@ -475,10 +475,9 @@ func TestSnapshotsIncludeExternalState(t *testing.T) {
 
 func TestSnapshotBetweenDependencyRequests(t *testing.T) {
 	c := reused(t)
-	notes := filepath.Join(c.dir, "notes")
-	os.WriteFile(notes, nil, 0o644)
+	notes := write(t, "notes", "")
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
-		Processes:         writing(notes),
+		Processes:         writing(filepath.Dir(notes)),
 		Thorough:          new(true),
 		Dependency:        new("BE_LEDGER=" + notes + " exec " + os.Args[0]),
 		DependencyDump:    new("echo >> " + notes + ".dumps; cat " + notes),

@@ -176,6 +176,7 @@ func TestJobsUseVirtualTimeAndRecordTheirEffect(t *testing.T) {
 	c, dependency := reused(t), write(t, "dependency", "first")
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
 		Apply:             []string{write(t, "task.yaml", task)},
+		Processes:         writing(dependency),
 		DependencyDump:    new("cat " + dependency),
 		DependencyRestore: new("cat > " + dependency),
 		PodStub:           new("echo ran >> " + dependency),

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Stubs see the real home directory, and so does a controller whose project is that directory.
+// Programs see the real home directory if it is the project, or if this machine cannot create containers.
 // Some programs find it through /etc/passwd instead of HOME, so its credentials are covered.
 
 var credentials = []string{".kube", ".aws", ".azure", ".config/gcloud", ".docker", ".ssh", ".gnupg", ".netrc", ".git-credentials", ".vault-token"}

@@ -125,6 +125,24 @@ func filesOf(process *protocol.Process) (mounts []rootfs.Mount, err error) {
 	return mounts, nil
 }
 
+// HostFiles returns the `files` of all processes for the stubs, which use the paths of the host. For example, with
+// "state:/data:rw" the controller writes /data/ledger, and dependency-dump reads state/ledger. The result omits the
+// read-only files that have another path in the container, because those stand for the controller's image.
+func (p *Pods) HostFiles() (mounts []rootfs.Mount) {
+	for _, c := range p.containers {
+		for _, m := range c.files {
+			if m.Kind == rootfs.Merged {
+				continue
+			}
+			if resolved, _ := filepath.EvalSymlinks(m.Target); resolved != m.Source {
+				m.Target = m.Source
+			}
+			mounts = append(mounts, m)
+		}
+	}
+	return mounts
+}
+
 // UseCertificate puts the files of a certificate, by name, into the mounted Secrets that are missing or
 // empty. It also replaces the certificates in objects, which the bundle came with.
 func (p *Pods) UseCertificate(files map[string][]byte, objects []*unstructured.Unstructured) {

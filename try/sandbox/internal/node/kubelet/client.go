@@ -26,6 +26,11 @@ var clientAddress = netip.MustParseAddr("10.0.0.10")
 
 const clientDirectory = "/stopgap"
 
+// makeClientDirectory returns the path of $CLIENT_DIR.
+func (k *Kubelet) makeClientDirectory() (string, error) {
+	return k.makeDirectory(lastingDir, "clients")
+}
+
 // CheckClient returns an input error if a client names an image that is not among Images.
 func (k *Kubelet) CheckClient(key string, client *protocol.Client) error {
 	if client.GetImage() != "" && image.Match(k.Images, client.GetImage()) == nil {
@@ -38,7 +43,7 @@ func (k *Kubelet) CheckClient(key string, client *protocol.Client) error {
 // It resolves names as a Pod in the namespace does. The result is "" if it succeeds, and otherwise its last
 // line of output, or else its exit code.
 func (k *Kubelet) RunClient(name string, client *protocol.Client, namespace string) (failure string, err error) {
-	shared, err := k.makeDirectory(lastingDir, "clients")
+	shared, err := k.makeClientDirectory()
 	if err != nil {
 		return "", err
 	}
@@ -53,6 +58,8 @@ func (k *Kubelet) RunClient(name string, client *protocol.Client, namespace stri
 			return "", protocol.InputErrorf("cannot start %s in the image %s: %v", name, client.GetImage(), err)
 		}
 		defer release()
+	} else if err := k.useShell(&program, client.GetCommand()); err != nil {
+		return "", err
 	}
 	var running []string
 	for _, pod := range k.RunningPods() {

@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"stopgap.dev/sandbox/internal/host/isolate"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/rootfs"
 )
@@ -31,20 +30,23 @@ func (k *Kubelet) useHost(program *lockstep.Program, root *rootfs.Spec, spec con
 	host := rootfs.HostProgram{
 		Project: root.Project, WorkingDirectory: p.WorkingDirectory, Words: p.commandLine(nil, nil), Variables: p.Variables, Homes: k.Homes,
 	}
-	isWritable := func(m rootfs.Mount) bool { // it must not cover a part of one of the user's writable paths
-		contains := func(file rootfs.Mount) bool {
-			return file.Kind == rootfs.Writable && rootfs.Contains(file.Target, m.Target)
-		}
-		return slices.ContainsFunc(p.Files, contains)
-	}
 	dir, err := writeUserDir(spec)
-	root.Mounts = append(slices.DeleteFunc(host.Mounts(), isWritable), rootfs.Mount{Source: dir, Target: userDir})
+	root.Mounts = append(outsideWritable(host.Mounts(), p.Files), rootfs.Mount{Source: dir, Target: userDir})
 	program.Environment = append(userVariables(userDir), "TMPDIR=/tmp")
 	program.Directory = root.Project
 	if spec.workingDirectory != "" {
 		enterWorkingDirectory(program, spec)
 	}
 	return err
+}
+
+// outsideWritable removes the mounts that would cover a part of one of the writable paths in files.
+func outsideWritable(mounts, files []rootfs.Mount) []rootfs.Mount {
+	return slices.DeleteFunc(mounts, func(m rootfs.Mount) bool {
+		return slices.ContainsFunc(files, func(file rootfs.Mount) bool {
+			return file.Kind == rootfs.Writable && rootfs.Contains(file.Target, m.Target)
+		})
+	})
 }
 
 func writeUserDir(spec containerSpec) (dir string, err error) {
@@ -80,9 +82,9 @@ func runUnconfined(program *lockstep.Program, spec containerSpec) error {
 		return err
 	}
 	program.Environment = userVariables(dir)
-	temporary, err := isolate.NewTempDir(filepath.Join(spec.dir, "tmp"), false)
+	temporary, err := makeTemporary(filepath.Join(spec.dir, "tmp"))
 	if temporary != nil {
-		program.Environment = append(program.Environment, "TMPDIR="+temporary.Path())
+		program.Environment = append(program.Environment, temporary...)
 		err = fillTemporary(spec)
 	}
 	given := spec.process.commandLine(nil, nil)
@@ -101,6 +103,19 @@ func runUnconfined(program *lockstep.Program, spec containerSpec) error {
 		enterWorkingDirectory(program, spec)
 	}
 	return err
+}
+
+// makeTemporary creates dir, and returns the variable that makes it TMPDIR. It returns no variable if dir is
+// mounted noexec, because some programs execute files from TMPDIR.
+func makeTemporary(dir string) (variables []string, err error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	var info unix.Statfs_t
+	if err := unix.Statfs(dir, &info); err != nil || info.Flags&unix.ST_NOEXEC != 0 {
+		return nil, err
+	}
+	return []string{"TMPDIR=" + dir}, nil
 }
 
 // fillTemporary makes the default files and the projected volumes below /tmp appear in TMPDIR.

@@ -1,6 +1,6 @@
-// Package kubelet runs the programs that stand for the containers of Pods: the controller, the user's images
-// and the Pod stub. It also runs the clients of a workload. It makes no request. The package controllers decides
-// when an application's Pod starts, and writes its Report; the package replicas decides when the controller does.
+// Package kubelet starts all of the user's programs: the controller, the containers of the application, the stubs,
+// the dependency and the clients of a workload. It makes no API request. The package controllers decides when an
+// application's Pod starts, and writes the Pod's Report. The package replicas decides when the controller starts.
 //
 // Each Pod, container and probe is a task of a lockstep.World. See docs/internals/pods.md, and
 // https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/.
@@ -51,8 +51,9 @@ type Config struct {
 	Node   *podnet.Node // may be nil without Images
 	Token  string       // in each Pod's service account volume; the proxy knows a Pod by its connection
 
-	Stub            string   // the command; may be empty
-	HostEnvironment []string // NAME=VALUE, for the stub and the clients without an image
+	Shell           ShellSpec // may change between runs
+	Stub            string    // the command; may be empty
+	HostEnvironment []string  // NAME=VALUE, for the stub and the clients without an image
 	// IsOwn selects the controller's own Pod objects. Their status is simulated; see StartReplica.
 	IsOwn func(pod *unstructured.Unstructured) bool
 }
@@ -70,6 +71,9 @@ type Kubelet struct {
 	run      Run
 	pods     []*pod     // oldest first
 	replicas []*Replica // of the controller, until they are killed
+
+	shell       *shellContainer // nil until a shell command needs it
+	shellStarts int             // names its directory
 
 	version          uint64 // counts the changes of the reports
 	followed         uint64 // the Store's version at the last Sync
@@ -99,13 +103,14 @@ func (k *Kubelet) Close() {
 		p.release()
 	}
 	k.pods = nil
+	k.closeShell()
 }
 
 // Reset is like Close, and also removes the volumes. It must precede the start of the World's tracer, which
 // copies the mounts.
 func (k *Kubelet) Reset() error {
 	k.Close()
-	k.followed, k.starts = 0, 0
+	k.followed, k.starts, k.shellStarts = 0, 0, 0
 	clear(k.used)
 	clear(k.usedByController)
 	k.hasRealPod = false

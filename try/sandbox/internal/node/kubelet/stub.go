@@ -14,7 +14,7 @@ import (
 	"stopgap.dev/sandbox/internal/host/lockstep"
 )
 
-// The Pod stub is a container that runs on the host. It gets the Pod as JSON on standard input, and these
+// The Pod stub is a shell command that stands for all containers of a Pod. It gets the Pod as JSON on standard input, and these
 // files: $POD_ENV and $POD_ROOT with the inputs of the first container, $TERMINATION_LOG, and $POD_READY.
 
 // newStub continues from the stored status, since a fault may have restarted the simulated containers.
@@ -39,10 +39,12 @@ func (in *instance) stubProgram() (program lockstep.Program, err error) {
 	if err != nil {
 		return program, err
 	}
-	program.Command = []string{"sh", "-c", p.stubCommand}
 	program.Environment = slices.Concat(k.HostEnvironment, []string{
 		"TERMINATION_LOG=" + in.terminationLog, "POD_ENV=" + variables, "POD_ROOT=" + root, "POD_READY=" + in.readinessFile(),
 	})
+	if err := k.useShell(&program, p.stubCommand); err != nil {
+		return program, err
+	}
 	program.Stdin, err = json.Marshal(p.stored.Object)
 	return program, err
 }

@@ -48,6 +48,9 @@ type Mount struct {
 	Kind           Kind
 }
 
+// Shared returns the Mount that makes a path writable in a container, under the same name.
+func Shared(path string) Mount { return Mount{Source: path, Target: path} }
+
 // Spec describes a container's file system.
 type Spec struct {
 	Image  string  // the directory of its files, which is never written; empty for a root of only Mounts

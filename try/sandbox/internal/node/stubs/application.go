@@ -59,7 +59,7 @@ func (a *appStub) Call(x *lockstep.Exchange, stub application.Stub) *lockstep.Re
 }
 
 func (a *appStub) Relay(client, server *lockstep.Conn) {
-	a.shell.World.Relay(client, server, func() {
+	a.world.Relay(client, server, func() {
 		if r := a.runOf(client); r != nil && a.stubs.haveFilesChanged() {
 			r.RecordExternal()
 		}

@@ -18,12 +18,9 @@ func (s *Stubs) execute(pod, container string, command []string, stdin []byte) (
 	query, _ := json.Marshal(map[string]any{"pod": pod, "container": container, "command": command})
 	environment := append(s.directories.environment(execKind), "EXEC="+string(query))
 	var stderr bytes.Buffer
-	stdout, code, err := s.shell.Run(s.execCommand, lockstep.Program{Environment: environment, Stdin: stdin, Stderr: &stderr})
+	stdout, code, err := s.shell.RunShell(s.execCommand, lockstep.Program{Environment: environment, Stdin: stdin, Stderr: &stderr})
 	if err != nil {
 		err = protocol.InputErrorf("exec-stub failed: %v", err)
 	}
 	return proxy.Result{Stdout: stdout, Stderr: stderr.Bytes(), ExitCode: code}, err
 }
-
-// PodEnvironment returns the variables to add for the Pod stub and the clients.
-func (s *Stubs) PodEnvironment() []string { return s.directories.environment(podKind) }

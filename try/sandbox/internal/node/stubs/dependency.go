@@ -35,7 +35,7 @@ func (d *dependency) start() (digest string, err error) {
 // mustRun returns the standard output of a command that must succeed.
 func (d *dependency) mustRun(command string, stdin []byte) ([]byte, error) {
 	stderr := &process.Tail{}
-	output, code, err := d.shell.Run(command, lockstep.Program{Environment: d.environment, Stdin: stdin, Stderr: stderr})
+	output, code, err := d.shell.RunShell(command, lockstep.Program{Environment: d.environment, Stdin: stdin, Stderr: stderr})
 	if err == nil && code != 0 {
 		err = fmt.Errorf("exit status %d: %s", code, stderr.LastLine())
 	}

@@ -13,8 +13,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"stopgap.dev/sandbox/internal/host/isolate"
 )
 
 const directoryVariable = "STUB_DIR"
@@ -32,12 +30,17 @@ var allKinds = []string{appKind, execKind, podKind, dependencyKind}
 // Home returns the HOME of all programs but the controller, given the sandbox's private directory.
 func Home(private string) string { return filepath.Join(private, "commands-home") }
 
+// Root returns the directory that contains each $STUB_DIR, given the sandbox's private directory.
+func Root(private string) string { return filepath.Join(private, "stubs") }
+
+// PodEnvironment returns the variables to add for the Pod stub and the clients.
+func PodEnvironment(private string) []string { return directoriesIn(private).environment(podKind) }
+
 // directories gives each kind of stub a directory and a kubeconfig.
 type directories struct {
-	root      string
-	home      string
-	temporary *isolate.TempDir // nil if the stubs use the host's
-	saved     []string         // the kinds whose directories are state
+	root  string
+	home  string
+	saved []string // the kinds whose directories are state
 }
 
 // files holds directories, regular files and symbolic links by their path below directories.root.
@@ -48,12 +51,12 @@ type file struct {
 	Data []byte `json:",omitempty"`
 }
 
+func directoriesIn(private string) *directories {
+	return &directories{root: Root(private), home: Home(private)}
+}
+
 func newDirectories(c Config, areSaved bool) (*directories, error) {
-	temporary, err := isolate.NewTempDir(filepath.Join(c.Dir, "commands-tmp"), c.CanMount)
-	if err != nil {
-		return nil, err
-	}
-	d := &directories{root: filepath.Join(c.Dir, "stubs"), home: Home(c.Dir), temporary: temporary}
+	d := directoriesIn(c.Dir)
 	if err := os.RemoveAll(d.root); err != nil { // that of an earlier campaign
 		return nil, err
 	}
@@ -75,11 +78,7 @@ func newDirectories(c Config, areSaved bool) (*directories, error) {
 // environment returns the variables to add for a kind of stub.
 func (d *directories) environment(kind string) []string {
 	dir := filepath.Join(d.root, kind)
-	all := []string{directoryVariable + "=" + dir, "KUBECONFIG=" + dir + ".kubeconfig"}
-	if d.temporary != nil {
-		all = append(all, "TMPDIR="+d.temporary.Path())
-	}
-	return all
+	return []string{directoryVariable + "=" + dir, "KUBECONFIG=" + dir + ".kubeconfig"}
 }
 
 // read returns the files. No stub runs meanwhile, except in real time.
@@ -123,7 +122,7 @@ func (d *directories) read() (files, error) {
 
 // write replaces the files, and empties the directories that are not saved. No stub may be running.
 func (d *directories) write(all files) error {
-	err := errors.Join(os.RemoveAll(d.home), os.Mkdir(d.home, 0o700), d.temporary.Reset())
+	err := errors.Join(os.RemoveAll(d.home), os.Mkdir(d.home, 0o700))
 	for _, kind := range allKinds {
 		dir := filepath.Join(d.root, kind)
 		err = errors.Join(err, os.RemoveAll(dir), os.Mkdir(dir, 0o755))

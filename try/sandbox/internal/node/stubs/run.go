@@ -121,7 +121,7 @@ func (r *Run) Called(w *protocol.WriteRecord, uri string) {
 func validUTF8(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
 func (r *Run) addExec(e *protocol.ExecRecord) {
-	period := facts.Period{From: r.config.Epoch, To: r.stubs.shell.World.Now()}
+	period := facts.Period{From: r.config.Epoch, To: r.stubs.world.Now()}
 	e.Times = period.Times(e.Command)
 	r.config.State.Execs = append(r.config.State.Execs, e)
 }

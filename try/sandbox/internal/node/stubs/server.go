@@ -24,6 +24,7 @@ const (
 type server struct {
 	setting     string // the key that has its command
 	command     string
+	world       *lockstep.World
 	shell       Shell
 	environment []string
 
@@ -36,18 +37,11 @@ type server struct {
 // start starts the server, and lets time pass until checkReady returns nil. Otherwise it returns the
 // last error of checkReady.
 func (s *server) start(checkReady func() error) (err error) {
-	world := s.shell.World
-	defer time.AfterFunc(realStartLimit, world.Abort).Stop()
+	defer time.AfterFunc(realStartLimit, s.world.Abort).Stop()
 	others := process.ListeningAddresses()
 	isOther := func(address netip.AddrPort) bool { return slices.Contains(others, address) }
 	s.output = &process.Tail{}
-	s.process, err = world.Start(lockstep.Program{
-		Role:        lockstep.Server,
-		Command:     []string{"sh", "-c", s.command},
-		Environment: s.environment,
-		Seed:        s.shell.Seed(),
-		Stdout:      s.output,
-	})
+	s.process, err = s.shell.StartShell(s.command, lockstep.Program{Role: lockstep.Server, Environment: s.environment, Stdout: s.output})
 	if err != nil {
 		return fmt.Errorf("starting %s: %w", s.setting, err)
 	}
@@ -60,14 +54,14 @@ func (s *server) start(checkReady func() error) (err error) {
 		if err := checkReady(); err == nil || waited > virtualStartLimit {
 			return err
 		}
-		waited += world.Advance(20*time.Millisecond + waited/10)
+		waited += s.world.Advance(20*time.Millisecond + waited/10)
 	}
 }
 
 // settle runs a starting server until it is idle.
 func (s *server) settle() error {
-	s.shell.World.Settle(lockstep.Always)
-	err := s.shell.World.Err()
+	s.world.Settle(lockstep.Always)
+	err := s.world.Err()
 	if errors.Is(err, lockstep.ErrAborted) {
 		return protocol.InputErrorf("%s did not become idle within %v", s.setting, realStartLimit)
 	}

@@ -28,31 +28,25 @@ type Store interface {
 	ByKey() map[string]*unstructured.Unstructured
 }
 
-// Shell runs shell commands in a World.
-type Shell struct {
-	World *lockstep.World
-	Seed  func() uint64 // returns the seed of the next program
-}
-
-// Run runs a command to its end; see lockstep.World.Run.
-func (s Shell) Run(command string, program lockstep.Program) (output []byte, exitCode int, err error) {
-	program.Command = []string{"sh", "-c", command}
-	program.Seed = s.Seed()
-	return s.World.Run(program)
+// Shell runs shell commands in the container of the stubs; see kubelet.Kubelet.
+type Shell interface {
+	StartShell(command string, program lockstep.Program) (*lockstep.Process, error)
+	RunShell(command string, program lockstep.Program) (output []byte, exitCode int, err error)
 }
 
 // Config holds what the stubs need from their sandbox.
 type Config struct {
+	World      *lockstep.World
 	Shell      Shell
 	Store      Store
 	Router     *application.Router // may be nil without app-stub
 	Dir        string              // the sandbox's private directory
-	CanMount   bool
-	Kubeconfig []byte // an administrator's
+	Kubeconfig []byte              // an administrator's
 }
 
 // Stubs holds the stubs of a campaign. It is not safe for concurrent use.
 type Stubs struct {
+	world       *lockstep.World
 	shell       Shell
 	store       Store
 	directories *directories
@@ -78,7 +72,10 @@ func Open(campaign *protocol.Campaign, c Config) (*Stubs, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating the stubs' directories: %w", err)
 	}
-	s := &Stubs{shell: c.Shell, store: c.Store, directories: directories, execCommand: campaign.GetExecStub(), filesTurns: unknownTurns}
+	s := &Stubs{
+		world: c.World, shell: c.Shell, store: c.Store, directories: directories,
+		execCommand: campaign.GetExecStub(), filesTurns: unknownTurns,
+	}
 	s.dependency = &dependency{
 		server:         s.newServer("dependency", dependencyKind, campaign.GetDependency()),
 		store:          c.Store,
@@ -97,7 +94,7 @@ func Open(campaign *protocol.Campaign, c Config) (*Stubs, error) {
 }
 
 func (s *Stubs) newServer(setting, kind, command string) server {
-	return server{setting: setting, command: command, shell: s.shell, environment: s.directories.environment(kind)}
+	return server{setting: setting, command: command, world: s.world, shell: s.shell, environment: s.directories.environment(kind)}
 }
 
 // Ports returns the ports at which the dependency and the application stub listen since Load.
@@ -134,7 +131,7 @@ func (s *Stubs) saveFiles(state *protocol.Snapshot) error {
 	if err != nil {
 		return protocol.InputErrorf("cannot save the files in $%s: %v", directoryVariable, err)
 	}
-	s.files, s.filesTurns = found, s.shell.World.StubTurns
+	s.files, s.filesTurns = found, s.world.StubTurns
 	if len(found) == 0 && s.app == nil {
 		state.External, state.StubFiles = s.dump, ""
 		return nil
@@ -215,13 +212,13 @@ func (s *Stubs) haveFilesChanged() bool {
 	if err != nil || !found.equal(s.files) {
 		return true
 	}
-	s.filesTurns = s.shell.World.StubTurns
+	s.filesTurns = s.world.StubTurns
 	return false
 }
 
 // currentFiles reads the files, unless no stub can have written them since the last time.
 func (s *Stubs) currentFiles() (files, error) {
-	if world := s.shell.World; world.Virtual() && world.StubTurns == s.filesTurns {
+	if s.world.Virtual() && s.world.StubTurns == s.filesTurns {
 		return s.files, nil
 	}
 	return s.directories.read()

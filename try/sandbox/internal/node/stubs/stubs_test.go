@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/observe/convergence"
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/testing/fake"
@@ -45,7 +46,8 @@ func newFixture(t *testing.T, settings string) *fixture {
 	fake.Check(t, world.Reset(time.Time{}, 0))
 	t.Cleanup(world.Close)
 	f := &fixture{t: t, store: fake.NewStore(), state: &protocol.Snapshot{}}
-	s, err := Open(campaign, Config{Shell: Shell{World: world, Seed: func() uint64 { return 0 }}, Store: f.store, Dir: t.TempDir()})
+	shell := kubelet.New(kubelet.Config{World: world, Seed: func() uint64 { return 0 }, Dir: t.TempDir()})
+	s, err := Open(campaign, Config{World: world, Shell: shell, Store: f.store, Dir: t.TempDir()})
 	fake.Check(t, err)
 	f.Run = s.NewRun(RunConfig{
 		State:   f.state,

@@ -149,7 +149,7 @@ func (c *Control) setTime(target time.Time) {
 }
 
 func (c *Control) shell(command string) (*protocol.HttpMessage, error) {
-	output, code, err := c.config.Shell.Run(command, lockstep.Program{})
+	output, code, err := c.config.Shell.RunShell(command, lockstep.Program{})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", command, err)
 	}

@@ -30,7 +30,7 @@ func (s *sandbox) prepareManager(setting controllers.Setting) (*manager.Manager,
 		Controllers: setting.Real,
 		Dir:         s.private,
 		Kubeconfig:  s.credentials.Kubeconfig("default"),
-		Seed:        s.shell().Seed,
+		Seed:        s.nextSeed,
 		Version:     s.snapshots.Version,
 	})
 	s.proxy.Manager = m

@@ -79,6 +79,7 @@ func (s *sandbox) changeSteps(q *protocol.OpenRequest) bool {
 		return false
 	}
 	s.workload, s.given = steps, workload.NewGiven(s.initial, steps)
+	s.kubelet.Shell = s.shellSpec(q.Campaign)
 	s.checks, err = invariant.NewChecks(q.Campaign, s.kinds)
 	return err == nil
 }

@@ -370,10 +370,8 @@ func (s *sandbox) endWorld() {
 	s.network.Reset()
 }
 
-// shell seeds the programs of the current World.
-func (s *sandbox) shell() stubs.Shell {
-	return stubs.Shell{World: s.world, Seed: func() uint64 { return s.entropy.Uint64() }}
-}
+// nextSeed returns the seed of the next program of the current World.
+func (s *sandbox) nextSeed() uint64 { return s.entropy.Uint64() }
 
 // saveNow stores a snapshot with the current time. Rounding up keeps the clock of a run from it
 // ahead of all stored timestamps.
@@ -395,7 +393,7 @@ func (s *sandbox) control(q *protocol.ControlRequest) (err error) {
 	}
 	if s.manual == nil {
 		config := manual.Config{
-			Proxy: s.proxy, Snapshots: s.snapshots, Cluster: s.cluster, Shell: s.shell(),
+			Proxy: s.proxy, Snapshots: s.snapshots, Cluster: s.cluster, Shell: s.kubelet,
 			Credentials: s.credentials, Start: s.startReplica,
 		}
 		if s.manual, err = manual.Open(config); err != nil {

@@ -21,6 +21,7 @@ import (
 	"stopgap.dev/sandbox/internal/cluster/webhooks"
 	"stopgap.dev/sandbox/internal/node/deployment"
 	"stopgap.dev/sandbox/internal/node/kubelet"
+	"stopgap.dev/sandbox/internal/node/rootfs"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -136,18 +137,18 @@ func (u *setUp) prepareStubs() error {
 	if c.GetAppStub() != "" && s.network.Router == nil {
 		return protocol.InputErrorf("app-stub cannot replace the resolver's configuration: %v", s.network.ResolverErr)
 	}
+	if err := u.prepareKubelet(); err != nil {
+		return err
+	}
 	s.stubs, err = stubs.Open(c, stubs.Config{
-		Shell:      s.shell(),
+		World:      s.world,
+		Shell:      s.kubelet,
 		Store:      s.snapshots,
 		Router:     s.network.Router,
 		Dir:        s.private,
-		CanMount:   s.isolated,
 		Kubeconfig: s.credentials.Kubeconfig("default"),
 	})
 	if err != nil {
-		return err
-	}
-	if err := u.prepareKubelet(); err != nil {
 		return err
 	}
 	s.cluster = builtin.New(builtin.Config{
@@ -180,8 +181,9 @@ func (u *setUp) prepareStubs() error {
 func (u *setUp) prepareKubelet() error {
 	s := u.sandbox
 	config := kubelet.Config{
-		World: s.world, Seed: s.shell().Seed, Store: s.snapshots, Dir: filepath.Join(s.private, "kubelet"),
-		Images: u.request.Images, Token: s.credentials.Token, Stub: u.campaign.GetPodStub(), HostEnvironment: s.stubs.PodEnvironment(),
+		World: s.world, Seed: s.nextSeed, Store: s.snapshots, Dir: filepath.Join(s.private, "kubelet"),
+		Images: u.request.Images, Token: s.credentials.Token,
+		Shell: s.shellSpec(u.campaign), Stub: u.campaign.GetPodStub(), HostEnvironment: stubs.PodEnvironment(s.private),
 		CanMount: s.mountErr == nil, Homes: s.homes,
 		IsOwn: func(pod *unstructured.Unstructured) bool { return s.pods.Owns(pod, s.snapshots.Objects) },
 	}
@@ -199,6 +201,28 @@ func (u *setUp) prepareKubelet() error {
 	}
 	s.kubelet = kubelet.New(config)
 	return s.checkClients(u.campaign)
+}
+
+// shellSpec describes the container of the campaign's stubs, dependency and clients.
+func (s *sandbox) shellSpec(c *protocol.Campaign) kubelet.ShellSpec {
+	commands := []string{
+		c.GetDependency(), c.GetDependencyDump(), c.GetDependencyRestore(), c.GetAppStub(), c.GetExecStub(), c.GetPodStub(),
+	}
+	clients := []*protocol.Client{c.GetVerify()}
+	for _, step := range c.GetSteps() {
+		clients = append(clients, step.GetRun())
+	}
+	for _, client := range clients {
+		if client.GetImage() == "" {
+			commands = append(commands, client.GetCommand())
+		}
+	}
+	mounts := append(s.pods.HostFiles(),
+		rootfs.Shared(stubs.Root(s.private)),
+		rootfs.Shared(stubs.Home(s.private)),
+		rootfs.Mount{Source: s.resolvConfPath(), Target: "/etc/resolv.conf", Kind: rootfs.ReadOnly},
+	)
+	return kubelet.ShellSpec{Commands: commands, Mounts: mounts}
 }
 
 func (s *sandbox) checkClients(campaign *protocol.Campaign) error {
