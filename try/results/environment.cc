@@ -10,14 +10,20 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "nlohmann/json.hpp"
 #include "try/state/text.h"
 
 namespace try_ {
 namespace {
 
-std::string JsonEscaped(const std::string& value) {
-  return absl::StrReplaceAll(
-      value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}, {"\t", "\\t"}});
+enum class Charset { kUtf8, kAscii };
+
+// Returns `value` as the content of a JSON string. Python's encoder writes only ASCII by default.
+std::string JsonEscaped(const std::string& value, Charset charset = Charset::kUtf8) {
+  const std::string quoted =
+      nlohmann::json(value).dump(/*indent=*/-1, ' ', /*ensure_ascii=*/charset == Charset::kAscii,
+                                 nlohmann::json::error_handler_t::replace);
+  return quoted.substr(1, quoted.size() - 2);
 }
 
 // Escapes all but the unreserved characters of RFC 3986, as for a password in a URL.
@@ -37,6 +43,7 @@ std::vector<std::string> FormsOf(const std::string& value) {
   std::vector<std::string> forms = absl::StrSplit(value, '\n');
   for (std::string& line : forms) absl::StripAsciiWhitespace(&line);
   forms.push_back(value);
+  forms.push_back(JsonEscaped(value, Charset::kAscii));
   forms.push_back(JsonEscaped(value));
   // Go's JSON encoder also escapes HTML.
   forms.push_back(

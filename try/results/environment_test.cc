@@ -33,5 +33,11 @@ TEST(TryEnvironmentTest, RedactsJsonWrittenByGo) {
             "${TEST_URL}");
 }
 
+TEST(TryEnvironmentTest, RedactsJsonWrittenByPython) {
+  setenv("TEST_PASSWORD", "p\u00e4ss\U0001F511word", 1);
+  EXPECT_EQ(Environment({"TEST_PASSWORD"}).Redact(R"(p\u00e4ss\ud83d\udd11word)"),
+            "${TEST_PASSWORD}");
+}
+
 }  // namespace
 }  // namespace try_
