@@ -783,9 +783,11 @@ class RegressionTest(ProjectTestCase):
         self.assertIn("delete the file", self.stopgap(3, "try"))
         self.stopgap(125, "replay", self.KEPT, "--save-regression=leak")
         self.use("good", "{a: {}}")
-        remedy = re.search("no workload b\n.* (replay .*)", self.stopgap(3, "try"))[1]
-        self.stopgap(0, *remedy.split())
-        self.stopgap(0, "try")
+        for suffix in ".yaml", "-regressions":
+            (self.root / f"stopgap{suffix}").rename(self.root / f"other{suffix}")
+        output = self.stopgap(3, "try", "--config=other.yaml")
+        self.stopgap(0, *re.search("no workload b\n.* (replay .*)", output)[1].split())
+        self.stopgap(0, "try", "--config=other.yaml")
 
     def test_a_name_replaces_no_other_file(self):
         self.keep("two-leaks")

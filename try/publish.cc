@@ -39,11 +39,12 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
     if (page.empty()) page = options.files->SavePage(all);
   }
   const std::string report = page.empty() ? "" : absl::StrCat("report: ", page, "\n");
+  const std::string triggers = TriggersText(all, options.config);
   if (options.is_verbose) {
-    reports::Print(absl::StrCat(TriggersText(all), WorkloadsText(workloads), report, "\n",
+    reports::Print(absl::StrCat(triggers, WorkloadsText(workloads), report, "\n",
                                 reports::RenderTerminal(all)));
   } else {
-    reports::Print(absl::StrCat(FindingsText(all), TriggersText(all), WorkloadsText(workloads),
+    reports::Print(absl::StrCat(FindingsText(all), triggers, WorkloadsText(workloads),
                                 OmissionsText(workloads), report, "verdict: ", all.headline(),
                                 "\n"));
   }

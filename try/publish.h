@@ -5,6 +5,7 @@
 #define TRY_PUBLISH_H_
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "reports/render/outputs.h"
@@ -15,6 +16,7 @@ namespace try_ {
 
 struct PublishOptions {
   reports::OutputFiles outputs;
+  std::string config = {};  // The value of --config, for the commands in the report.
   // Receives the findings, and the HTML report unless `outputs` names a file. Null saves neither.
   FindingFiles* files = nullptr;
   bool is_verbose = false;

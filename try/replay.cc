@@ -157,7 +157,8 @@ class ReplayCommand {
         trigger.set_outcome(TriggerReport::skipped);
       }
     }
-    const Published published = Publish(std::move(results), {.outputs = options_.test.outputs});
+    const Published published = Publish(
+        std::move(results), {.outputs = options_.test.outputs, .config = options_.test.config});
     std::fflush(stdout);
     exit_code_ = published.exit_code;
     if (has_diverged && exit_code_ == base::kExitIncomplete) exit_code_ = base::kExitDiverged;

@@ -102,6 +102,7 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   };
   ASSIGN_OR_RETURN(const std::vector<Result> results, tester.TestAll(explore));
   const Published published = Publish(results, {.outputs = options.outputs,
+                                                .config = options.config,
                                                 .files = &files,
                                                 .is_verbose = options.is_verbose,
                                                 .unused_rules = project.UnusedRules(results),

@@ -298,6 +298,10 @@ std::string ReplayArgumentsIn(const std::string& text) {
   Schedule schedule;
   TextFormat::ParseInfoTree locations;
   if (!engine::ParseTextProto(text, "", schedule, locations).ok()) return "";
+  return ReplayArgumentsOf(schedule);
+}
+
+std::string ReplayArgumentsOf(const Schedule& schedule) {
   const schedule::Arguments& arguments = schedule.arguments();
   std::string line;
   const auto add = [&](const char* flag, const std::string& value) {

@@ -35,8 +35,11 @@ schedule::Trigger ExpandedTrigger(schedule::Trigger trigger, const config::Campa
 // `merge`.
 void AddFindingToSchedule(reports::CauseReport& finding);
 
-// Returns Schedule.arguments of a schedule's text, quoted for a shell and each after a space. The
-// shell inserts inherited values. Returns "" if the text is malformed.
+// Returns Schedule.arguments, quoted for a shell and each after a space. The shell inserts
+// inherited values.
+std::string ReplayArgumentsOf(const schedule::Schedule& schedule);
+
+// The same for the text of a schedule. Returns "" if the text is malformed.
 std::string ReplayArgumentsIn(const std::string& text);
 
 // A valid schedule, with inherited values in place of their placeholders.

@@ -15,6 +15,7 @@
 #include "reports/result.h"
 #include "try/oracles/problem.h"
 #include "try/results/missing_features.h"
+#include "try/results/schedule_file.h"
 #include "try/results/verdict.h"
 
 namespace try_ {
@@ -85,6 +86,14 @@ size_t CountUnplannedKinds(const std::vector<Result>& workloads) {
   return absl::c_count_if(counts, [&](const auto& kind) { return kind.second == plans; });
 }
 
+// Returns the command that rewrites the regression `file` without its unreached triggers.
+std::string RefreshCommand(const std::string& file, const std::string& config) {
+  schedule::Schedule schedule;
+  schedule.mutable_arguments()->set_config(config);
+  return absl::StrCat(base::ReplayCommand(file), ReplayArgumentsOf(schedule), " --save-regression ",
+                      std::filesystem::path(file).stem().string());
+}
+
 }  // namespace
 
 std::string FindingsText(const Result& result) {
@@ -99,7 +108,7 @@ std::string FindingsText(const Result& result) {
   return result.warnings().empty() ? text : text + "\n";
 }
 
-std::string TriggersText(const Result& result) {
+std::string TriggersText(const Result& result, const std::string& config) {
   using reports::TriggerReport;
   std::map<std::string, std::multimap<TriggerReport::Outcome, std::string>> files;
   for (const TriggerReport& one : result.campaign().triggers())
@@ -116,14 +125,12 @@ std::string TriggersText(const Result& result) {
     if (reasons.contains(TriggerReport::fails)) {
       absl::StrAppend(&text, file, " fails with ", share(TriggerReport::fails));
     } else if (reasons.contains(TriggerReport::unreached)) {
-      absl::StrAppend(
-          &text, file, " does not reach ", share(TriggerReport::unreached),
-          "  If the change that causes this is intended, ",
-          reasons.contains(TriggerReport::gone)
-              ? absl::StrCat("keep its other triggers: ", base::ReplayCommand(file),
-                             " --save-regression ", std::filesystem::path(file).stem().string())
-              : "delete the file.",
-          "\n");
+      absl::StrAppend(&text, file, " does not reach ", share(TriggerReport::unreached),
+                      "  If the change that causes this is intended, ",
+                      reasons.contains(TriggerReport::gone)
+                          ? "keep its other triggers: " + RefreshCommand(file, config)
+                          : "delete the file.",
+                      "\n");
     } else if (reasons.contains(TriggerReport::undecided)) {
       absl::StrAppend(&text, file, " has no verdict for ", share(TriggerReport::undecided));
     } else if (!reasons.contains(TriggerReport::skipped)) {

@@ -16,8 +16,8 @@ namespace try_ {
 std::string FindingsText(const reports::Result& result);
 
 // Returns a line for each replayed schedule or regression that does not pass, with its remedy, and
-// one line for all that do.
-std::string TriggersText(const reports::Result& result);
+// one line for all that do. `config` is the value of --config, or empty.
+std::string TriggersText(const reports::Result& result, const std::string& config);
 
 // Returns a line for each workload with the controller's writes and the evidence of success. The
 // reasons for an inconclusive result follow it.
