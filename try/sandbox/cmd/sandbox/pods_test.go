@@ -389,6 +389,24 @@ func TestAContainerReachesTheDependencyThroughAService(t *testing.T) {
 	expect(t, s.ended.Output, []string{"outside"})
 }
 
+func TestTheBuiltInControllersSeeAStubsWriteAtOnce(t *testing.T) {
+	const createsLater = `sleep 100; bash -c "$POST"; exec sleep infinity`
+	const anyContainer = "containers: [{name: main, image: any}]"
+	for name, campaign := range map[string]*protocol.Campaign{
+		"pod-stub":   {PodStub: new(createsLater)},
+		"dependency": {Dependency: new(createsLater)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := reused(t)
+			c.open(t, &protocol.OpenRequest{Environment: map[string]string{"POST": shellTools + postPod("late", anyContainer)}, Campaign: campaign})
+			late := c.podAtEnd(t, c.script(t, c.start, nil, postPod("first", anyContainer)), "late")
+			if delay := late.Status.StartTime.Sub(late.CreationTimestamp.Time); delay.Seconds() > 2 {
+				t.Errorf("the Pod was scheduled %v after its creation", delay)
+			}
+		})
+	}
+}
+
 func TestThePodStubIsAProgram(t *testing.T) {
 	c := reused(t)
 	c.open(t, &protocol.OpenRequest{Environment: map[string]string{"CREATE": create}, Campaign: &protocol.Campaign{

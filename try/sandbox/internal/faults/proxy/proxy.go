@@ -92,8 +92,11 @@ func (p *Proxy) Handle(x *lockstep.Exchange) *response {
 		return p.writeOfManager(q)
 	}
 	result := p.Upstream.Do(q.upstream())
-	if s := p.Session; s != nil && x.Conn.Owner.Role == lockstep.Pod && q.isWrite() && info.Resource != "events" {
-		s.recordWriteOfPod(q, result)
+	if s := p.Session; s != nil && q.isWrite() && info.Resource != "events" {
+		p.World.Wake() // the built-in controllers must see the write now, and not at the end of the clock's jump
+		if x.Conn.Owner.Role == lockstep.Pod {
+			s.recordWriteOfPod(q, result)
+		}
 	}
 	return result
 }
