@@ -18,8 +18,10 @@ struct FaultAction {
   const char* name;  // The value of Fault.action, and the only name that users see.
   Family family;
 
-  // A clause for reports. These variables stand for the fault's fields:
-  //   $write      the trigger's write in quotes, or else its convergence point: "step 2"
+  // A clause for reports, which must read well after "when": "the request $write is lost".
+  // These variables stand for the fault's fields:
+  //   $write      the trigger's write in quotes, or its convergence point, such as "step 2"; a
+  //               trigger at the controller's start has neither
   //   $kind       "StatefulSet"
   //   $code       " with HTTP 403", or nothing
   //   $duration   "1m"
@@ -39,23 +41,41 @@ struct FaultAction {
   std::string (*omission)(const PlanInput&) = nullptr;
 
   // Traits for the search.
-  bool needs_thorough = false;  // It is planned only with --thorough, or if the user selects it.
-  bool ignores_writes = false;  // It aims at no write, so --focus excludes it.
-  bool is_basic = false;  // At a write, it shows most bugs that others show, so it runs earlier.
-  // It is over at the first convergence point after its trigger, so its run may end there.
+
+  // The action is planned only with --thorough, or if the user names it. Otherwise it is on by
+  // default.
+  bool needs_thorough = false;
+  // --focus turns the action off, because its effect is not tied to one write.
+  bool is_excluded_by_focus = false;
+  // The action's run precedes those of other actions at the same write, because it finds most bugs.
+  bool is_basic = false;
+  // The action is over at the first convergence point after its trigger. If the state is then that
+  // of the reference run, the search can skip the remaining steps.
   bool ends_at_convergence = false;
 
   // Traits for the oracles and for rules.
-  bool stops_controller = false;  // A new run follows. Rules count it as a crash.
-  bool delays_start = false;      // The cluster works before the controller starts.
-  bool serves_old_state = false;  // Reads may return Fault.snapshot.
+
+  // The controller's process ends, and a new run restarts it. Rules match the action as `crash`.
+  bool stops_controller = false;
+  // The built-in controllers work before the controller starts, so the controller may miss states.
+  bool delays_start = false;
+  // Reads may return the objects of Fault.snapshot. Schedules record which state that is.
+  bool serves_old_state = false;
+  // The controller gets errors for reads, or for the trigger's write. The oracles repeat such a
+  // fault to learn whether a differing field merely counts failures.
   bool fails_reads = false;
-  bool fails_write = false;     // The controller gets an error for the trigger's write.
-  bool hides_success = false;   // That write is stored nevertheless.
-  bool has_code = false;        // It uses Fault.code.
-  bool edits_children = false;  // Another actor writes, and the controller need not repair that.
+  bool fails_write = false;
+  // The failed write is stored nevertheless, so the controller cannot know that it has succeeded.
+  bool hides_success = false;
+  // The action uses Fault.code, so a rule for it may have the key `code`.
+  bool has_code = false;
+  // Another actor changes the controller's objects. The oracles do not require a repair that the
+  // controller never makes.
+  bool edits_children = false;
+  // A Pod of the application stops, so the oracles do not compare the time until convergence.
   bool stops_pod = false;
-  bool distorts_state = false;  // The state of its run cannot be compared with any other.
+  // The oracles compare no state of the run with the reference run, and no crash follows the fault.
+  bool distorts_state = false;
 
   // Returns a fault with this action, and without parameters.
   Fault At(const Trigger& trigger) const;
@@ -73,7 +93,7 @@ size_t RankOf(absl::string_view name);
 // The description of a fault. Those that differ only in `detail` can share a line of a report.
 struct Clause {
   std::string before;
-  std::string detail = {};  // The quoted write, or else the number of the order, if there is one.
+  std::string detail = {};  // The quoted write, or Fault.order for a race; otherwise empty.
   std::string after = {};
 };
 

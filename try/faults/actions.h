@@ -42,11 +42,13 @@ inline constexpr std::array kFaultActions = {
     &kBusyCluster};
 
 // The number of races without --thorough. The oracles use the same runs to find values that vary.
-// Six orders miss a race that half of all orders show once in 64 campaigns.
+// If half of all orders show a bug, six orders miss that bug with a probability of 1/64.
 inline constexpr uint32_t kOrders = 6;
 
-// These return the faults that the oracles' experiments need besides those without parameters.
+// Returns the `race` fault that runs the threads in the numbered order.
 Fault RaceWith(uint32_t order);
+
+// Returns the `early-step` fault that applies `count` steps before the controller starts.
 Fault StepsBeforeStart(uint32_t count);
 
 // Returns the prefixes of the whole run `run` that end in a crash: one after each significant write

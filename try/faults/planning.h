@@ -25,9 +25,10 @@ struct PlannerOptions {
   bool can_run_twice = true;               // A second process can have its own ports.
   bool upgrade = false;                    // An old version of the controller is available.
   bool cuts_runs = false;                  // See try/search/cut.h.
-  // Containers really run. No two histories then reach one state, and long jumps are expensive.
+  // The application runs in real containers. Their memory is not part of a snapshot, so runs with
+  // equal snapshots may still differ. Letting much virtual time pass is also expensive.
   bool has_images = false;
-  std::set<size_t> client_steps = {};  // The indexes of the steps that cannot be early.
+  std::set<size_t> client_steps = {};  // The indexes of the `run` steps, which `early-step` skips.
 };
 
 // The input for runs from the initial snapshot.
@@ -61,8 +62,9 @@ bool IsFocused(const RunRecord& record);
 // Returns up to `most` evenly spaced elements, including the first and the last. Requires most > 1.
 std::vector<size_t> Spread(const std::vector<size_t>& all, size_t most);
 
-// The next functions return indexes of writes in ascending order. With --thorough, they do not omit
-// a write because it is similar to another; see GroupOf.
+// The next five functions return indexes of writes in ascending order. Two writes are "similar" if
+// GroupOf is equal for them, such as two patches of one status that change the same fields. With
+// --thorough, these functions do not omit a write because it is similar to another.
 
 // The first and the last of similar changes in each step, by any writer.
 std::vector<size_t> SampledWrites(const RunRecord& record, const PlannerOptions& options);
@@ -87,8 +89,9 @@ std::string OmissionOfOncePerKind(const PlanInput& input, const std::vector<size
 Faults AtEach(const FaultAction& action, Trigger (*moment)(const WriteTarget&),
               const std::vector<size_t>& writes, const PlanInput& input);
 
-// Returns the faults that stop a running Pod, or one of its containers. Each is stopped at each
-// convergence point. At the first write of each verb and kind in a step, they take turns.
+// Returns the faults that stop a running Pod, or one of its containers. Every Pod is stopped at
+// every convergence point. One Pod, chosen in rotation, is also stopped at the first write of each
+// verb and kind in a step.
 enum class PodPart : uint8_t { kContainer, kWhole };
 Faults AtRunningPods(const FaultAction& action, PodPart part, const PlanInput& input);
 

@@ -52,7 +52,7 @@ std::vector<const FaultAction*> Planner::ActionsFor(const RunRecord& reference) 
   const bool is_focused = IsFocused(reference);
   std::vector<const FaultAction*> actions;
   for (const FaultAction* action : kFaultActions) {
-    const bool is_out_of_focus = is_focused && action->ignores_writes;
+    const bool is_out_of_focus = is_focused && action->is_excluded_by_focus;
     if (IsSelected(*action, options_) && !is_out_of_focus) actions.push_back(action);
   }
   return actions;
@@ -99,7 +99,7 @@ std::vector<RunRequest> Planner::RunsAfter(const History& history,
 std::string Planner::WhyUnplanned(const FaultAction& action, const RunRecord& reference) const {
   if (!IsSelected(action, options_))
     return options_.faults.empty() ? "only with --thorough" : "not selected by `faults`";
-  if (action.ignores_writes && IsFocused(reference)) return "excluded by `focus`";
+  if (action.is_excluded_by_focus && IsFocused(reference)) return "excluded by `focus`";
   return action.why_unplanned;
 }
 

@@ -33,7 +33,7 @@ const FaultAction kDelayedWatch = {
     .description = "watch events for $kind are delayed by up to $duration",
     .plan = PlanDelayedWatches,
     .why_unplanned = "no watched object changes",
-    .ignores_writes = true,
+    .is_excluded_by_focus = true,
 };
 
 }  // namespace try_

@@ -43,7 +43,7 @@ const FaultAction kDisconnectedWatch = {
     .description = "the watch on $kind is disconnected before $write and misses events",
     .plan = PlanDisconnections,
     .why_unplanned = "no watched object changes twice in one step",
-    .ignores_writes = true,
+    .is_excluded_by_focus = true,
 };
 
 }  // namespace try_

@@ -39,7 +39,7 @@ const FaultAction kFailedRead = {
     .plan = PlanFailedReads,
     .plan_restart = PlanFailedReadsAtRestart,
     .why_unplanned = "the controller reads only through informers",
-    .ignores_writes = true,
+    .is_excluded_by_focus = true,
     .fails_reads = true,
     .has_code = true,
 };

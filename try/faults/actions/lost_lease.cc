@@ -22,7 +22,7 @@ const FaultAction kLostLease = {
     .description = "the leader cannot renew its lock after $write",
     .plan = PlanLostLeases,
     .why_unplanned = "no work under a leader election lock was seen",
-    .ignores_writes = true,
+    .is_excluded_by_focus = true,
 };
 
 }  // namespace try_

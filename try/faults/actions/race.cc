@@ -27,7 +27,7 @@ const FaultAction kRace = {
     .description = "requests, events and threads are reordered",
     .plan = PlanRaces,
     .plan_restart = PlanRaceAtRestart,
-    .ignores_writes = true,
+    .is_excluded_by_focus = true,
 };
 
 Fault RaceWith(uint32_t order) {

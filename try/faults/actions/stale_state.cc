@@ -108,7 +108,7 @@ const FaultAction kStaleState = {
     .plan_restart = PlanStaleStates,
     .why_unplanned = "no read permits a stale response about a kind that changes",
     .omission = OmittedStaleStates,
-    .ignores_writes = true,
+    .is_excluded_by_focus = true,
     .ends_at_convergence = true,
     .serves_old_state = true,
 };

@@ -62,13 +62,19 @@ type action interface {
 	afterWrite(*proxy.Write)
 	// holdsUpController reports whether an idle controller is waiting because of the action; see Trigger.during.
 	holdsUpController() bool
-	// These implement the methods of Injector with the same names.
+	// act is called whenever all programs are idle. It reports whether it has done anything.
 	act() bool
+	// afterShortTimers is called when the controller has finished its work for now, including quick retries.
 	afterShortTimers()
+	// beforeJump returns true to keep the clock's next jump short and to prevent convergence. Use it while the
+	// controller must notice the time passing, as when it cannot renew its lock.
 	beforeJump() bool
+	// beforeConvergence is the last chance to act in a step. It returns true if it has acted.
 	beforeConvergence() bool
+	// excusesDelay returns true while the controller cannot work, so that the oracles do not call it late.
 	excusesDelay() bool
-	// isPending reports whether a part of the action is still to come.
+	// isPending returns true if the action may still have an effect after a convergence point. It keeps the run
+	// from ending early. An action that expires well within the horizon, like rejectedWrite, does not need it.
 	isPending() bool
 }
 

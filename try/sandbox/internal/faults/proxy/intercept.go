@@ -17,7 +17,8 @@ type Interceptor interface {
 	AfterWrite(*Write)
 }
 
-// Write is one write of the controller while it is being served.
+// Write is one write of the controller while it is being served. The target is marked as Faulted. An Interceptor
+// that fails further writes must set their Faulted and Code, so that reports blame the fault for those errors.
 type Write struct {
 	*protocol.WriteRecord
 	Resource string // such as "configmaps"
