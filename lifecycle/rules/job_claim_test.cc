@@ -333,7 +333,7 @@ bool LeftOut(MatchMode mode, const std::string& path) {
   if (mode == MatchMode::kBuiltSubmitted) return false;
   if (is({"metadata.deletion", "metadata.finalizers"})) return true;
   if (mode == MatchMode::kBuiltStored) return false;
-  return is({"spec.ttl_seconds_after_finished", "spec.manual_selector", "spec.suspend cleared"});
+  return is({"spec.ttl_seconds_after_finished", "spec.suspend cleared"});
 }
 
 TEST(MatchTest, ChangingAnyOneFieldOfTheJobIsRefused) {
