@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes/scheme"
 
@@ -119,7 +119,7 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 	case kind == "Job.batch":
 		f.IsOneOff = true
 		f.HasNoPods = !countsPods(o)
-		f.IsScheduled = owner == "CronJob" && isTickOf(f.OwnerName, f.Name)
+		f.IsScheduled = isTick(o, period)
 	case kind == "Pod":
 		f.Address = text("status", "podIP")
 		f.IsOneOff = text("spec", "restartPolicy") != "Always" && owner != "Job"
@@ -129,12 +129,15 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 	return f
 }
 
-// tickSuffix matches the minutes since 1970.
-var tickSuffix = regexp.MustCompile(`-\d{8}$`)
-
-// isTickOf reports whether a Job has a name that the CronJob controller gives, unlike a Job that is started by hand.
-func isTickOf(cronJob, job string) bool {
-	return job != cronJob && job == cronJob+tickSuffix.FindString(job)
+// isTick reports whether a Job has the owner and the name that the CronJob controller gives. That name ends in the
+// minutes since 1970 of a time in the run, unlike the name of a Job that is started by hand.
+func isTick(job *unstructured.Unstructured, period Period) bool {
+	owner := metav1.GetControllerOf(job)
+	if owner == nil || owner.Kind != "CronJob" || !strings.HasPrefix(owner.APIVersion, "batch/") {
+		return false
+	}
+	minutes, err := strconv.ParseInt(strings.TrimPrefix(job.GetName(), owner.Name+"-"), 10, 64)
+	return err == nil && period.From.Unix()/60 <= minutes && minutes <= job.GetCreationTimestamp().Unix()/60
 }
 
 // Kubernetes assigns these fields. A template's hash may depend on a timestamp, and the template

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
@@ -116,4 +117,22 @@ func TestAllVersionsOfACRDMayShareASchema(t *testing.T) {
 	crd := parse(t, `{kind: CustomResourceDefinition, spec: {group: a.dev, names: {kind: App}, versions: [{name: v1}],
   validation: {openAPIV3Schema: {properties: {zones: {x-kubernetes-list-type: set}}}}}}`)
 	expect(t, OfObject(parse(t, `{apiVersion: a.dev/v1, kind: App, zones: [2, 1]}`), []*unstructured.Unstructured{crd}, today), "zones=2\n1")
+}
+
+func TestOnlyTheTicksOfABuiltInCronJobAreScheduled(t *testing.T) {
+	const minutes = 29984461
+	tick := time.Unix(minutes*60, 0)
+	for _, test := range []struct {
+		suffix     int
+		ownerGroup string
+		want       bool
+	}{{minutes, "batch", true}, {20240101, "batch", false}, {minutes + 1, "batch", false}, {minutes, "example.dev", false}} {
+		job := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "batch/v1", "kind": "Job"}}
+		job.SetName(fmt.Sprint("backup-", test.suffix))
+		job.SetCreationTimestamp(metav1.NewTime(tick))
+		job.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: test.ownerGroup + "/v1", Kind: "CronJob", Name: "backup", Controller: new(true)}})
+		if got := identify(job, Period{From: tick.Add(-time.Hour), To: tick}).IsScheduled; got != test.want {
+			t.Errorf("%+v: got %v", test, got)
+		}
+	}
 }
