@@ -20,6 +20,7 @@ func TestAClaimGetsAVolume(t *testing.T) {
 		{"that names it", claim("") + volume("a", "capacity: {storage: 1Gi}") + volume("b", "capacity: {storage: 1Gi}, claimRef: {name: c, namespace: default}"), "{spec: {volumeName: b}}"},
 		{"never, if another has it", claim("volumeName: a") + volume("a", "capacity: {storage: 1Gi}, claimRef: {name: c, namespace: default, uid: other}"), "{status: {phase: Pending}}"},
 		{"never, without a class", claim("storageClassName: ''"), "{spec: {volumeName: null}, status: {phase: Pending}}"},
+		{"never, if its selector matches none", claim("selector: {matchLabels: {a: b}}"), "{spec: {volumeName: null}, status: {phase: Pending}}"},
 		{"not before a Pod wants it", lazy + claim(""), "{spec: {volumeName: null, storageClassName: lazy}}"},
 		{"when a Pod wants it", lazy + claim("") + user, "{status: {phase: Bound}}"},
 	} {

@@ -25,6 +25,9 @@ func provision(w *state, claim *object) *Act {
 	if claim.deleting || text(claim.spec, "volumeName") != "" || at(claim.spec, "storageClassName") == "" || volumeFor(w, claim) != nil {
 		return nil
 	}
+	if !empty(at(claim.spec, "selector")) { // such a claim waits for an existing volume
+		return nil
+	}
 	class := text(claim.spec, "storageClassName")
 	policy, maker := "Delete", provisionerName
 	if found := w.find(storageClassKind, "", class); found != nil {
