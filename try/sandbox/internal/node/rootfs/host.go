@@ -146,6 +146,16 @@ func (s *selection) addPrefix(dir string, kind Kind) {
 	for _, name := range prefixEntries {
 		s.add(filepath.Join(dir, name), kind)
 	}
+	// `pip install --editable` extends Python's search path with these files. See: the module site.
+	lists, _ := filepath.Glob(filepath.Join(dir, "lib/python*/site-packages/*.pth"))
+	for _, list := range lists {
+		text, _ := os.ReadFile(list)
+		for line := range strings.Lines(string(text)) {
+			if filepath.IsAbs(line) {
+				s.add(strings.TrimSpace(line), ReadOnly)
+			}
+		}
+	}
 }
 
 // addWord selects the programs and paths in a word such as "kopf", "--config=/a/b" or "exec ../manager".

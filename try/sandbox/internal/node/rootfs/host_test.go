@@ -23,6 +23,7 @@ func TestAHostProgramSeesOnlyWhatItNeedsOfTheHome(t *testing.T) {
 	}
 	write(".local/bin/plain", "", 0o755)
 	write("python/bin/python", "", 0o755)
+	write("venv/lib/python3.11/site-packages/editable.pth", "import os\n"+home+"/other\n", 0o644)
 	write("venv/bin/kopf", "#!"+home+"/venv/bin/python", 0o755)
 	for link, destination := range map[string]string{
 		".local/bin/kopf": "../../venv/bin/kopf", "venv/bin/python": home + "/python/bin/python", "alias": "jars", "project/up": "..",
@@ -33,7 +34,7 @@ func TestAHostProgramSeesOnlyWhatItNeedsOfTheHome(t *testing.T) {
 	for word, added := range map[string]map[string]Kind{
 		"a.py ~ ~/.. up / /tmp /proc/self/root": {},
 		"plain":                                 {".local/bin": Layered},
-		"exec kopf run":                         {".local/bin": Layered, "venv": Layered, "python": Layered},
+		"exec kopf run":                         {".local/bin": Layered, "venv": Layered, "python": Layered, "other": ReadOnly},
 		"../other/b.py":                         {"other": ReadOnly},
 		"~/top.py":                              {"top.py": ReadOnly},
 		"--config=~/.config/a.yaml":             {".config/a.yaml": ReadOnly},
