@@ -80,6 +80,15 @@ absl::Status MountProc() {
   return SystemError("cannot mount /proc");
 }
 
+// Gives a program without an image its /proc. Process 1 is the tracer, so /proc/1/root would lead
+// to the host's files. As in a container, /proc/1 shows the program itself instead.
+absl::Status MountProcOfHostProgram() {
+  if (unshare(CLONE_NEWNS) != 0) return SystemError("unshare");  // All stubs get one namespace.
+  RETURN_IF_ERROR(MountProc());
+  if (mount("/proc/self", "/proc/1", nullptr, MS_BIND, nullptr) == 0) return absl::OkStatus();
+  return SystemError("cannot cover /proc/1");
+}
+
 // Gives the first process of a container its /proc. As root, it could otherwise write the host's
 // kernel settings there, because those check the user instead of a capability.
 absl::Status MountProcOfContainer() {
@@ -110,7 +119,7 @@ absl::Status Execute(const Request& request, const std::vector<int>& files, std:
   if (request.placement == Request::Placement::kNewContainer)
     RETURN_IF_ERROR(MountProcOfContainer());
   if (request.placement == Request::Placement::kOwnRoot && is_isolated)
-    RETURN_IF_ERROR(MountProc());
+    RETURN_IF_ERROR(MountProcOfHostProgram());
   std::vector<char*> words;
   for (size_t at = text.find('\0') + 1; at < text.size(); at = text.find('\0', at) + 1)
     words.push_back(&text[at]);
