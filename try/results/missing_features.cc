@@ -13,9 +13,7 @@ constexpr char kNotImitated[] = "not imitated: ";
 
 void CollectMissingFeatures(const RunRecord& run, std::set<std::string>& notes) {
   for (const protocol::MissingFeature& feature : run.observations.missing_features()) {
-    const char* remedy =
-        feature.is_in_manager() ? "set `cluster-controllers: [real]`" : "test it on a real cluster";
-    notes.insert(absl::StrCat(kNotImitated, feature.name(), "; ", remedy));
+    notes.insert(absl::StrCat(kNotImitated, feature.name(), "; ", feature.remedy()));
   }
 }
 

@@ -700,7 +700,8 @@ type Process struct {
 	// The absolute path of its working directory. By default, the container's, or else the current
 	// one.
 	//
-	// If it does not exist, it leads to the current directory. Files in `command` are still found.
+	// A directory that does not exist becomes a link to the project's directory. Relative paths in
+	// `command` still name files of the project.
 	WorkingDir    *string `protobuf:"bytes,8,opt,name=working_dir,json=workingDir" json:"working_dir,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1179,7 +1180,7 @@ type Client struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A command for `sh -c`, which may take five minutes of virtual time.
 	Command *string `protobuf:"bytes,1,opt,name=command" json:"command,omitempty"`
-	// The name of one of `images` in which it runs. By default, it runs on this machine.
+	// The name of one of `images` in which it runs. By default, it runs in the stubs' container.
 	Image         *string `protobuf:"bytes,2,opt,name=image" json:"image,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1549,7 +1550,8 @@ type Match struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The ids of findings, such as `job-1f0c2a9b`. It selects the runs that have one of these causes.
 	//
-	// Such a rule needs the action `ignore`, and applies to the differences that all others leave.
+	// Such a rule needs the action `ignore`. It is applied last, to the differences that no other
+	// rule has matched.
 	Id []string `protobuf:"bytes,9,rep,name=id" json:"id,omitempty"`
 	// The checks that found it, or an oracle such as `state` or `effects` for all of its checks.
 	Check []string `protobuf:"bytes,1,rep,name=check" json:"check,omitempty"`
@@ -1565,7 +1567,8 @@ type Match struct {
 	Value []string `protobuf:"bytes,5,rep,name=value" json:"value,omitempty"`
 	// Faults of the run, such as `[{kind: [crash], verb: create, object: Job}]`.
 	Fault []*FaultMatch `protobuf:"bytes,6,rep,name=fault" json:"fault,omitempty"`
-	// Circumstances that the oracles have established.
+	// [Circumstances](../internals/try-oracles.md#circumstances) of the difference. For example,
+	// `varies` means that the value also differs between runs without faults.
 	When []string `protobuf:"bytes,7,rep,name=when" json:"when,omitempty"`
 	// CEL expressions for the converged state, as in `expect`. None may hold in the reference run.
 	State         []string `protobuf:"bytes,8,rep,name=state" json:"state,omitempty"`
@@ -1672,10 +1675,12 @@ type FaultMatch struct {
 	// Names of [faults](faults.md) or of their families, or `upgrade`. A shutdown also counts as a
 	// crash.
 	Kind []string `protobuf:"bytes,1,rep,name=kind" json:"kind,omitempty"`
-	// For a crash or an upgrade that follows no write: before the first one, or at convergence.
+	// For a crash or an upgrade that follows no write. `start` is before the first write, and `idle`
+	// is after the cluster has converged.
 	At *string `protobuf:"bytes,2,opt,name=at" json:"at,omitempty"`
-	// The verb of the fault's write. Those in capitals are calls, and `change` is one of the external
-	// state. `send` is a command to a Pod, and counts as external.
+	// The verb of the fault's write. Verbs in capitals are HTTP calls to the application. `change`
+	// means that a stub's state has changed, and `send` is a command to a real container; both need
+	// `by: external`.
 	//
 	// For a crash, a shutdown or an upgrade, that is the last write that no built-in controller made.
 	Verb *string `protobuf:"bytes,3,opt,name=verb" json:"verb,omitempty"`
@@ -1685,15 +1690,17 @@ type FaultMatch struct {
 	Object *string `protobuf:"bytes,5,opt,name=object" json:"object,omitempty"`
 	// A pattern for the write's subresource, or the path of a call. With `verb`, the default is none.
 	Subresource *string `protobuf:"bytes,6,opt,name=subresource" json:"subresource,omitempty"`
-	// A pattern for the first word that a write to a status sets: `status.phase=Copying`.
+	// A pattern for FIELD=VALUE, where FIELD is the first field of a status that the write sets to a
+	// word. For example, `status.phase=Copying` selects the write that enters that phase.
 	Sets *string `protobuf:"bytes,7,opt,name=sets" json:"sets,omitempty"`
 	// A pattern for the workload step in which the fault occurs: `initial` before the first one, or
 	// its content, such as `delete App/shop`.
 	//
-	// A patch is followed by its file or its merge patch, or by a digest if that is long. The second
-	// of equal steps ends in ` (2)`. For a fault that applies steps, it is the last of them.
+	// The text of a `patch` step ends in its file or its merge patch, or in a digest if that is long.
+	// If a workload repeats a step, the repetition is `delete App/shop (2)`. For an `early-step`
+	// fault, the pattern is compared with the last step that the fault applies.
 	InStep *string `protobuf:"bytes,8,opt,name=in_step,json=inStep" json:"in_step,omitempty"`
-	// Which of the writes with the same verb, object and step it is.
+	// Selects one of the writes with the same verb, object and step. 2 is the second such write.
 	Occurrence *uint32 `protobuf:"varint,9,opt,name=occurrence" json:"occurrence,omitempty"`
 	// The HTTP status of a rejected write or a failed read.
 	Code *uint32 `protobuf:"varint,10,opt,name=code" json:"code,omitempty"`

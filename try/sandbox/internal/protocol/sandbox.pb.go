@@ -2919,8 +2919,8 @@ type Observations struct {
 	// has, and the others.
 	RealImages      []string          `protobuf:"bytes,15,rep,name=real_images,json=realImages,proto3" json:"real_images,omitempty"`
 	SimulatedImages []string          `protobuf:"bytes,16,rep,name=simulated_images,json=simulatedImages,proto3" json:"simulated_images,omitempty"`
-	UnusedImages    []string          `protobuf:"bytes,17,rep,name=unused_images,json=unusedImages,proto3" json:"unused_images,omitempty"`          // The names in Campaign.images that nothing has run.
-	MissingFeatures []*MissingFeature `protobuf:"bytes,30,rep,name=missing_features,json=missingFeatures,proto3" json:"missing_features,omitempty"` // Sorted by name.
+	UnusedImages    []string          `protobuf:"bytes,17,rep,name=unused_images,json=unusedImages,proto3" json:"unused_images,omitempty"` // The names in Campaign.images that nothing has run.
+	MissingFeatures []*MissingFeature `protobuf:"bytes,30,rep,name=missing_features,json=missingFeatures,proto3" json:"missing_features,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3081,11 +3081,12 @@ func (x *Observations) GetMissingFeatures() []*MissingFeature {
 	return nil
 }
 
-// A kind or a field that a run has used. A real cluster may act on it, but the sandbox does not.
+// A kind, a field or a container that a run has used. A real cluster may act on it, but the sandbox
+// does not.
 type MissingFeature struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                     // "HorizontalPodAutoscaler" or "Job spec.successPolicy".
-	IsInManager   bool                   `protobuf:"varint,2,opt,name=is_in_manager,json=isInManager,proto3" json:"is_in_manager,omitempty"` // Whether `cluster-controllers: [real]` provides it.
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`     // "HorizontalPodAutoscaler" or "Job spec.successPolicy".
+	Remedy        string                 `protobuf:"bytes,2,opt,name=remedy,proto3" json:"remedy,omitempty"` // For the user, such as "test it on a real cluster".
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3127,11 +3128,11 @@ func (x *MissingFeature) GetName() string {
 	return ""
 }
 
-func (x *MissingFeature) GetIsInManager() bool {
+func (x *MissingFeature) GetRemedy() string {
 	if x != nil {
-		return x.IsInManager
+		return x.Remedy
 	}
-	return false
+	return ""
 }
 
 // A write that the controller repeats with only short timers in between.
@@ -5785,10 +5786,10 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"realImages\x12)\n" +
 	"\x10simulated_images\x18\x10 \x03(\tR\x0fsimulatedImages\x12#\n" +
 	"\runused_images\x18\x11 \x03(\tR\funusedImages\x12H\n" +
-	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\"H\n" +
+	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\"<\n" +
 	"\x0eMissingFeature\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x12\"\n" +
-	"\ris_in_manager\x18\x02 \x01(\bR\visInManager\"g\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06remedy\x18\x02 \x01(\tR\x06remedy\"g\n" +
 	"\aHotLoop\x120\n" +
 	"\x05write\x18\x01 \x01(\v2\x1a.try_.protocol.WriteRecordR\x05write\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +

@@ -41,12 +41,12 @@ var gaps = []struct {
 	kind, name string
 	isUsed     usage
 }{
-	{"ClusterRole", "aggregationRule", awaitsAggregation},
 	{"DaemonSet", "spec.template.spec.affinity", sets("spec", "template", "spec", "affinity", "nodeAffinity")},
 	{"DaemonSet", "spec.template.spec.nodeSelector", sets("spec", "template", "spec", "nodeSelector")},
 	{"Deployment", "spec.progressDeadlineSeconds", exceedsProgressDeadline},
 	{"Endpoints", "mirroring", needsMirroring},
 	{"Node", "spec.taints", sets("spec", "taints")},
+	{"Pod", "on a missing Node", hasMissingNode},
 	{"Service", "topology-mode", sets("metadata", "annotations", "service.kubernetes.io/topology-mode")},
 }
 
@@ -54,9 +54,10 @@ func sets(path ...string) usage {
 	return func(_ *state, o *object) bool { return !empty(at(o.all, path...)) }
 }
 
-// awaitsAggregation holds for a ClusterRole that is created after the set-up, which aggregates the others.
-func awaitsAggregation(_ *state, role *object) bool {
-	return at(role.all, "aggregationRule") != nil && empty(at(role.all, "rules"))
+// hasMissingNode holds for a Pod that a real cluster would delete.
+func hasMissingNode(w *state, pod *object) bool {
+	node := text(pod.spec, "nodeName")
+	return node != "" && w.find(nodeKind, "", node) == nil
 }
 
 // exceedsProgressDeadline holds for a rollout that is unfinished after its deadline. Every Deployment has a deadline.
@@ -84,10 +85,10 @@ func (m MissingFeatures) AddObject(stored *unstructured.Unstructured) {
 	kind := stored.GetKind()
 	if accepted, isListed := features().Fields[kind]; isListed {
 		for _, path := range unlistedFields(part(stored.Object, "spec"), "", accepted) {
-			m.add(kind, kind+" spec."+path)
+			m.Add(kind, kind+" spec."+path)
 		}
 	} else if !slices.Contains(features().Kinds, kind) {
-		m.add(kind, kind)
+		m.Add(kind, kind)
 	}
 }
 
@@ -98,7 +99,7 @@ func (m MissingFeatures) AddIdleCluster(objects []*unstructured.Unstructured, no
 		m.AddObject(o.stored)
 		for _, gap := range gaps {
 			if o.kind.Kind == gap.kind && hasBuiltInKind(o.stored) && gap.isUsed(w, o) {
-				m.add(gap.kind, gap.kind+" "+gap.name)
+				m.Add(gap.kind, gap.kind+" "+gap.name)
 			}
 		}
 	}
@@ -108,14 +109,21 @@ func hasBuiltInKind(o *unstructured.Unstructured) bool {
 	return scheme.Scheme.IsGroupRegistered(o.GroupVersionKind().Group)
 }
 
-func (m MissingFeatures) add(kind, name string) {
-	m[name] = &protocol.MissingFeature{Name: name, IsInManager: !slices.Contains(features().BeyondManager, kind)}
+const managerRemedy = "set `cluster-controllers: [real]`"
+
+// Add records a feature of a kind, such as ("Job", "Job spec.successPolicy").
+func (m MissingFeatures) Add(kind, name string) {
+	remedy := managerRemedy
+	if slices.Contains(features().BeyondManager, kind) {
+		remedy = "test it on a real cluster"
+	}
+	m[name] = &protocol.MissingFeature{Name: name, Remedy: remedy}
 }
 
 // Sorted returns the features by name. If the real kube-controller-manager runs, it omits that program's features.
 func (m MissingFeatures) Sorted(hasManager bool) (sorted []*protocol.MissingFeature) {
 	for _, name := range slices.Sorted(maps.Keys(m)) {
-		if !hasManager || !m[name].IsInManager {
+		if !hasManager || m[name].Remedy != managerRemedy {
 			sorted = append(sorted, m[name])
 		}
 	}

@@ -27,6 +27,7 @@ func TestOnlyMissingFeaturesAreReported(t *testing.T) {
 		{"apps/v1", "Deployment", rollout, false, ""},
 		{"apps/v1", "Deployment", rollout + ", spec: {progressDeadlineSeconds: 60}", false, "Deployment spec.progressDeadlineSeconds"},
 		{"apps/v1", "DaemonSet", "spec: {template: {spec: {nodeSelector: {a: b}}}}", false, "DaemonSet spec.template.spec.nodeSelector"},
+		{"v1", "Pod", "spec: {nodeName: gone}", false, "Pod on a missing Node"},
 		{"v1", "Endpoints", "subsets: [{}]", false, "Endpoints mirroring"},
 		{"v1", "PersistentVolumeClaim", "spec: {dataSource: {name: a}}", true, "PersistentVolumeClaim spec.dataSource"},
 	} {

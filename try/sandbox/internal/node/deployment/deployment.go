@@ -26,8 +26,10 @@ type Pods struct {
 	Warning   string               // why the bundle's RBAC is not applied
 	Idle      []*manifest.Manifest // the Deployments for which no process runs
 
-	containers  []*container // never empty
-	notRun      []string     // the names of the simulated init containers
+	containers []*container // never empty
+
+	skippedInit, skippedSidecars []string // the names of the containers that do not run
+
 	certificate map[string][]byte
 	shipped     []string
 }
@@ -68,7 +70,8 @@ func Choose(campaign *protocol.Campaign, input *manifest.Input, images []*protoc
 	if !slices.ContainsFunc(p.containers, (*container).isMain) {
 		return nil, protocol.InputErrorf("each process stands for an init container; add one for the controller")
 	}
-	p.notRun = p.simulatedInitContainers(images)
+	p.skippedInit = p.skippedAmong(images, func(pod core.PodSpec) []core.Container { return pod.InitContainers })
+	p.skippedSidecars = p.skippedAmong(images, func(pod core.PodSpec) []core.Container { return pod.Containers })
 	if len(accounts) > 1 {
 		p.Account = "none"
 		p.Warning = "RBAC is not tested, because the processes have different ServiceAccounts"
@@ -98,18 +101,26 @@ func (c *container) isMain() bool {
 	return !slices.ContainsFunc(c.Pod.Spec.InitContainers, func(init core.Container) bool { return init.Name == c.Spec.Name })
 }
 
-// simulatedInitContainers returns the names of those that have neither a process nor an image.
-func (p *Pods) simulatedInitContainers(images []*protocol.FetchedImage) (names []string) {
+// skippedAmong returns the names of the selected containers that have neither a process nor an image.
+func (p *Pods) skippedAmong(images []*protocol.FetchedImage, selected func(core.PodSpec) []core.Container) (names []string) {
 	for _, c := range p.containers {
-		for _, init := range c.Pod.Spec.InitContainers {
-			runsIt := func(other *container) bool { return other.deployment == c.deployment && other.Spec.Name == init.Name }
-			runs := slices.ContainsFunc(p.containers, runsIt) || image.Match(images, init.Image) != nil
-			if !runs && !slices.Contains(names, init.Name) {
-				names = append(names, init.Name)
+		for _, spec := range selected(c.Pod.Spec) {
+			runsIt := func(other *container) bool { return other.deployment == c.deployment && other.Spec.Name == spec.Name }
+			runs := slices.ContainsFunc(p.containers, runsIt) || image.Match(images, spec.Image) != nil
+			if !runs && !slices.Contains(names, spec.Name) {
+				names = append(names, spec.Name)
 			}
 		}
 	}
 	return names
+}
+
+// SkippedContainers describes, for the report, the containers of the controller's Pods that do not run.
+func (p *Pods) SkippedContainers() (all []*protocol.MissingFeature) {
+	for _, name := range slices.Concat(p.skippedInit, p.skippedSidecars) {
+		all = append(all, &protocol.MissingFeature{Name: "the controller's container " + name, Remedy: "add it to `images` or `processes`"})
+	}
+	return all
 }
 
 func deploymentOf(p *protocol.Process, all []*manifest.Manifest) (*manifest.Manifest, error) {
@@ -164,8 +175,8 @@ func containerOf(p *protocol.Process, pod core.PodTemplateSpec) (core.Container,
 
 // InitNote returns a clause about the simulated init containers, or "" if there are none.
 func (p *Pods) InitNote() string {
-	if len(p.notRun) == 0 {
+	if len(p.skippedInit) == 0 {
 		return ""
 	}
-	return "the sandbox does not run its init container " + strings.Join(p.notRun, " or ") + ", which needs an entry in `images` or `processes`"
+	return "the sandbox does not run its init container " + strings.Join(p.skippedInit, " or ") + ", which needs an entry in `images` or `processes`"
 }

@@ -47,6 +47,9 @@ func TestAProcessGetsTheIdentityOfItsDeployment(t *testing.T) {
 	if p.containers[0].Spec.Name != "operator" || !strings.Contains(p.InitNote(), "init container migrate") {
 		t.Errorf("%s, %s", p.containers[0].Spec.Name, p.InitNote())
 	}
+	if skipped := p.SkippedContainers(); len(skipped) == 0 || skipped[0].Name != "the controller's container migrate" {
+		t.Errorf("the report would name %v", skipped)
+	}
 	if p := mustChoose(t, mainProcess+`processes {command: "b" deployment: "other"}`); p.Account != "none" || p.Warning == "" {
 		t.Errorf("with two accounts: %+v", p)
 	}

@@ -89,7 +89,7 @@ func (s *sandbox) expectationsAfter(step int) []*invariant.Invariant {
 func (r *run) observations() *protocol.Observations {
 	all := r.errors.Observations()
 	all.Views = r.views
-	all.MissingFeatures = r.missing.Sorted(r.sandbox.cluster.HasManager())
+	all.MissingFeatures = append(r.missing.Sorted(r.sandbox.cluster.HasManager()), r.sandbox.pods.SkippedContainers()...)
 	all.Unreachable, all.ApplicationRefused = r.unreachable, r.applicationRefused
 	all.RealImages, all.SimulatedImages, all.UnusedImages = r.realImages, r.simulatedImages, r.sandbox.kubelet.UnusedImages()
 	all.AppStubHasNoFiles = r.stubs.AppHasNoFiles()
