@@ -239,3 +239,14 @@ def local_file(app):
         file.seek(0)
         ensure("ConfigMap", f"backup-{file.read()}")
     set_status(app, phase="Ready")
+
+
+@case()
+def early_marker(app):
+    """Records in a persistent file that the backup exists, and only then creates the backup."""
+    if not os.path.exists("/data/done"):
+        if not FIXED:
+            open("/data/done", "w").close()
+        ensure("ConfigMap", "backup")
+        open("/data/done", "w").close()
+    set_status(app, phase="Ready")

@@ -31,6 +31,8 @@ uint32_t CountMatches(const WriteTarget& target, absl::Span<const WriteRecord> w
 
 std::string OperationText(const WriteTarget& write) {
   if (write.verb() == "run") return "run a client";
+  if (write.verb() == "change" && write.subresource() == "volume")
+    return "a change to its persistent files";
   if (write.verb() == "change") return "a change to external state";
   const std::string object = absl::StrCat(write.kind(), " ", write.namespace_(),
                                           write.namespace_().empty() ? "" : "/", write.name());

@@ -78,3 +78,33 @@ func TestEachRestartDiscardsTheFilesOfTheProject(t *testing.T) {
 		t.Errorf("the file is on the host: %v; %v", isOnHost, end)
 	}
 }
+
+func TestTheFirstProcessLeadsToNoFileOfTheHost(t *testing.T) {
+	c := given(t)
+	script := hello + "cat /proc/1/root" + write(t, "marker", "reached\n") + " 2>/dev/null || echo hidden; sleep infinity"
+	expect(t, c.run(t, c.start, nil, "bash", "-c", script).ended.GetOutput(), []string{"hidden"})
+}
+
+func TestTheFilesOfAStepSurviveACrashOfTheController(t *testing.T) {
+	c := reused(t)
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
+		Steps:  []*protocol.Step{{Action: &protocol.Step_Run{Run: &protocol.Client{Command: new("touch /tmp/login")}}}},
+		Verify: &protocol.Client{Command: new("cat /tmp/login")},
+	}})
+	first := c.script(t, c.start, nil, "")
+	if failure := c.script(t, first.converged[1].Snapshot, nil, "").converged[0].VerifyFailure; failure != "" {
+		t.Error(failure)
+	}
+}
+
+func TestALateAggregatedRoleIsReported(t *testing.T) {
+	const role = `{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, rules: [{apiGroups: [a], resources: [b], verbs: [get]}],
+  metadata: {name: late, labels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}}}`
+	c := reused(t)
+	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{
+		Steps: []*protocol.Step{{Action: &protocol.Step_Apply{Apply: write(t, "role.yaml", role)}}},
+	}})
+	if missing := c.script(t, c.start, nil, "").ended.Observations.MissingFeatures; len(missing) != 1 {
+		t.Error(missing)
+	}
+}

@@ -39,10 +39,25 @@ func (k *Kubelet) CheckClient(key string, client *protocol.Client) error {
 	return nil
 }
 
-// RunClient runs a client to its end, while the controller is stopped. name prefixes its lines in the log.
+// RunStep is runClient for a step of the workload. Later clients may need any file that a step leaves in the
+// container of the shell commands, so that container must then survive the controller's crashes.
+func (k *Kubelet) RunStep(client *protocol.Client, namespace string) (failure string, err error) {
+	failure, err = k.runClient("client", client, namespace)
+	if err == nil && client.GetImage() == "" {
+		k.shell.hasRunStep = true
+	}
+	return failure, err
+}
+
+// Verify is runClient for the check at a convergence point.
+func (k *Kubelet) Verify(client *protocol.Client, namespace string) (failure string, err error) {
+	return k.runClient("verify", client, namespace)
+}
+
+// runClient runs a client to its end, while the controller is stopped. name prefixes its lines in the log.
 // It resolves names as a Pod in the namespace does. The result is "" if it succeeds, and otherwise its last
 // line of output, or else its exit code.
-func (k *Kubelet) RunClient(name string, client *protocol.Client, namespace string) (failure string, err error) {
+func (k *Kubelet) runClient(name string, client *protocol.Client, namespace string) (failure string, err error) {
 	shared, err := k.makeClientDirectory()
 	if err != nil {
 		return "", err

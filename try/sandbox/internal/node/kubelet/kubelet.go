@@ -33,6 +33,7 @@ import (
 type Store interface {
 	Version() uint64
 	Objects() []*unstructured.Unstructured
+	Hidden() []*unstructured.Unstructured
 	SaveBlob([]byte) (digest string, err error)
 	Blob(digest string) ([]byte, error)
 }
@@ -335,10 +336,13 @@ func podWith(uid types.UID, objects []*unstructured.Unstructured) *unstructured.
 }
 
 // HasHiddenState reports whether the stored objects and Run.Logs lack a part of the kubelet's state: a
-// running program, an end that is not reported, or a file in a lasting volume.
+// running program, an end that is not reported, a file in a lasting volume, or one that a step's client may have left.
 func (k *Kubelet) HasHiddenState() bool {
 	if !k.isDirty {
 		return false
+	}
+	if k.shell != nil && k.shell.hasRunStep {
+		return true
 	}
 	if slices.ContainsFunc(k.pods, func(p *pod) bool { return !p.isOver(podWith(p.spec.UID, k.Store.Objects())) }) {
 		return true

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash/fnv"
 	"io"
 	"io/fs"
 	"os/exec"
@@ -74,6 +75,7 @@ type Replica struct {
 	pods    []*pod
 	started []*instance // without the init containers that have succeeded
 	ended   *instance   // the first of them to exit, once that is noticed
+	files   uint64      // the digest of its persistent files, at its start or at the last NoteControllerFiles
 
 	isPaused, isTerminating, isKilled bool
 }
@@ -89,7 +91,26 @@ func (k *Kubelet) StartReplica(spec ReplicaSpec) (*Replica, error) {
 			return nil, err
 		}
 	}
+	r.files = r.hashPersistentFiles()
 	return r, nil
+}
+
+func (r *Replica) hashPersistentFiles() uint64 {
+	digest := fnv.New64a()
+	for _, p := range r.pods {
+		p.hashPersistentFiles(digest)
+	}
+	return digest.Sum64()
+}
+
+// NoteControllerFiles reports whether the controller's persistent volumes have changed since the last call.
+func (k *Kubelet) NoteControllerFiles() (haveChanged bool) {
+	for _, r := range k.replicas {
+		if files := r.hashPersistentFiles(); files != r.files {
+			r.files, haveChanged = files, true
+		}
+	}
+	return haveChanged
 }
 
 func (r *Replica) addPod(own ControllerPod) (err error) {

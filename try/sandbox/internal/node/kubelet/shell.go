@@ -28,6 +28,8 @@ type shellContainer struct {
 	mounts    *os.File // nil on a machine that denies mounts
 	directory string   // the working directory
 	variables []string // NAME=VALUE
+
+	hasRunStep bool // see Kubelet.RunStep
 }
 
 // StartShell starts `sh -c command` in the container of the shell commands. program has the role, the added variables

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,6 +14,7 @@ import (
 	securejoin "github.com/cyphar/filepath-securejoin"
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"stopgap.dev/sandbox/internal/node/podfiles"
 	"stopgap.dev/sandbox/internal/node/rootfs"
@@ -36,7 +38,7 @@ func (in *instance) mountsOf(variables map[string]string) (mounts []rootfs.Mount
 		if err != nil {
 			return nil, fmt.Errorf("the volume %s: %w", mount.Name, err)
 		}
-		if c.process != nil && c.image == nil && v.spec.HostPath != nil && rootfs.IsSystemPath(mount.MountPath) {
+		if c.process != nil && c.image == nil && showsNodeSystem(v.spec, mount) {
 			continue // a program of the host has the node's /etc/localtime or /etc/ssl already
 		}
 		source, err := v.source(cmp.Or(mount.SubPath, podfiles.Expand(mount.SubPathExpr, variables)))
@@ -53,6 +55,14 @@ func (in *instance) mountsOf(variables map[string]string) (mounts []rootfs.Mount
 	return append(mounts, rootfs.Mount{Source: in.terminationLog, Target: path}), nil
 }
 
+// showsNodeSystem reports whether a mount gives a container system files of its node, rather than storage.
+func showsNodeSystem(spec core.Volume, mount core.VolumeMount) bool {
+	if spec.HostPath == nil || !rootfs.IsSystemPath(mount.MountPath) {
+		return false
+	}
+	return mount.ReadOnly || rootfs.IsSystemPath(spec.HostPath.Path)
+}
+
 // source returns the path to mount, and creates it if it is missing. A container may have put links on the way
 // since the last call. They are resolved within the volume, or for a hostPath within the node.
 func (v *volume) source(subPath string) (path string, err error) {
@@ -65,10 +75,36 @@ func (v *volume) source(subPath string) (path string, err error) {
 	if path, err = securejoin.SecureJoin(path, subPath); err != nil {
 		return "", err
 	}
-	if _, missing := os.Lstat(path); missing != nil {
-		err = os.MkdirAll(path, 0o755)
+	if _, missing := os.Lstat(path); missing == nil {
+		return path, nil
 	}
-	return path, err
+	if v.isFile() {
+		return path, errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, nil, 0o644))
+	}
+	return path, os.MkdirAll(path, 0o755)
+}
+
+func (v *volume) isFile() bool {
+	host := v.spec.HostPath
+	return host != nil && host.Type != nil && (*host.Type == core.HostPathFile || *host.Type == core.HostPathFileOrCreate)
+}
+
+// endsWithPod reports whether a volume is ephemeral. Any other, such as nfs, outlasts its Pod.
+// See: https://kubernetes.io/docs/concepts/storage/ephemeral-volumes/
+func endsWithPod(s core.VolumeSource) bool {
+	isProjected := s.ConfigMap != nil || s.Secret != nil || s.DownwardAPI != nil || s.Projected != nil
+	isScratch := s.EmptyDir != nil || s.Ephemeral != nil || s == core.VolumeSource{}
+	return isProjected || isScratch || s.CSI != nil || s.Image != nil
+}
+
+// storageName identifies the storage of an inline volume, such as an NFS export. Its readers and writers get
+// the same name.
+func storageName(source core.VolumeSource) (string, error) {
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&source)
+	for kind := range fields {
+		unstructured.RemoveNestedField(fields, kind, "readOnly")
+	}
+	return fmt.Sprint(fields), err
 }
 
 func (p *pod) volume(name string) (v *volume, err error) {
@@ -89,11 +125,12 @@ func (p *pod) volume(name string) (v *volume, err error) {
 }
 
 // directoryOf gives a claim a directory by its UID, so that a new claim of the same name is empty. A hostPath
-// is in the node's directory, and not on the host. Any other volume ends with the Pod.
+// is in the node's directory, and not on the host.
 func (p *pod) directoryOf(spec core.Volume, objects []*unstructured.Unstructured) (string, error) {
 	k := p.kubelet
 	switch {
 	case spec.PersistentVolumeClaim != nil:
+		objects = slices.Concat(objects, k.Store.Hidden()) // the controller's StatefulSet may own the claim
 		i := slices.IndexFunc(objects, func(o *unstructured.Unstructured) bool {
 			isClaim := o.GetKind() == "PersistentVolumeClaim" && o.GetAPIVersion() == "v1"
 			return isClaim && o.GetNamespace() == p.spec.Namespace && o.GetName() == spec.PersistentVolumeClaim.ClaimName
@@ -106,8 +143,37 @@ func (p *pod) directoryOf(spec core.Volume, objects []*unstructured.Unstructured
 		return k.makeDirectory(lastingDir, "volume-"+cmp.Or(bound, string(objects[i].GetUID())))
 	case spec.HostPath != nil:
 		return k.makeDirectory(lastingDir, "node")
+	case endsWithPod(spec.VolumeSource):
+		return k.makeDirectory("pods", p.id, "volumes", spec.Name)
 	}
-	return k.makeDirectory("pods", p.id, "volumes", spec.Name)
+	name, err := storageName(spec.VolumeSource)
+	if err != nil {
+		return "", err
+	}
+	return k.makeDirectory(lastingDir, name)
+}
+
+// hashPersistentFiles writes the names, types and contents of the files that would outlast the Pod. It skips
+// what it cannot read. Times of modification would be cheaper, but those follow the real clock.
+func (p *pod) hashPersistentFiles(digest hash.Hash) {
+	for _, name := range slices.Sorted(maps.Keys(p.volumes)) {
+		v := p.volumes[name]
+		if endsWithPod(v.spec.VolumeSource) {
+			continue
+		}
+		filepath.WalkDir(v.dir, func(path string, entry fs.DirEntry, err error) error {
+			if err != nil || path == v.dir {
+				return nil
+			}
+			destination, _ := os.Readlink(path)
+			fmt.Fprintf(digest, "%q %v %q\n", path, entry.Type(), destination)
+			if entry.Type().IsRegular() {
+				data, _ := os.ReadFile(path)
+				digest.Write(data)
+			}
+			return nil
+		})
+	}
 }
 
 // updateVolumes lets the projected files follow their objects at once. A kubelet takes up to a minute.

@@ -11,13 +11,15 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// claimStore holds one claim, whose name is empty.
+// claimStore holds one claim, whose name is empty. It is hidden, like a claim that the controller's StatefulSet owns.
 type claimStore struct {
 	Store
 	volumeName string
 }
 
-func (s claimStore) Objects() []*unstructured.Unstructured {
+func (s claimStore) Objects() []*unstructured.Unstructured { return nil }
+
+func (s claimStore) Hidden() []*unstructured.Unstructured {
 	return []*unstructured.Unstructured{{Object: map[string]any{
 		"apiVersion": "v1", "kind": "PersistentVolumeClaim", "spec": map[string]any{"volumeName": s.volumeName},
 	}}}
@@ -63,6 +65,7 @@ func FuzzNoNameLeadsAVolumeOutside(f *testing.F) {
 			claimSource,
 			{HostPath: &core.HostPathVolumeSource{Path: name}},
 			{DownwardAPI: &core.DownwardAPIVolumeSource{Items: []core.DownwardAPIVolumeFile{{Path: subPath}}}},
+			{NFS: &core.NFSVolumeSource{Path: name}},
 			{EmptyDir: &core.EmptyDirVolumeSource{}},
 		} {
 			mountWithin(t, instanceWith(dir, name, subPath, source), dir)
@@ -82,6 +85,27 @@ func TestEachVolumeNameHasItsOwnDirectory(t *testing.T) {
 			t.Errorf("%q has the directory %q", name, source)
 		}
 		seen[source] = true
+	}
+}
+
+func TestPodsShareANetworkVolume(t *testing.T) {
+	dir := t.TempDir()
+	mount := func(pod string, source core.NFSVolumeSource) string {
+		return mountWithin(t, instanceWith(dir, pod, "", core.VolumeSource{NFS: &source}), dir)
+	}
+	writer := mount("a", core.NFSVolumeSource{Path: "/x"})
+	reader := mount("b", core.NFSVolumeSource{Path: "/x", ReadOnly: true})
+	if other := mount("c", core.NFSVolumeSource{Path: "/y"}); reader != writer || other == writer {
+		t.Error(writer, reader, other)
+	}
+}
+
+func TestAHostPathMayBeAFileAtASystemPath(t *testing.T) {
+	dir := t.TempDir()
+	in := instanceWith(dir, "data", "", core.VolumeSource{HostPath: &core.HostPathVolumeSource{Path: "/a/b", Type: new(core.HostPathFileOrCreate)}})
+	in.container.process, in.container.spec.VolumeMounts[0].MountPath = &Process{}, "/etc/passwd"
+	if _, err := os.ReadFile(mountWithin(t, in, dir)); err != nil {
+		t.Error(err)
 	}
 }
 

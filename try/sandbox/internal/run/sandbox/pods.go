@@ -46,6 +46,16 @@ func (c containers) Exec(pod, container string, command []string, stdin []byte) 
 	return proxy.Result(*result)
 }
 
+// RecordExternal implements proxy.Stubs. It also makes a crash point between a change to the controller's
+// persistent files and its next write. A controller may record "done" in a file before it does the work.
+func (c containers) RecordExternal() {
+	r := c.run
+	r.stubs.RecordExternal()
+	if !r.journal.HasChanges() && r.sandbox.kubelet.NoteControllerFiles() {
+		r.recordCrashPoint(&protocol.WriteRecord{By: protocol.WriteRecord_EXTERNAL, Verb: "change", Subresource: "volume", Code: http.StatusOK})
+	}
+}
+
 // PodLog implements proxy.Stubs.
 func (c containers) PodLog(namespace, name, container string, isPrevious bool) (log []byte, found bool) {
 	s := c.run.sandbox
@@ -92,15 +102,15 @@ func (r *run) captureCommands(p *lockstep.Process) {
 				Namespace: to.Namespace, Name: to.Name, Subresource: command.Label, Code: http.StatusOK,
 			}
 			r.commands[key] = &commandUse{record: w}
-			s.world.Go(nil, func() { r.recordCommand(w) })
+			s.world.Go(nil, func() { r.recordCrashPoint(w) })
 		}
 		r.commands[key].sent = append(r.commands[key].sent, r.Now())
 	}
 }
 
-// recordCommand takes a snapshot. The command may have changed the application, but it does not restart the
-// horizon: nothing shows whether it did.
-func (r *run) recordCommand(w *protocol.WriteRecord) {
+// recordCrashPoint takes a snapshot after a command or a change to a file. Neither restarts the horizon, because
+// nothing shows whether it is progress.
+func (r *run) recordCrashPoint(w *protocol.WriteRecord) {
 	if r.isOver() {
 		return
 	}
@@ -147,13 +157,14 @@ func (r *run) letPodsWork() bool {
 
 // runClient implements workload.RunConfig.RunClient.
 func (r *run) runClient(client *protocol.Client) (failure string) {
-	return r.runNamedClient("client", client)
+	return r.runAside(r.sandbox.kubelet.RunStep, client)
 }
 
-func (r *run) runNamedClient(name string, client *protocol.Client) (failure string) {
+// runAside runs a client while the controller is stopped.
+func (r *run) runAside(execute func(*protocol.Client, string) (string, error), client *protocol.Client) (failure string) {
 	s := r.sandbox
 	began := r.Now()
-	failure, err := s.kubelet.RunClient(name, client, s.opened.GetCampaign().GetNamespace())
+	failure, err := execute(client, s.opened.GetCampaign().GetNamespace())
 	r.check(err)
 	r.leadership.PrepareJump(r.Now().Sub(began), 0) // for the stopped controller, it was one
 	return failure
@@ -165,7 +176,7 @@ func (r *run) verify() string {
 	if client == nil {
 		return ""
 	}
-	return r.runNamedClient("verify", client)
+	return r.runAside(r.sandbox.kubelet.Verify, client)
 }
 
 // heartbeatPeriod is well below the time for which the client waits.

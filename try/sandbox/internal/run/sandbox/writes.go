@@ -3,7 +3,9 @@ package sandbox
 import (
 	"cmp"
 	"net/http"
+	"slices"
 
+	"stopgap.dev/sandbox/internal/cluster/rbac"
 	"stopgap.dev/sandbox/internal/node/stubs"
 	"stopgap.dev/sandbox/internal/observe/convergence"
 	"stopgap.dev/sandbox/internal/observe/election"
@@ -55,6 +57,9 @@ func (r *run) Observe(w *protocol.WriteRecord) bool {
 	for _, change := range r.journal.Versions() {
 		o := cmp.Or(change.After, change.Before)
 		r.missing.AddObject(o)
+		if o.GetKind() == "ClusterRole" && len(rbac.Aggregate(slices.Concat(s.snapshots.Hidden(), s.snapshots.Objects()))) > 0 {
+			r.missing.Add("ClusterRole", "ClusterRole aggregationRule") // only the set-up aggregates roles
+		}
 		if s.pods.Mounts(o.GetKind(), o.GetNamespace(), o.GetName()) {
 			r.check(s.kubelet.UpdateReplicas())
 		}
@@ -127,6 +132,7 @@ func needsRetry(w *protocol.WriteRecord) bool {
 func (r *run) Save() {
 	r.state.Locks = r.journal.LockKeys()
 	r.saves++
+	r.sandbox.kubelet.NoteControllerFiles()
 	r.state.Origin = r.origin()
 	if name, err := r.sandbox.saveNow(r.state); r.check(err) {
 		r.name = name
