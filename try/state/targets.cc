@@ -121,13 +121,13 @@ WriteTarget TargetOf(const WriteRecord& write, SnapshotStore& snapshots) {
   target.set_by(write.by());
   target.set_verb(write.verb());
   target.set_step(write.step());
+  target.set_subresource(write.subresource());
   if (write.kind().empty()) return target;
   const Subject object = snapshots.SubjectOf(write);
   target.set_group(write.group());
   target.set_kind(write.kind());
   if (!write.namespace_().empty()) target.set_namespace_(object.name_space);
   target.set_name(object.name);
-  target.set_subresource(write.subresource());
   return target;
 }
 
