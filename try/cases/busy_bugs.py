@@ -18,6 +18,8 @@ def source_of(copy):
 def clear_copies():
     """Deletes the copy of each App that is gone. Retries a failed deletion later, by name."""
     failed = set()
+    if left_by_earlier_process := get("ConfigMap", "copy"):
+        SOURCES.add(source_of(left_by_earlier_process))
     while True:
         time.sleep(5 if failed else 1)
         for source in sorted(SOURCES - {uid_of(app) for app in cache.get("App", {}).values()}):
