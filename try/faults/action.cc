@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
@@ -30,6 +31,11 @@ std::string Expanded(absl::string_view text, const Fault& fault) {
               StepOf(fault) == 0 ? "the first convergence" : absl::StrCat("step ", StepOf(fault))},
              {"$code", fault.code() == 0 ? "" : absl::StrCat(" with HTTP ", fault.code())},
              {"$duration", absl::FormatDuration(absl::Seconds(fault.seconds()))}});
+}
+
+std::string TemplateOf(const Fault& fault) {
+  const FaultAction& action = ActionOf(fault);
+  return action.describe != nullptr ? action.describe(fault) : action.description;
 }
 
 }  // namespace
@@ -59,9 +65,21 @@ const FaultAction& ActionOf(const Fault& fault) {
   return *action;
 }
 
-Clause ClauseOf(const Fault& fault) {
+std::string MissingPartOf(const Fault& fault) {
   const FaultAction& action = ActionOf(fault);
-  const std::string text = action.describe != nullptr ? action.describe(fault) : action.description;
+  const Trigger::Moment moment = fault.trigger().moment();
+  const bool is_at_write = moment == Trigger::BEFORE_WRITE || moment == Trigger::AFTER_WRITE;
+  const bool acts_on_write = action.fails_write || action.edits_children;
+  if (acts_on_write && !is_at_write) return "moment BEFORE_WRITE or AFTER_WRITE";
+  const std::string text = TemplateOf(fault);
+  if (absl::StrContains(text, "$pod") && fault.pod().empty()) return "pod";
+  if (absl::StrContains(text, "$container") && fault.container().empty()) return "container";
+  if (absl::StrContains(text, "$kind") && fault.group_kind().empty()) return "group_kind";
+  return "";
+}
+
+Clause ClauseOf(const Fault& fault) {
+  const std::string text = TemplateOf(fault);
   if (fault.order() != 0)
     return {Expanded(text, fault) + " (order ", absl::StrCat(fault.order()), ")"};
   const std::vector<std::string> parts = absl::StrSplit(text, "$write");

@@ -90,6 +90,10 @@ const FaultAction& ActionOf(const Fault& fault);
 // Returns the index of the named action in kFaultActions, or the size of that list.
 size_t RankOf(absl::string_view name);
 
+// Returns a part that the fault's action needs and the fault lacks, such as "container", or "".
+// Only a fault from an edited schedule can lack one.
+std::string MissingPartOf(const Fault& fault);
+
 // The description of a fault. Those that differ only in `detail` can share a line of a report.
 struct Clause {
   std::string before;

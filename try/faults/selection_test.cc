@@ -68,5 +68,12 @@ TEST(FaultSelectionTest, EachActionIsDocumentedAndInjectedUnderItsName) {
   }
 }
 
+TEST(FaultActionTest, AFaultNeedsTheWriteOrTheObjectThatItActsOn) {
+  EXPECT_THAT(MissingPartOf(kLostRequest.At(AfterConvergence(0))), HasSubstr("BEFORE_WRITE"));
+  EXPECT_EQ(MissingPartOf(kLostRequest.At(BeforeWrite({}))), "");
+  EXPECT_EQ(MissingPartOf(kDeletedPod.At(AfterConvergence(0))), "pod");
+  EXPECT_EQ(MissingPartOf(kFailedRead.At({})), "group_kind");
+}
+
 }  // namespace
 }  // namespace try_

@@ -68,6 +68,8 @@ absl::Status CheckScheduledRun(const schedule::Run& run, size_t steps) {
       is_injected(fault.action()) && (during.empty() || is_injected(during));
   if (run.has_fault() && !has_known_actions)
     return absl::InvalidArgumentError("expected an action that the sandbox injects");
+  if (const std::string part = MissingPartOf(fault); !part.empty())
+    return absl::InvalidArgumentError(absl::StrCat("expected the ", part, " for ", fault.action()));
   const bool has_known_steps = StepOf(fault) >= 0 && size_t{fault.steps()} + StepOf(fault) <= steps;
   if (!has_known_steps)
     return absl::InvalidArgumentError(
