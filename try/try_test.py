@@ -110,7 +110,7 @@ class ClusterFaultTest(unittest.TestCase):
                                          {"cluster-fault": ["pod-fails"], "faults": ["all"]})
         self.assertEqual(code, 0, output)
         self.assertIn("changes the end state: Job default/backup status.failed is 1", output)
-        self.assertIn("1 busy cluster", output)
+        self.assertIn("busy-cluster (1)", output)
 
     def test_recreating_a_lost_job_is_a_bug(self):
         code, report, output = try_controller([CONTROLLERS, "random-name"],

@@ -47,7 +47,8 @@ class Live:
 
     def __init__(self, directory):
         paths = map(os.path.abspath, sys.argv[1:8])
-        self.gate, self.live, tracer, self.generator, *self.programs = paths
+        self.gate, self.live, tracer, self.generator, *programs = paths
+        self.programs = list(map(os.path.realpath, programs))
         self.directory = pathlib.Path(directory)
         try_setup.prepare(tracer)
         example.install(self.directory, *self.programs)
@@ -67,6 +68,9 @@ class Live:
     def run(self, *arguments, ptah=None, source=TREE):
         """Returns the exit code and the output of a command."""
         env = {**os.environ, "STOPGAP_ROOT": source, "STOPGAP_PTAH": ptah or self.directory}
+        # A script() runs the real programs, and the sandbox mounts the directories on PATH.
+        env["PATH"] = os.pathsep.join(
+            [env["PATH"], str(self.directory), *map(os.path.dirname, self.programs)])
         program = self.live if "--live" in arguments else self.gate
         done = subprocess.run([program, *arguments], env=env, text=True, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
