@@ -9,6 +9,7 @@ type Achievements struct {
 	wasFalse     map[*Invariant]bool // in the last state
 	achieved     map[*Invariant]bool
 	everFalse    map[application]bool
+	given        map[string]bool // the objects that any call of Given has seen, by NameOf
 }
 
 // application is an expectation with a kind, applied to one object.
@@ -23,7 +24,10 @@ func (c *Checks) NewAchievements() *Achievements {
 	for _, ofStep := range c.StepExpectations { // their order does not matter
 		all = append(all, ofStep...)
 	}
-	return &Achievements{expectations: all, wasFalse: map[*Invariant]bool{}, achieved: map[*Invariant]bool{}, everFalse: map[application]bool{}}
+	return &Achievements{
+		expectations: all, wasFalse: map[*Invariant]bool{}, achieved: map[*Invariant]bool{},
+		everFalse: map[application]bool{}, given: map[string]bool{},
+	}
 }
 
 // IsEmpty reports whether there are no expectations, so that no state is needed.
@@ -31,6 +35,9 @@ func (a *Achievements) IsEmpty() bool { return len(a.expectations) == 0 }
 
 // Given records the state at the start of the run, or after a write of the user.
 func (a *Achievements) Given(state State) {
+	for _, o := range state.Objects {
+		a.given[NameOf(o)] = true
+	}
 	a.noteViolators(state)
 	for _, one := range a.expectations {
 		a.wasFalse[one] = !one.Require(state).Holds
@@ -39,6 +46,7 @@ func (a *Achievements) Given(state State) {
 
 // Reached records a state in which the cluster is idle.
 func (a *Achievements) Reached(state State) {
+	a.noteCreated(state)
 	a.noteViolators(state)
 	for _, one := range a.expectations {
 		holds := one.Require(state).Holds
@@ -46,6 +54,18 @@ func (a *Achievements) Reached(state State) {
 			a.achieved[one] = true
 		}
 		a.wasFalse[one] = !holds
+	}
+}
+
+// noteCreated finds the objects that the user did not create. No expectation held for such an object while it
+// was missing.
+func (a *Achievements) noteCreated(state State) {
+	for _, o := range state.Objects {
+		for _, one := range a.expectations {
+			if o.GetKind() == one.Kind && !a.given[NameOf(o)] {
+				a.everFalse[application{one, NameOf(o)}] = true
+			}
+		}
 	}
 }
 
