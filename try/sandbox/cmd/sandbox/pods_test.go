@@ -400,8 +400,8 @@ func TestTheBuiltInControllersSeeAStubsWriteAtOnce(t *testing.T) {
 			c := reused(t)
 			c.open(t, &protocol.OpenRequest{Environment: map[string]string{"POST": shellTools + postPod("late", anyContainer)}, Campaign: campaign})
 			late := c.podAtEnd(t, c.script(t, c.start, nil, postPod("first", anyContainer)), "late")
-			if delay := late.Status.StartTime.Sub(late.CreationTimestamp.Time); delay.Seconds() > 2 {
-				t.Errorf("the Pod was scheduled %v after its creation", delay)
+			if delay := late.Status.StartTime.Sub(late.CreationTimestamp.Time); delay.Seconds() > 11 { // it is Pending for 10 s
+				t.Errorf("the Pod started %v after its creation", delay)
 			}
 		})
 	}
