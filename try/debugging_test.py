@@ -95,7 +95,7 @@ class DebuggingTest(unittest.TestCase):
             self.browser.switch_to.active_element.send_keys(Keys.ARROW_DOWN)
 
     def test_the_matrix_marks_only_the_failing_faults(self):
-        self.assertEqual(browser.matrix_cell(self.browser, CREATE, "lost request").text, "✓ 1")
+        self.assertEqual(browser.matrix_cell(self.browser, CREATE, "lost-request").text, "✓ 1")
         cell = browser.matrix_cell(self.browser, CREATE, "crash")
         self.assertEqual(cell.text, "bug 1")
         cell.click()
