@@ -462,6 +462,8 @@ const api::Lease* AwaitedLease(const PassContext& context) {
     if (now.claim == nullptr || now.claim->lease_epoch().empty()) return nullptr;
     // Until its retry, a failed claim does not ask for the Lease.
     if (*now.phase == api::phase::kFailed && NextTimeOf(now) > context.WallMs()) return nullptr;
+    // block-on-an-unreadable-copy: the claim waits for a person, and must not take the Lease.
+    if (HasUnreadableCopy(now)) return nullptr;
   }
   const api::Lease* lease = LeaseOf(
       context.end, proves ? now.proof->coordination_digest() : now.claim->coordination_digest());

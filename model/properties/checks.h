@@ -88,6 +88,10 @@ bool HasWatchedLapse(const sim::Process& process, const lifecycle::api::Key& res
 // Returns the Lease of another holder that a claim or a proof is waiting for after a fault-free
 // pass, or null.
 const lifecycle::api::Lease* AwaitedLease(const PassContext& context);
+
+// Whether a migration's only trace of an unresolved run is a copy that cannot be read. The operator
+// must rewrite the copy of a stored record, and account for a dispatched claim, without help.
+bool HasUnreadableCopy(const ResourceView& view);
 // Returns how the pass failed to keep an open proof's Lease alive, an empty string if it succeeded,
 // or nullopt if it was not required to.
 std::optional<std::string> ProofRenewalError(const PassContext& context);

@@ -138,16 +138,6 @@ Obstacles ObstaclesToAPass(const sim::World& world, const ResourceView& view) {
   return obstacles;
 }
 
-// Whether a migration's only trace of an unresolved run is a copy that cannot be read. The operator
-// must rewrite the copy of a stored record, and account for a dispatched claim, without help.
-bool HasUnreadableCopy(const ResourceView& view) {
-  const bool is_dispatched = view.claim != nullptr && MayHaveDispatched(*view.claim);
-  if (view.migration == nullptr || view.unresolved != nullptr || is_dispatched) return false;
-  const auto copy = view.meta->annotations().find(api::annotation::kUnresolvedRun);
-  api::UnresolvedRun copied;
-  return copy != view.meta->annotations().end() && !api::FromJson(copy->second, &copied).ok();
-}
-
 // Obstacles that make every attempt at an operation fail.
 Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view) {
   Obstacles obstacles;
@@ -366,6 +356,14 @@ Hang EndState::DescribeHang() const {
     return {RecoveryPropertyOf(world_, view), WhereItIsStuck(view)};
   }
   return {RecoveryPropertyOf(world_, ResourceView()), "the controllers never become idle"};
+}
+
+bool HasUnreadableCopy(const ResourceView& view) {
+  const bool is_dispatched = view.claim != nullptr && MayHaveDispatched(*view.claim);
+  if (view.migration == nullptr || view.unresolved != nullptr || is_dispatched) return false;
+  const auto copy = view.meta->annotations().find(api::annotation::kUnresolvedRun);
+  api::UnresolvedRun copied;
+  return copy != view.meta->annotations().end() && !api::FromJson(copy->second, &copied).ok();
 }
 
 }  // namespace model
