@@ -9,8 +9,12 @@
 namespace model {
 namespace {
 
-// A recovery that takes more steps is a hang. One round of readings takes about 30 per resource.
-constexpr int kRecoveryStepsMax = 3000;
+// A recovery that takes more steps at one time is a hang. One round of readings takes about 30
+// steps per resource.
+constexpr int kStepsAtOnceMax = 3000;
+// So is one that takes more steps in all. While a resource waits out an Apply's window of an hour,
+// each neighbour that keeps failing takes about 3000 steps.
+constexpr int kRecoveryStepsMax = 15000;
 // So is one that is idle in the same state this often, although each round has another order.
 constexpr int kIdleRoundsMax = 12;
 
@@ -119,7 +123,8 @@ bool Walk::RunUntilAtRest() {
   const size_t moves_before = moves_.size();
   base::Random random(system_.Key(state_).lo);
   std::map<engine::Key128, int> idle_rounds;
-  for (int steps = 0; steps < kRecoveryStepsMax; ++steps) {
+  int steps_at_once = 0;
+  for (int steps = 0; steps < kRecoveryStepsMax && ++steps_at_once <= kStepsAtOnceMax; ++steps) {
     const QuietSteps quiet = QuietStepsOf(Steps());
     if (!quiet.automatic.empty()) {
       Take({random.OneOf(quiet.automatic)});
@@ -127,6 +132,7 @@ bool Walk::RunUntilAtRest() {
       return true;
     } else if (quiet.clock && ++idle_rounds[system_.Key(state_)] < kIdleRoundsMax) {
       Take({*quiet.clock});
+      steps_at_once = 0;
     } else {
       break;
     }
