@@ -31,6 +31,7 @@ STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
 LOSS = "the cluster fails `verify`: 100 acknowledged keys are lost"
 # No write passes this focus, so only the commands to the Pods are crash points.
 ONLY_COMMANDS = ["--faults=crash", "--focus=false"]
+ONLY_NODES = "--faults=no-all,lost-node"
 # A container's script, which runs a command if it finds the lock of an earlier instance.
 LOCK = "[ ! -e /data/lock ] || { echo locked; %s; }; : >/data/lock; exec sleep infinity"
 IS_ROOT = os.getuid() == 0
@@ -93,7 +94,7 @@ class Fixture(unittest.TestCase):
         return try_setup.write_config(self.directory, {
             "processes": [{"command": command}], "images": {"shell": {"directory": "image"}},
             "expect": ["objects.exists(o, o.kind == 'Pod' && o.metadata.labels.role == 'leader')"],
-            "faults": ["deleted-pod"], "horizon": "25s", **settings})
+            "faults": ["evicted-pod"], "horizon": "25s", **settings})
 
 
 class PodsTest(Fixture):
@@ -113,6 +114,12 @@ class PodsTest(Fixture):
                       self.stopgap(1, "replay", schedule, "--config=redis.yaml", **NOBODY))
         self.edit(schedule, r' *command: "--with-bug"\n', "")
         self.stopgap(0, "replay", schedule, "--trust", **NOBODY)
+
+    def test_the_fixed_example_fails_over_from_a_lost_node(self):
+        self.prepare_redis()
+        self.edit("redis-fixed.yaml", r"  - patch: .*\n", "")
+        output = self.stopgap(0, "try", "--config=redis-fixed.yaml", ONLY_NODES, "--max-runs=1")
+        self.assertIn("lost-node (1)", output)
 
     def mover(self, *bug):
         """Returns the flag for a project of examples/controllers/mover.py. Needs prepare_redis."""
@@ -172,17 +179,16 @@ class PodsTest(Fixture):
 
     def test_another_leader_is_no_bug(self):
         output = self.stopgap(0, "try", self.leader())
-        self.assertIn("Roles that have only moved to another Pod", output)
         self.assertIn("a check of the application's data: `verify` is not set", output)
         self.assertIn("the programs of exporter: not among `images`", output)
         self.assertIn("runAsNonRoot", output)
         self.assertIn("files that change within a second", output)
 
     def test_a_failover_does_not_excuse_its_own_damage(self):
-        self.assertIn("Missing Pod default/db-", self.stopgap(1, "try", self.leader("forgets")))
+        self.assertIn("too few ready Pods", self.stopgap(1, "try", self.leader("forgets")))
         self.assertRegex(self.stopgap(1, "try", self.leader("rotates")),
                          "Secret default/db data.password is replaced needlessly")
-        self.assertIn("metadata.labels.role", self.stopgap(1, "try", self.leader("unlabelled")))
+        self.assertIn("never meets `expect`", self.stopgap(1, "try", self.leader("unlabelled")))
 
     def test_check_lists_the_images_and_needs_verify_to_pass(self):
         config = self.leader(verify={"command": "echo empty; false"})
@@ -269,6 +275,14 @@ class NightlyTest(Fixture):
             give(self.directory, user)
             outputs.add(self.stopgap(1, "try", "--config=redis.yaml", workers, **user))
         self.assertEqual([LOSS in output for output in outputs], [True], outputs)
+
+    def test_a_lost_node_always_gives_the_same_report(self):
+        self.prepare_redis()
+        outputs = set()
+        for _ in range(10):
+            shutil.rmtree(self.directory / "schedules", ignore_errors=True)
+            outputs.add(self.stopgap(0, "try", "--config=redis-fixed.yaml", ONLY_NODES))
+        self.assertEqual(len(outputs), 1, outputs)
 
     def test_the_fixed_example_survives_all_faults(self):
         self.prepare_redis()

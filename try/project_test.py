@@ -170,7 +170,6 @@ class FileTest(ProjectTestCase):
                 (GOOD + "horizon: 10", "2: horizon: expected a duration such as 1m30s"),
                 (GOOD + "app_stub: a", "2: app_stub: unknown key; did you mean app-stub?"),
                 (GOOD + "thorough: 1", "2: thorough: expected a boolean, got an integer"),
-                (GOOD + "cluster-fault: [typo]", "2: cluster-fault[0]: expected one of pod-fails"),
                 (GOOD + "service-account: a", '2: service-account: "a" is malformed'),
                 (GOOD + "install: {}", "2: install: expected exactly one of kustomize, helm"),
                 (GOOD + "workloads: {a: {build: b}}", "2: workloads.a.build: is allowed only at"),

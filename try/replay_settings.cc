@@ -27,26 +27,10 @@ constexpr char kTrustRemedy[] = "to run the schedule's own commands, read it and
 // This lists the harmless keys, so that a new setting is safe by default. `steps` is not among
 // them: even a patch can change a variable of the controller or the input of a stub.
 bool IsHostSetting(const std::string& key) {
-  return !IsOneOf(key, {"thorough",
-                        "whole-runs",
-                        "faults",
-                        "seed",
-                        "focus",
-                        "cluster-fault",
-                        "states-max",
-                        "judging-runs-max",
-                        "invariant",
-                        "converged-invariant",
-                        "expect",
-                        "at-most-once",
-                        "rules",
-                        "horizon",
-                        "date",
-                        "real-time",
-                        "real-horizon",
-                        "timeout",
-                        "service-account",
-                        "cluster-controllers"});
+  return !IsOneOf(key, {"thorough", "whole-runs", "faults", "seed", "focus", "states-max",
+                        "judging-runs-max", "invariant", "converged-invariant", "expect",
+                        "at-most-once", "rules", "horizon", "date", "real-time", "real-horizon",
+                        "timeout", "service-account", "cluster-controllers"});
 }
 
 Environment EnvironmentOf(const config::Campaign& campaign) {
@@ -59,8 +43,7 @@ bool IsTakenFromSchedule(const config::Field& field) {
   const std::string key = config::KeyOf(field);
   if (IsHostSetting(key)) return false;
   return config::SettingOf(field).has_flag() ||
-         IsOneOf(key,
-                 {"cluster-fault", "invariant", "converged-invariant", "at-most-once", "expect"});
+         IsOneOf(key, {"invariant", "converged-invariant", "at-most-once", "expect"});
 }
 
 // Replaces the settings of `local` that have flags, and adds the recorded checks that it lacks. Its

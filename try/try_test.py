@@ -106,18 +106,12 @@ class ExamplesTest(unittest.TestCase):
 
 class ClusterFaultTest(unittest.TestCase):
     def test_recovers_from_a_failed_pod(self):
-        code, _, output = try_controller([CONTROLLERS, "random-name"],
-                                         {"cluster-fault": ["pod-fails"], "faults": ["all"]})
+        code, report, output = try_controller([CONTROLLERS, "random-name"], {"faults": ["all"]})
         self.assertEqual(code, 0, output)
-        self.assertIn("changes the end state: Job default/backup status.failed is 1", output)
         self.assertIn("busy-cluster (1)", output)
-
-    def test_recreating_a_lost_job_is_a_bug(self):
-        code, report, output = try_controller([CONTROLLERS, "random-name"],
-                                              {"cluster-fault": ["job-lost"]})
-        self.assertEqual(code, 1, output)
-        # The first Job is lost before it starts a Pod, so only the second one runs.
-        self.assertEqual([bug["title"] for bug in report["causes"]], ["Extra Job default/backup"])
+        difference = "Job default/backup status.failed"
+        self.assertNotIn(difference, output)
+        self.assertIn(f"healthy, but different in {difference}", str(report["checks"]))
 
 
 class InconclusiveTest(unittest.TestCase):

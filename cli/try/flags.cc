@@ -56,7 +56,9 @@ void AddTry(const Parser& parser, Invocation& parsed) {
        "  stopgap try --crds config/crd/bases --apply config/samples -- bin/manager",
        "Stopgap runs the controller against a real API server, crashes it after each write and "
        "restarts it. It also injects API faults such as lost responses. It reports a bug if the "
-       "outcome differs from that of the reference run, which has none of these faults.",
+       "outcome differs from that of the reference run, which has none of these faults. It also "
+       "lets Pods, nodes and the API server fail, and reports a bug if the application does not "
+       "recover.",
        "A pass also needs evidence that the reference run succeeded; see `stopgap check --help`.",
        "The controller finds the API server through KUBECONFIG or the in-cluster configuration. "
        "Set KUBEBUILDER_ASSETS to use the kube-apiserver in that directory.",

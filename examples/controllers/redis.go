@@ -1,7 +1,8 @@
 package main
 
 // The example "redis" keeps a Redis primary and a replica, which hold their data only in memory. For a new
-// version it adds two Pods as replicas, hands over to one of them, and deletes the old Pods.
+// version it adds two Pods as replicas, hands over to one of them, and deletes the old Pods. If the primary's
+// node is lost, it promotes the replica.
 //
 // Bug: it waits for a new replica's first synchronization only just after attaching it. If it crashes then,
 // its successor finds the replica attached, and hands over to an empty server. The fix asks the replicas.
@@ -70,9 +71,13 @@ func (r *redisReconciler) Reconcile(ctx context.Context, request ctrl.Request) (
 
 func (r *redisReconciler) converge(ctx context.Context, cache *unstructured.Unstructured) error {
 	version, _, _ := unstructured.NestedString(cache.Object, "spec", "version")
-	servers, err := r.serversOf(ctx, cache, version)
+	servers, lost, err := r.serversOf(ctx, cache, version)
 	if err != nil {
 		return err
+	}
+	// A lost primary runs on. The Service must not lead to it when its node returns.
+	if err := r.label(ctx, lost, nil); err != nil || len(servers) == 0 {
+		return cmp.Or(err, errPending)
 	}
 	primary, err := elect(servers)
 	if err != nil {
@@ -80,6 +85,9 @@ func (r *redisReconciler) converge(ctx context.Context, cache *unstructured.Unst
 	}
 	if err := r.attach(servers, primary); err != nil {
 		return err
+	}
+	if len(lost) > 0 {
+		return cmp.Or(r.label(ctx, servers, primary), errPending)
 	}
 	isOld := func(s *redisServer) bool { return s.pod.Labels["version"] != version }
 	if isOld(primary) {
@@ -100,32 +108,53 @@ func (r *redisReconciler) converge(ctx context.Context, cache *unstructured.Unst
 }
 
 // serversOf creates the missing objects, and returns the servers by the names of their Pods once all respond.
-func (r *redisReconciler) serversOf(ctx context.Context, cache *unstructured.Unstructured, version string) (servers []*redisServer, err error) {
+// It does not wait for the servers on a lost node, and returns those separately.
+func (r *redisReconciler) serversOf(ctx context.Context, cache *unstructured.Unstructured, version string) (servers, lost []*redisServer, err error) {
 	for _, wanted := range []client.Object{redisService(cache), redisPod(cache, version, 0), redisPod(cache, version, 1)} {
 		missing := r.reader.Get(ctx, client.ObjectKeyFromObject(wanted), wanted.DeepCopyObject().(client.Object))
 		if err := client.IgnoreNotFound(missing); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if missing != nil {
-			return nil, cmp.Or(ctrl.SetControllerReference(cache, wanted, r.Scheme()), r.Create(ctx, wanted), errPending)
+			return nil, nil, cmp.Or(ctrl.SetControllerReference(cache, wanted, r.Scheme()), r.Create(ctx, wanted), errPending)
 		}
 	}
 	var pods corev1.PodList
 	if err := r.reader.List(ctx, &pods, client.InNamespace(cache.GetNamespace()), client.MatchingLabels{"cache": cache.GetName()}); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for i := range pods.Items {
 		server := &redisServer{pod: &pods.Items[i]}
-		if server.pod.DeletionTimestamp != nil || server.pod.Status.PodIP == "" || server.refresh() != nil {
-			return nil, errPending
+		switch {
+		case server.pod.Status.Phase == corev1.PodFailed:
+			return nil, nil, cmp.Or(r.Delete(ctx, server.pod), errPending)
+		case isOnLostNode(server.pod):
+			lost = append(lost, server)
+		case server.pod.DeletionTimestamp != nil || server.pod.Status.PodIP == "" || server.refresh() != nil:
+			return nil, nil, errPending
+		default:
+			servers = append(servers, server)
 		}
-		servers = append(servers, server)
 	}
-	return servers, nil
+	return servers, lost, nil
+}
+
+// isOnLostNode reports whether Kubernetes has marked a Pod as unready although its kubelet has not.
+func isOnLostNode(pod *corev1.Pod) bool {
+	holds := map[corev1.PodConditionType]bool{}
+	for _, condition := range pod.Status.Conditions {
+		holds[condition.Type] = condition.Status == corev1.ConditionTrue
+	}
+	return holds[corev1.ContainersReady] && !holds[corev1.PodReady]
 }
 
 // elect returns the primary. If there is none, it promotes the server that has the most data.
 func elect(servers []*redisServer) (*redisServer, error) {
+	// After the return of a node there are two primaries. The one that the Service leads to has the latest writes.
+	isServing := func(s *redisServer) bool { return s.isPrimary() && s.pod.Labels["role"] == "primary" }
+	if i := slices.IndexFunc(servers, isServing); i >= 0 {
+		return servers[i], nil
+	}
 	if i := slices.IndexFunc(servers, (*redisServer).isPrimary); i >= 0 {
 		return servers[i], nil
 	}

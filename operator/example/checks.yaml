@@ -2,7 +2,7 @@
 
 horizon: 6m  # Longer than the Leases and the Jobs' TTL.
 timeout: 15m
-cluster-fault: [jobs-pruned]
+faults: [default, pruned-job]
 
 invariant:
   # Never both: an Apply's claim and the record of its outcome.

@@ -110,7 +110,7 @@ def row_workloads(manager):
     old = image("executor", "1")
     workloads["retirement"].update({
         "upgrade-from": shlex.join(manager_command(manager, "1")),
-        "faults": ["crash"],
+        "faults": ["no-all", "no-pruned-job", "crash"],
         "rules": [{
             "match": {"check": ["state", "omitted", "kept", "late"], "state": [
                 f'PtahSchema: object.status.executionBinding.executorImage != "{old}" && '

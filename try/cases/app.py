@@ -1,8 +1,10 @@
 """An application for app-stub. Its state is the files in $STUB_DIR.
 
-Port 3000 speaks HTTP. POST /folders adds a folder and GET lists them; PUT /NAME replaces a file;
-other calls change nothing. Port 6379 greets its client, adds each line but "LIST" to the members of
-the addressed Pod, and responds with those members.
+Port 3000 speaks HTTP. POST /folders adds a folder and GET lists them; PUT /NAME replaces a file,
+DELETE /NAME removes it, and GET / lists the files; other calls change nothing.
+
+Port 6379 greets its client, adds each line but "LIST" to the members of the addressed Pod, and
+responds with those members.
 """
 
 import os
@@ -31,7 +33,11 @@ def append(name, item):
 
 def respond(method, path, body):
     name = path[1:]
-    if method == "PUT":
+    if not name:
+        return wire.to_json(sorted(os.listdir()))
+    if method == "DELETE" and os.path.exists(name):
+        os.remove(name)
+    elif method == "PUT":
         store(name, body)
     elif (method, name) == ("POST", "folders"):
         append(name, wire.from_json(body))

@@ -2,8 +2,8 @@
 
 import webhook
 import wire
-from common import FIXED, case, is_ready, pod_spec
-from kube import Retry, cache, call, ensure, get, name_of, set_status
+from common import FIXED, case, is_ready, keep_pod, pod_spec
+from kube import Retry, cache, call, get, name_of, set_status
 
 
 def web(method, path, body=None):
@@ -66,7 +66,7 @@ def add_members(host):
 @case("Pod")
 def joins_twice(app):
     """Adds the members once its Pod is ready."""
-    ensure("Pod", "db-0", spec=pod_spec())
+    keep_pod("db-0", spec=pod_spec())
     pod = cache["Pod"].get("db-0")
     if pod and is_ready(pod):
         add_members(pod["status"]["podIP"])

@@ -60,6 +60,16 @@ def check_bugs(case, bugs):
     return None
 
 
+def check_replays(stopgap, config, directory):
+    """Returns why a replay does not show the finding in `directory` again, or None."""
+    for flags, verdict in (([], "reproduced exactly"), (["--env=UNUSED=1"], "BUG 1")):
+        run = subprocess.run([stopgap, "replay", directory / "latest/1.schedule", config, *flags],
+                             cwd=HERE, text=True, check=False, capture_output=True)
+        if run.returncode != 1 or verdict not in run.stdout:
+            return f"the replay lacks '{verdict}':\n{run.stdout}{run.stderr}"
+    return None
+
+
 def renamed(case, directory):
     """Returns a case with the names of $RENAME. Writes its objects to `directory`."""
     import renaming  # It reads the variable.
@@ -84,9 +94,9 @@ def run_case(case, command, directory):
     result = directory / f"{case.name}.json"
     result.unlink(missing_ok=True)
     (directory / case.name).mkdir(exist_ok=True)
+    config = try_setup.write_config(directory / case.name, *case.settings)
     run = subprocess.run(
-        [*command, "--json", result, "--schedule-dir", directory / case.name,
-         try_setup.write_config(directory / case.name, *case.settings)],
+        [*command, "--json", result, "--schedule-dir", directory / case.name, config],
         cwd=HERE, text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
         env=shared_sandboxes.unshared() if case.deny_ptrace else None,
         preexec_fn=deny_ptrace if case.deny_ptrace else None)
@@ -101,6 +111,8 @@ def run_case(case, command, directory):
         problem = f"the output does not match '{case.output}'"
     elif case.finding:
         problem = check_bugs(case, json.loads(result.read_text("utf-8"))["causes"])
+        if case.replays and not problem:
+            problem = check_replays(command[0], config, directory / case.name)
     return problem, run.stdout, time.monotonic() - started
 
 

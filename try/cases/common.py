@@ -5,8 +5,8 @@ import os
 import sys
 import time
 
-from kube import (TRANSIENT_ERRORS, create, ensure, get, is_terminating, name_of, patch, set_status,
-                  uid_of)
+from kube import (TRANSIENT_ERRORS, create, delete, ensure, get, is_terminating, name_of, patch,
+                  set_status, uid_of)
 
 FIXED = sys.argv[2:] == ["fixed"]
 PROCESS_ID = os.urandom(8).hex()
@@ -73,6 +73,14 @@ def has_ready_condition(pod):
 
 def is_ready(pod):
     return has_ready_condition(pod) and not is_terminating(pod)
+
+
+def keep_pod(name, metadata=None, **fields):
+    """Like ensure, but also deletes a Failed Pod, so that the next reconcile replaces it."""
+    pod = ensure("Pod", name, metadata, **fields)
+    if pod["status"]["phase"] == "Failed":
+        delete(pod)
+    return pod
 
 
 def add_finalizer(app):

@@ -12,6 +12,7 @@ import cluster_bugs  # noqa: F401
 import common
 import correct  # noqa: F401
 import error_bugs  # noqa: F401
+import failure_bugs  # noqa: F401
 import history_bugs  # noqa: F401
 import kube
 import phase_bugs  # noqa: F401

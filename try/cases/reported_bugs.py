@@ -7,7 +7,8 @@ import time
 
 import kube
 from common import (CLAIM, CLOUD, FIXED, PROCESS_ID, add_finalizer, case, digest, encoded, is_ready,
-                    job_spec, log_damage, memory, pod_spec, take_lease, timestamp, workload_spec)
+                    job_spec, keep_pod, log_damage, memory, pod_spec, take_lease, timestamp,
+                    workload_spec)
 from kube import (Retry, cache, create, delete, ensure, get, is_terminating, list_objects, name_of,
                   patch, set_status, uid_of)
 
@@ -49,7 +50,7 @@ def keep_claim(app, mounted):
         ensure("PersistentVolumeClaim", "data", metadata, spec=CLAIM)
         if mounted:
             volume = {"name": "data", "persistentVolumeClaim": {"claimName": "data"}}
-            ensure("Pod", "db", metadata, spec=pod_spec(volumes=[volume]))
+            keep_pod("db", metadata, spec=pod_spec(volumes=[volume]))
         return
     pod, claim = get("Pod", "db"), get("PersistentVolumeClaim", "data")
     if pod and pod["metadata"]["labels"] == metadata["labels"]:
@@ -118,7 +119,10 @@ def namespace_stuck(app):
 def two_down(app):
     """Replaces Pods one at a time, but tracks the current replacement only in memory."""
     image = get("App", name_of(app))["spec"]["image"]
-    pods = {name: ensure("Pod", name, spec=pod_spec(image)) for name in ("db-0", "db-1")}
+    pods = {name: keep_pod(name, spec=pod_spec(image)) for name in ("db-0", "db-1")}
+    for pod in pods.values():
+        if not is_ready(pod) and pod["spec"]["containers"][0]["image"] != image:
+            delete(pod)  # It serves nobody, and may never become ready.
     awaited = pods if FIXED else memory.get("turn", [])
     if not all(is_ready(pods[name]) for name in awaited):
         return

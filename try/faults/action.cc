@@ -24,6 +24,8 @@ std::string PodLabelOf(const Fault& fault) {
 std::string Expanded(absl::string_view text, const Fault& fault) {
   return absl::StrReplaceAll(
       text, {{"$steps", fault.step_labels()},
+             {"$stage",
+              StepOf(fault) == 0 ? "of the first start" : absl::StrCat("of step ", StepOf(fault))},
              {"$kind", TargetKindOf(fault)},
              {"$pod", PodLabelOf(fault)},
              {"$container", fault.container()},
@@ -65,6 +67,18 @@ const FaultAction& ActionOf(const Fault& fault) {
   return *action;
 }
 
+const Fault* ClusterFaultIn(const Fault& fault) {
+  if (fault.has_background()) return &fault.background();
+  return ActionOf(fault).fails_cluster ? &fault : nullptr;
+}
+
+const Segment* ClusterFailureIn(const History& history) {
+  for (const Segment& segment : history) {
+    if (ClusterFaultIn(segment.request.fault) != nullptr) return &segment;
+  }
+  return nullptr;
+}
+
 std::string MissingPartOf(const Fault& fault) {
   const FaultAction& action = ActionOf(fault);
   const Trigger::Moment moment = fault.trigger().moment();
@@ -79,6 +93,13 @@ std::string MissingPartOf(const Fault& fault) {
 }
 
 Clause ClauseOf(const Fault& fault) {
+  if (fault.has_background()) {
+    Fault alone = fault;
+    alone.clear_background();
+    Clause clause = ClauseOf(alone);
+    clause.before = absl::StrCat(Describe(fault.background()), "; then ", clause.before);
+    return clause;
+  }
   const std::string text = TemplateOf(fault);
   if (fault.order() != 0)
     return {Expanded(text, fault) + " (order ", absl::StrCat(fault.order()), ")"};

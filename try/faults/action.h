@@ -12,7 +12,7 @@
 namespace try_ {
 
 // The groups by which users select actions.
-enum class Family : uint8_t { kRestarts, kApi, kWatches, kLeaders, kPods, kConcurrency };
+enum class Family : uint8_t { kRestarts, kApi, kWatches, kLeaders, kPods, kNodes, kConcurrency };
 
 struct FaultAction {
   const char* name;  // The value of Fault.action, and the only name that users see.
@@ -26,10 +26,15 @@ struct FaultAction {
   //   $code       " with HTTP 403", or nothing
   //   $duration   "1m"
   //   $steps      "step 1 (delete App/shop)"
+  //   $stage      "of step 2", or "of the first start"
   //   $pod, $container
   const char* description = nullptr;
   // Returns the description instead, for an action whose wording depends on the fault.
   std::string (*describe)(const Fault&) = nullptr;
+
+  // For an action with `fails_cluster`: the end of a title, as in "App a never becomes Ready after
+  // an eviction".
+  const char* aftermath = "";
 
   // Returns the faults for runs from the initial snapshot. Each fault is one run.
   Faults (*plan)(const PlanInput&) = nullptr;
@@ -45,6 +50,12 @@ struct FaultAction {
   // The action is planned only with --thorough, or if the user names it. Otherwise it is on by
   // default.
   bool needs_thorough = false;
+  // Only the action's own name selects it. It is no fault of most clusters, and no controller can
+  // hide its effect.
+  bool must_be_named = false;
+  // The action goes on for minutes. It needs the virtual clock, and no crash follows it, because a
+  // snapshot does not hold its state.
+  bool lasts = false;
   // --focus turns the action off, because its effect is not tied to one write.
   bool is_excluded_by_focus = false;
   // The action's run precedes those of other actions at the same write, because it finds most bugs.
@@ -72,8 +83,15 @@ struct FaultAction {
   // Another actor changes the controller's objects. The oracles do not require a repair that the
   // controller never makes.
   bool edits_children = false;
-  // A Pod of the application stops, so the oracles do not compare the time until convergence.
+  // The cluster fails, and not the controller. The run is judged by its health, and need not equal
+  // the reference run. See try/oracles/recovery.h.
+  bool fails_cluster = false;
+  // A running Pod of the application stops. One bug usually shows after several such actions.
   bool stops_pod = false;
+  // The user applies the next step and takes it back, so that step's effects may occur twice.
+  bool undoes_step = false;
+  // The action takes away what the controller needs. Only a stuck deletion fails the run.
+  bool removes_inputs = false;
   // The oracles compare no state of the run with the reference run, and no crash follows the fault.
   bool distorts_state = false;
 
@@ -86,6 +104,13 @@ const FaultAction* FindAction(absl::string_view name);
 
 // Returns the fault's action, which must exist. An empty fault has an action without any trait.
 const FaultAction& ActionOf(const Fault& fault);
+
+// Returns the fault of the cluster that a run injects, alone or as the background of another fault.
+// Returns null if there is none.
+const Fault* ClusterFaultIn(const Fault& fault);
+
+// Returns the segment with such a fault, or null. A history has at most one.
+const Segment* ClusterFailureIn(const History& history);
 
 // Returns the index of the named action in kFaultActions, or the size of that list.
 size_t RankOf(absl::string_view name);

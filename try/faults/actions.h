@@ -11,21 +11,31 @@
 
 namespace try_ {
 
+extern const FaultAction kApiOutage;
+extern const FaultAction kBrokenRollout;
 extern const FaultAction kBusyCluster;
 extern const FaultAction kConflict;
 extern const FaultAction kCrash;
 extern const FaultAction kDelayedWatch;
 extern const FaultAction kDeletedChild;
-extern const FaultAction kDeletedPod;
+extern const FaultAction kDeletedInputs;
 extern const FaultAction kDisconnectedWatch;
 extern const FaultAction kDowntime;
 extern const FaultAction kEarlyStep;
+extern const FaultAction kEvictedPod;
+extern const FaultAction kFailedJob;
+extern const FaultAction kFailedPod;
 extern const FaultAction kFailedRead;
 extern const FaultAction kKilledContainer;
+extern const FaultAction kLostJob;
 extern const FaultAction kLostLease;
+extern const FaultAction kLostNode;
+extern const FaultAction kLostPods;
 extern const FaultAction kLostRequest;
 extern const FaultAction kLostResponse;
 extern const FaultAction kPausedLeader;
+extern const FaultAction kPendingPods;
+extern const FaultAction kPrunedJob;
 extern const FaultAction kRace;
 extern const FaultAction kRejectedWrite;
 extern const FaultAction kSecondProcess;
@@ -35,10 +45,12 @@ extern const FaultAction kUndoneWrite;
 
 // In the order in which the search starts them: the most productive and the cheapest first.
 inline constexpr std::array kFaultActions = {
-    &kCrash,           &kStaleState,        &kLostResponse, &kLostRequest,  &kEarlyStep,
-    &kKilledContainer, &kDeletedPod,        &kDowntime,     &kRace,         &kFailedRead,
-    &kDelayedWatch,    &kDisconnectedWatch, &kShutdown,     &kPausedLeader, &kLostLease,
-    &kConflict,        &kRejectedWrite,     &kDeletedChild, &kUndoneWrite,  &kSecondProcess,
+    &kCrash,           &kStaleState,        &kLostResponse,  &kLostRequest,   &kEarlyStep,
+    &kKilledContainer, &kEvictedPod,        &kDowntime,      &kRace,          &kFailedRead,
+    &kDelayedWatch,    &kDisconnectedWatch, &kShutdown,      &kPausedLeader,  &kLostLease,
+    &kConflict,        &kRejectedWrite,     &kDeletedChild,  &kUndoneWrite,   &kSecondProcess,
+    &kFailedPod,       &kFailedJob,         &kLostJob,       &kDeletedInputs, &kLostPods,
+    &kLostNode,        &kApiOutage,         &kBrokenRollout, &kPendingPods,   &kPrunedJob,
     &kBusyCluster};
 
 // The number of races without --thorough. The oracles use the same runs to find values that vary.

@@ -35,27 +35,6 @@ bool WritesChild(const PlanInput& input, size_t index) {
   return lasts && !is_initial && !has_other_author;
 }
 
-// Returns a copy of `fault` for each of the Pods, or for each of their containers.
-Faults ForEachPod(Fault fault, PodPart part,
-                  const google::protobuf::RepeatedPtrField<protocol::RunningPod>& running,
-                  SnapshotStore& snapshots) {
-  Faults faults;
-  std::map<std::string, uint32_t> counts;
-  for (const protocol::RunningPod& pod : running) {
-    STOPGAP_CHECK(!pod.containers().empty(), "a running Pod has a container");
-    const std::pair<std::string, std::string> parts = absl::StrSplit(pod.name(), '/');
-    const Subject subject = snapshots.SubjectOf("Pod", parts.first, parts.second);
-    fault.set_pod(absl::StrCat(subject.name_space, "/", subject.name));
-    fault.set_pod_index(counts[fault.pod()]++);
-    if (part == PodPart::kWhole) {
-      faults.push_back(fault);
-      continue;
-    }
-    for (const std::string& name : pod.containers()) faults.emplace_back(fault).set_container(name);
-  }
-  return faults;
-}
-
 }  // namespace
 
 bool IsFocused(const RunRecord& record) {
@@ -126,29 +105,6 @@ Faults AtEach(const FaultAction& action, Trigger (*moment)(const WriteTarget&),
   Faults faults;
   for (const size_t i : writes) faults.push_back(action.At(moment(input.targets[i])));
   return faults;
-}
-
-Faults AtRunningPods(const FaultAction& action, PodPart part, const PlanInput& input) {
-  std::set<Fault> faults;
-  for (const protocol::Converged& point : input.reference.converged) {
-    input.snapshots.Get(point.snapshot());  // Records the generated names.
-    const Faults all = ForEachPod(action.At(BeforeConvergence(point.step())), part,
-                                  point.running_pods(), input.snapshots);
-    faults.insert(all.begin(), all.end());
-  }
-  std::set<std::string> seen;
-  size_t turn = part == PodPart::kWhole ? 1 : 0;  // The two hit different Pods at one write.
-  for (const size_t i : SampledOwnWrites(input)) {
-    const WriteRecord& write = input.reference.writes[i];
-    const Faults all = ForEachPod(action.At(AfterWrite(input.targets[i])), part,
-                                  write.running_pods(), input.snapshots);
-    if (all.empty()) continue;
-    const bool is_first_of_kind =
-        seen.insert(absl::StrCat(write.step(), " ", write.verb(), " ", KindOf(write))).second;
-    if (is_first_of_kind) faults.insert(all[turn++ % all.size()]);
-    if (input.options.thorough) faults.insert(all.begin(), all.end());
-  }
-  return {faults.begin(), faults.end()};
 }
 
 std::string StepLabelsOf(const Fault& fault, const std::vector<std::string>& workload) {

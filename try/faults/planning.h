@@ -28,6 +28,7 @@ struct PlannerOptions {
   // The application runs in real containers. Their memory is not part of a snapshot, so runs with
   // equal snapshots may still differ. Letting much virtual time pass is also expensive.
   bool has_images = false;
+  bool has_virtual_clock = true;
   std::set<size_t> client_steps = {};  // The indexes of the `run` steps, which `early-step` skips.
 };
 
@@ -88,12 +89,6 @@ std::string OmissionOfOncePerKind(const PlanInput& input, const std::vector<size
 // Returns a fault with `action` at each of `writes`. `moment` is BeforeWrite or AfterWrite.
 Faults AtEach(const FaultAction& action, Trigger (*moment)(const WriteTarget&),
               const std::vector<size_t>& writes, const PlanInput& input);
-
-// Returns the faults that stop a running Pod, or one of its containers. Every Pod is stopped at
-// every convergence point. One Pod, chosen in rotation, is also stopped at the first write of each
-// verb and kind in a step.
-enum class PodPart : uint8_t { kContainer, kWhole };
-Faults AtRunningPods(const FaultAction& action, PodPart part, const PlanInput& input);
 
 // Returns the value of Fault.step_labels for a fault whose steps `workload` has.
 std::string StepLabelsOf(const Fault& fault, const std::vector<std::string>& workload);

@@ -47,6 +47,8 @@ const char* NameOf(Family family) {
       return "leaders";
     case Family::kPods:
       return "pods";
+    case Family::kNodes:
+      return "nodes";
     case Family::kConcurrency:
       return "concurrency";
   }
@@ -54,13 +56,15 @@ const char* NameOf(Family family) {
 }
 
 bool NamesAction(absl::string_view name, const FaultAction& action) {
+  if (action.must_be_named) return name == action.name;
+  if (name == "default") return !action.needs_thorough;
   return name == action.name || name == NameOf(action.family) || name == "all";
 }
 
 bool IsSelected(const FaultAction& action, const PlannerOptions& options) {
   const bool only_excludes = absl::c_all_of(
       options.faults, [](const std::string& item) { return item.starts_with(kExclusion); });
-  bool is_selected = only_excludes && (options.thorough || !action.needs_thorough);
+  bool is_selected = only_excludes && NamesAction(options.thorough ? "all" : "default", action);
   for (absl::string_view name : options.faults) {
     const bool excludes = absl::ConsumePrefix(&name, kExclusion);
     if (NamesAction(name, action)) is_selected = !excludes;

@@ -16,7 +16,8 @@ inline constexpr char kUpgrade[] = "upgrade";
 // Returns the name that users write, such as "watches".
 const char* NameOf(Family family);
 
-// Returns whether `name` is that of the action, that of its family, or "all".
+// Returns whether `name` is that of the action, or of a set that has the action: its family,
+// "default" or "all".
 bool NamesAction(absl::string_view name, const FaultAction& action);
 
 // Returns whether a campaign injects the action. The last item of `options.faults` that names the

@@ -34,7 +34,9 @@ TEST(FaultSelectionTest, TheLastItemThatNamesAnActionDecides) {
   EXPECT_THAT(Selected({"watches", "crash", "no-delayed-watch"}),
               ElementsAre("crash", "disconnected-watch"));
   EXPECT_THAT(Selected({"no-api", "conflict"}), ElementsAre("conflict"));
-  EXPECT_EQ(Selected({"all"}).size(), kFaultActions.size());
+  EXPECT_EQ(Selected({"all"}).size(), kFaultActions.size() - 1);
+  EXPECT_THAT(Selected({"all", "pods"}), Not(Contains("pruned-job")));
+  EXPECT_EQ(Selected({"default", "pruned-job"}).size(), Selected({}).size() + 1);
 }
 
 TEST(FaultSelectionTest, ExclusionsAloneApplyToTheDefaults) {
@@ -71,7 +73,7 @@ TEST(FaultSelectionTest, EachActionIsDocumentedAndInjectedUnderItsName) {
 TEST(FaultActionTest, AFaultNeedsTheWriteOrTheObjectThatItActsOn) {
   EXPECT_THAT(MissingPartOf(kLostRequest.At(AfterConvergence(0))), HasSubstr("BEFORE_WRITE"));
   EXPECT_EQ(MissingPartOf(kLostRequest.At(BeforeWrite({}))), "");
-  EXPECT_EQ(MissingPartOf(kDeletedPod.At(AfterConvergence(0))), "pod");
+  EXPECT_EQ(MissingPartOf(kEvictedPod.At(AfterConvergence(0))), "pod");
   EXPECT_EQ(MissingPartOf(kFailedRead.At({})), "group_kind");
 }
 

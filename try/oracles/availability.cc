@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "try/faults/action.h"
 
 namespace try_ {
 namespace {
@@ -52,9 +53,13 @@ class DisruptionCheck {
   // `group` is one that `write` has disrupted, and `since` the convergence point before that.
   std::optional<Difference> Check(const PodGroup& group, const WriteRecord& write,
                                   const Converged& since) const {
-    const uint32_t size = LastingSize(group, since, write.step());
-    if (!IsDisrupted(group, size) || IsExcused(group, size, since, write.step()))
-      return std::nullopt;
+    // A step that is taken back does not count as applied, but may disrupt as much as that step.
+    const Fault* failure = ClusterFaultIn(history_[0].request.fault);
+    const bool is_in_undone_step =
+        failure != nullptr && ActionOf(*failure).undoes_step && write.step() == StepOf(*failure);
+    const int32_t step = write.step() + (is_in_undone_step ? 1 : 0);
+    const uint32_t size = LastingSize(group, since, step);
+    if (!IsDisrupted(group, size) || IsExcused(group, size, since, step)) return std::nullopt;
     const std::string cause =
         absl::StrCat(" after \"", write.verb(), " ", TitleOf(snapshots_.SubjectOf(write)), "\"");
     Difference difference = {.object = SubjectOf(group), .step = write.step()};

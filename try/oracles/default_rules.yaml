@@ -9,7 +9,7 @@ rules:
   - match: {check: [state, progress, invariant], when: [never-repaired]}
     action: ignore
     reason: The controller does not promise to repair this child.
-  - match: {check: [state, effects, progress], when: [longer-run]}
+  - match: {check: [state, effects, recovery, progress], when: [longer-run]}
     action: ignore
     reason: A run without faults that lasts as long passes the same deadline.
   - match: {check: [order, late], when: [varies]}
@@ -23,22 +23,60 @@ rules:
   # Faults that can take Pods down by themselves.
   - match:
       check: [outage, disruption-budget]
-      fault: [{kind: [deleted-child, undone-write, pods]}]
+      fault: [{kind: [deleted-child, undone-write, killed-container, evicted-pod, failed-pod,
+                      lost-pods, lost-node]}]
     action: ignore
     reason: The fault may be the cause.
-  - match: {check: [deleted, kept], object: [Pod], fault: [{kind: [pods]}]}
-    action: ignore
-    reason: The fault, or the controller's response to it, replaces Pods.
   - match:
       check: [field]
       object: [Pod]
-      field: &restarts ["status.*ontainerStatuses[*].restartCount", "status.*ontainerStatuses[*].lastState"]
-      fault: [{kind: [pods]}]
-    action: ignore
-    reason: The fault has restarted a container, or replaced one that had restarted.
-  - match: {check: [field], object: [Pod], field: *restarts}
+      field: ["status.*ontainerStatuses[*].restartCount", "status.*ontainerStatuses[*].lastState"]
     action: warn
     reason: A container may exit while it waits for another.
+
+  # Faults of Pods and nodes. The controller is not to blame for the fault itself.
+  - match: {check: [recovery, missing, extra, field, omitted, blocked, verify], when: [reported-failure]}
+    action: note
+    reason: After a fault of its Pod, one-off work has ended with a status that says so.
+  - match: {check: [verify, blocked], when: [no-copy]}
+    action: note
+    reason: "`verify` or a client fails once all Pods of a group are lost, but no Pod has a persistent volume."
+  - match: {check: [repeated], when: [no-copy]}
+    action: ignore
+    reason: The earlier result was lost with the Pods.
+  - match: {check: [deleted], when: [other-copy]}
+    action: warn
+    reason: The fault has hit this claim's Pod, and the claim of another member remains.
+  - match: {check: [extra], when: [names-pod], fault: &pod-faults [{kind: [pods, nodes]}]}
+    action: warn
+    reason: It may be a record of the Pod's replacement, or be left over from the old Pod.
+  - match: {check: [effects], when: [names-pod], fault: *pod-faults}
+    action: ignore
+    reason: The work for a Pod is undone and done again when Pods fail.
+  - match:
+      check: [deleted, rolled]
+      object: [Pod, Job, Deployment, StatefulSet, DaemonSet, Service, ConfigMap, PodDisruptionBudget,
+               Lease, Node, PersistentVolume]
+      fault: *pod-faults
+    action: ignore
+    reason: A repair may replace objects that hold no data.
+  - match: {check: [replaced], object: [Secret, external], fault: *pod-faults}
+    action: fail
+    reason: Clients and stored data depend on these values.
+  - match: {check: [replaced], fault: *pod-faults}
+    action: ignore
+    reason: The value may be derived from a Pod that was replaced.
+  - match: {check: [replaced], field: [status, metadata.annotations], fault: [{kind: [api-outage]}]}
+    action: ignore
+    reason: The controller may have restarted. The runs with a crash check what a restart replaces.
+
+  # Entries of the external state.
+  - match: {check: [deleted], object: [external], when: [names-pod], fault: [{kind: [stale-state]}]}
+    action: warn
+    reason: A list of Pods briefly follows a stale cache, as Kubernetes' own endpoints do.
+  - match: {check: [repeated], object: [external]}
+    action: warn
+    reason: The controller has removed the duplicate. Use `at-most-once` if its creation does harm.
 
   # A role may move to another Pod. It must not get lost, even if each failover loses it.
   - match: {when: [moved]}
@@ -64,6 +102,9 @@ rules:
       owner: [Deployment, ReplicaSet, StatefulSet, DaemonSet, Job]
     action: ignore
     reason: Pods may start before their template is final.
+  - match: {when: [started-pods], fault: [{kind: [restarts, api, leaders, concurrency]}]}
+    action: warn
+    reason: The controller has removed this duplicate, but only after it had started a Pod.
   - match: {when: [duplicate], fault: [{kind: [crash, shutdown]}]}
     action: ignore
     reason: &not-found A generated name may be unknown after a restart or a failed request.

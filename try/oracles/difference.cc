@@ -11,17 +11,18 @@ namespace try_ {
 
 const char* NameOf(Qualifier qualifier) {
   static constexpr const char* kNames[] = {
-      "varies",      "longer-run", "skipped-steps", "upgraded",        "never-repaired",
-      "unfinished",  "duplicate",  "established",   "early-deletion",  "no-claims",
-      "resurrected", "exchanged",  "timestamp",     "false-condition", "command",
-      "revision",    "cumulative", "reordered",     "failover",        "moved"};
-  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kMoved) + 1);
+      "varies",      "longer-run", "skipped-steps", "upgraded",         "never-repaired",
+      "unfinished",  "duplicate",  "established",   "early-deletion",   "no-claims",
+      "resurrected", "exchanged",  "timestamp",     "false-condition",  "command",
+      "revision",    "cumulative", "reordered",     "failover",         "moved",
+      "names-pod",   "other-copy", "no-copy",       "reported-failure", "started-pods"};
+  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kStartedPods) + 1);
   return kNames[static_cast<size_t>(qualifier)];
 }
 
 const char* NameOf(OracleKind oracle) {
-  static constexpr const char* kNames[] = {"invariant",    "state",    "effects",
-                                           "availability", "progress", "health"};
+  static constexpr const char* kNames[] = {"invariant", "state",    "effects", "availability",
+                                           "recovery",  "progress", "health"};
   static_assert(std::size(kNames) == static_cast<size_t>(OracleKind::kHealth) + 1);
   return kNames[static_cast<size_t>(oracle)];
 }
@@ -42,6 +43,10 @@ const Check& CheckOf(Difference::Kind kind) {
       {"hot-loop", OracleKind::kProgress, "is in a hot loop$detail"},
       {"no-convergence", OracleKind::kProgress, "never converges$detail"},
       {"terminating", OracleKind::kState, "is stuck in deletion$detail"},
+      {"no-failover", OracleKind::kRecovery, "$field while a node is lost$detail"},
+      {"unrecovered", OracleKind::kRecovery, "$field $expected$detail"},
+      {"stale-address", OracleKind::kRecovery,
+       "$field keeps the address of a Pod that is gone$detail"},
       {"missing", OracleKind::kState, "is missing"},
       {"extra", OracleKind::kState, "is extra"},
       {"rolled", OracleKind::kEffects, "has its Pods rolled needlessly$counts"},
@@ -62,6 +67,13 @@ const Check& CheckOf(Difference::Kind kind) {
 }
 
 bool IsInStatus(const Difference& difference) { return IsWithin(difference.field, "status"); }
+
+bool IsAboutEntry(const Difference& one) {
+  using enum Difference::Kind;
+  const bool is_about_existence =
+      absl::c_linear_search(std::array{kExtra, kMissing, kDeleted, kRepeated}, one.kind);
+  return one.object == ExternalState() && is_about_existence && !one.field.empty();
+}
 
 bool HasError(const Differences& differences) {
   return absl::c_any_of(differences,
@@ -102,8 +114,9 @@ Difference Redacted(Difference difference) {
 std::string Describe(const Difference& secret) {
   const Difference one = Redacted(secret);
   const std::string &found = one.found, &expected = one.expected;
+  const bool is_repeated_entry = IsAboutEntry(one) && one.kind == Difference::Kind::kRepeated;
   return std::string(absl::StripLeadingAsciiWhitespace(absl::StrReplaceAll(
-      CheckOf(one.kind).text,
+      is_repeated_entry ? "is created more than once$counts" : CheckOf(one.kind).text,
       {{"$field", one.field},
        {"$expected", expected},
        {"$detail", found.empty() ? "" : ": " + found},

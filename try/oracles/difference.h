@@ -43,10 +43,23 @@ enum class Qualifier : uint8_t {
   kReordered,
   kFailover,
   kMoved,
+  kNamesPod,
+  kOtherCopy,
+  kNoCopy,
+  kReportedFailure,
+  kStartedPods,
 };
 
 // A group of checks. kHealth examines the reference run itself.
-enum class OracleKind : uint8_t { kInvariant, kState, kEffects, kAvailability, kProgress, kHealth };
+enum class OracleKind : uint8_t {
+  kInvariant,
+  kState,
+  kEffects,
+  kAvailability,
+  kRecovery,
+  kProgress,
+  kHealth
+};
 
 // These return the names in config::Match::when and config::Match::check.
 const char* NameOf(Qualifier qualifier);
@@ -71,6 +84,9 @@ struct Difference {
     kHotLoop,
     kNoConvergence,
     kTerminating,
+    kNoFailover,
+    kUnrecovered,
+    kStaleAddress,
     kMissing,
     kExtra,
     kRolled,
@@ -113,6 +129,9 @@ inline OracleKind OracleOf(const Difference& difference) { return CheckOf(differ
 
 // Returns whether the difference is in the object's status.
 bool IsInStatus(const Difference& difference);
+
+// Returns whether `field` is an entry of the external state; see try/state/entries.h.
+bool IsAboutEntry(const Difference& difference);
 
 bool HasError(const Differences& differences);
 

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "try/faults/action.h"
+#include "try/state/entries.h"
 
 namespace try_ {
 namespace {
@@ -106,7 +107,50 @@ std::optional<Difference> CheckNoNeedlessLoss(const Effect& loss, const Stage& e
                            .found = absl::StrCat(found.all)};
   if (!loses_established) difference.when = {Qualifier::kUnfinished};
   if (!loses_established && is_generated) difference.when.insert(Qualifier::kDuplicate);
+  if (!loses_established && is_generated && found.had_pods)
+    difference.when.insert(Qualifier::kStartedPods);
   return difference;
+}
+
+// An entry may go and return with its Pod. The deletion of the Pod is checked by itself.
+bool NamesDeletedPod(const std::string& entry, const Stage& stage) {
+  return absl::c_any_of(stage.effects, [&](const auto& counted) {
+    const Effect& effect = counted.first;
+    return effect.type == kDeletion && effect.subject.kind == "Pod" &&
+           HasWord(WithoutNumbers(entry), effect.subject.name);
+  });
+}
+
+// Checks that no established entry of the external state is deleted that the reference run keeps,
+// and that no entry is created more often. An entry that stays missing or extra is the difference
+// of the state oracle.
+Differences CompareEntryHistories(const Stage& expected, const Stage& stage) {
+  const Texts missing = EntriesOnlyIn(*expected.state, *stage.state);
+  Texts deleted, explained;
+  for (const std::string& path : EntriesOnlyIn(*stage.state, *expected.state))
+    explained.insert(FamilyOfEntry(path));
+  for (const auto& [effect, tally] : stage.effects) {
+    const bool is_needless =
+        effect.type == kEntryDeletion && tally.established > expected.Count(effect).established;
+    if (!is_needless || missing.contains(effect.path)) continue;
+    if (!NamesDeletedPod(effect.path, stage)) deleted.insert(effect.path);
+    explained.insert(FamilyOfEntry(effect.path));
+  }
+  Differences differences;
+  for (const std::string& path : RecordsAmong(deleted))
+    differences.push_back({.kind = kDeleted, .object = ExternalState(), .field = path});
+  for (const auto& [effect, tally] : stage.effects) {
+    const int64_t allowed = std::max<int64_t>(expected.Count(effect).all, 1);
+    if (effect.type != kEntryCreation || tally.all <= allowed || explained.contains(effect.path))
+      continue;
+    if (stage.converged == nullptr || stage.is_coalesced()) continue;
+    differences.push_back({.kind = kRepeated,
+                           .object = ExternalState(),
+                           .field = effect.path,
+                           .expected = absl::StrCat(allowed),
+                           .found = absl::StrCat(tally.all)});
+  }
+  return differences;
 }
 
 // Checks that nothing remains that the reference run replaces.
@@ -137,12 +181,12 @@ Differences CompareEffects(const Stage& expected, const Stage& stage, const Trac
                            bool is_upgrade) {
   std::map<Effect, Tally> all = stage.effects;
   all.insert(expected.effects.begin(), expected.effects.end());
-  Differences differences;
+  Differences differences = CompareEntryHistories(expected, stage);
   const auto add = [&](const std::optional<Difference>& difference) {
     if (difference) differences.push_back(*difference);
   };
   for (const auto& [effect, unused] : all) {
-    if (effect.type == kContainers && !is_upgrade) continue;
+    if (effect.is_about_entry() || (effect.type == kContainers && !is_upgrade)) continue;
     if (effect.is_loss()) {
       add(CheckNoNeedlessLoss(effect, expected, stage));
       add(CheckNotKept(effect, expected, stage));

@@ -62,15 +62,6 @@ Health HealthOf(const RunRecord& run) {
   return health;
 }
 
-Health HealthWithClusterFaults(const RunRecord& run, const RunRecord& without_faults) {
-  Health health = HealthOf(run);
-  std::erase_if(health.problems, ConcernsTheOutcome);
-  for (const Problem& problem : HealthOf(without_faults).problems) {
-    if (ConcernsTheOutcome(problem)) health.problems.push_back(problem);
-  }
-  return health;
-}
-
 std::optional<Problem> BlockedStepIn(const protocol::Observations& observed) {
   if (!observed.has_blocked_step()) return std::nullopt;
   const protocol::BlockedStep& step = observed.blocked_step();

@@ -27,10 +27,6 @@ struct Health {
 // Returns an empty result if the sandbox has failed.
 Health HealthOf(const RunRecord& run);
 
-// Returns the health of a run with cluster faults. These may rightly leave a resource unready or an
-// expectation unmet, so such problems are taken from the run `without_faults` instead.
-Health HealthWithClusterFaults(const RunRecord& run, const RunRecord& without_faults);
-
 // Returns the problem of the first workload step that was not applied, if there is one.
 std::optional<Problem> BlockedStepIn(const protocol::Observations& observed);
 

@@ -331,14 +331,5 @@ TEST(HealthTest, TheOutcomeCountsOnlyIfTheRunHasConverged) {
   EXPECT_THAT(ProblemsOf(run), IsEmpty());
 }
 
-TEST(HealthTest, AClusterFaultExcusesTheOutcomeButNoError) {
-  const RunRecord healthy = Observed("");
-  const RunRecord failing = Observed(View(App(Is("Ready", "False"))) + "panics: 'a'");
-  EXPECT_THAT(TextsOf(HealthWithClusterFaults(failing, healthy).problems),
-              ElementsAre(HasSubstr("panicked")));
-  EXPECT_THAT(TextsOf(HealthWithClusterFaults(healthy, failing).problems),
-              ElementsAre(HasSubstr("did not become ready")));
-}
-
 }  // namespace health_test
 }  // namespace try_

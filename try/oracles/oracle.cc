@@ -12,6 +12,7 @@
 #include "try/oracles/json.h"
 #include "try/oracles/learn.h"
 #include "try/oracles/progress.h"
+#include "try/oracles/recovery.h"
 #include "try/oracles/roles.h"
 #include "try/oracles/state.h"
 
@@ -58,7 +59,8 @@ bool Follows(const Difference& effect, const Difference& cause) {
   if (cause.step > effect.step) return false;
   if (OracleOf(cause) == OracleKind::kInvariant || OracleOf(effect) == OracleKind::kInvariant)
     return false;
-  if (OracleOf(cause) == OracleKind::kAvailability) return false;
+  if (OracleOf(cause) == OracleKind::kAvailability || OracleOf(cause) == OracleKind::kRecovery)
+    return false;
   if (IsOneOf(effect.object.kind, {"Endpoints", "EndpointSlice"})) return EndpointsFollow(cause);
   if (effect.object.kind == "PersistentVolume") return VolumeFollows(effect, cause);
   return PodsOrStatusFollow(effect, cause);
@@ -150,6 +152,18 @@ void MarkResurrected(const History& history, SnapshotStore& snapshots, Differenc
   }
 }
 
+// A longer run omits the convergence point that would have established its work.
+Stage AllEstablished(Stage stage) {
+  for (auto& [effect, tally] : stage.effects) tally.established = tally.all;
+  return stage;
+}
+
+void MarkAbsentFrom(const Differences& others, Qualifier qualifier, Differences& differences) {
+  for (Difference& one : differences) {
+    if (FindAlike(others, one) == nullptr) one.when.insert(qualifier);
+  }
+}
+
 // The part of a run without faults that corresponds to a stage, and how the stage differs from it.
 struct Outcome {
   Stage stage;
@@ -234,8 +248,7 @@ Differences Oracle::Compare(const Stage& expected, const Stage& stage, const His
   if (stage.converged != nullptr) all = CompareStates(*expected.state, *stage.state);
   if (HasInterference(history)) return all;
   Append(CompareEffects(expected, stage, trace, history[0].request.old_version), all);
-  if (stage.converged != nullptr && !HasFaultThat(&FaultAction::stops_pod, history))
-    Append(CompareTiming(expected, stage, rules_, snapshots_), all);
+  if (stage.converged != nullptr) Append(CompareTiming(expected, stage, rules_, snapshots_), all);
   return all;
 }
 
@@ -245,10 +258,7 @@ void Oracle::Qualify(const Permitted& permitted, const Stage& stage, const Histo
   const auto outcome_of = [&](const History& run) -> std::optional<Outcome> {
     std::optional<Stage> part = PartOf(tracer_.TraceOf(run), stage);
     if (!part) return std::nullopt;
-    // A longer run omits the convergence point that would have established its work.
-    for (auto& [effect, tally] : part->effects) {
-      if (permitted.when == Qualifier::kLongerRun) tally.established = tally.all;
-    }
+    if (permitted.when == Qualifier::kLongerRun) part = AllEstablished(*part);
     return Outcome{*part, Compare(*part, stage, history, trace)};
   };
   const auto anchor = permitted.anchor ? outcome_of(*permitted.anchor) : std::nullopt;
@@ -344,6 +354,10 @@ Differences Oracle::CompareWithOtherRuns(const Stage& stage, const History& hist
   const std::optional<Stage> expected = PartOf(usual_, stage);
   if (!expected) return {};  // The reference run did not get this far, so there is no verdict.
   Differences differences = Completed(Compare(*expected, stage, history, trace), *expected, stage);
+  for (Difference& one : differences) {
+    if (IsAboutEntry(one) && NamesPodOf(*expected->state, one.field))
+      one.when.insert(Qualifier::kNamesPod);
+  }
   MarkExchanged(*expected, stage, differences);
   MarkResurrected(history, snapshots_, differences);
   // Other runs are executed only while they can change the verdict.
@@ -442,6 +456,7 @@ bool Oracle::IsNeverRepaired(const History& history) {
 
 Verdict Oracle::Check(const History& history, const InjectedFaults& faults) {
   STOPGAP_CHECK(!history.empty(), "a history has no run");
+  if (ClusterFailureIn(history) != nullptr) return CheckHealth(history, faults);
   const Trace trace = tracer_.TraceOf(history);  // Also loads the generated names.
   std::vector<std::pair<Difference, Circumstances>> all;
   Differences events = CheckRuns(history, reference_, snapshots_);
@@ -454,11 +469,47 @@ Verdict Oracle::Check(const History& history, const InjectedFaults& faults) {
     for (const Difference& one : CheckStage(stage, history, trace, around))
       all.push_back({one, around});
   }
-  const bool is_never_repaired = !all.empty() && IsNeverRepaired(history);
+  if (!all.empty() && IsNeverRepaired(history)) {
+    for (auto& [one, around] : all) one.when.insert(Qualifier::kNeverRepaired);
+  }
+  return Decide(std::move(all));
+}
+
+// Implements Check for a history with a fault of the cluster.
+Verdict Oracle::CheckHealth(const History& history, const InjectedFaults& faults) {
+  const Trace trace = tracer_.TraceOf(history);
+  const Recovery recovery(history, trace, reference_, usual_, snapshots_);
+  std::vector<std::pair<Difference, Circumstances>> all;
+  for (const Difference& one : recovery.CheckEvents()) all.push_back({one, {faults}});
+  Differences tolerated;
+  for (const Stage& stage : trace) {
+    const std::optional<Stage> expected = PartOf(usual_, stage);
+    if (!expected) continue;
+    const Circumstances around = {faults, stage.converged};
+    Differences differences = Completed(recovery.CheckStage(*expected, stage), *expected, stage);
+    const auto is_error = [&](const Difference& one) { return rules_.Fails(one, around); };
+    if (absl::c_any_of(differences, is_error)) {
+      for (const History& run :
+           alternatives_.LongerRun(history, stage.last, reference_).histories) {
+        if (const auto longer = PartOf(tracer_.TraceOf(run), stage))
+          MarkAbsentFrom(recovery.CheckStage(AllEstablished(*longer), stage), Qualifier::kLongerRun,
+                         differences);
+      }
+    }
+    for (const Difference& one : differences) all.push_back({one, around});
+    if (stage.converged != nullptr)
+      Append(CompareStates(*expected->state, *stage.state), tolerated);
+  }
+  Verdict verdict = Decide(std::move(all));
+  verdict.tolerated = std::move(tolerated);
+  return verdict;
+}
+
+// Applies the rules.
+Verdict Oracle::Decide(std::vector<std::pair<Difference, Circumstances>> all) {
   Verdict verdict;
   Differences reported, accepted;  // The latter by the user.
   for (auto& [one, around] : all) {
-    if (is_never_repaired) one.when.insert(Qualifier::kNeverRepaired);
     std::set<size_t> used;
     if (rules_.Apply(one, around, used)) reported.push_back(one);
     if (const auto note = rules_.NoteFor(one, around)) notes_.insert(*note);

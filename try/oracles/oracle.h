@@ -30,6 +30,8 @@ struct OracleOptions {
 struct Verdict {
   Differences differences;  // Errors first, then by step and seriousness. Each occurs once.
   std::set<size_t> rules;   // The indexes of the user's rules that matched.
+  // After a fault of the cluster: how the states differ from those of the reference run.
+  Differences tolerated = {};
 };
 
 class Oracle {
@@ -78,6 +80,8 @@ class Oracle {
   Differences ErrorsOfExperiment(const History& history, const InjectedFaults& faults);
   Differences CheckStage(const Stage& stage, const History& history, const Trace& trace,
                          const Circumstances& around);
+  Verdict CheckHealth(const History& history, const InjectedFaults& faults);
+  Verdict Decide(std::vector<std::pair<Difference, Circumstances>> all);
   bool HasDifference(const History& history);
   bool IsNeverRepaired(const History& history);
   void HashState(const History& history, const Snapshot& state, base::Hasher& hasher) const;

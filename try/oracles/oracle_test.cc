@@ -502,8 +502,30 @@ TEST_F(OracleTest, ComparesExternalStateDespiteIds) {
         State{"$A x\nend", "$B x\nend", "$A x\n$B x\nend"}}) {
     Learn(Only(dumps[0]));
     EXPECT_EQ(Errors(Only(dumps[1])), Kinds()) << dumps[0];
-    EXPECT_EQ(Errors(Only(dumps[2])), Kinds{kField}) << dumps[0];
+    EXPECT_EQ(Errors(Only(dumps[2])), Kinds{dumps[0][0] == '[' ? kField : kExtra}) << dumps[0];
   }
+}
+
+TEST_F(OracleTest, AnEstablishedEntryMayChangeButMustNotVanish) {
+  for (const State& dumps : {State{"{'vm':{'a':{'v':1},'b':{'v':1}}}", "{'vm':{'a':{'v':2},'b':{'v':1}}}", "{'vm':{'b':{'v':1}}}"},
+                             State{"{'a':'x','b':'x'}", "{'a':'y','b':'x'}", "{'b':'x'}"},
+                             State{"a x\nb x", "a y\nb x", "b x"}}) {
+    const State whole = {dumps[0]}, changed = {dumps[1]}, without = {dumps[2]};
+    Learn({{whole}, {whole}});
+    EXPECT_EQ(Errors({{whole}, {changed, whole}}), Kinds()) << dumps[0];
+    EXPECT_EQ(Errors({{whole}, {without, whole}}), Kinds{kDeleted}) << dumps[0];
+    EXPECT_EQ(Errors({{whole}, {without}}), Kinds{kMissing}) << dumps[0];
+    EXPECT_EQ(Errors({{whole, without, whole}, {whole}}), Kinds()) << dumps[0];
+  }
+}
+
+TEST_F(OracleTest, AnEntryMayGoAndReturnWithItsPod) {
+  const std::string before = Make("Pod", "", 1, "db-0"), after = Make("Pod", "", 2, "db-0");
+  const std::string both = "{'db-0':1,'db-1':1}";
+  const State first = {before, both}, last = {after, both};
+  Learn({{first}, {last}});
+  EXPECT_EQ(Errors({{first}, {State{"{'db-1':1}"}, last}}), Kinds());
+  EXPECT_EQ(Errors({{first}, {State{"{'db-0':1}"}, last}}), Kinds{kDeleted});
 }
 
 TEST_F(OracleTest, ReportsViolationsAndProcessFailures) {

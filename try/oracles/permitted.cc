@@ -39,11 +39,11 @@ bool IsAsHealthy(const RunRecord& run, const RunRecord& reference) {
          (SuccessOf(run).IsProven() || !SuccessOf(reference).IsProven());
 }
 
-// Returns their number at each convergence point.
-std::vector<uint32_t> ReadyPodsIn(const RunRecord& run) {
-  std::vector<uint32_t> counts;
+// Returns their number at the last convergence point of each step.
+std::map<int32_t, uint32_t> ReadyPodsIn(const RunRecord& run) {
+  std::map<int32_t, uint32_t> counts;
   for (const protocol::Converged& point : run.converged) {
-    uint32_t& count = counts.emplace_back(0);
+    uint32_t& count = counts[point.step()] = 0;
     for (const protocol::PodGroup& group : point.pod_groups()) count += group.ready();
   }
   return counts;
@@ -163,7 +163,8 @@ Permitted Alternatives::Failovers(const std::vector<RunRequest>& requests, int64
     History run;
     if (!is_in_time(request) || !Extend(request, run)) continue;
     const RunRecord& record = *run[0].record;
-    if (IsAsHealthy(record, reference) && ReadyPodsIn(record) == ReadyPodsIn(reference))
+    if (record.fault_fired && IsAsHealthy(record, reference) &&
+        ReadyPodsIn(record) == ReadyPodsIn(reference))
       permitted.histories.push_back(run);
   }
   return permitted;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "try/faults/action.h"
 #include "try/oracles/errors.h"
 #include "try/oracles/health.h"
 #include "try/oracles/state.h"
@@ -36,6 +37,17 @@ void AddViolations(const Point& point, SnapshotStore& snapshots, Differences& di
                            .found = violation.error(),
                            .step = point.step()});
   }
+}
+
+// A failing cluster may violate an invariant by itself, for example by taking two Pods down. Only a
+// violation that another writer adds counts before the next convergence point. `previous` may be
+// null.
+bool BeginsViolation(const WriteRecord& write, const WriteRecord* previous) {
+  if (write.by() == WriteRecord::CLUSTER) return false;
+  return absl::c_any_of(write.violations(), [&](const protocol::InvariantResult& one) {
+    const auto is_same = [&](const auto& other) { return other.invariant() == one.invariant(); };
+    return previous == nullptr || absl::c_none_of(previous->violations(), is_same);
+  });
 }
 
 Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_steps_left) {
@@ -141,10 +153,14 @@ Differences CheckRuns(const History& history, const RunRecord& reference,
       Append(CrashLoopsOfPods(*history.back().record, snapshots), differences);
     for (Difference& one : differences) one.step = step;
   }
+  const bool has_cluster_failed = ClusterFailureIn(history) != nullptr;
+  const WriteRecord* previous = nullptr;
   for (const Segment& segment : history) {
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
-      AddViolations(write, snapshots, differences);
+      if (!has_cluster_failed || BeginsViolation(write, previous))
+        AddViolations(write, snapshots, differences);
+      previous = &write;
       CheckNotDeposed(write, snapshots, differences);
     }
     for (size_t i = 0; i < segment.converged; ++i) {

@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "try/oracles/json.h"
+#include "try/state/entries.h"
 
 namespace try_ {
 namespace {
@@ -148,6 +149,25 @@ void CompareFields(const Subject& subject, const Object& expected, const Object&
   }
 }
 
+// A dump that appears or vanishes as a whole differs in its entries, too.
+Differences CompareExternalStates(const Snapshot& expected, const Snapshot& found) {
+  Differences entries, fields;
+  for (const std::string& path : RecordsAmong(EntriesOnlyIn(expected, found)))
+    entries.push_back({.kind = kMissing, .object = ExternalState(), .field = path});
+  for (const std::string& path : RecordsAmong(EntriesOnlyIn(found, expected)))
+    entries.push_back({.kind = kExtra, .object = ExternalState(), .field = path});
+  const Object *wanted = expected.Find(ExternalState()), *state = found.Find(ExternalState());
+  if (wanted != nullptr && state != nullptr)
+    CompareFields(ExternalState(), *wanted, *state, fields);
+  std::erase_if(fields, [&](const Difference& one) {
+    return absl::c_any_of(entries, [&](const Difference& entry) {
+      return IsWithin(one.field, entry.field) || IsWithin(entry.field, one.field);
+    });
+  });
+  Append(fields, entries);
+  return entries;
+}
+
 std::string PrintedValue(const Value& value) {
   if (value.type == protocol::Facts::Field::LIST)
     return "[" + absl::StrReplaceAll(value.text, {{"\n", ", "}}) + "]";
@@ -196,10 +216,11 @@ std::map<Copy, size_t> CopiesIn(const Snapshot& state) {
 Differences CompareStates(const Snapshot& expected, const Snapshot& found) {
   Differences differences;
   for (const auto& [subject, object] : expected.objects) {
-    if (found.Find(subject) == nullptr)
+    if (found.Find(subject) == nullptr && subject != ExternalState())
       differences.push_back({.kind = kMissing, .object = subject});
   }
   for (const auto& [subject, object] : found.objects) {
+    if (subject == ExternalState()) continue;
     const Object* wanted = expected.Find(subject);
     const bool may_be_deleting = wanted != nullptr && wanted->is_deleting;
     if (object->is_deleting && !may_be_deleting) {
@@ -213,6 +234,7 @@ Differences CompareStates(const Snapshot& expected, const Snapshot& found) {
       CompareFields(subject, *wanted, *object, differences);
     }
   }
+  Append(CompareExternalStates(expected, found), differences);
   CompareCopies(expected, found, differences);
   return differences;
 }

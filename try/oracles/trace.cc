@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "try/state/entries.h"
 
 namespace try_ {
 namespace {
@@ -17,7 +18,8 @@ void AddLosses(const Object& object, const Snapshot& after, Changes& changes) {
     changes.push_back({{type, object.family, path}, object.family, id});
   };
   const bool remains = next != nullptr && !next->is_deleting;
-  if (!object.is_deleting && !remains) add(kDeletion, "", object.uid);
+  if (!object.is_deleting && !remains && object.family != ExternalState())
+    add(kDeletion, "", object.uid);
   for (const auto& [path, values] : object.symbols) {
     const Texts kept = after.SymbolsAt(object.family, path);
     for (const std::string& value : values) {
@@ -51,6 +53,12 @@ Changes ChangesBetween(const Snapshot& before, const Snapshot& after,
     const Object* earlier = before.FindUid(object->uid);
     if (earlier == nullptr || earlier->has_no_pods) AddStart(*object, changes);
   }
+  if (before.external_digest != after.external_digest) {
+    for (const std::string& path : EntriesOnlyIn(before, after))
+      changes.push_back({{kEntryDeletion, ExternalState(), path}, ExternalState()});
+    for (const std::string& path : RecordsAmong(EntriesOnlyIn(after, before)))
+      changes.push_back({{kEntryCreation, ExternalState(), FamilyOfEntry(path)}, ExternalState()});
+  }
   for (size_t i = before.commands.size(); i < after.commands.size(); ++i) {
     const Subject& command = after.commands[i];
     changes.push_back(
@@ -61,6 +69,14 @@ Changes ChangesBetween(const Snapshot& before, const Snapshot& after,
     }
   }
   return changes;
+}
+
+bool HasStartedPod(const Object& object, const Snapshot& state) {
+  return absl::c_any_of(state.objects, [&](const auto& entry) {
+    const Object& pod = *entry.second;
+    if (pod.kind != "Pod" || pod.address.empty()) return false;
+    return &pod == &object || (pod.owner && state.Find(*pod.owner) == &object);
+  });
 }
 
 void CountChange(const Tracer::Change& change, const Snapshot& established, Stage& stage) {
@@ -79,6 +95,8 @@ void CountChange(const Tracer::Change& change, const Snapshot& established, Stag
   Tally& tally = stage.effects[effect];
   ++tally.all;
   if (is_established) ++tally.established;
+  if (effect.type == kDeletion && holder != nullptr)
+    tally.had_pods |= HasStartedPod(*holder, *stage.state);
   tally.last = effect.is_loss() ? effect.subject : change.subject;
 }
 
@@ -87,6 +105,7 @@ Stage& OpenStage(int64_t step, Trace& trace) {
   if (trace.back().converged != nullptr) {
     trace.push_back(Stage(trace.back()));
     trace.back().converged = nullptr;
+    trace.back().view = nullptr;
     trace.back().stalled = nullptr;
   }
   Stage& stage = trace.back();
@@ -142,7 +161,15 @@ void Tracer::Advance(const std::string& snapshot, Trace& trace) {
   const auto [changes, is_new] = changes_.try_emplace({stage.state, &after});
   if (is_new) changes->second = ChangesBetween(*stage.state, after, at_most_once_);
   const Snapshot& established = trace.size() > 1 ? *trace[trace.size() - 2].state : *stage.before;
-  for (const Change& change : changes->second) CountChange(change, established, stage);
+  std::optional<Texts> established_entries;
+  for (const Change& change : changes->second) {
+    CountChange(change, established, stage);
+    if (change.effect.type != kEntryDeletion) continue;
+    if (!established_entries) established_entries = EntriesIn(established);
+    // An entry has no UID. Only its first deletion hits the incarnation that was established.
+    if (established_entries->contains(change.effect.path))
+      stage.effects[change.effect].established = 1;
+  }
   stage.state = &after;
 }
 
@@ -155,6 +182,8 @@ Trace Tracer::TraceOf(const History& history) {
       for (; point < segment.converged && run.converged[point].writes() <= at; ++point) {
         Advance(run.converged[point].snapshot(), trace);
         trace.back().converged = &run.converged[point];
+        if (const int view = run.converged[point].view(); view < run.observations.views_size())
+          trace.back().view = &run.observations.views(view);
         trace.back().delay_ms = run.converged[point].delay_ms();
       }
       if (at == segment.writes) break;

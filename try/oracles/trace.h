@@ -19,23 +19,28 @@ namespace try_ {
 
 struct Effect {
   enum class Type : uint8_t {
-    kDeletion,    // An object, identified by UID, disappears or starts deletion.
-    kRollout,     // A workload's Pod template changes.
-    kValueLoss,   // A fresh value disappears from a field.
-    kJob,         // A Job or one-off Pod is created.
-    kContainers,  // The same, identified by its containers instead of its name.
+    kDeletion,       // An object, identified by UID, disappears or starts deletion.
+    kRollout,        // A workload's Pod template changes.
+    kValueLoss,      // A fresh value disappears from a field.
+    kJob,            // A Job or one-off Pod is created.
+    kContainers,     // The same, identified by its containers instead of its name.
+    kEntryDeletion,  // An entry of the external state disappears.
+    kEntryCreation,  // A record appears there. Its path is a FamilyOfEntry.
     kCommand,
     kCall,
     kAtMostOnce,  // A command or call contains a text of `at-most-once`.
   };
   Type type;
   Subject subject = {};   // The family, command or call. Empty if `text` is set.
-  std::string path = {};  // The generic path for kValueLoss.
+  std::string path = {};  // The generic path for kValueLoss, or the entry.
   std::string text = {};  // The containers for kContainers, and the text for kAtMostOnce.
 
   // Whether it takes something away, as opposed to running something.
   bool is_loss() const {
     return type == Type::kDeletion || type == Type::kRollout || type == Type::kValueLoss;
+  }
+  bool is_about_entry() const {
+    return type == Type::kEntryDeletion || type == Type::kEntryCreation;
   }
   bool is_command_or_call() const { return type == Type::kCommand || type == Type::kCall; }
 
@@ -44,7 +49,8 @@ struct Effect {
 
 struct Tally {
   int64_t all = 0, established = 0;
-  Subject last = {};  // The last object or command.
+  Subject last = {};      // The last object or command.
+  bool had_pods = false;  // Whether a deleted object was a Pod that had started, or owned one.
 };
 
 // The part of a history from a workload step to a convergence point. It covers several steps if
@@ -54,6 +60,7 @@ struct Stage {
   const Snapshot* before = nullptr;
   const Snapshot* state = nullptr;                 // At the end.
   const protocol::Converged* converged = nullptr;  // Null if the history ends before convergence.
+  const protocol::ClusterView* view = nullptr;  // That of `converged`, if the run has reported it.
   const Snapshot* stalled = nullptr;  // The state that lasted longest before `converged`, if any.
   int64_t delay_ms = 0;               // See protocol::Converged.
   bool after_early_deletion = false;  // By the user, here or in an earlier stage.

@@ -25,6 +25,7 @@ void SetPosition(Search& search, const History& before, const RunRequest& reques
   const bool is_restart = !request.has_fault();
   if (before.empty() && is_restart) return;
   check.set_fault("several faults");
+  if (first.fault.has_background()) return check.set_write("at no particular write");
   if (first.has_fault()) {
     const std::string write = LabelOf(first.fault.trigger().write());
     check.set_write(write.empty() ? "at no particular write" : write);

@@ -42,6 +42,9 @@ const char* RequirementOf(OracleKind oracle) {
     case OracleKind::kAvailability:
       return "Groups of Pods stay available as in the reference run and within their disruption "
              "budgets, and the controller has a leader.";
+    case OracleKind::kRecovery:
+      return "After a fault of the cluster, the application becomes as healthy as in the reference "
+             "run.";
     case OracleKind::kProgress:
       return "The controller makes progress as in the reference run.";
     case OracleKind::kInvariant:
@@ -112,8 +115,8 @@ std::string TriggerKeyOf(const RunResult& run, const config::Campaign& campaign,
   }
   for (const InjectedFault& injected : run.faults) {
     const Fault& fault = injected.fault;
-    absl::StrAppend(&key, fault.action(), fault.trigger().during(), fault.code(),
-                    MatchFor(injected).ShortDebugString());
+    absl::StrAppend(&key, fault.action(), fault.trigger().during(), fault.code(), fault.pod(),
+                    fault.seconds(), MatchFor(injected).ShortDebugString());
   }
   for (const Root& root : run.roots) {
     if (!root.is_link()) key += RedactedIdOf(root, redactor);
@@ -147,6 +150,22 @@ reports::CauseReport CauseOf(Search& search, const Cause& cause) {
   return report;
 }
 
+// The matrix of the HTML report shows this text. It has no values, which may be secret.
+std::string ToleratedText(const RunResult& run) {
+  constexpr size_t kListedMax = 8;
+  std::vector<std::string> places;
+  for (const Difference& one : run.tolerated) {
+    const std::string place = absl::StrCat(TitleOf(FamilyOf(one.object)),
+                                           one.field.empty() ? "" : " ", GenericPath(one.field));
+    if (!absl::c_linear_search(places, place)) places.push_back(place);
+  }
+  if (const size_t count = places.size(); count > kListedMax) {
+    places.resize(kListedMax);
+    places.push_back(absl::StrCat("and ", count - kListedMax, " more"));
+  }
+  return absl::StrCat("healthy, but different in ", absl::StrJoin(places, ", "));
+}
+
 // Adds one check per distinct fault sequence. Conclude fails those that show a bug.
 void AddChecks(Search& search, reports::Result& result) {
   std::set<std::string> names;
@@ -161,6 +180,7 @@ void AddChecks(Search& search, reports::Result& result) {
     check->mutable_position()->Assign(run.position.begin(), run.position.end());
     for (const uint32_t part : ComplexityOf(run)) check->add_complexity(part);
     check->set_status(reports::Check::passed);
+    if (run.differences.empty() && !run.tolerated.empty()) check->set_message(ToleratedText(run));
     if (run.differences.empty()) continue;
     if (const std::optional<Clause> clause = OnlyFaultOf(run.history, search.snapshots())) {
       check->mutable_only_fault()->set_before(clause->before);
@@ -266,9 +286,6 @@ void AddNotes(Search& search, reports::Result& result) {
   for (const int32_t step : search.success().ignored_steps) {
     result.add_notes(absl::StrCat("the controller changes nothing after step ", step, " (",
                                   config::LabelOf(steps.at(step - 1)), ")"));
-  }
-  for (const Difference& difference : search.cluster_fault_effects()) {
-    result.add_notes("cluster-fault changes the end state: " + LineOf(difference));
   }
   for (const std::string& note : search.oracle().notes()) result.add_notes(note);
   for (const auto& [command, times] : search.oracle().repeated()) {

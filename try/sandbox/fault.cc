@@ -29,6 +29,9 @@ std::strong_ordering CompareField(const FieldDescriptor* field, const Message& a
     case FieldDescriptor::CPPTYPE_STRING:
       return access.GetString(a, field) <=> access.GetString(b, field);
     case FieldDescriptor::CPPTYPE_MESSAGE:
+      // A Fault contains a Fault, so comparing two absent ones would never end.
+      if (!access.HasField(a, field) && !access.HasField(b, field))
+        return std::strong_ordering::equal;
       return CompareMessages(access.GetMessage(a, field), access.GetMessage(b, field));
     default:
       STOPGAP_UNREACHABLE("a field of a fault has a type that cannot be compared");
@@ -71,7 +74,8 @@ std::strong_ordering protocol::operator<=>(const WriteTarget& a, const WriteTarg
 Trigger AtStart(int64_t step) { return TriggerAt(Trigger::START, step); }
 Trigger BeforeWrite(const WriteTarget& write) { return TriggerAt(Trigger::BEFORE_WRITE, write); }
 Trigger AfterWrite(const WriteTarget& write) { return TriggerAt(Trigger::AFTER_WRITE, write); }
-Trigger BeforeConvergence(int64_t step) { return TriggerAt(Trigger::BEFORE_CONVERGENCE, step); }
+Trigger WhileIdle(int64_t step) { return TriggerAt(Trigger::WHILE_IDLE, step); }
+Trigger BeforeStep(int64_t step) { return TriggerAt(Trigger::BEFORE_STEP, step); }
 Trigger AfterConvergence(int64_t step) { return TriggerAt(Trigger::AFTER_CONVERGENCE, step); }
 
 int32_t StepOf(const Fault& fault) {

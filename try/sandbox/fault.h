@@ -30,7 +30,8 @@ using protocol::WriteTarget;
 Trigger AtStart(int64_t step = 0);
 Trigger BeforeWrite(const WriteTarget& write);
 Trigger AfterWrite(const WriteTarget& write);
-Trigger BeforeConvergence(int64_t step);
+Trigger WhileIdle(int64_t step);
+Trigger BeforeStep(int64_t step);
 Trigger AfterConvergence(int64_t step);
 
 // Returns the number of workload steps that precede the fault's trigger.

@@ -36,7 +36,6 @@ struct RunRequest {
   uint32_t skipped_seconds = 0;   // Shifts the clock.
                                   // See protocol::RunRequest.
   bool without_controller = false;
-  bool without_cluster_faults = false;
   int32_t extended_step = 0;
   uint32_t extended_seconds = 0;
 
@@ -113,7 +112,7 @@ inline Segment WholeRun(const RunRequest& request, const RunRecord& record) {
 
 // Returns whether Shortcuts::kCut may have kept the run from showing something.
 inline bool IsShortened(const Segment& run) {
-  return run.record->was_cut || (run.request.may_be_cut() && run.record->polls_when_idle);
+  return run.request.may_be_cut() && (run.record->was_cut || run.record->polls_when_idle);
 }
 
 // An execution from the initial snapshot across restarts, oldest segment first. Each segment starts

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "try/state/entries.h"
 
 namespace try_ {
 namespace {
@@ -19,6 +20,10 @@ std::string ShortValue(const std::string& value) {
   const std::string text = value.substr(1, value.size() - 2);
   const auto is_part = [](char c) { return absl::ascii_isalpha(c) || c == '_'; };
   return absl::c_all_of(text, is_part) ? text : value;
+}
+
+std::string SubjectTitleOf(const Difference& one) {
+  return IsAboutEntry(one) ? TitleOfEntry(one.field) : TitleOf(one.object);
 }
 
 // States the wrong result in a field, such as "Degraded stays True".
@@ -42,7 +47,7 @@ std::string WrongValueText(const Difference& one) {
 
 std::string LineOf(const Difference& difference) {
   return absl::StrCat(
-      TitleOf(difference.object), " ", Describe(difference),
+      SubjectTitleOf(difference), " ", Describe(difference),
       difference.step == 0 ? "" : absl::StrCat(" (after step ", difference.step, ")"));
 }
 
@@ -50,21 +55,26 @@ std::string TitleOf(const Difference& difference) {
   using Kind = Difference::Kind;
   const Kind kind = difference.kind;
   const Subject family = FamilyOf(difference.object);
+  if (IsAboutEntry(difference) && (kind == Kind::kExtra || kind == Kind::kMissing))
+    return (kind == Kind::kExtra ? "Extra " : "Missing ") + SubjectTitleOf(difference);
+  if (kind == Kind::kStaleAddress && family == ExternalState())
+    return absl::StrCat(TitleOfEntry(difference.field), " ", Describe(Difference{.kind = kind}));
   if (kind == Kind::kExtra) return "Extra " + TitleOf(family);
   if (kind == Kind::kMissing) return "Missing " + TitleOf(family);
   if (kind != Kind::kField && kind != Kind::kOrder) {
     return LineOf({.kind = kind,
                    .object = family,
                    .field = kind == Kind::kLate ? "" : difference.field,
-                   .expected = kind == Kind::kCopy ? "its copy" : ""});
+                   .expected = kind == Kind::kCopy ? "its copy" : difference.expected});
   }
   return absl::StrCat(TitleOf(family), ": ", WrongValueText(difference));
 }
 
 std::vector<uint32_t> ComplexityOf(const RunResult& result) {
   const History& history = result.history;
-  const size_t faults =
-      absl::c_count_if(history, [](const Segment& segment) { return segment.request.has_fault(); });
+  size_t faults = 0;
+  for (const Segment& segment : history)
+    faults += size_t{segment.request.has_fault()} + size_t{segment.request.fault.has_background()};
   const bool differs = !result.differences.empty();
   const size_t harm = differs ? static_cast<size_t>(result.lead.harm) : 0;
   const size_t effect = differs ? static_cast<size_t>(result.Leading().kind) : 0;

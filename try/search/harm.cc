@@ -66,6 +66,7 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
   if (is_one_of(
           {kDeposed, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating, kLeaderless}))
     return Harm::kStuck;
+  if (OracleOf(one) == OracleKind::kRecovery) return Harm::kStuck;
   if (OracleOf(one) != OracleKind::kState) return Harm::kOther;
   const bool is_own_status =
       one.kind == kField && IsInStatus(one) && context.custom_kinds.contains(one.object.kind);

@@ -81,6 +81,7 @@ InjectedFaults InjectedFaultsOf(const History& history, const Segment& reference
       add(StopOf(segment, action, snapshots));
       continue;
     }
+    if (segment.request.fault.has_background()) add({segment.request.fault.background()});
     if (segment.request.has_fault()) add(RequestedFaultOf(segment, reference, targets, snapshots));
     if (segment.crashed) add(StopOf(segment, kCrash, snapshots));
   }

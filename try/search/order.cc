@@ -86,12 +86,19 @@ Risk Lowered(Risk risk) {
   return risk == Risk::kLow ? risk : static_cast<Risk>(static_cast<int>(risk) - 1);
 }
 
+// Returns whether the run waits for a failing cluster, or for watches that lag by a minute.
+bool IsSlow(const PlannedRun& run) {
+  const bool lags_long = run.before.empty() && run.request.fault.seconds() >= 60;
+  return ActionOf(run).fails_cluster || lags_long;
+}
+
 // `target` is the index of the reference run's write that the run's fault names, if it names one.
 Risk RiskOf(const PlannedRun& run, std::optional<size_t> target, const Segment& reference,
             SnapshotStore& snapshots) {
   const FaultAction& action = ActionOf(run);
   if (action.serves_old_state)
     return RiskOfStaleState(run.before.back(), target.value(), snapshots);
+  if (IsSlow(run)) return Risk::kLow;  // The first run of each kind is early anyway.
   Risk risk = Risk::kMedium;  // Of an idle restart, and of a fault that lasts for the whole run.
   if (!run.before.empty()) {
     const Segment& crash = run.before.back();
@@ -112,7 +119,7 @@ std::vector<uint64_t> KeysOf(const std::vector<RatedRun>& runs) {
   std::map<std::pair<RunKind, Risk>, uint64_t> rounds;
   for (const RatedRun& run : runs) {
     const auto level = static_cast<uint64_t>(run.risk);
-    const uint64_t rank = static_cast<uint64_t>(Risk::kHighest) - level;
+    const uint64_t rank = static_cast<uint64_t>(Risk::kHighest) - level + (run.is_slow ? 1 : 0);
     keys.push_back(rank << kRoundBits | rounds[{run.kind, run.risk}]++);
   }
   return keys;
@@ -129,7 +136,7 @@ std::vector<RatedRun> Rate(const std::vector<PlannedRun>& runs, const Segment& r
   for (const PlannedRun& run : runs) {
     const auto found = indexes.find(run.request.fault.trigger().write());
     const auto target = found == indexes.end() ? std::nullopt : std::optional(found->second);
-    rated.push_back({KindOf(run), RiskOf(run, target, reference, snapshots)});
+    rated.push_back({KindOf(run), RiskOf(run, target, reference, snapshots), IsSlow(run)});
   }
   return rated;
 }

@@ -19,6 +19,7 @@ enum class Risk : uint8_t { kLow, kMedium, kHigh, kHighest };
 struct RatedRun {
   RunKind kind;  // See KindOf.
   Risk risk;
+  bool is_slow = false;  // Its risk is low, and it follows the other runs of that risk.
 };
 
 // Rates each of `runs`, which are the first faults of a plan for `reference`.

@@ -48,6 +48,8 @@ std::vector<PlannedRun> Plan::After(const History& history) {
       });
   if (history.back().record->end == RunRecord::End::kTerminated) {
     Continue(history, runs);  // A crash may lead to the same state, but need not be selected.
+  } else if (ClusterFailureIn(history) != nullptr) {
+    if (history.size() == 1) AddFaultsInRecovery(history[0], runs);
   } else if (planner_.options().thorough && !has_programs) {
     AddCrashes(history, runs);
   } else if (is_restart_after_one_crash) {
@@ -69,6 +71,36 @@ void Plan::AddCrashes(History history, std::vector<PlannedRun>& runs) {
     if (crash.writes < before_fault) continue;
     const bool is_new_state = states_.insert(KeyOf(history)).second;
     if (is_new_state) Continue(history, runs);
+  }
+}
+
+// Adds a fault of the controller to a fault of the cluster. Without --thorough, that happens only
+// at each kind of write that the reference run lacks and that does more than report a status.
+void Plan::AddFaultsInRecovery(const Segment& failure, std::vector<PlannedRun>& runs) const {
+  const Fault& fault = failure.request.fault;
+  if (fault.trigger().has_write() || ActionOf(fault).removes_inputs) return;
+  const bool is_thorough = planner_.options().thorough;
+  const std::vector<WriteRecord>& writes = failure.record->writes;
+  std::vector<size_t> targets;
+  std::set<std::string> groups = usual_;
+  for (size_t i = failure.record->observations.impact().writes(); i < writes.size(); ++i) {
+    const WriteRecord& write = writes[i];
+    const bool is_own =
+        write.by() == WriteRecord::CONTROLLER || write.by() == WriteRecord::EXTERNAL;
+    if (!is_own || !IsSignificant(write) || write.step() != StepOf(fault)) continue;
+    const bool is_new_action =
+        write.subresource() != "status" && groups.insert(GroupOf(write)).second;
+    if (is_new_action || is_thorough) targets.push_back(i);
+  }
+  if (targets.empty()) return;
+  if (ActionOf(fault).lasts || is_thorough) {
+    for (RunRequest& request : planner_.RunsBeside(failure, targets))
+      runs.push_back({{}, std::move(request)});
+  }
+  if (ActionOf(fault).lasts) return;
+  for (const Segment& crash : CrashesOf(failure, snapshots_)) {
+    if (!EndsConverged(crash) && absl::c_binary_search(targets, crash.writes - 1))
+      Continue({crash}, runs);
   }
 }
 

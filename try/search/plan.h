@@ -33,6 +33,7 @@ class Plan {
   engine::Key128 KeyOf(const History& history);
   void Continue(const History& history, std::vector<PlannedRun>& runs) const;
   void AddCrashes(History history, std::vector<PlannedRun>& runs);
+  void AddFaultsInRecovery(const Segment& failure, std::vector<PlannedRun>& runs) const;
   void AddSecondCrashes(History history, std::vector<PlannedRun>& runs);
 
   const Planner& planner_;

@@ -44,6 +44,7 @@ const FaultAction& ActionOf(const PlannedRun& run) {
 }
 
 RunKind KindOf(const PlannedRun& run) {
+  if (ActionOf(run).fails_cluster) return {RankOf(ActionOf(run).name)};
   const Trigger& trigger = run.request.fault.trigger();
   return {RankOf(ActionOf(run).name), trigger.moment(), trigger.during()};
 }
@@ -53,7 +54,9 @@ std::vector<const FaultAction*> Planner::ActionsFor(const RunRecord& reference) 
   std::vector<const FaultAction*> actions;
   for (const FaultAction* action : kFaultActions) {
     const bool is_out_of_focus = is_focused && action->is_excluded_by_focus;
-    if (IsSelected(*action, options_) && !is_out_of_focus) actions.push_back(action);
+    const bool takes_too_long = action->lasts && !options_.has_virtual_clock;
+    if (IsSelected(*action, options_) && !is_out_of_focus && !takes_too_long)
+      actions.push_back(action);
   }
   return actions;
 }
@@ -66,7 +69,7 @@ PlanInput Planner::InputFor(const RunRecord& reference) const {
 bool Planner::MayRestartWithFault(const History& history) const {
   if (options_.thorough) return true;
   const Segment& last = history.back();
-  if (history.size() > 1 || !last.crashed) return false;
+  if (history.size() > 1 || !last.crashed || last.request.has_fault()) return false;
   return EndsConverged(last) ||
          absl::c_binary_search(SampledWrites(*last.record, options_), last.writes - 1);
 }
@@ -91,15 +94,36 @@ std::vector<RunRequest> Planner::RunsAfter(const History& history,
   if (follows_shutdown || IsSelected(kCrash, options_)) runs.push_back({.snapshot = snapshot});
   if (!MayRestartWithFault(history)) return runs;
   for (const FaultAction* action : ActionsFor(reference)) {
+    // The health of a run is judged step by step, against current objects.
+    if (ClusterFailureIn(history) != nullptr && !action->delays_start) continue;
     if (action->plan_restart != nullptr) add(action->plan_restart({options_, snapshots_, history}));
   }
   return runs;
 }
 
+std::vector<RunRequest> Planner::RunsBeside(const Segment& failure,
+                                            const std::vector<size_t>& writes) const {
+  if (writes.empty()) return {};
+  const PlanInput input = InputFor(*failure.record);
+  std::vector<RunRequest> runs;
+  for (const FaultAction* action : ActionsFor(*failure.record)) {
+    if (!action->fails_write || (!action->is_basic && !options_.thorough)) continue;
+    for (Fault fault : action->plan(input)) {
+      const auto is_target = [&](size_t i) { return input.targets[i] == fault.trigger().write(); };
+      if (absl::c_none_of(writes, is_target)) continue;
+      *fault.mutable_background() = failure.request.fault;
+      runs.push_back({.snapshot = options_.start, .fault = fault});
+    }
+  }
+  return runs;
+}
+
 std::string Planner::WhyUnplanned(const FaultAction& action, const RunRecord& reference) const {
+  if (action.must_be_named && !IsSelected(action, options_)) return "only if `faults` names it";
   if (!IsSelected(action, options_))
     return options_.faults.empty() ? "only with --thorough" : "not selected by `faults`";
   if (action.is_excluded_by_focus && IsFocused(reference)) return "excluded by `focus`";
+  if (action.lasts && !options_.has_virtual_clock) return "not in real time";
   return action.why_unplanned;
 }
 

@@ -29,6 +29,11 @@ class Planner {
   // restart counts as the fault that precedes it.
   std::vector<RunRequest> RunsAfter(const History& history, const RunRecord& reference) const;
 
+  // Returns the runs that repeat `failure`, a run from the initial snapshot whose only fault is one
+  // of the cluster, and that also fail one of the writes with these indexes.
+  std::vector<RunRequest> RunsBeside(const Segment& failure,
+                                     const std::vector<size_t>& writes) const;
+
   // Returns why a plan for `reference` has no run with this action, as a clause.
   std::string WhyUnplanned(const FaultAction& action, const RunRecord& reference) const;
 
@@ -51,7 +56,8 @@ class Planner {
 // before it.
 const FaultAction& ActionOf(const PlannedRun& run);
 
-// An action at one kind of moment. The search gives each such kind an early run.
+// An action at one kind of moment. A fault of the cluster is one kind at any moment. The search
+// gives each such kind an early run.
 struct RunKind {
   size_t rank;  // See RankOf.
   Trigger::Moment moment = Trigger::START;

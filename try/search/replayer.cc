@@ -17,6 +17,7 @@ namespace {
 PlannerOptions WithoutSampling(PlannerOptions options) {
   options.thorough = true;
   options.faults.clear();
+  for (const FaultAction* action : kFaultActions) options.faults.emplace_back(action->name);
   return options;
 }
 
@@ -120,7 +121,17 @@ absl::StatusOr<std::vector<Segment>> Replayer::ExecuteAfter(const History& histo
                                                             const schedule::Run& run, uint32_t seed,
                                                             bool any_occurrence) {
   const auto fault_of = [](const RunRequest& one) { return one.fault; };
-  ASSIGN_OR_RETURN(const std::vector<RunRequest> requests, RunsAfter(history, seed));
+  ASSIGN_OR_RETURN(std::vector<RunRequest> requests, RunsAfter(history, seed));
+  if (run.fault().has_background()) {
+    schedule::Run alone;
+    *alone.mutable_fault() = run.fault().background();
+    ASSIGN_OR_RETURN(const std::vector<Segment> failures,
+                     ExecuteAfter(history, alone, seed, false));
+    if (failures.empty()) return failures;
+    std::vector<size_t> writes(failures[0].writes);
+    absl::c_iota(writes, 0);
+    requests = planner_.RunsBeside(failures[0], writes);
+  }
   std::vector<Segment> executed;
   for (RunRequest request : Matching(requests, fault_of, run.fault(), run, any_occurrence)) {
     if (request.old_version != run.old_version()) continue;

@@ -15,6 +15,7 @@
 #include "try/faults/action.h"
 #include "try/oracles/state.h"
 #include "try/search/harm.h"
+#include "try/state/entries.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -38,6 +39,7 @@ std::string IncarnationsIn(const Snapshot& snapshot, const Subject& family) {
 // Returns the part of a snapshot that a difference is about, to be compared with other results.
 std::string Probe(const Snapshot& snapshot, const Difference& one) {
   const Object* object = snapshot.Find(one.object);
+  if (IsAboutEntry(one)) return EntriesIn(snapshot).contains(one.field) ? "exists" : "";
   const bool is_about_value = one.kind == kField || one.kind == Difference::Kind::kOrder;
   const bool is_about_existence =
       one.kind == kMissing || one.kind == kExtra || one.kind == kTerminating;
@@ -96,6 +98,7 @@ struct Departure {
     kProcess,      // A failure of the controller itself.
     kWrong,        // A write that the reference run lacks.
     kMissed,       // A write of the reference run that the history lacks.
+    kUnhealthy,    // The lasting effect of a fault of the cluster. Its index is the check.
     kWrongStatus,  // A status usually reflects other differences.
     kMissedStatus,
     kTiming,
@@ -151,6 +154,8 @@ Departure DepartureOf(const Difference& one, const Course& failing, const Course
   if (IsAboutTiming(one)) return {Departure::kTiming};
   if (OracleOf(one) == OracleKind::kProgress || one.kind == kLeaderless)
     return {Departure::kProcess};
+  if (OracleOf(one) == OracleKind::kRecovery)
+    return {Departure::kUnhealthy, static_cast<size_t>(one.kind)};
   if (OracleOf(one) == OracleKind::kInvariant || OracleOf(one) == OracleKind::kAvailability)
     return {Departure::kEvent};
   if (const std::optional<size_t> index = MissedWrite(one, failing, reference))
@@ -190,7 +195,12 @@ bool Affects(const Segment& segment, size_t index, Difference one, SnapshotStore
   const WriteRecord& write = segment.record->writes[index];
   const bool is_object = one.object.type == Subject::Type::kObject;
   if (is_object && FamilyOf(snapshots.SubjectOf(write)) != FamilyOf(one.object)) return false;
-  if (one.kind == kDeleted && write.verb() != "delete") return false;
+  if (IsAboutEntry(one) && OracleOf(one) == OracleKind::kEffects) {
+    const bool exists = !Probe(snapshots.Get(write.snapshot()), one).empty();
+    if (exists == (one.kind == kDeleted)) return false;
+  } else if (one.kind == kDeleted && write.verb() != "delete") {
+    return false;
+  }
   if ((one.kind == kRepeated || one.kind == kOmitted) && write.verb() == "delete") return false;
   if (!one.condition_status.empty()) one.field += ".status";  // Later writes may reword it.
   return Probe(snapshots.Get(StateBefore(segment, index)), one) !=
@@ -240,6 +250,15 @@ std::string WayOfDropping(const History& history) {
   return action.fails_write ? "write" : "";
 }
 
+// Returns the value of Root::fault for a history with a fault of the cluster. Many causes leave a
+// resource unready, so only the fault tells them apart. All ways of losing a Pod count as one.
+std::string KindOfFailure(const History& history) {
+  const Segment* failure = ClusterFailureIn(history);
+  STOPGAP_CHECK(failure != nullptr, "the history has no fault of the cluster");
+  const FaultAction& action = ActionOf(*ClusterFaultIn(failure->request.fault));
+  return action.stops_pod ? "" : action.name;
+}
+
 // A request that fails after a crash is no cause of its own if the crash alone does the same harm.
 void LinkWithPlainRestart(const History& history, Root root, Roots& roots) {
   const bool has_other_fault = history.back().request.has_fault() && root.fault.empty();
@@ -259,6 +278,7 @@ Root RootAt(const Departure& departure, const Difference& one, const std::string
   const std::string path = one.kind == kRolled ? "spec.template" : GenericPath(one.field);
   Root root = {
       .subject = GeneralSubjectOf(one), .path = path.substr(0, path.find("[]")), .calls = calls};
+  if (IsAboutEntry(one) || one.kind == kStaleAddress) root.path = FamilyOfEntry(one.field);
   // A record of history or a random choice takes any number of values for one cause.
   const bool is_record =
       absl::c_any_of(std::array{Qualifier::kCumulative, Qualifier::kRevision, Qualifier::kReordered,
@@ -322,6 +342,11 @@ Roots RootsOfDeparture(const History& history, const Differences& differences,
     if (OmitsFirstReaction(earliest, usual)) {
       root.fault = WayOfDropping(history);
       LinkWithPlainRestart(history, root, roots);
+    }
+    if (OracleOf(one) == OracleKind::kRecovery) {
+      root.fault = KindOfFailure(history);
+      root.check = one.kind;
+      root.path = FamilyOfEntry(root.path);
     }
     roots.insert(root);
     const bool is_in_state = one.stem.has_value();
@@ -392,6 +417,13 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
     }
     root.only_connects = !root.is_link() && (fails_verification || loses_success);
     roots.insert(root);
+  }
+  // An informer that has ended leaves objects missing in the first step, and outdated in a later
+  // one.
+  for (const Difference& one : differences) {
+    const bool is_unrecovered = one.kind == kUnrecovered && one.severity == Severity::kError;
+    if (is_unrecovered && !KindOfFailure(history).empty())
+      roots.insert({.check = one.kind, .fault = KindOfFailure(history), .only_connects = true});
   }
   return roots;
 }

@@ -31,6 +31,7 @@ Texts KnownNamesOf(const schedule::Run& run, const History& history, SnapshotSto
 Fault AsScheduled(Fault fault) {
   fault.clear_snapshot();
   fault.clear_step_labels();
+  if (fault.has_background()) *fault.mutable_background() = AsScheduled(fault.background());
   if (fault.trigger().has_write()) fault.mutable_trigger()->mutable_write()->clear_changes();
   return fault;
 }
@@ -74,6 +75,16 @@ absl::Status CheckScheduledRun(const schedule::Run& run, size_t steps) {
   if (!has_known_steps)
     return absl::InvalidArgumentError(
         absl::StrCat("expected steps of the workload, which has ", steps));
+  if (fault.has_background()) {
+    schedule::Run alone;
+    *alone.mutable_fault() = fault.background();
+    if (absl::Status status = CheckScheduledRun(alone, steps); !status.ok()) return status;
+    const bool is_cluster_fault =
+        ActionOf(alone.fault()).fails_cluster && !alone.fault().trigger().has_write();
+    if (!is_cluster_fault || !ActionOf(fault).fails_write)
+      return absl::InvalidArgumentError(
+          "expected a fault of the cluster as the background of a failed write");
+  }
   const Trigger::Moment moment = run.crash().trigger().moment();
   const bool is_crash_point =
       moment == Trigger::AFTER_WRITE || moment == Trigger::AFTER_CONVERGENCE;
@@ -87,6 +98,8 @@ Fault FaultOf(const schedule::Run& run, const std::vector<std::string>& workload
   STOPGAP_CHECK(CheckScheduledRun(run, workload.size()).ok(), "the run is invalid");
   Fault fault = AsScheduled(run.fault());  // A file must not choose the path of a snapshot.
   fault.set_step_labels(StepLabelsOf(fault, workload));
+  if (fault.has_background())
+    fault.mutable_background()->set_step_labels(StepLabelsOf(fault.background(), workload));
   return fault;
 }
 

@@ -162,7 +162,7 @@ std::vector<std::string> LimitsOfContainers(const RunRecord& reference,
   std::vector<std::string> limits = {
       "killing an init container or a Job's container; a crash at a command that its Pod has "
       "already received in that step: not supported",
-      "power loss, network partitions, resource limits, file owners, and a Pod's "
+      "power loss, partitions other than a lost node, resource limits, file owners, and a Pod's "
       "readOnlyRootFilesystem, runAsNonRoot, shareProcessNamespace and activeDeadlineSeconds: "
       "not simulated",
       "what depends on the order of files that change within a second: their timestamps are equal"};
@@ -259,8 +259,7 @@ Success Search::EvidenceIn(const RunRecord& without_faults) {
   return without_controller == nullptr ? Success() : SuccessOf(without_faults, *without_controller);
 }
 
-// Keeps the problems and the missing evidence that make the result inconclusive. `without_faults`
-// has no cluster faults either.
+// Keeps the problems and the missing evidence that make the result inconclusive.
 void Search::SetHealth(Health health, const RunRecord& without_faults) {
   const bool has_converged = without_faults.end == RunRecord::End::kConverged;
   success_ = has_converged ? EvidenceIn(without_faults) : Success();
@@ -304,10 +303,7 @@ absl::Status Search::Probe() {
   return CheckHealth(health_);
 }
 
-RunRequest Search::RunWithoutFaults() const {
-  return {.snapshot = opened_.snapshot(),
-          .without_cluster_faults = !campaign().cluster_fault().empty()};
-}
+RunRequest Search::RunWithoutFaults() const { return {.snapshot = opened_.snapshot()}; }
 
 std::vector<std::string> Search::ProposeExpectations() {
   std::set<Subject> samples;
@@ -330,8 +326,6 @@ std::vector<std::string> Search::ProposeExpectations() {
 
 absl::Status Search::Begin() {
   results_.clear();
-  const bool has_cluster_faults = !campaign().cluster_fault().empty();
-  const RunRequest without_faults = RunWithoutFaults();
   const RunRecord* reference = pool_.Run(RunWithoutShortcuts(opened_.snapshot()));
   if (reference != nullptr && reference->end == RunRecord::End::kConverged) {
     pool_.set_longest_wait_ms(reference->longest_wait_ms);
@@ -340,12 +334,11 @@ absl::Status Search::Begin() {
       first_step_ = &(*options_.first_steps)[BeginningOf(opened_, *reference)];
       pool_.ShareRuns(*first_step_);
     }
-    if (has_cluster_faults) pool_.Prefetch(without_faults, 1);
     PrefetchExperiments(opened_.snapshot(), pool_);
     reference = pool_.Run({.snapshot = opened_.snapshot()});
   }
   RETURN_IF_ERROR(CheckReference(reference));
-  if (!has_cluster_faults) RETURN_IF_ERROR(CheckHealth(health_));
+  RETURN_IF_ERROR(CheckHealth(health_));
   oracle_ = std::make_unique<Oracle>(
       *reference, judge_, snapshots_,
       OracleOptions{opened_.snapshot(),
@@ -355,23 +348,19 @@ absl::Status Search::Begin() {
                       if (suspicion_.empty()) suspicion_ = TitleOf(one);
                     }});
   if (was_interrupted()) return absl::CancelledError("interrupted");
-  const auto runs_of = [&](Family family) {
-    const Planner planner(snapshots_, {.start = opened_.snapshot(), .faults = {NameOf(family)}});
+  const auto runs_of = [&](std::vector<std::string> faults) {
+    const Planner planner(snapshots_, {.start = opened_.snapshot(),
+                                       .faults = std::move(faults),
+                                       .has_images = !campaign().images().empty()});
     return planner.RunsAfter({}, *reference);
   };
-  oracle_->bookkeeping().set_lagging_runs(runs_of(Family::kWatches));
-  std::vector<RunRequest> failovers = runs_of(Family::kPods);
-  std::erase_if(failovers, [](const RunRequest& one) { return one.fault.trigger().has_write(); });
-  oracle_->set_failovers(std::move(failovers));
-  oracle_->bookkeeping().set_targets(TargetsOfController(*reference, snapshots_));
-  if (has_cluster_faults) {
-    const RunRecord* baseline = pool_.Run(without_faults);
-    if (baseline == nullptr) return absl::CancelledError("interrupted");
-    if (baseline->end != RunRecord::End::kConverged) return RunError(*baseline);
-    cluster_fault_effects_ =
-        CompareStates(snapshots_.Get(baseline->snapshot), snapshots_.Get(reference->snapshot));
-    SetHealth(HealthWithClusterFaults(*reference, *baseline), *baseline);
+  oracle_->bookkeeping().set_lagging_runs(runs_of({NameOf(Family::kWatches)}));
+  if (!reference->observations.real_images().empty()) {  // Only real members hold elections.
+    std::vector<RunRequest> failovers = runs_of({kKilledContainer.name, kEvictedPod.name});
+    std::erase_if(failovers, [](const RunRequest& one) { return one.fault.trigger().has_write(); });
+    oracle_->set_failovers(std::move(failovers));
   }
+  oracle_->bookkeeping().set_targets(TargetsOfController(*reference, snapshots_));
   AddOpaqueFiles(*reference, Rules(RulesOf(campaign())), snapshots_, reference_rules_, health_);
   RETURN_IF_ERROR(CheckHealth(health_));
   if (campaign().has_upgrade_from()) RETURN_IF_ERROR(CheckOldVersion());
@@ -388,7 +377,8 @@ PlannerOptions Search::PlannerOptionsOf() const {
 
                          .can_run_twice = opened_.isolated(),
                          .upgrade = campaign().has_upgrade_from(),
-                         .has_images = !campaign().images().empty()};
+                         .has_images = !campaign().images().empty(),
+                         .has_virtual_clock = opened_.virtual_clock()};
   plan.cuts_runs = !config::HasWholeRuns(campaign()) && !plan.has_images;
   for (const config::Step& step : config::ChangesOf(campaign())) {
     if (step.has_run()) plan.client_steps.insert(plan.workload.size());
@@ -453,6 +443,9 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   }
   if (const auto omissions = planner.Omissions(*reference_); !omissions.empty())
     unplanned_.push_back(absl::StrJoin(omissions, "; ") + ": only with --thorough");
+  if (absl::c_any_of(selected, [](const PlannedRun& run) { return ActionOf(run).lasts; }))
+    unplanned_.emplace_back(
+        "a crash during a fault of the cluster that lasts for minutes: not supported");
   if (reference_->horizon_ms > 0) {
     unplanned_.push_back(absl::StrCat("timers beyond ", Approximately(reference_->horizon_ms),
                                       " in a cluster that looks finished: only with --horizon"));
@@ -513,10 +506,22 @@ PlanSummary Search::Select(const Plan& plan) {
   for (const auto& [rank, count] : counts)
     parts.push_back(absl::StrCat(kFaultActions.at(rank)->name, " (", count, ")"));
   summary.runs = pending_.size();
-  summary.estimate_ms = pool_.EstimateMs(summary.runs - summary.shared);
+  summary.estimate_ms = pool_.EstimateMs(summary.runs - summary.shared + ExtraRunsForLongFaults());
   summary.judging_ms = pool_.EstimateMs(campaign().judging_runs_max());
   summary.kinds = absl::StrJoin(parts, ", ");
   return summary;
+}
+
+// The clock cannot jump over the timers of real containers. Returns the time that the queued faults
+// of the cluster and their back-offs last, in lengths of the reference run.
+size_t Search::ExtraRunsForLongFaults() const {
+  if (reference_->observations.real_images().empty()) return 0;
+  int64_t ms = 0;
+  for (const Pending& one : pending_) {
+    const Fault* fault = ClusterFaultIn(one.run.request.fault);
+    if (fault != nullptr && ActionOf(*fault).lasts) ms += int64_t{2'000} * fault->seconds();
+  }
+  return ms / std::max<int64_t>(reference_->ms, 1);
 }
 
 PlanSummary Search::Preview() {
@@ -720,7 +725,8 @@ RunResult Search::ResultOf(const History& history, const std::string& shown_id) 
   RunResult run = {.history = history,
                    .differences = verdict.differences,
                    .rules = verdict.rules,
-                   .faults = faults};
+                   .faults = faults,
+                   .tolerated = verdict.tolerated};
   AcceptKnownBugs(shown_id, run);
   const bool is_known_bug = HasError(verdict.differences) && !HasError(run.differences);
   // A missing run may have excused a difference, or have failed to.
@@ -819,7 +825,8 @@ void Search::Replay() {
 
 int64_t Search::RemainingMs() const {
   if (pending_.empty()) return 0;
-  return pool_.EstimateMs(pending_.size() + (runs_before_check_ ? judge_.runs_left() : 0));
+  return pool_.EstimateMs(pending_.size() + ExtraRunsForLongFaults() +
+                          (runs_before_check_ ? judge_.runs_left() : 0));
 }
 
 std::string Search::Progress(int64_t others_ms) const {

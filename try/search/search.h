@@ -179,8 +179,6 @@ class Search {
   // Sandbox errors and limits that left part of the search unexecuted.
   const std::vector<std::string>& incomplete() const { return incomplete_; }
   const std::vector<Cause>& causes() const { return causes_; }
-  // How the requested cluster faults change the reference run's end state.
-  const Differences& cluster_fault_effects() const { return cluster_fault_effects_; }
   // A write that Explore found only beyond the horizon.
   const std::optional<LateWrite>& late_write() const { return late_write_; }
   // Why equal requests may give different runs; empty if they do not.
@@ -209,6 +207,7 @@ class Search {
   absl::Status CheckReference(const RunRecord* reference);
   PlanSummary Select(const Plan& plan);
   void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& selected);
+  size_t ExtraRunsForLongFaults() const;
   void Enqueue(Pending next);
   void Inject(const Pending& next);
   std::optional<History> RunUntilFired(const Pending& next);
@@ -253,7 +252,6 @@ class Search {
   std::vector<std::string> incomplete_;
   Roots announced_;  // The roots of the bugs so far.
   std::vector<Cause> causes_;
-  Differences cluster_fault_effects_;
   std::optional<LateWrite> late_write_;
   Health health_;
   Success success_;

@@ -346,7 +346,6 @@ protocol::RunRequest WorkerPool::ToSandbox(const RunRequest& request) const {
   *run.mutable_fault() = request.fault;
   run.set_skipped_versions(request.skipped_versions);
   run.set_skipped_seconds(request.skipped_seconds);
-  run.set_without_cluster_faults(request.without_cluster_faults);
   run.set_extended_step(request.extended_step);
   run.set_extended_seconds(request.extended_seconds);
   run.set_seed(uint64_t{campaign.seed()} << 8 | request.seed);

@@ -39,6 +39,15 @@ std::multiset<std::string> Mentions(const StoredObject& object, const StoredObje
   return mentions;
 }
 
+// The node of a Pod depends on the order in which the Pods were created.
+void AddAnonymousNodes(const StoredObjects& objects, Renames& renames) {
+  for (const StoredObject* object : objects) {
+    if (!object->facts.is_interchangeable()) continue;
+    renames.emplace_back(object->facts.name(), "<a node>");
+    renames.emplace_back(object->facts.address(), "<address of a node>");
+  }
+}
+
 // Orders objects with alike generated names, without regard to those names.
 struct Structure {
   bool is_history;  // See protocol::Facts.
@@ -60,6 +69,7 @@ void SortByStructure(StoredObjects& alike, const StoredObjects& all, const Renam
   for (const StoredObject* object : alike) {
     Renames renames = Within(object->text, families);
     if (!object->facts.address().empty()) renames.emplace_back(object->facts.address(), "");
+    AddAnonymousNodes(all, renames);
     const Structure structure = {.is_history = object->facts.is_history(),
                                  .mentions = Mentions(*object, all, families),
                                  .fields = fields_of(*object, renames)};
@@ -117,10 +127,10 @@ Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of,
   }
   for (const StoredObject* object : objects) {
     const protocol::Facts& facts = object->facts;
-    if (facts.address().empty()) continue;
-    renames_.emplace_back(facts.address(),
-                          absl::StrCat("<address of ", TitleOf(subjects_.at(facts.uid())), ">"));
+    if (facts.address().empty() || facts.is_interchangeable()) continue;
+    renames_.emplace_back(facts.address(), AddressSymbolOf(subjects_.at(facts.uid())));
   }
+  AddAnonymousNodes(objects, renames_);
   // As a map's key, a name or an address has its dots escaped. See Escape in
   // internal/observe/facts.
   for (const auto& [name, symbol] : Renames(renames_)) {

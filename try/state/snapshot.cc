@@ -63,13 +63,12 @@ std::map<std::string, std::string> DigestsIn(const protocol::Snapshot& stored) {
   return {stored.objects().begin(), stored.objects().end()};
 }
 
-engine::Key128 KeyOfContent(const Snapshot& snapshot, const protocol::Snapshot& stored,
-                            const std::string& id) {
+engine::Key128 KeyOfContent(const Snapshot& snapshot, const std::string& id) {
   base::Hasher hasher;
   if (snapshot.has_hidden_state) hasher.Text(id);
   for (const auto& [subject, object] : snapshot.objects)
     hasher.Text(TitleOf(subject)).Hash(object->hash);
-  Texts events(stored.cluster_faults().begin(), stored.cluster_faults().end());
+  Texts events;
   for (const Subject& command : snapshot.commands) events.insert(TitleOf(command));
   for (const std::string& event : events) hasher.Text(event);
   const base::Hash128 hash = hasher.Int(base::Bits(snapshot.steps_done)).Finish();
@@ -146,6 +145,7 @@ Object& SnapshotStore::Convert(const StoredObject& stored, const Subject& family
   object.kind = facts.kind();
   object.name = facts.name();
   object.uid = facts.uid();
+  object.address = facts.address();
   object.family = family;
   object.stem = family;
   const bool has_literal_name = !facts.name().empty() && family.name == facts.name();
@@ -216,9 +216,10 @@ Snapshot SnapshotStore::Load(const std::string& id) {
   }
   for (const protocol::ExecRecord& exec : stored.execs())
     snapshot.commands.emplace_back(*commands_.insert(CommandOf(exec, renamer)).first);
+  snapshot.external_digest = stored.external();
   snapshot.steps_done = stored.steps_done();
   snapshot.has_hidden_state = stored.has_origin();
-  snapshot.key = KeyOfContent(snapshot, stored, id);
+  snapshot.key = KeyOfContent(snapshot, id);
   base::Hasher field_owners;
   for (const auto& [subject, object] : snapshot.objects) field_owners.Hash(object->field_owners);
   snapshot.field_owners = field_owners.Finish();

@@ -24,8 +24,9 @@ namespace try_ {
 
 struct Object : Content {
   std::string kind, name, uid;
-  Subject family;  // See FamilyOf.
-  Subject stem;    // The same, also without the parts that merely look numbered or random.
+  std::string address;  // See protocol::Facts.
+  Subject family;       // See FamilyOf.
+  Subject stem;         // The same, also without the parts that merely look numbered or random.
   std::optional<Subject> owner;  // The first one. A ReplicaSet stands for its Deployment.
   bool is_garbage = false;       // An owner, direct or not, no longer exists.
   bool is_deleting = false;      // It has a deletionTimestamp.
@@ -48,6 +49,9 @@ struct Snapshot {
   // Hash of the objects' field owners. No oracle compares them, but equal content has an equal
   // future only if they are equal too.
   base::Hash128 field_owners;
+  // Of the external state as it is stored. Its canonical form also changes when an object goes
+  // that it names.
+  std::string external_digest;
   // Whether it includes running programs or volumes. No other snapshot then has its key.
   bool has_hidden_state = false;
 

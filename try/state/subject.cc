@@ -82,6 +82,10 @@ std::string TitleOf(const Subject& subject) {
 
 std::string UidSymbolOf(const Subject& object) { return absl::StrCat("<", TitleOf(object), ">"); }
 
+std::string AddressSymbolOf(const Subject& object) {
+  return absl::StrCat("<address of ", TitleOf(object), ">");
+}
+
 bool IsNamedAfter(const Subject& object, const Subject& other) {
   return absl::StrContains(object.name, UidSymbolOf(other));
 }

@@ -59,6 +59,9 @@ std::string TitleOf(const Subject& subject);
 // Returns the text that replaces an object's UID: "<Task default/a>".
 std::string UidSymbolOf(const Subject& object);
 
+// The same for its IP address: "<address of Pod default/a-0>".
+std::string AddressSymbolOf(const Subject& object);
+
 // Returns whether the name of `object` contains the UID of `other`, as a volume's does its claim's.
 bool IsNamedAfter(const Subject& object, const Subject& other);
 

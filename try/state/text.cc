@@ -44,6 +44,10 @@ std::string WithWord(const std::string& text, const std::string& word,
   return out.append(text, copied, std::string::npos);
 }
 
+bool HasWord(const std::string& text, const std::string& word) {
+  return absl::StrContains(text, word) && WithWord(text, word, "") != text;
+}
+
 std::string WithPemBlocks(std::string text, Replacement replacement) {
   const std::string dashes = "-----";
   for (size_t begin = 0; (begin = text.find("-----BEGIN ", begin)) != std::string::npos; ++begin) {

@@ -24,6 +24,9 @@ std::string WithTokens(absl::string_view text, const char* separators, Replaceme
 std::string WithWord(const std::string& text, const std::string& word,
                      const std::string& replacement);
 
+// Returns whether `text` has such an occurrence. `word` must not be empty.
+bool HasWord(const std::string& text, const std::string& word);
+
 // Returns the maximal sequences of letters and digits, and the other characters one by one.
 std::vector<std::string> TokensOf(absl::string_view text);
 

@@ -19,8 +19,9 @@ namespace {
 // The kernel's internal results for an interrupted call. See: include/linux/errno.h.
 constexpr int64_t kRestartSys = -512, kRestartNoHandler = -514, kRestartBlock = -516;
 
-constexpr int kWritingCalls[] = {SYS_write,   SYS_writev,   SYS_sendto,
-                                 SYS_sendmsg, SYS_sendmmsg, SYS_sendfile};
+// A `connect` to a Pod on a lost node waits as a write does.
+constexpr int kWritingCalls[] = {SYS_write,    SYS_writev,   SYS_sendto, SYS_sendmsg,
+                                 SYS_sendmmsg, SYS_sendfile, SYS_connect};
 
 bool IsIn(const auto& calls, int number) { return std::ranges::count(calls, number) > 0; }
 

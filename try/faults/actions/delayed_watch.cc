@@ -10,17 +10,18 @@ namespace try_ {
 namespace {
 
 Faults PlanDelayedWatches(const PlanInput& input) {
-  constexpr uint32_t kDelaySeconds = 5;
   std::set<std::string> changed_kinds;
   for (const WriteRecord& write : input.reference.writes) {
     if (IsSignificant(write)) changed_kinds.insert(KindOf(write));
   }
   Faults faults;
-  for (const std::string& kind : changed_kinds) {
-    if (!absl::c_linear_search(input.reference.notified, kind)) continue;
-    Fault& fault = faults.emplace_back(kDelayedWatch.At(AtStart()));
-    fault.set_group_kind(kind);
-    fault.set_seconds(kDelaySeconds);
+  for (const uint32_t seconds : {5, 60}) {
+    for (const std::string& kind : changed_kinds) {
+      if (!absl::c_linear_search(input.reference.notified, kind)) continue;
+      Fault& fault = faults.emplace_back(kDelayedWatch.At(AtStart()));
+      fault.set_group_kind(kind);
+      fault.set_seconds(seconds);
+    }
   }
   return faults;
 }

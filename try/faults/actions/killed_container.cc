@@ -3,16 +3,17 @@
 #include <string>
 
 #include "try/faults/actions.h"
+#include "try/faults/pods.h"
 
 namespace try_ {
 namespace {
 
 Faults PlanKilledContainers(const PlanInput& input) {
-  return AtRunningPods(kKilledContainer, PodPart::kContainer, input);
+  return AtIdleAndBusyPods(kKilledContainer, Victims::kRealContainers, input);
 }
 
 std::string OmittedKilledContainers(const PlanInput& input) {
-  return PlanKilledContainers(input).empty() ? "" : "for each Pod at each write";
+  return PlanKilledContainers(input).empty() ? "" : "for each Pod at each point";
 }
 
 }  // namespace
@@ -21,9 +22,11 @@ const FaultAction kKilledContainer = {
     .name = "killed-container",
     .family = Family::kPods,
     .description = "container $container of Pod $pod is killed after $write",
+    .aftermath = "after a container's restart",
     .plan = PlanKilledContainers,
     .why_unplanned = "no long-running Pod has a container from `images`",
     .omission = OmittedKilledContainers,
+    .fails_cluster = true,
     .stops_pod = true,
 };
 

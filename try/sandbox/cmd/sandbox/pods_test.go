@@ -302,20 +302,20 @@ func TestContainersFromImages(t *testing.T) {
 			expect(t, once(), first)
 		}
 	})
-	t.Run("faults kill a container or delete a Pod", func(t *testing.T) {
-		killed := c.script(t, c.start, parseFault(t, `action: "killed-container" pod: "default/d*" container: "main" trigger {moment: BEFORE_CONVERGENCE}`), asksTwice)
+	t.Run("faults kill a container or evict a Pod", func(t *testing.T) {
+		killed := c.script(t, c.start, parseFault(t, `action: "killed-container" pod: "default/d*" container: "main" trigger {moment: WHILE_IDLE}`), asksTwice)
 		status := c.podAtEnd(t, killed, "db").Status.ContainerStatuses[0]
 		if !killed.ended.FaultFired || status.RestartCount != 1 || status.LastTerminationState.Terminated.ExitCode != 137 || !status.Ready {
 			t.Error(status)
 		}
-		deleted := c.script(t, c.start, parseFault(t, `action: "deleted-pod" pod: "default/db" trigger {moment: BEFORE_CONVERGENCE}`), asksTwice)
+		deleted := c.script(t, c.start, parseFault(t, `action: "evicted-pod" pod: "default/db" trigger {moment: WHILE_IDLE}`), asksTwice)
 		if !deleted.ended.FaultFired || c.podAtEnd(t, deleted, "db") != nil {
 			t.Error(deleted.ended)
 		}
-		if absent := c.script(t, c.start, parseFault(t, `action: "deleted-pod" pod: "default/*" pod_index: 1 trigger {moment: BEFORE_CONVERGENCE}`), asksTwice); absent.ended.FaultFired {
+		if absent := c.script(t, c.start, parseFault(t, `action: "evicted-pod" pod: "default/*" pod_index: 1 trigger {moment: WHILE_IDLE}`), asksTwice); absent.ended.FaultFired {
 			t.Error("a fault without a Pod has fired")
 		}
-		if absent := c.script(t, c.start, parseFault(t, `action: "killed-container" pod: "default/db" container: "other" trigger {moment: BEFORE_CONVERGENCE}`), asksTwice); absent.ended.FaultFired {
+		if absent := c.script(t, c.start, parseFault(t, `action: "killed-container" pod: "default/db" container: "other" trigger {moment: WHILE_IDLE}`), asksTwice); absent.ended.FaultFired {
 			t.Error("a fault without a container has fired")
 		}
 	})

@@ -215,21 +215,17 @@ type Campaign struct {
 	// default, most end once they have reached the state of the reference run.
 	WholeRuns *bool `protobuf:"varint,71,opt,name=whole_runs,json=wholeRuns" json:"whole_runs,omitempty"`
 	// The faults to inject, such as `crash`, or their families: `restarts`, `api`, `watches`,
-	// `leaders`, `pods`, `concurrency` or `all`. `no-NAME` excludes a fault or a family.
+	// `leaders`, `pods`, `nodes`, `concurrency`, `default` or `all`. `no-NAME` excludes a fault or a
+	// family.
 	//
-	// [Faults](faults.md) has the names. The default is all but `busy-cluster`, which `thorough`
-	// adds.
+	// [Faults](faults.md) has the names. `all` and `thorough` add `busy-cluster` to the default.
+	// `pruned-job` is injected only if you name it: `[default, pruned-job]`.
 	Faults []string `protobuf:"bytes,25,rep,name=faults" json:"faults,omitempty"`
 	// Decides all random choices: those of the controller, the stubs and the API server, and the
 	// orders in races. The same seed gives the same runs.
 	Seed *uint32 `protobuf:"varint,27,opt,name=seed,def=1" json:"seed,omitempty"`
 	// CEL expressions. Faults are injected only at writes to an object for which one of them holds.
 	Focus []string `protobuf:"bytes,21,rep,name=focus" json:"focus,omitempty"`
-	// Failures of Pods and Jobs to inject.
-	//
-	// `pod-fails`, `pod-evicted` and `job-lost` occur once per run, including the reference run.
-	// `jobs-pruned` deletes finished Jobs during each `downtime` fault.
-	ClusterFault []string `protobuf:"bytes,22,rep,name=cluster_fault,json=clusterFault" json:"cluster_fault,omitempty"`
 	// The shell command of an older version, which the controller replaces after each write.
 	UpgradeFrom *string `protobuf:"bytes,23,opt,name=upgrade_from,json=upgradeFrom" json:"upgrade_from,omitempty"`
 	// The number of distinct states from which to restart the controller, at most.
@@ -490,13 +486,6 @@ func (x *Campaign) GetSeed() uint32 {
 func (x *Campaign) GetFocus() []string {
 	if x != nil {
 		return x.Focus
-	}
-	return nil
-}
-
-func (x *Campaign) GetClusterFault() []string {
-	if x != nil {
-		return x.ClusterFault
 	}
 	return nil
 }
@@ -1854,7 +1843,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\xb8\x12\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\xde\x11\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1888,8 +1877,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x01NZ\x010b\n" +
 	"1000000000R\x04seed\x12\x1f\n" +
 	"\x05focus\x18\x15 \x03(\tB\t\x82\xb5\x18\x05\n" +
-	"\x03CELR\x05focus\x12X\n" +
-	"\rcluster_fault\x18\x16 \x03(\tB3\x82\xb5\x18/R\tpod-failsR\vpod-evictedR\bjob-lostR\vjobs-prunedR\fclusterFault\x12!\n" +
+	"\x03CELR\x05focus\x12!\n" +
 	"\fupgrade_from\x18\x17 \x01(\tR\vupgradeFrom\x125\n" +
 	"\n" +
 	"states_max\x18\x18 \x01(\r:\x042000B\x10\x82\xb5\x18\fZ\x011b\a1000000R\tstatesMax\x12;\n" +
@@ -1978,22 +1966,23 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x128\n" +
 	"\x06action\x18\x02 \x01(\tB \x82\xb5\x18\x1c\x18\x01R\x06ignoreR\x04noteR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xce\x06\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xc1\a\n" +
 	"\x05Match\x12\x0e\n" +
-	"\x02id\x18\t \x03(\tR\x02id\x12\xdb\x02\n" +
-	"\x05check\x18\x01 \x03(\tB\xc4\x02\x82\xb5\x18\xbf\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
-	"leaderlessR\bprogressR\n" +
+	"\x02id\x18\t \x03(\tR\x02id\x12\x8e\x03\n" +
+	"\x05check\x18\x01 \x03(\tB\xf7\x02\x82\xb5\x18\xf2\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
+	"leaderlessR\brecoveryR\vunrecoveredR\vno-failoverR\rstale-addressR\bprogressR\n" +
 	"crash-loopR\bhot-loopR\x0eno-convergenceR\ablockedR\adeposedR\brejectedR\x04lateR\x0ekeeps-changingR\x0estops-changingR\tinvariantR\x06verifyR\aunreadyR\x05errorR\x05check\x12)\n" +
 	"\x06object\x18\x02 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12'\n" +
 	"\x05owner\x18\x03 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x05owner\x12 \n" +
 	"\x05field\x18\x04 \x03(\tB\n" +
 	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
 	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
-	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\x85\x02\n" +
-	"\x04when\x18\a \x03(\tB\xf0\x01\x82\xb5\x18\xeb\x01R\x06variesR\n" +
+	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xc5\x02\n" +
+	"\x04when\x18\a \x03(\tB\xb0\x02\x82\xb5\x18\xab\x02R\x06variesR\n" +
 	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
 	"unfinishedR\tduplicateR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\brevisionR\n" +
-	"cumulativeR\treorderedR\bfailoverR\x05movedR\x04when\x12\x14\n" +
+	"cumulativeR\treorderedR\bfailoverR\x05movedR\tnames-podR\n" +
+	"other-copyR\ano-copyR\x10reported-failureR\fstarted-podsR\x04when\x12\x14\n" +
 	"\x05state\x18\b \x03(\tR\x05state\"\xed\x03\n" +
 	"\n" +
 	"FaultMatch\x12\x1a\n" +

@@ -42,9 +42,10 @@ const (
 	Trigger_START        Trigger_Moment = 0 // Before the controller starts.
 	Trigger_BEFORE_WRITE Trigger_Moment = 1 // When `write` arrives, before the API server sees it.
 	Trigger_AFTER_WRITE  Trigger_Moment = 2 // When `write` is stored, before the controller gets the response.
-	// When the system would converge after `step`. It converges only after the recovery.
-	Trigger_BEFORE_CONVERGENCE Trigger_Moment = 3
-	Trigger_AFTER_CONVERGENCE  Trigger_Moment = 4 // At the convergence point after `step`, before the next step.
+	// At the convergence point after `step`. The next step waits for another convergence point.
+	Trigger_WHILE_IDLE        Trigger_Moment = 3
+	Trigger_AFTER_CONVERGENCE Trigger_Moment = 4 // At the convergence point after `step`, before the next step.
+	Trigger_BEFORE_STEP       Trigger_Moment = 5 // Just before `step` is applied. For step 0, that is the START.
 )
 
 // Enum value maps for Trigger_Moment.
@@ -53,15 +54,17 @@ var (
 		0: "START",
 		1: "BEFORE_WRITE",
 		2: "AFTER_WRITE",
-		3: "BEFORE_CONVERGENCE",
+		3: "WHILE_IDLE",
 		4: "AFTER_CONVERGENCE",
+		5: "BEFORE_STEP",
 	}
 	Trigger_Moment_value = map[string]int32{
-		"START":              0,
-		"BEFORE_WRITE":       1,
-		"AFTER_WRITE":        2,
-		"BEFORE_CONVERGENCE": 3,
-		"AFTER_CONVERGENCE":  4,
+		"START":             0,
+		"BEFORE_WRITE":      1,
+		"AFTER_WRITE":       2,
+		"WHILE_IDLE":        3,
+		"AFTER_CONVERGENCE": 4,
+		"BEFORE_STEP":       5,
 	}
 )
 
@@ -199,7 +202,7 @@ func (x Obstacle_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Obstacle_Kind.Descriptor instead.
 func (Obstacle_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32, 0}
 }
 
 // The API error that the line quotes. The first one that fits applies.
@@ -252,7 +255,7 @@ func (x ErrorLine_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorLine_Topic.Descriptor instead.
 func (ErrorLine_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
 }
 
 type Streak_End int32
@@ -301,7 +304,7 @@ func (x Streak_End) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Streak_End.Descriptor instead.
 func (Streak_End) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35, 0}
 }
 
 type Ended_Reason int32
@@ -312,7 +315,7 @@ const (
 	Ended_TERMINATED  Ended_Reason = 2 // A shutdown fault stopped the controller.
 	Ended_EXITED      Ended_Reason = 3 // The controller is in a crash loop.
 	Ended_TIMEOUT     Ended_Reason = 4 // The controller did not converge, or made no request.
-	Ended_CUT         Ended_Reason = 5 // The system converged, and RunRequest.may_be_cut has omitted the later steps.
+	Ended_CUT         Ended_Reason = 5 // The system converged. RunRequest.may_be_cut or the fault omits the later steps.
 )
 
 // Enum value maps for Ended_Reason.
@@ -359,7 +362,7 @@ func (x Ended_Reason) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Reason.Descriptor instead.
 func (Ended_Reason) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
 }
 
 type Failure_Source int32
@@ -414,7 +417,7 @@ func (x Failure_Source) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Failure_Source.Descriptor instead.
 func (Failure_Source) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45, 0}
 }
 
 type Facts_Field_Type int32
@@ -463,7 +466,7 @@ func (x Facts_Field_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Facts_Field_Type.Descriptor instead.
 func (Facts_Field_Type) EnumDescriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47, 0, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0, 0}
 }
 
 type Request struct {
@@ -1176,8 +1179,7 @@ type RunRequest struct {
 	// Do not let jumps grow, whatever `longest_wait_ms` and `may_be_cut` permit.
 	AvoidsLongJumps bool `protobuf:"varint,11,opt,name=avoids_long_jumps,json=avoidsLongJumps,proto3" json:"avoids_long_jumps,omitempty"`
 	// Do not start `command`. The run shows what the workload and the cluster achieve on their own.
-	WithoutController    bool `protobuf:"varint,12,opt,name=without_controller,json=withoutController,proto3" json:"without_controller,omitempty"`
-	WithoutClusterFaults bool `protobuf:"varint,20,opt,name=without_cluster_faults,json=withoutClusterFaults,proto3" json:"without_cluster_faults,omitempty"` // Ignore Campaign.cluster_fault.
+	WithoutController bool `protobuf:"varint,12,opt,name=without_controller,json=withoutController,proto3" json:"without_controller,omitempty"`
 	// The resourceVersions and the seconds to skip at the start.
 	SkippedVersions uint32 `protobuf:"varint,21,opt,name=skipped_versions,json=skippedVersions,proto3" json:"skipped_versions,omitempty"`
 	SkippedSeconds  uint32 `protobuf:"varint,22,opt,name=skipped_seconds,json=skippedSeconds,proto3" json:"skipped_seconds,omitempty"`
@@ -1298,13 +1300,6 @@ func (x *RunRequest) GetAvoidsLongJumps() bool {
 func (x *RunRequest) GetWithoutController() bool {
 	if x != nil {
 		return x.WithoutController
-	}
-	return false
-}
-
-func (x *RunRequest) GetWithoutClusterFaults() bool {
-	if x != nil {
-		return x.WithoutClusterFaults
 	}
 	return false
 }
@@ -1695,6 +1690,9 @@ type Fault struct {
 	Pod           string `protobuf:"bytes,13,opt,name=pod,proto3" json:"pod,omitempty"`                            // NAMESPACE/NAME, in which "*" matches any text.
 	PodIndex      uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
 	Container     string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of that Pod's RunningPod.containers.
+	// A fault of the cluster that the same run injects earlier. Its trigger has no write, and it has
+	// no background of its own.
+	Background    *Fault `protobuf:"bytes,16,opt,name=background,proto3" json:"background,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1834,6 +1832,13 @@ func (x *Fault) GetContainer() string {
 	return ""
 }
 
+func (x *Fault) GetBackground() *Fault {
+	if x != nil {
+		return x.Background
+	}
+	return nil
+}
+
 // The time at which a fault's action begins. A trigger occurs at most once in a run.
 type Trigger struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1905,12 +1910,17 @@ func (x *Trigger) GetDuring() string {
 	return ""
 }
 
-// A Pod that always restarts, is not terminating and runs a container from an image.
+// A Pod of the application that always restarts, has started and is not terminating.
 type RunningPod struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // NAMESPACE/NAME.
-	// The names of the sidecars and main containers that are running from images. Never empty.
-	Containers    []string `protobuf:"bytes,2,rep,name=containers,proto3" json:"containers,omitempty"`
+	// The names of the sidecars and main containers that are running from images.
+	Containers []string `protobuf:"bytes,2,rep,name=containers,proto3" json:"containers,omitempty"`
+	Group      string   `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"` // Equal for the Pods of one PodGroup.
+	// Equal for Pods whose labels differ only in numbers and in the Pod's own name.
+	Role          string `protobuf:"bytes,4,opt,name=role,proto3" json:"role,omitempty"`
+	Node          string `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
+	IsGiven       bool   `protobuf:"varint,6,opt,name=is_given,json=isGiven,proto3" json:"is_given,omitempty"` // The user has created the Pod, so nobody has to replace it.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1957,6 +1967,34 @@ func (x *RunningPod) GetContainers() []string {
 		return x.Containers
 	}
 	return nil
+}
+
+func (x *RunningPod) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *RunningPod) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *RunningPod) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *RunningPod) GetIsGiven() bool {
+	if x != nil {
+		return x.IsGiven
+	}
+	return false
 }
 
 type Opened struct {
@@ -2593,6 +2631,7 @@ type Converged struct {
 	RunningPods    []*RunningPod `protobuf:"bytes,63,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"` // Sorted by name.
 	// The last line of Campaign.verify's output, or else its exit code. Empty if it has succeeded.
 	VerifyFailure string `protobuf:"bytes,64,opt,name=verify_failure,json=verifyFailure,proto3" json:"verify_failure,omitempty"`
+	View          uint32 `protobuf:"varint,65,opt,name=view,proto3" json:"view,omitempty"` // The index of this point's view in Observations.views.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2723,6 +2762,13 @@ func (x *Converged) GetVerifyFailure() string {
 		return x.VerifyFailure
 	}
 	return ""
+}
+
+func (x *Converged) GetView() uint32 {
+	if x != nil {
+		return x.View
+	}
+	return 0
 }
 
 // A change that recurs indefinitely, such as a heartbeat or a CronJob's Jobs. An exec has its Pod's
@@ -2921,6 +2967,7 @@ type Observations struct {
 	SimulatedImages []string          `protobuf:"bytes,16,rep,name=simulated_images,json=simulatedImages,proto3" json:"simulated_images,omitempty"`
 	UnusedImages    []string          `protobuf:"bytes,17,rep,name=unused_images,json=unusedImages,proto3" json:"unused_images,omitempty"` // The names in Campaign.images that nothing has run.
 	MissingFeatures []*MissingFeature `protobuf:"bytes,30,rep,name=missing_features,json=missingFeatures,proto3" json:"missing_features,omitempty"`
+	Impact          *Impact           `protobuf:"bytes,31,opt,name=impact,proto3" json:"impact,omitempty"` // Absent unless a fault of the cluster has begun.
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3081,6 +3128,84 @@ func (x *Observations) GetMissingFeatures() []*MissingFeature {
 	return nil
 }
 
+func (x *Observations) GetImpact() *Impact {
+	if x != nil {
+		return x.Impact
+	}
+	return nil
+}
+
+// What a fault of the cluster has done in a run. See try/oracles/recovery.h.
+type Impact struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Writes  uint32                 `protobuf:"varint,1,opt,name=writes,proto3" json:"writes,omitempty"`                 // The number of WriteRecords that precede it.
+	PodUids []string               `protobuf:"bytes,2,rep,name=pod_uids,json=podUids,proto3" json:"pod_uids,omitempty"` // The Pods that it has stopped, cut off or kept from starting.
+	// Whether it has replaced every Pod of a PodGroup, and no Pod of `pod_uids` mounts a claim.
+	LosesAllCopies bool `protobuf:"varint,3,opt,name=loses_all_copies,json=losesAllCopies,proto3" json:"loses_all_copies,omitempty"`
+	// The idle cluster just before the return of a node whose Pods have been evicted.
+	ViewWithoutNode *ClusterView `protobuf:"bytes,4,opt,name=view_without_node,json=viewWithoutNode,proto3" json:"view_without_node,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *Impact) Reset() {
+	*x = Impact{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Impact) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Impact) ProtoMessage() {}
+
+func (x *Impact) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Impact.ProtoReflect.Descriptor instead.
+func (*Impact) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *Impact) GetWrites() uint32 {
+	if x != nil {
+		return x.Writes
+	}
+	return 0
+}
+
+func (x *Impact) GetPodUids() []string {
+	if x != nil {
+		return x.PodUids
+	}
+	return nil
+}
+
+func (x *Impact) GetLosesAllCopies() bool {
+	if x != nil {
+		return x.LosesAllCopies
+	}
+	return false
+}
+
+func (x *Impact) GetViewWithoutNode() *ClusterView {
+	if x != nil {
+		return x.ViewWithoutNode
+	}
+	return nil
+}
+
 // A kind, a field or a container that a run has used. A real cluster may act on it, but the sandbox
 // does not.
 type MissingFeature struct {
@@ -3093,7 +3218,7 @@ type MissingFeature struct {
 
 func (x *MissingFeature) Reset() {
 	*x = MissingFeature{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3105,7 +3230,7 @@ func (x *MissingFeature) String() string {
 func (*MissingFeature) ProtoMessage() {}
 
 func (x *MissingFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[24]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3118,7 +3243,7 @@ func (x *MissingFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingFeature.ProtoReflect.Descriptor instead.
 func (*MissingFeature) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{24}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MissingFeature) GetName() string {
@@ -3147,7 +3272,7 @@ type HotLoop struct {
 
 func (x *HotLoop) Reset() {
 	*x = HotLoop{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3159,7 +3284,7 @@ func (x *HotLoop) String() string {
 func (*HotLoop) ProtoMessage() {}
 
 func (x *HotLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[25]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3172,7 +3297,7 @@ func (x *HotLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotLoop.ProtoReflect.Descriptor instead.
 func (*HotLoop) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{25}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HotLoop) GetWrite() *WriteRecord {
@@ -3208,14 +3333,18 @@ type ClusterView struct {
 	BlockedWrite *BlockedWrite      `protobuf:"bytes,5,opt,name=blocked_write,json=blockedWrite,proto3" json:"blocked_write,omitempty"`
 	Met          []*MetExpectation  `protobuf:"bytes,6,rep,name=met,proto3" json:"met,omitempty"` // The other expectations for this step.
 	// After the final deletions: the remaining objects for which Campaign.expect is false.
-	LapsedUids    []string `protobuf:"bytes,20,rep,name=lapsed_uids,json=lapsedUids,proto3" json:"lapsed_uids,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LapsedUids []string `protobuf:"bytes,20,rep,name=lapsed_uids,json=lapsedUids,proto3" json:"lapsed_uids,omitempty"`
+	// One for each of Campaign.expect, also in the steps after which that need not hold.
+	FinalExpectations []*InvariantResult `protobuf:"bytes,21,rep,name=final_expectations,json=finalExpectations,proto3" json:"final_expectations,omitempty"`
+	PodGroups         []*PodGroup        `protobuf:"bytes,22,rep,name=pod_groups,json=podGroups,proto3" json:"pod_groups,omitempty"` // As in Converged.
+	Services          []*ServiceView     `protobuf:"bytes,23,rep,name=services,proto3" json:"services,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ClusterView) Reset() {
 	*x = ClusterView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3356,7 @@ func (x *ClusterView) String() string {
 func (*ClusterView) ProtoMessage() {}
 
 func (x *ClusterView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[26]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3369,7 @@ func (x *ClusterView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterView.ProtoReflect.Descriptor instead.
 func (*ClusterView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{26}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ClusterView) GetStep() int32 {
@@ -3292,6 +3421,88 @@ func (x *ClusterView) GetLapsedUids() []string {
 	return nil
 }
 
+func (x *ClusterView) GetFinalExpectations() []*InvariantResult {
+	if x != nil {
+		return x.FinalExpectations
+	}
+	return nil
+}
+
+func (x *ClusterView) GetPodGroups() []*PodGroup {
+	if x != nil {
+		return x.PodGroups
+	}
+	return nil
+}
+
+func (x *ClusterView) GetServices() []*ServiceView {
+	if x != nil {
+		return x.Services
+	}
+	return nil
+}
+
+// A Service with a selector.
+type ServiceView struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	PodUids       []string               `protobuf:"bytes,3,rep,name=pod_uids,json=podUids,proto3" json:"pod_uids,omitempty"` // The selected Pods that are ready and not terminating.
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServiceView) Reset() {
+	*x = ServiceView{}
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServiceView) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServiceView) ProtoMessage() {}
+
+func (x *ServiceView) ProtoReflect() protoreflect.Message {
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServiceView.ProtoReflect.Descriptor instead.
+func (*ServiceView) Descriptor() ([]byte, []int) {
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *ServiceView) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *ServiceView) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ServiceView) GetPodUids() []string {
+	if x != nil {
+		return x.PodUids
+	}
+	return nil
+}
+
 type MetExpectation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Text  string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
@@ -3306,7 +3517,7 @@ type MetExpectation struct {
 
 func (x *MetExpectation) Reset() {
 	*x = MetExpectation{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3529,7 @@ func (x *MetExpectation) String() string {
 func (*MetExpectation) ProtoMessage() {}
 
 func (x *MetExpectation) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[27]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3542,7 @@ func (x *MetExpectation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetExpectation.ProtoReflect.Descriptor instead.
 func (*MetExpectation) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{27}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MetExpectation) GetText() string {
@@ -3386,7 +3597,7 @@ type ObjectView struct {
 
 func (x *ObjectView) Reset() {
 	*x = ObjectView{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3609,7 @@ func (x *ObjectView) String() string {
 func (*ObjectView) ProtoMessage() {}
 
 func (x *ObjectView) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[28]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3622,7 @@ func (x *ObjectView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectView.ProtoReflect.Descriptor instead.
 func (*ObjectView) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{28}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ObjectView) GetUid() string {
@@ -3526,7 +3737,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3538,7 +3749,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[29]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3551,7 +3762,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{29}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Condition) GetType() string {
@@ -3601,7 +3812,7 @@ type Obstacle struct {
 
 func (x *Obstacle) Reset() {
 	*x = Obstacle{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3613,7 +3824,7 @@ func (x *Obstacle) String() string {
 func (*Obstacle) ProtoMessage() {}
 
 func (x *Obstacle) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[30]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3626,7 +3837,7 @@ func (x *Obstacle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Obstacle.ProtoReflect.Descriptor instead.
 func (*Obstacle) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{30}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Obstacle) GetKind() Obstacle_Kind {
@@ -3662,7 +3873,7 @@ type ErrorLine struct {
 
 func (x *ErrorLine) Reset() {
 	*x = ErrorLine{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3674,7 +3885,7 @@ func (x *ErrorLine) String() string {
 func (*ErrorLine) ProtoMessage() {}
 
 func (x *ErrorLine) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[31]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3687,7 +3898,7 @@ func (x *ErrorLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorLine.ProtoReflect.Descriptor instead.
 func (*ErrorLine) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{31}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ErrorLine) GetText() string {
@@ -3724,7 +3935,7 @@ type LoggedError struct {
 
 func (x *LoggedError) Reset() {
 	*x = LoggedError{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3736,7 +3947,7 @@ func (x *LoggedError) String() string {
 func (*LoggedError) ProtoMessage() {}
 
 func (x *LoggedError) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[32]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3749,7 +3960,7 @@ func (x *LoggedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedError.ProtoReflect.Descriptor instead.
 func (*LoggedError) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{32}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LoggedError) GetFirst() *ErrorLine {
@@ -3794,7 +4005,7 @@ type Streak struct {
 
 func (x *Streak) Reset() {
 	*x = Streak{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3806,7 +4017,7 @@ func (x *Streak) String() string {
 func (*Streak) ProtoMessage() {}
 
 func (x *Streak) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[33]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3819,7 +4030,7 @@ func (x *Streak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Streak.ProtoReflect.Descriptor instead.
 func (*Streak) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{33}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Streak) GetCount() uint32 {
@@ -3864,7 +4075,7 @@ type UnservedApi struct {
 
 func (x *UnservedApi) Reset() {
 	*x = UnservedApi{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3876,7 +4087,7 @@ func (x *UnservedApi) String() string {
 func (*UnservedApi) ProtoMessage() {}
 
 func (x *UnservedApi) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[34]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3889,7 +4100,7 @@ func (x *UnservedApi) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnservedApi.ProtoReflect.Descriptor instead.
 func (*UnservedApi) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{34}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UnservedApi) GetResource() string {
@@ -3926,7 +4137,7 @@ type RefusedRequest struct {
 
 func (x *RefusedRequest) Reset() {
 	*x = RefusedRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3938,7 +4149,7 @@ func (x *RefusedRequest) String() string {
 func (*RefusedRequest) ProtoMessage() {}
 
 func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[35]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3951,7 +4162,7 @@ func (x *RefusedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRequest.ProtoReflect.Descriptor instead.
 func (*RefusedRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{35}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RefusedRequest) GetRequest() string {
@@ -4000,7 +4211,7 @@ type BlockedWrite struct {
 
 func (x *BlockedWrite) Reset() {
 	*x = BlockedWrite{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4012,7 +4223,7 @@ func (x *BlockedWrite) String() string {
 func (*BlockedWrite) ProtoMessage() {}
 
 func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[36]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4025,7 +4236,7 @@ func (x *BlockedWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWrite.ProtoReflect.Descriptor instead.
 func (*BlockedWrite) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{36}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BlockedWrite) GetActor() string {
@@ -4102,7 +4313,7 @@ type BlockedStep struct {
 
 func (x *BlockedStep) Reset() {
 	*x = BlockedStep{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4114,7 +4325,7 @@ func (x *BlockedStep) String() string {
 func (*BlockedStep) ProtoMessage() {}
 
 func (x *BlockedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[37]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4127,7 +4338,7 @@ func (x *BlockedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedStep.ProtoReflect.Descriptor instead.
 func (*BlockedStep) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{37}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *BlockedStep) GetNumber() int32 {
@@ -4194,7 +4405,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4206,7 +4417,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[38]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4219,7 +4430,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{38}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Ended) GetReason() Ended_Reason {
@@ -4395,7 +4606,7 @@ type InvariantResult struct {
 
 func (x *InvariantResult) Reset() {
 	*x = InvariantResult{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4407,7 +4618,7 @@ func (x *InvariantResult) String() string {
 func (*InvariantResult) ProtoMessage() {}
 
 func (x *InvariantResult) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[39]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4420,7 +4631,7 @@ func (x *InvariantResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvariantResult.ProtoReflect.Descriptor instead.
 func (*InvariantResult) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{39}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *InvariantResult) GetInvariant() string {
@@ -4472,7 +4683,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4484,7 +4695,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[40]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4497,7 +4708,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ControlRequest) GetAction() isControlRequest_Action {
@@ -4634,7 +4845,7 @@ type HttpMessage struct {
 
 func (x *HttpMessage) Reset() {
 	*x = HttpMessage{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4646,7 +4857,7 @@ func (x *HttpMessage) String() string {
 func (*HttpMessage) ProtoMessage() {}
 
 func (x *HttpMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[41]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4659,7 +4870,7 @@ func (x *HttpMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HttpMessage.ProtoReflect.Descriptor instead.
 func (*HttpMessage) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{41}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *HttpMessage) GetId() uint64 {
@@ -4733,7 +4944,7 @@ type Controlled struct {
 
 func (x *Controlled) Reset() {
 	*x = Controlled{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4745,7 +4956,7 @@ func (x *Controlled) String() string {
 func (*Controlled) ProtoMessage() {}
 
 func (x *Controlled) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[42]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4758,7 +4969,7 @@ func (x *Controlled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Controlled.ProtoReflect.Descriptor instead.
 func (*Controlled) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Controlled) GetResponse() *HttpMessage {
@@ -4816,7 +5027,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4828,7 +5039,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[43]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4841,7 +5052,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{43}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Failure) GetSource() Failure_Source {
@@ -4876,17 +5087,16 @@ func (x *Failure) GetSnapshot() string {
 // directory that the sandboxes share; the `snapshot` fields above hold such IDs. Each digest names
 // a file in objects/.
 type Snapshot struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Objects       map[string]string      `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // etcd key to the digest of the object's JSON.
-	Versions      map[string]uint64      `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // etcd key to the object's resourceVersion.
-	Version       uint64                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`                                                                             // The resourceVersion that lists return.
-	Execs         []*ExecRecord          `protobuf:"bytes,4,rep,name=execs,proto3" json:"execs,omitempty"`
-	Logs          map[string]string      `protobuf:"bytes,5,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // UID[/CONTAINER] to the digest of a log that has ended.
-	External      string                 `protobuf:"bytes,6,opt,name=external,proto3" json:"external,omitempty"`                                                                   // Digest of the external state; empty if there is none.
-	StepsDone     int32                  `protobuf:"varint,7,opt,name=steps_done,json=stepsDone,proto3" json:"steps_done,omitempty"`                                               // Workload steps already applied.
-	ClusterFaults []string               `protobuf:"bytes,8,rep,name=cluster_faults,json=clusterFaults,proto3" json:"cluster_faults,omitempty"`                                    // Cluster faults already injected.
-	TimeMs        int64                  `protobuf:"varint,9,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`                                                        // Unix time. A run from this snapshot starts at this time.
-	Locks         []string               `protobuf:"bytes,10,rep,name=locks,proto3" json:"locks,omitempty"`                                                                        // etcd keys of the leader election locks in `objects`.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Objects   map[string]string      `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`    // etcd key to the digest of the object's JSON.
+	Versions  map[string]uint64      `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // etcd key to the object's resourceVersion.
+	Version   uint64                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`                                                                             // The resourceVersion that lists return.
+	Execs     []*ExecRecord          `protobuf:"bytes,4,rep,name=execs,proto3" json:"execs,omitempty"`
+	Logs      map[string]string      `protobuf:"bytes,5,rep,name=logs,proto3" json:"logs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // UID[/CONTAINER] to the digest of a log that has ended.
+	External  string                 `protobuf:"bytes,6,opt,name=external,proto3" json:"external,omitempty"`                                                                   // Digest of the external state; empty if there is none.
+	StepsDone int32                  `protobuf:"varint,7,opt,name=steps_done,json=stepsDone,proto3" json:"steps_done,omitempty"`                                               // Workload steps already applied.
+	TimeMs    int64                  `protobuf:"varint,9,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`                                                        // Unix time. A run from this snapshot starts at this time.
+	Locks     []string               `protobuf:"bytes,10,rep,name=locks,proto3" json:"locks,omitempty"`                                                                        // etcd keys of the leader election locks in `objects`.
 	// ID of a Snapshot with the objects that no writer is responsible for: unmodified bootstrap
 	// objects and input CRDs, and the API server's own records, such as allocated addresses.
 	Hidden         string `protobuf:"bytes,15,opt,name=hidden,proto3" json:"hidden,omitempty"`
@@ -4903,7 +5113,7 @@ type Snapshot struct {
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4915,7 +5125,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[44]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4928,7 +5138,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{44}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Snapshot) GetObjects() map[string]string {
@@ -4978,13 +5188,6 @@ func (x *Snapshot) GetStepsDone() int32 {
 		return x.StepsDone
 	}
 	return 0
-}
-
-func (x *Snapshot) GetClusterFaults() []string {
-	if x != nil {
-		return x.ClusterFaults
-	}
-	return nil
 }
 
 func (x *Snapshot) GetTimeMs() int64 {
@@ -5049,7 +5252,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5061,7 +5264,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[45]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5074,7 +5277,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{45}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Origin) GetRequest() *RunRequest {
@@ -5111,7 +5314,7 @@ type ExecRecord struct {
 
 func (x *ExecRecord) Reset() {
 	*x = ExecRecord{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5123,7 +5326,7 @@ func (x *ExecRecord) String() string {
 func (*ExecRecord) ProtoMessage() {}
 
 func (x *ExecRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[46]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5136,7 +5339,7 @@ func (x *ExecRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecRecord.ProtoReflect.Descriptor instead.
 func (*ExecRecord) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{46}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ExecRecord) GetPod() string {
@@ -5189,12 +5392,14 @@ type Facts struct {
 	Stem      string `protobuf:"bytes,8,opt,name=stem,proto3" json:"stem,omitempty"`                         // The name with "*" for each part that looks numbered or random.
 	OwnerUid  string `protobuf:"bytes,9,opt,name=owner_uid,json=ownerUid,proto3" json:"owner_uid,omitempty"` // Of the first owner.
 	OwnerName string `protobuf:"bytes,10,opt,name=owner_name,json=ownerName,proto3" json:"owner_name,omitempty"`
-	Address   string `protobuf:"bytes,11,opt,name=address,proto3" json:"address,omitempty"`                         // A Pod's IP or a Service's cluster IP.
+	Address   string `protobuf:"bytes,11,opt,name=address,proto3" json:"address,omitempty"`                         // A Pod's IP, a Service's cluster IP, or an interchangeable Node's IP.
 	IsHistory bool   `protobuf:"varint,12,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"`   // A revision that a built-in controller keeps only for a rollback.
 	IsOneOff  bool   `protobuf:"varint,13,opt,name=is_one_off,json=isOneOff,proto3" json:"is_one_off,omitempty"`    // A Job, or a Pod that runs to completion and does not belong to one.
 	HasNoPods bool   `protobuf:"varint,15,opt,name=has_no_pods,json=hasNoPods,proto3" json:"has_no_pods,omitempty"` // A Job whose status counts no Pod, whether running or ended.
 	// A Job for a tick of a CronJob. Whether it exists depends on the time at which a run ends.
 	IsScheduled bool `protobuf:"varint,16,opt,name=is_scheduled,json=isScheduled,proto3" json:"is_scheduled,omitempty"`
+	// A Node that the sandbox has created. It does not matter which of these Nodes a Pod runs on.
+	IsInterchangeable bool `protobuf:"varint,17,opt,name=is_interchangeable,json=isInterchangeable,proto3" json:"is_interchangeable,omitempty"`
 	// The object's metadata.managedFields as sorted lines, without times and the keys of list items.
 	// They decide what a later server-side apply removes.
 	FieldOwners   string `protobuf:"bytes,14,opt,name=field_owners,json=fieldOwners,proto3" json:"field_owners,omitempty"`
@@ -5204,7 +5409,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5216,7 +5421,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[47]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5229,7 +5434,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Facts) GetFields() []*Facts_Field {
@@ -5337,6 +5542,13 @@ func (x *Facts) GetIsScheduled() bool {
 	return false
 }
 
+func (x *Facts) GetIsInterchangeable() bool {
+	if x != nil {
+		return x.IsInterchangeable
+	}
+	return false
+}
+
 func (x *Facts) GetFieldOwners() string {
 	if x != nil {
 		return x.FieldOwners
@@ -5356,7 +5568,7 @@ type ControlRequest_Start struct {
 
 func (x *ControlRequest_Start) Reset() {
 	*x = ControlRequest_Start{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5368,7 +5580,7 @@ func (x *ControlRequest_Start) String() string {
 func (*ControlRequest_Start) ProtoMessage() {}
 
 func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[50]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5381,7 +5593,7 @@ func (x *ControlRequest_Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Start.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Start) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 0}
 }
 
 func (x *ControlRequest_Start) GetCommand() []string {
@@ -5410,7 +5622,7 @@ type ControlRequest_Cluster struct {
 
 func (x *ControlRequest_Cluster) Reset() {
 	*x = ControlRequest_Cluster{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5422,7 +5634,7 @@ func (x *ControlRequest_Cluster) String() string {
 func (*ControlRequest_Cluster) ProtoMessage() {}
 
 func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[51]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5435,7 +5647,7 @@ func (x *ControlRequest_Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest_Cluster.ProtoReflect.Descriptor instead.
 func (*ControlRequest_Cluster) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{40, 1}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{42, 1}
 }
 
 func (x *ControlRequest_Cluster) GetControllers() []string {
@@ -5470,7 +5682,7 @@ type Facts_Field struct {
 
 func (x *Facts_Field) Reset() {
 	*x = Facts_Field{}
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5482,7 +5694,7 @@ func (x *Facts_Field) String() string {
 func (*Facts_Field) ProtoMessage() {}
 
 func (x *Facts_Field) ProtoReflect() protoreflect.Message {
-	mi := &file_try_sandbox_sandbox_proto_msgTypes[57]
+	mi := &file_try_sandbox_sandbox_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5495,7 +5707,7 @@ func (x *Facts_Field) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts_Field.ProtoReflect.Descriptor instead.
 func (*Facts_Field) Descriptor() ([]byte, []int) {
-	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{47, 0}
+	return file_try_sandbox_sandbox_proto_rawDescGZIP(), []int{49, 0}
 }
 
 func (x *Facts_Field) GetPath() string {
@@ -5577,7 +5789,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	" \x03(\v2\x1b.try_.protocol.FetchedImageR\x06images\x1a>\n" +
 	"\x10EnvironmentEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdd\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa7\x05\n" +
 	"\n" +
 	"RunRequest\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x18\n" +
@@ -5594,8 +5806,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"may_be_cut\x18\n" +
 	" \x01(\bR\bmayBeCut\x12*\n" +
 	"\x11avoids_long_jumps\x18\v \x01(\bR\x0favoidsLongJumps\x12-\n" +
-	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x124\n" +
-	"\x16without_cluster_faults\x18\x14 \x01(\bR\x14withoutClusterFaults\x12)\n" +
+	"\x12without_controller\x18\f \x01(\bR\x11withoutController\x12)\n" +
 	"\x10skipped_versions\x18\x15 \x01(\rR\x0fskippedVersions\x12'\n" +
 	"\x0fskipped_seconds\x18\x16 \x01(\rR\x0eskippedSeconds\x12#\n" +
 	"\rextended_step\x18\x17 \x01(\x05R\fextendedStep\x12)\n" +
@@ -5631,7 +5842,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"occurrence\x18\t \x01(\rR\n" +
 	"occurrence\x12\x18\n" +
 	"\achanges\x18\n" +
-	" \x01(\tR\achanges\"\xcf\x03\n" +
+	" \x01(\tR\achanges\"\x85\x04\n" +
 	"\x05Fault\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x120\n" +
 	"\atrigger\x18\x02 \x01(\v2\x16.try_.protocol.TriggerR\atrigger\x12\x1d\n" +
@@ -5650,24 +5861,33 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x0emax_rejections\x18\f \x01(\rR\rmaxRejections\x12\x10\n" +
 	"\x03pod\x18\r \x01(\tR\x03pod\x12\x1b\n" +
 	"\tpod_index\x18\x0e \x01(\rR\bpodIndex\x12\x1c\n" +
-	"\tcontainer\x18\x0f \x01(\tR\tcontainer\"\x85\x02\n" +
+	"\tcontainer\x18\x0f \x01(\tR\tcontainer\x124\n" +
+	"\n" +
+	"background\x18\x10 \x01(\v2\x14.try_.protocol.FaultR\n" +
+	"background\"\x8e\x02\n" +
 	"\aTrigger\x125\n" +
 	"\x06moment\x18\x01 \x01(\x0e2\x1d.try_.protocol.Trigger.MomentR\x06moment\x120\n" +
 	"\x05write\x18\x02 \x01(\v2\x1a.try_.protocol.WriteTargetR\x05write\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\x05R\x04step\x12\x16\n" +
-	"\x06during\x18\x04 \x01(\tR\x06during\"e\n" +
+	"\x06during\x18\x04 \x01(\tR\x06during\"n\n" +
 	"\x06Moment\x12\t\n" +
 	"\x05START\x10\x00\x12\x10\n" +
 	"\fBEFORE_WRITE\x10\x01\x12\x0f\n" +
-	"\vAFTER_WRITE\x10\x02\x12\x16\n" +
-	"\x12BEFORE_CONVERGENCE\x10\x03\x12\x15\n" +
-	"\x11AFTER_CONVERGENCE\x10\x04\"@\n" +
+	"\vAFTER_WRITE\x10\x02\x12\x0e\n" +
+	"\n" +
+	"WHILE_IDLE\x10\x03\x12\x15\n" +
+	"\x11AFTER_CONVERGENCE\x10\x04\x12\x0f\n" +
+	"\vBEFORE_STEP\x10\x05\"\x99\x01\n" +
 	"\n" +
 	"RunningPod\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
 	"containers\x18\x02 \x03(\tR\n" +
-	"containers\"\xb4\x02\n" +
+	"containers\x12\x14\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\x12\x12\n" +
+	"\x04role\x18\x04 \x01(\tR\x04role\x12\x12\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\x12\x19\n" +
+	"\bis_given\x18\x06 \x01(\bR\aisGiven\"\xb4\x02\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x1a\n" +
 	"\bisolated\x18\x02 \x01(\bR\bisolated\x12\x18\n" +
@@ -5736,7 +5956,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1c\n" +
 	"\tcontainer\x18\x04 \x01(\tR\tcontainer\x12\x14\n" +
 	"\x05ready\x18\x05 \x01(\rR\x05ready\x12\x1a\n" +
-	"\brequired\x18\x06 \x01(\rR\brequired\"\xa4\x04\n" +
+	"\brequired\x18\x06 \x01(\rR\brequired\"\xb8\x04\n" +
 	"\tConverged\x12\x1a\n" +
 	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\x05R\x04step\x12\x16\n" +
@@ -5754,7 +5974,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rrenewed_locks\x18= \x03(\tR\frenewedLocks\x12'\n" +
 	"\x0fabandoned_locks\x18> \x03(\tR\x0eabandonedLocks\x12<\n" +
 	"\frunning_pods\x18? \x03(\v2\x19.try_.protocol.RunningPodR\vrunningPods\x12%\n" +
-	"\x0everify_failure\x18@ \x01(\tR\rverifyFailure\"w\n" +
+	"\x0everify_failure\x18@ \x01(\tR\rverifyFailure\x12\x12\n" +
+	"\x04view\x18A \x01(\rR\x04view\"w\n" +
 	"\x0ePeriodicChange\x12\x1d\n" +
 	"\n" +
 	"group_kind\x18\x01 \x01(\tR\tgroupKind\x12\x1c\n" +
@@ -5764,7 +5985,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\bQuestion\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\",\n" +
 	"\x06Answer\x12\"\n" +
-	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xcc\a\n" +
+	"\rhas_work_left\x18\x01 \x01(\bR\vhasWorkLeft\"\xfb\a\n" +
 	"\fObservations\x120\n" +
 	"\x05views\x18\x01 \x03(\v2\x1a.try_.protocol.ClusterViewR\x05views\x12\x16\n" +
 	"\x06panics\x18\x02 \x03(\tR\x06panics\x12?\n" +
@@ -5786,14 +6007,20 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"realImages\x12)\n" +
 	"\x10simulated_images\x18\x10 \x03(\tR\x0fsimulatedImages\x12#\n" +
 	"\runused_images\x18\x11 \x03(\tR\funusedImages\x12H\n" +
-	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\"<\n" +
+	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\x12-\n" +
+	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\"\xad\x01\n" +
+	"\x06Impact\x12\x16\n" +
+	"\x06writes\x18\x01 \x01(\rR\x06writes\x12\x19\n" +
+	"\bpod_uids\x18\x02 \x03(\tR\apodUids\x12(\n" +
+	"\x10loses_all_copies\x18\x03 \x01(\bR\x0elosesAllCopies\x12F\n" +
+	"\x11view_without_node\x18\x04 \x01(\v2\x1a.try_.protocol.ClusterViewR\x0fviewWithoutNode\"<\n" +
 	"\x0eMissingFeature\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06remedy\x18\x02 \x01(\tR\x06remedy\"g\n" +
 	"\aHotLoop\x120\n" +
 	"\x05write\x18\x01 \x01(\v2\x1a.try_.protocol.WriteRecordR\x05write\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
-	"\x05paths\x18\x03 \x03(\tR\x05paths\"\xcb\x02\n" +
+	"\x05paths\x18\x03 \x03(\tR\x05paths\"\x8a\x04\n" +
 	"\vClusterView\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x05R\x04step\x12)\n" +
 	"\x10follows_deletion\x18\x02 \x01(\bR\x0ffollowsDeletion\x123\n" +
@@ -5802,7 +6029,15 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\rblocked_write\x18\x05 \x01(\v2\x1b.try_.protocol.BlockedWriteR\fblockedWrite\x12/\n" +
 	"\x03met\x18\x06 \x03(\v2\x1d.try_.protocol.MetExpectationR\x03met\x12\x1f\n" +
 	"\vlapsed_uids\x18\x14 \x03(\tR\n" +
-	"lapsedUids\"|\n" +
+	"lapsedUids\x12M\n" +
+	"\x12final_expectations\x18\x15 \x03(\v2\x1e.try_.protocol.InvariantResultR\x11finalExpectations\x126\n" +
+	"\n" +
+	"pod_groups\x18\x16 \x03(\v2\x17.try_.protocol.PodGroupR\tpodGroups\x126\n" +
+	"\bservices\x18\x17 \x03(\v2\x1a.try_.protocol.ServiceViewR\bservices\"Z\n" +
+	"\vServiceView\x12\x1c\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
+	"\bpod_uids\x18\x03 \x03(\tR\apodUids\"|\n" +
 	"\x0eMetExpectation\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1f\n" +
@@ -5991,7 +6226,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"CONTROLLER\x10\x02\x12\f\n" +
 	"\bINTERNAL\x10\x03\x12\b\n" +
-	"\x04USED\x10\x04\"\x88\x06\n" +
+	"\x04USED\x10\x04\"\xe1\x05\n" +
 	"\bSnapshot\x12>\n" +
 	"\aobjects\x18\x01 \x03(\v2$.try_.protocol.Snapshot.ObjectsEntryR\aobjects\x12A\n" +
 	"\bversions\x18\x02 \x03(\v2%.try_.protocol.Snapshot.VersionsEntryR\bversions\x12\x18\n" +
@@ -6000,8 +6235,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04logs\x18\x05 \x03(\v2!.try_.protocol.Snapshot.LogsEntryR\x04logs\x12\x1a\n" +
 	"\bexternal\x18\x06 \x01(\tR\bexternal\x12\x1d\n" +
 	"\n" +
-	"steps_done\x18\a \x01(\x05R\tstepsDone\x12%\n" +
-	"\x0ecluster_faults\x18\b \x03(\tR\rclusterFaults\x12\x17\n" +
+	"steps_done\x18\a \x01(\x05R\tstepsDone\x12\x17\n" +
 	"\atime_ms\x18\t \x01(\x03R\x06timeMs\x12\x14\n" +
 	"\x05locks\x18\n" +
 	" \x03(\tR\x05locks\x12\x16\n" +
@@ -6031,7 +6265,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\acommand\x18\x02 \x01(\tR\acommand\x12 \n" +
 	"\vcalled_kind\x18\xa0\x01 \x01(\tR\n" +
 	"calledKind\x12\x14\n" +
-	"\x05times\x18\x03 \x03(\tR\x05times\"\xe6\x04\n" +
+	"\x05times\x18\x03 \x03(\tR\x05times\"\x95\x05\n" +
 	"\x05Facts\x122\n" +
 	"\x06fields\x18\x01 \x03(\v2\x1a.try_.protocol.Facts.FieldR\x06fields\x12\x14\n" +
 	"\x05times\x18\x02 \x03(\tR\x05times\x12\x12\n" +
@@ -6051,7 +6285,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"is_one_off\x18\r \x01(\bR\bisOneOff\x12\x1e\n" +
 	"\vhas_no_pods\x18\x0f \x01(\bR\thasNoPods\x12!\n" +
-	"\fis_scheduled\x18\x10 \x01(\bR\visScheduled\x12!\n" +
+	"\fis_scheduled\x18\x10 \x01(\bR\visScheduled\x12-\n" +
+	"\x12is_interchangeable\x18\x11 \x01(\bR\x11isInterchangeable\x12!\n" +
 	"\ffield_owners\x18\x0e \x01(\tR\vfieldOwners\x1a\x8f\x01\n" +
 	"\x05Field\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
@@ -6076,7 +6311,7 @@ func file_try_sandbox_sandbox_proto_rawDescGZIP() []byte {
 }
 
 var file_try_sandbox_sandbox_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_try_sandbox_sandbox_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(Trigger_Moment)(0),            // 0: try_.protocol.Trigger.Moment
 	(WriteRecord_Writer)(0),        // 1: try_.protocol.WriteRecord.Writer
@@ -6110,47 +6345,49 @@ var file_try_sandbox_sandbox_proto_goTypes = []any{
 	(*Question)(nil),               // 29: try_.protocol.Question
 	(*Answer)(nil),                 // 30: try_.protocol.Answer
 	(*Observations)(nil),           // 31: try_.protocol.Observations
-	(*MissingFeature)(nil),         // 32: try_.protocol.MissingFeature
-	(*HotLoop)(nil),                // 33: try_.protocol.HotLoop
-	(*ClusterView)(nil),            // 34: try_.protocol.ClusterView
-	(*MetExpectation)(nil),         // 35: try_.protocol.MetExpectation
-	(*ObjectView)(nil),             // 36: try_.protocol.ObjectView
-	(*Condition)(nil),              // 37: try_.protocol.Condition
-	(*Obstacle)(nil),               // 38: try_.protocol.Obstacle
-	(*ErrorLine)(nil),              // 39: try_.protocol.ErrorLine
-	(*LoggedError)(nil),            // 40: try_.protocol.LoggedError
-	(*Streak)(nil),                 // 41: try_.protocol.Streak
-	(*UnservedApi)(nil),            // 42: try_.protocol.UnservedApi
-	(*RefusedRequest)(nil),         // 43: try_.protocol.RefusedRequest
-	(*BlockedWrite)(nil),           // 44: try_.protocol.BlockedWrite
-	(*BlockedStep)(nil),            // 45: try_.protocol.BlockedStep
-	(*Ended)(nil),                  // 46: try_.protocol.Ended
-	(*InvariantResult)(nil),        // 47: try_.protocol.InvariantResult
-	(*ControlRequest)(nil),         // 48: try_.protocol.ControlRequest
-	(*HttpMessage)(nil),            // 49: try_.protocol.HttpMessage
-	(*Controlled)(nil),             // 50: try_.protocol.Controlled
-	(*Failure)(nil),                // 51: try_.protocol.Failure
-	(*Snapshot)(nil),               // 52: try_.protocol.Snapshot
-	(*Origin)(nil),                 // 53: try_.protocol.Origin
-	(*ExecRecord)(nil),             // 54: try_.protocol.ExecRecord
-	(*Facts)(nil),                  // 55: try_.protocol.Facts
-	nil,                            // 56: try_.protocol.OpenRequest.EnvironmentEntry
-	nil,                            // 57: try_.protocol.RunRequest.EnvironmentEntry
-	(*ControlRequest_Start)(nil),   // 58: try_.protocol.ControlRequest.Start
-	(*ControlRequest_Cluster)(nil), // 59: try_.protocol.ControlRequest.Cluster
-	nil,                            // 60: try_.protocol.Controlled.ChangedEntry
-	nil,                            // 61: try_.protocol.Controlled.PodLogsEntry
-	nil,                            // 62: try_.protocol.Snapshot.ObjectsEntry
-	nil,                            // 63: try_.protocol.Snapshot.VersionsEntry
-	nil,                            // 64: try_.protocol.Snapshot.LogsEntry
-	(*Facts_Field)(nil),            // 65: try_.protocol.Facts.Field
-	(*Campaign)(nil),               // 66: try_.config.Campaign
-	(*Step)(nil),                   // 67: try_.config.Step
+	(*Impact)(nil),                 // 32: try_.protocol.Impact
+	(*MissingFeature)(nil),         // 33: try_.protocol.MissingFeature
+	(*HotLoop)(nil),                // 34: try_.protocol.HotLoop
+	(*ClusterView)(nil),            // 35: try_.protocol.ClusterView
+	(*ServiceView)(nil),            // 36: try_.protocol.ServiceView
+	(*MetExpectation)(nil),         // 37: try_.protocol.MetExpectation
+	(*ObjectView)(nil),             // 38: try_.protocol.ObjectView
+	(*Condition)(nil),              // 39: try_.protocol.Condition
+	(*Obstacle)(nil),               // 40: try_.protocol.Obstacle
+	(*ErrorLine)(nil),              // 41: try_.protocol.ErrorLine
+	(*LoggedError)(nil),            // 42: try_.protocol.LoggedError
+	(*Streak)(nil),                 // 43: try_.protocol.Streak
+	(*UnservedApi)(nil),            // 44: try_.protocol.UnservedApi
+	(*RefusedRequest)(nil),         // 45: try_.protocol.RefusedRequest
+	(*BlockedWrite)(nil),           // 46: try_.protocol.BlockedWrite
+	(*BlockedStep)(nil),            // 47: try_.protocol.BlockedStep
+	(*Ended)(nil),                  // 48: try_.protocol.Ended
+	(*InvariantResult)(nil),        // 49: try_.protocol.InvariantResult
+	(*ControlRequest)(nil),         // 50: try_.protocol.ControlRequest
+	(*HttpMessage)(nil),            // 51: try_.protocol.HttpMessage
+	(*Controlled)(nil),             // 52: try_.protocol.Controlled
+	(*Failure)(nil),                // 53: try_.protocol.Failure
+	(*Snapshot)(nil),               // 54: try_.protocol.Snapshot
+	(*Origin)(nil),                 // 55: try_.protocol.Origin
+	(*ExecRecord)(nil),             // 56: try_.protocol.ExecRecord
+	(*Facts)(nil),                  // 57: try_.protocol.Facts
+	nil,                            // 58: try_.protocol.OpenRequest.EnvironmentEntry
+	nil,                            // 59: try_.protocol.RunRequest.EnvironmentEntry
+	(*ControlRequest_Start)(nil),   // 60: try_.protocol.ControlRequest.Start
+	(*ControlRequest_Cluster)(nil), // 61: try_.protocol.ControlRequest.Cluster
+	nil,                            // 62: try_.protocol.Controlled.ChangedEntry
+	nil,                            // 63: try_.protocol.Controlled.PodLogsEntry
+	nil,                            // 64: try_.protocol.Snapshot.ObjectsEntry
+	nil,                            // 65: try_.protocol.Snapshot.VersionsEntry
+	nil,                            // 66: try_.protocol.Snapshot.LogsEntry
+	(*Facts_Field)(nil),            // 67: try_.protocol.Facts.Field
+	(*Campaign)(nil),               // 68: try_.config.Campaign
+	(*Step)(nil),                   // 69: try_.config.Step
 }
 var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	13, // 0: try_.protocol.Request.open:type_name -> try_.protocol.OpenRequest
 	14, // 1: try_.protocol.Request.run:type_name -> try_.protocol.RunRequest
-	48, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
+	50, // 2: try_.protocol.Request.control:type_name -> try_.protocol.ControlRequest
 	16, // 3: try_.protocol.Request.pause:type_name -> try_.protocol.PauseRequest
 	9,  // 4: try_.protocol.Request.interrupt:type_name -> try_.protocol.InterruptRequest
 	30, // 5: try_.protocol.Request.answer:type_name -> try_.protocol.Answer
@@ -6158,81 +6395,87 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	24, // 7: try_.protocol.Response.write:type_name -> try_.protocol.WriteRecord
 	27, // 8: try_.protocol.Response.converged:type_name -> try_.protocol.Converged
 	29, // 9: try_.protocol.Response.question:type_name -> try_.protocol.Question
-	46, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
-	51, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
-	50, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
+	48, // 10: try_.protocol.Response.ended:type_name -> try_.protocol.Ended
+	53, // 11: try_.protocol.Response.failed:type_name -> try_.protocol.Failure
+	52, // 12: try_.protocol.Response.controlled:type_name -> try_.protocol.Controlled
 	17, // 13: try_.protocol.Response.paused:type_name -> try_.protocol.Paused
 	15, // 14: try_.protocol.Response.recorded:type_name -> try_.protocol.Recorded
 	11, // 15: try_.protocol.Response.heartbeat:type_name -> try_.protocol.Heartbeat
 	12, // 16: try_.protocol.Response.image:type_name -> try_.protocol.FetchedImage
-	66, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
-	56, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
+	68, // 17: try_.protocol.OpenRequest.campaign:type_name -> try_.config.Campaign
+	58, // 18: try_.protocol.OpenRequest.environment:type_name -> try_.protocol.OpenRequest.EnvironmentEntry
 	12, // 19: try_.protocol.OpenRequest.images:type_name -> try_.protocol.FetchedImage
-	57, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
+	59, // 20: try_.protocol.RunRequest.environment:type_name -> try_.protocol.RunRequest.EnvironmentEntry
 	19, // 21: try_.protocol.RunRequest.fault:type_name -> try_.protocol.Fault
-	67, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
+	69, // 22: try_.protocol.Recorded.step:type_name -> try_.config.Step
 	1,  // 23: try_.protocol.WriteTarget.by:type_name -> try_.protocol.WriteRecord.Writer
 	20, // 24: try_.protocol.Fault.trigger:type_name -> try_.protocol.Trigger
-	0,  // 25: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
-	18, // 26: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
-	23, // 27: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
-	1,  // 28: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
-	47, // 29: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
-	26, // 30: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
-	21, // 31: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
-	25, // 32: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
-	47, // 33: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
-	28, // 34: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
-	26, // 35: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
-	21, // 36: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
-	34, // 37: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
-	34, // 38: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
-	40, // 39: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
-	39, // 40: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
-	42, // 41: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
-	43, // 42: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
-	44, // 43: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
-	44, // 44: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
-	45, // 45: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
-	33, // 46: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
-	32, // 47: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
-	24, // 48: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
-	36, // 49: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
-	47, // 50: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
-	44, // 51: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
-	35, // 52: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
-	37, // 53: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
-	38, // 54: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
-	2,  // 55: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
-	3,  // 56: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
-	39, // 57: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
-	41, // 58: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
-	4,  // 59: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
-	41, // 60: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
-	5,  // 61: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
-	31, // 62: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
-	58, // 63: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
-	49, // 64: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
-	49, // 65: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
-	59, // 66: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
-	49, // 67: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
-	49, // 68: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
-	60, // 69: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
-	61, // 70: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
-	6,  // 71: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
-	62, // 72: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
-	63, // 73: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
-	54, // 74: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
-	64, // 75: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
-	53, // 76: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
-	14, // 77: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
-	65, // 78: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
-	7,  // 79: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
-	80, // [80:80] is the sub-list for method output_type
-	80, // [80:80] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	19, // 25: try_.protocol.Fault.background:type_name -> try_.protocol.Fault
+	0,  // 26: try_.protocol.Trigger.moment:type_name -> try_.protocol.Trigger.Moment
+	18, // 27: try_.protocol.Trigger.write:type_name -> try_.protocol.WriteTarget
+	23, // 28: try_.protocol.Opened.skipped:type_name -> try_.protocol.SkippedInput
+	1,  // 29: try_.protocol.WriteRecord.by:type_name -> try_.protocol.WriteRecord.Writer
+	49, // 30: try_.protocol.WriteRecord.violations:type_name -> try_.protocol.InvariantResult
+	26, // 31: try_.protocol.WriteRecord.disrupted:type_name -> try_.protocol.PodGroup
+	21, // 32: try_.protocol.WriteRecord.running_pods:type_name -> try_.protocol.RunningPod
+	25, // 33: try_.protocol.WriteRecord.stack:type_name -> try_.protocol.Frame
+	49, // 34: try_.protocol.Converged.violations:type_name -> try_.protocol.InvariantResult
+	28, // 35: try_.protocol.Converged.periodic:type_name -> try_.protocol.PeriodicChange
+	26, // 36: try_.protocol.Converged.pod_groups:type_name -> try_.protocol.PodGroup
+	21, // 37: try_.protocol.Converged.running_pods:type_name -> try_.protocol.RunningPod
+	35, // 38: try_.protocol.Question.views:type_name -> try_.protocol.ClusterView
+	35, // 39: try_.protocol.Observations.views:type_name -> try_.protocol.ClusterView
+	42, // 40: try_.protocol.Observations.logged_errors:type_name -> try_.protocol.LoggedError
+	41, // 41: try_.protocol.Observations.last_error:type_name -> try_.protocol.ErrorLine
+	44, // 42: try_.protocol.Observations.unserved_apis:type_name -> try_.protocol.UnservedApi
+	45, // 43: try_.protocol.Observations.refused_requests:type_name -> try_.protocol.RefusedRequest
+	46, // 44: try_.protocol.Observations.blocked_write:type_name -> try_.protocol.BlockedWrite
+	46, // 45: try_.protocol.Observations.blocked_write_at_deletion:type_name -> try_.protocol.BlockedWrite
+	47, // 46: try_.protocol.Observations.blocked_step:type_name -> try_.protocol.BlockedStep
+	34, // 47: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
+	33, // 48: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
+	32, // 49: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
+	35, // 50: try_.protocol.Impact.view_without_node:type_name -> try_.protocol.ClusterView
+	24, // 51: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
+	38, // 52: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
+	49, // 53: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult
+	46, // 54: try_.protocol.ClusterView.blocked_write:type_name -> try_.protocol.BlockedWrite
+	37, // 55: try_.protocol.ClusterView.met:type_name -> try_.protocol.MetExpectation
+	49, // 56: try_.protocol.ClusterView.final_expectations:type_name -> try_.protocol.InvariantResult
+	26, // 57: try_.protocol.ClusterView.pod_groups:type_name -> try_.protocol.PodGroup
+	36, // 58: try_.protocol.ClusterView.services:type_name -> try_.protocol.ServiceView
+	39, // 59: try_.protocol.ObjectView.conditions:type_name -> try_.protocol.Condition
+	40, // 60: try_.protocol.ObjectView.obstacle:type_name -> try_.protocol.Obstacle
+	2,  // 61: try_.protocol.Obstacle.kind:type_name -> try_.protocol.Obstacle.Kind
+	3,  // 62: try_.protocol.ErrorLine.topic:type_name -> try_.protocol.ErrorLine.Topic
+	41, // 63: try_.protocol.LoggedError.first:type_name -> try_.protocol.ErrorLine
+	43, // 64: try_.protocol.LoggedError.streaks:type_name -> try_.protocol.Streak
+	4,  // 65: try_.protocol.Streak.end:type_name -> try_.protocol.Streak.End
+	43, // 66: try_.protocol.UnservedApi.plain_lists:type_name -> try_.protocol.Streak
+	5,  // 67: try_.protocol.Ended.reason:type_name -> try_.protocol.Ended.Reason
+	31, // 68: try_.protocol.Ended.observations:type_name -> try_.protocol.Observations
+	60, // 69: try_.protocol.ControlRequest.start:type_name -> try_.protocol.ControlRequest.Start
+	51, // 70: try_.protocol.ControlRequest.send:type_name -> try_.protocol.HttpMessage
+	51, // 71: try_.protocol.ControlRequest.respond:type_name -> try_.protocol.HttpMessage
+	61, // 72: try_.protocol.ControlRequest.cluster:type_name -> try_.protocol.ControlRequest.Cluster
+	51, // 73: try_.protocol.Controlled.response:type_name -> try_.protocol.HttpMessage
+	51, // 74: try_.protocol.Controlled.held:type_name -> try_.protocol.HttpMessage
+	62, // 75: try_.protocol.Controlled.changed:type_name -> try_.protocol.Controlled.ChangedEntry
+	63, // 76: try_.protocol.Controlled.pod_logs:type_name -> try_.protocol.Controlled.PodLogsEntry
+	6,  // 77: try_.protocol.Failure.source:type_name -> try_.protocol.Failure.Source
+	64, // 78: try_.protocol.Snapshot.objects:type_name -> try_.protocol.Snapshot.ObjectsEntry
+	65, // 79: try_.protocol.Snapshot.versions:type_name -> try_.protocol.Snapshot.VersionsEntry
+	56, // 80: try_.protocol.Snapshot.execs:type_name -> try_.protocol.ExecRecord
+	66, // 81: try_.protocol.Snapshot.logs:type_name -> try_.protocol.Snapshot.LogsEntry
+	55, // 82: try_.protocol.Snapshot.origin:type_name -> try_.protocol.Origin
+	14, // 83: try_.protocol.Origin.request:type_name -> try_.protocol.RunRequest
+	67, // 84: try_.protocol.Facts.fields:type_name -> try_.protocol.Facts.Field
+	7,  // 85: try_.protocol.Facts.Field.type:type_name -> try_.protocol.Facts.Field.Type
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_try_sandbox_sandbox_proto_init() }
@@ -6266,7 +6509,7 @@ func file_try_sandbox_sandbox_proto_init() {
 		(*Recorded_Created)(nil),
 		(*Recorded_Step)(nil),
 	}
-	file_try_sandbox_sandbox_proto_msgTypes[40].OneofWrappers = []any{
+	file_try_sandbox_sandbox_proto_msgTypes[42].OneofWrappers = []any{
 		(*ControlRequest_Start_)(nil),
 		(*ControlRequest_KillAll)(nil),
 		(*ControlRequest_Send)(nil),
@@ -6281,7 +6524,7 @@ func file_try_sandbox_sandbox_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_try_sandbox_sandbox_proto_rawDesc), len(file_try_sandbox_sandbox_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   58,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

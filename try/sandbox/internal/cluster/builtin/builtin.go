@@ -1,5 +1,5 @@
 // Package builtin lets the built-in controllers act on the API server. The package controllers decides
-// their next action; this one performs it, starts the Pods' programs, injects the cluster faults, and notices
+// their next action; this one performs it, starts the Pods' programs, and notices
 // when an action keeps failing.
 package builtin
 
@@ -63,10 +63,9 @@ type Kubelet interface {
 type Cluster struct {
 	config   Config
 	failures map[string]int // by action
-	faults   faults
 }
 
-// New returns built-in controllers without cluster faults.
+// New returns the built-in controllers.
 func New(config Config) *Cluster {
 	c := &Cluster{config: config, failures: map[string]int{}}
 	c.config.Options.Programs = config.Kubelet
@@ -74,12 +73,9 @@ func New(config Config) *Cluster {
 	return c
 }
 
-// EnableFaults applies the values of cluster-fault to all later actions.
-func (c *Cluster) EnableFaults(names []string) { c.faults.enabled = names }
-
 // optionsFor returns the options for one action.
-func (c *Cluster) optionsFor(state *protocol.Snapshot, podPeriod time.Duration) controllers.Options {
-	options := c.faults.apply(c.config.Options, state.ClusterFaults)
+func (c *Cluster) optionsFor(podPeriod time.Duration) controllers.Options {
+	options := c.config.Options
 	options.Now = c.config.Now()
 	options.PodPeriod = podPeriod
 	return options
@@ -131,10 +127,10 @@ const setUpLimit = time.Minute
 
 // Converge performs actions outside a run, until none is left or one must wait for the controller.
 // prepare precedes each action. Pods take no time, and their programs do not start.
-func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error {
+func (c *Cluster) Converge(prepare func() error) error {
 	loops := livelocks{}
 	for end := c.config.Now().Add(setUpLimit); c.config.Now().Before(end); {
-		if err := c.convergeImitated(state, prepare); err != nil {
+		if err := c.convergeImitated(prepare); err != nil {
 			return err
 		}
 		writes, err := c.realWrites()
@@ -157,7 +153,7 @@ func (c *Cluster) Converge(state *protocol.Snapshot, prepare func() error) error
 	return nil
 }
 
-func (c *Cluster) convergeImitated(state *protocol.Snapshot, prepare func() error) error {
+func (c *Cluster) convergeImitated(prepare func() error) error {
 	if err := c.refresh(); err != nil {
 		return err
 	}
@@ -166,7 +162,7 @@ func (c *Cluster) convergeImitated(state *protocol.Snapshot, prepare func() erro
 		if err := prepare(); err != nil {
 			return err
 		}
-		act, err := controllers.Next(c.config.Store.Objects(), c.optionsFor(state, 0))
+		act, err := controllers.Next(c.config.Store.Objects(), c.optionsFor(0))
 		if err != nil || act == nil || loops.obstacle(act) != "" {
 			return err
 		}

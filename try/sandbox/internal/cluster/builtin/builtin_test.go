@@ -22,7 +22,6 @@ type fixture struct {
 	*Run
 	store    *fake.Store
 	clock    fake.Clock
-	state    protocol.Snapshot
 	code     int
 	message  string
 	requests []string
@@ -75,16 +74,16 @@ func (f *fixture) send(method, uri, _ string, body []byte) (int, []byte, error) 
 }
 
 func newFixture(t *testing.T, controller string, objects ...*unstructured.Unstructured) *fixture {
-	f := &fixture{store: fake.NewStore(objects...), code: http.StatusOK, state: protocol.Snapshot{Logs: map[string]string{}}}
+	f := &fixture{store: fake.NewStore(objects...), code: http.StatusOK}
 	disabled, err := controllers.SelectOthers(controller)
 	fake.Check(t, err)
-	delete(disabled, "") // the cluster faults
+	delete(disabled, "") // the cleanup tool
 	cluster := New(Config{
 		Options: controllers.Options{Disabled: disabled}, Now: f.clock.Now, Store: f.store, Kinds: fake.Kinds{}, Send: f.send,
 		Kubelet: &f.kubelet,
 	})
 	f.Run = cluster.NewRun(RunConfig{
-		State: &f.state, Session: f, External: f,
+		Session: f, External: f,
 		Record: func(w *protocol.WriteRecord) {
 			w.Changed = w.Verb == "delete"
 			f.events = append(f.events, w.Verb+" "+w.Kind)
@@ -133,7 +132,7 @@ func TestAnActionWaitsForAWebhookWithoutBeingRecordedOrBlocked(t *testing.T) {
 	if len(f.requests) != 10 || f.events != nil || !f.IsPending() {
 		t.Errorf("%d requests, %v", len(f.requests), f.events)
 	}
-	fake.Check(t, f.cluster.Converge(&f.state, func() error { return nil }))
+	fake.Check(t, f.cluster.Converge(func() error { return nil }))
 	if len(f.requests) != 11 {
 		t.Errorf("set-up makes %d requests", len(f.requests)-10)
 	}
@@ -162,11 +161,11 @@ func TestDowntimeStopsAtDeadlinesAndPrunesJobs(t *testing.T) {
 	if !slices.Equal(jumps, []time.Duration{time.Minute, 59 * time.Minute}) || len(f.store.Objects()) != 0 {
 		t.Error(jumps)
 	}
-	f.cluster.EnableFaults([]string{"jobs-pruned"})
 	f.store.Put(finishedJob("b", ""))
 	if f.Step() {
-		t.Error("a Job is pruned while the controller is up")
+		t.Error("a Job is pruned without the fault")
 	}
+	f.SetFaults(controllers.Faults{PruneJobs: true})
 	f.PassDowntime(time.Second, advance)
 	if len(f.store.Objects()) != 0 {
 		t.Error("the Job is not pruned")
@@ -183,23 +182,6 @@ func TestTimersAreLateInALongDowntime(t *testing.T) {
 	})
 	if !slices.Equal(jumps, []time.Duration{2 * time.Hour, time.Hour, time.Hour}) || len(f.store.Objects()) != 0 {
 		t.Error(jumps)
-	}
-}
-
-func TestAClusterFaultHitsOneObjectAndIsSaved(t *testing.T) {
-	running := func(name string) *unstructured.Unstructured {
-		return fake.Object(`{apiVersion: batch/v1, kind: Job, metadata: {name: %s, namespace: shop, uid: %[1]s}, status: {active: 1}}`, name)
-	}
-	for isDisabled, left := range map[bool]int{false: 1, true: 2} {
-		f := newFixture(t, "ttl-after-finished", running("a"), running("b"))
-		f.cluster.EnableFaults([]string{"job-lost"})
-		if isDisabled {
-			f.DisableFaults()
-		}
-		f.Drain()
-		if len(f.store.Objects()) != left || !slices.Equal(f.state.ClusterFaults, []string{"job-lost"}) {
-			t.Errorf("disabled %v: %v, %v", isDisabled, f.requests, f.state.ClusterFaults)
-		}
 	}
 }
 
@@ -239,7 +221,7 @@ func TestOnlyARunWithAnIdleControllerWaitsForAPod(t *testing.T) {
 		},
 		"a short downtime": func(f *fixture) { f.PassDowntime(time.Second, func(d time.Duration) { f.clock.Elapsed += d }) },
 		"a busy loop":      func(f *fixture) { f.StepWithoutWaiting() },
-		"set-up":           func(f *fixture) { f.cluster.Converge(&f.state, func() error { return nil }) },
+		"set-up":           func(f *fixture) { f.cluster.Converge(func() error { return nil }) },
 		"a ControlRequest": func(f *fixture) {
 			f.cluster.Control(&protocol.ControlRequest_Cluster{Controllers: []string{"kubelet"}})
 		},

@@ -3,7 +3,6 @@ package builtin
 import (
 	"cmp"
 	"net/http"
-	"slices"
 	"time"
 
 	"stopgap.dev/sandbox/internal/cluster/apiserver"
@@ -32,7 +31,6 @@ type External interface {
 
 // RunConfig connects the built-in controllers to a run.
 type RunConfig struct {
-	State    *protocol.Snapshot // receives the injected faults
 	Session  Session
 	External External
 	// PodPeriod is as in controllers.Options.
@@ -49,6 +47,7 @@ type RunConfig struct {
 type Run struct {
 	cluster *Cluster
 	config  RunConfig
+	faults  controllers.Faults
 
 	isBlocked  bool // the next action keeps failing, and nothing has changed since
 	outlook    outlook
@@ -85,8 +84,31 @@ func (c *Cluster) NewRun(config RunConfig) *Run {
 	return &Run{cluster: c, config: config, livelocks: livelocks{}}
 }
 
-// DisableFaults treats all cluster faults as injected.
-func (r *Run) DisableFaults() { r.config.State.ClusterFaults = slices.Clone(r.cluster.faults.enabled) }
+// SetFaults replaces the failures of the cluster. Call it again if a callback begins to select other Pods.
+func (r *Run) SetFaults(faults controllers.Faults) {
+	r.faults = faults
+	r.outlook.version = 0
+	r.Unblock()
+}
+
+// Inject performs and records the request of a fault. If the API server refuses the request, it records nothing
+// and returns the server's message.
+func (r *Run) Inject(act *controllers.Act) (refusal string) {
+	if r.config.IsOver() {
+		return "the run was over"
+	}
+	code, response, err := r.cluster.perform(act)
+	if !r.check(err) {
+		return err.Error()
+	}
+	if code >= http.StatusBadRequest {
+		return apiserver.ErrorMessage(response)
+	}
+	w := recordOf(act, code)
+	w.Faulted = true
+	r.record(w)
+	return ""
+}
 
 // Deadline returns the next timer as of the last IsPending or Step, or the zero time.
 func (r *Run) Deadline() time.Time {
@@ -124,7 +146,7 @@ func (r *Run) isImitationPending() bool {
 		return r.outlook.isPending
 	}
 	r.outlook = outlook{version: version, reports: reports}
-	options := r.options()
+	options := r.Options()
 	options.OnDeadline = r.outlook.addDeadline
 	options.OnPodWait = func() { r.outlook.awaitsPod = true }
 	act, err := controllers.Next(c.config.Store.Objects(), options)
@@ -132,8 +154,10 @@ func (r *Run) isImitationPending() bool {
 	return r.outlook.isPending
 }
 
-func (r *Run) options() controllers.Options {
-	options := r.cluster.optionsFor(r.config.State, r.config.PodPeriod)
+// Options returns the options for an action at this time.
+func (r *Run) Options() controllers.Options {
+	options := r.cluster.optionsFor(r.config.PodPeriod)
+	options.Faults = r.faults
 	options.StartsPrograms = true
 	return options
 }
@@ -194,8 +218,6 @@ func (r *Run) Finish(advance func(time.Duration)) {
 // PassDowntime lets the built-in controllers work alone for d, and then Finish. After the first hour,
 // their timers may be late, so that a CronJob does not start thousands of Jobs in a week of downtime.
 func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
-	r.setDowntime(true)
-	defer r.setDowntime(false)
 	r.Drain()
 	now := r.cluster.config.Now
 	end, punctualUntil := now().Add(d), now().Add(time.Hour)
@@ -209,11 +231,6 @@ func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
 		r.Drain()
 	}
 	r.Finish(advance)
-}
-
-func (r *Run) setDowntime(isDowntime bool) {
-	r.cluster.faults.isDowntime = isDowntime
-	r.outlook.version = 0
 }
 
 // step prefers kube-controller-manager, as the imitated workload controllers precede the kubelet.
@@ -245,8 +262,6 @@ func (r *Run) step() *controllers.Act {
 	if !isAccepted {
 		w.Message = apiserver.ErrorMessage(response)
 		r.config.SetBlockedWrite(health.RejectedWrite(act, w.Message))
-	} else if fault := c.faults.injecting; fault != "" {
-		r.config.State.ClusterFaults = append(r.config.State.ClusterFaults, fault)
 	}
 	if webhooks.IsUnavailable(code, response) {
 		return nil // retried at the next idle point
@@ -307,7 +322,7 @@ func (r *Run) next() *controllers.Act {
 	if !isPending {
 		return nil
 	}
-	act, err := controllers.Next(r.cluster.config.Store.Objects(), r.options())
+	act, err := controllers.Next(r.cluster.config.Store.Objects(), r.Options())
 	if !r.check(err) {
 		return nil
 	}

@@ -249,5 +249,24 @@ func deploymentConditions(w *state, deployment, latest *object, all, updated []*
 	if len(all) == len(updated) && (wasOver || (len(updated) == wanted && w.countAvailable(latest) == wanted)) {
 		return w.conditions(now, "Progressing", "True", "NewReplicaSetAvailable", over, "lastUpdateTime")
 	}
-	return w.conditions(now, "Progressing", "True", "ReplicaSetUpdated", fmt.Sprintf("ReplicaSet %q is progressing.", latest.name), "lastUpdateTime")
+	hasProgressed := len(updated) > number(0, deployment.status, "updatedReplicas") ||
+		len(all) < number(0, deployment.status, "replicas") || countReady(all) > number(0, deployment.status, "readyReplicas")
+	return rolloutConditions(w, deployment, now, latest.name, hasProgressed)
+}
+
+// rolloutConditions sets the condition Progressing of an unfinished rollout. Its lastUpdateTime is the time of the
+// last progress. See https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#failed-deployment.
+func rolloutConditions(w *state, deployment *object, conditions []any, replicaSet string, hasProgressed bool) []any {
+	progressing := fmt.Sprintf("ReplicaSet %q is progressing.", replicaSet)
+	timedOut := fmt.Sprintf("ReplicaSet %q has timed out progressing.", replicaSet)
+	last := conditionOf(deployment, "Progressing")
+	isSameRollout := text(last, "message") == progressing || text(last, "message") == timedOut
+	if hasProgressed || !isSameRollout {
+		conditions = w.conditions(conditions, "Progressing", "True", "ReplicaSetUpdated", progressing)
+		at := slices.IndexFunc(conditions, func(one any) bool { return text(one, "type") == "Progressing" })
+		conditions[at] = with(part(conditions[at]), "lastUpdateTime", w.now())
+	} else if w.passed(text(last, "lastUpdateTime"), number(600, deployment.spec, "progressDeadlineSeconds")) {
+		conditions = w.conditions(conditions, "Progressing", "False", "ProgressDeadlineExceeded", timedOut, "lastUpdateTime")
+	}
+	return conditions
 }

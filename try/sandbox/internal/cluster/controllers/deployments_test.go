@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // image changes a Deployment's container image.
@@ -55,6 +56,9 @@ func TestADeploymentThatIsPausedOrCrashesKeepsItsOldPods(t *testing.T) {
 	s.apply("{kind: Deployment, metadata: {name: web, namespace: default}, spec: {paused: false}}")
 	s.settle()
 	s.expect("Deployment/", "status: {replicas: 3, updatedReplicas: 1, readyReplicas: 2, conditions: [{type: Available, status: 'True'}, {reason: ReplicaSetUpdated}]}")
+	s.options.Now = s.options.Now.Add(10 * time.Minute)
+	s.settle()
+	s.expect("Deployment/", "status: {conditions: [{}, {status: 'False', reason: ProgressDeadlineExceeded}]}")
 	s.options.PodFails = nil
 	s.settle()
 	s.expect("Deployment/", "status: {replicas: 2, updatedReplicas: 2, readyReplicas: 2, conditions: [{}, {reason: NewReplicaSetAvailable}]}")

@@ -43,7 +43,6 @@ var gaps = []struct {
 }{
 	{"DaemonSet", "spec.template.spec.affinity", sets("spec", "template", "spec", "affinity", "nodeAffinity")},
 	{"DaemonSet", "spec.template.spec.nodeSelector", sets("spec", "template", "spec", "nodeSelector")},
-	{"Deployment", "spec.progressDeadlineSeconds", exceedsProgressDeadline},
 	{"Endpoints", "mirroring", needsMirroring},
 	{"Node", "spec.taints", sets("spec", "taints")},
 	{"Pod", "on a missing Node", hasMissingNode},
@@ -58,13 +57,6 @@ func sets(path ...string) usage {
 func hasMissingNode(w *state, pod *object) bool {
 	node := text(pod.spec, "nodeName")
 	return node != "" && w.find(nodeKind, "", node) == nil
-}
-
-// exceedsProgressDeadline holds for a rollout that is unfinished after its deadline. Every Deployment has a deadline.
-func exceedsProgressDeadline(w *state, deployment *object) bool {
-	progress := conditionOf(deployment, "Progressing")
-	seconds := number(600, deployment.spec, "progressDeadlineSeconds")
-	return text(progress, "reason") == "ReplicaSetUpdated" && w.passed(text(progress, "lastUpdateTime"), seconds)
 }
 
 // needsMirroring holds for Endpoints that a client maintains. A real cluster copies them to EndpointSlices.

@@ -9,7 +9,6 @@ import (
 )
 
 func TestOnlyMissingFeaturesAreReported(t *testing.T) {
-	const rollout = `status: {conditions: [{type: Progressing, reason: ReplicaSetUpdated, lastUpdateTime: "2025-12-31T23:55:00Z"}]}`
 	for _, test := range []struct {
 		apiVersion, kind, content string
 		hasManager                bool
@@ -24,8 +23,6 @@ func TestOnlyMissingFeaturesAreReported(t *testing.T) {
 		{"batch/v1", "Job", "spec: {podReplacementPolicy: Failed}", false, "Job spec.podReplacementPolicy"},
 		{"batch/v1", "Job", "spec: {podReplacementPolicy: TerminatingOrFailed}", false, ""},
 		{"apps/v1", "StatefulSet", "spec: {ordinals: {start: 1, step: 2}}", false, "StatefulSet spec.ordinals.step"},
-		{"apps/v1", "Deployment", rollout, false, ""},
-		{"apps/v1", "Deployment", rollout + ", spec: {progressDeadlineSeconds: 60}", false, "Deployment spec.progressDeadlineSeconds"},
 		{"apps/v1", "DaemonSet", "spec: {template: {spec: {nodeSelector: {a: b}}}}", false, "DaemonSet spec.template.spec.nodeSelector"},
 		{"v1", "Pod", "spec: {nodeName: gone}", false, "Pod on a missing Node"},
 		{"v1", "Endpoints", "subsets: [{}]", false, "Endpoints mirroring"},

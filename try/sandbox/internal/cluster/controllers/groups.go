@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -28,11 +29,47 @@ func PodGroups(objects []*unstructured.Unstructured) (groups []*protocol.PodGrou
 	return groups
 }
 
+// Services returns the value of protocol.ClusterView.services.
+func Services(objects []*unstructured.Unstructured) (views []*protocol.ServiceView) {
+	w := newState(objects, Options{})
+	for _, service := range w.kinds[serviceKind] {
+		if !selectsPods(service) {
+			continue
+		}
+		view := &protocol.ServiceView{Namespace: service.namespace, Name: service.name}
+		for _, pod := range podsBehind(w, service) {
+			if serves(pod) {
+				view.PodUids = append(view.PodUids, pod.uid)
+			}
+		}
+		views = append(views, view)
+	}
+	return views
+}
+
+// AsRunningPod describes a Pod that always restarts, has started and is not terminating. It returns nil for any
+// other object. The caller sets the fields containers and is_given.
+func AsRunningPod(stored *unstructured.Unstructured) *protocol.RunningPod {
+	if !IsPod(stored) {
+		return nil
+	}
+	pod := newObject(stored)
+	if !runsForever(pod) || pod.deleting || ended(pod) || text(pod.status, "podIP") == "" {
+		return nil
+	}
+	return &protocol.RunningPod{
+		Name:  pod.namespace + "/" + pod.name,
+		Group: hash(fmt.Sprint(groupOf(pod))),
+		Role:  hash(facts.Pattern(strings.ReplaceAll(fmt.Sprint(pod.labels()), pod.name, ""))),
+		Node:  text(pod.spec, "nodeName"),
+	}
+}
+
 // Disrupted returns the groups in which the change of one object leaves a ready Pod fewer; see
 // protocol.WriteRecord. Either version may be nil. actor is as in Act, or empty for the controller.
 // objects returns the cluster after the change.
 func Disrupted(before, after *unstructured.Unstructured, actor string, objects func() []*unstructured.Unstructured) []*protocol.PodGroup {
-	if before == nil || before.GroupVersionKind().GroupKind() != podKind || actor == clusterFault.actor {
+	if before == nil || before.GroupVersionKind().GroupKind() != podKind {
 		return nil
 	}
 	pod := newObject(before)

@@ -68,8 +68,7 @@ func TestPodsFormGroupsByWorkloadOwnerNameAndBudget(t *testing.T) {
 	}{
 		{"a", "", []string{"example.dev/App main(node) 1/0", "policy/PodDisruptionBudget all() 7/6"}},
 		{"a", "", nil}, // it is terminating already
-		{"c", clusterFault.actor, nil},
-		{"b", "", []string{"example.dev/App main(node) 0/0", "policy/PodDisruptionBudget all() 5/6"}},
+		{"b", "", []string{"example.dev/App main(node) 0/0", "policy/PodDisruptionBudget all() 6/6"}},
 	} {
 		key := "Pod/default/" + c.pod
 		if got := textsOf(s.disruptedBy(key, c.actor, func() { s.remove(key) })); !slices.Equal(got, c.want) {

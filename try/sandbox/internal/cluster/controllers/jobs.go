@@ -6,20 +6,7 @@ import (
 
 const jobTracking = "batch.kubernetes.io/job-tracking"
 
-// loseJob deletes an unfinished Job that Options.JobLost selects.
-func loseJob(w *state) *Act {
-	if w.options.JobLost == nil {
-		return nil
-	}
-	for _, job := range w.kinds[jobKind] {
-		if !job.deleting && !finished(job) && w.options.JobLost(job.stored) {
-			return w.remove(job, fields{"propagationPolicy": "Background"})
-		}
-	}
-	return nil
-}
-
-// pruneJob deletes a finished Job if Options.PruneJobs is set.
+// pruneJob deletes a finished Job if Faults.PruneJobs is set.
 func pruneJob(w *state, job *object) *Act {
 	if !w.options.PruneJobs || job.deleting || !finished(job) {
 		return nil

@@ -2,7 +2,6 @@ package controllers
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -74,14 +73,5 @@ func TestAJobDoesNotReuseTheNameOfAHiddenPod(t *testing.T) {
 	s.settle()
 	if pods := s.keys("Pod/"); len(pods) != 1 || pods[0] == taken {
 		t.Error(pods)
-	}
-}
-
-func TestAJobIsLostOnRequest(t *testing.T) {
-	s := newStore(t, jobWith("completions: 1", "Never"))
-	s.options.JobLost = func(job *unstructured.Unstructured) bool { return strings.HasPrefix(job.GetName(), "once") }
-	s.settle()
-	if left := append(s.keys("Job/"), s.keys("Pod/")...); len(left) > 0 {
-		t.Error(left)
 	}
 }

@@ -32,7 +32,7 @@ func TestANamespaceGoesAfterAllThatIsInIt(t *testing.T) {
 	}
 	s.apply("{kind: Cactus, metadata: {name: c, namespace: default, finalizers: []}}")
 	s.settle()
-	if left := strings.Join(s.keys(""), " "); left != "ConfigMap/other/kube-root-ca.crt Namespace/other Node/node ServiceAccount/other/default StorageClass/standard" {
+	if left := strings.Join(s.keys(""), " "); left != "ConfigMap/other/kube-root-ca.crt Namespace/other Node/stopgap-node-a Node/stopgap-node-b Node/stopgap-node-c ServiceAccount/other/default StorageClass/standard" {
 		t.Error(left)
 	}
 }

@@ -101,17 +101,7 @@ type Options struct {
 	// PodsKeepRunning prevents simulated Pods from ending, unless they are deleted.
 	PodsKeepRunning bool
 
-	// PodFails selects Pods that exit with code 1 or, with restartPolicy Always, crash repeatedly.
-	PodFails func(pod *unstructured.Unstructured) bool
-
-	// PodEvicted selects ready, long-running Pods to evict, as in a node drain.
-	PodEvicted func(pod *unstructured.Unstructured) bool
-
-	// PruneJobs deletes finished Jobs regardless of their TTL, as a cleanup tool would.
-	PruneJobs bool
-
-	// JobLost selects unfinished Jobs to delete.
-	JobLost func(job *unstructured.Unstructured) bool
+	Faults
 
 	// RootCertificate is published in each namespace's ConfigMap kube-root-ca.crt.
 	RootCertificate string

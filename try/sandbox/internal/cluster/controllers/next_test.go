@@ -35,7 +35,6 @@ endpoints: [{conditions: {ready: true, serving: true}}, {conditions: {ready: tru
 	for _, key := range s.keys("Pod/") {
 		s.expect(key, `
 metadata: {ownerReferences: [{kind: ReplicaSet, controller: true, blockOwnerDeletion: true}]}
-spec: {nodeName: node}
 status: {phase: Running, containerStatuses: [{name: web, ready: true, started: true}]}`)
 	}
 }

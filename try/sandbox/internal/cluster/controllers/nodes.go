@@ -1,19 +1,24 @@
 package controllers
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"stopgap.dev/sandbox/internal/observe/facts"
 )
 
-const nodeAddress = "172.18.0.2"
-
-// registerNode creates a node if there is none, and marks nodes as ready.
+// registerNode creates the default nodes unless the user has given any node, and marks nodes as ready.
 func registerNode(w *state) *Act {
-	if len(w.kinds[nodeKind]) == 0 {
-		labels := fields{"kubernetes.io/hostname": "node", "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"}
-		return w.create(nodeKind, fields{"metadata": fields{"name": "node", "labels": labels}, "spec": fields{}})
+	hasGivenNodes := slices.ContainsFunc(w.kinds[nodeKind], func(node *object) bool { return !slices.Contains(facts.DefaultNodes, node.name) })
+	for _, name := range facts.DefaultNodes {
+		if hasGivenNodes || name == w.options.LostNode || w.find(nodeKind, "", name) != nil {
+			continue
+		}
+		labels := fields{"kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"}
+		return w.create(nodeKind, fields{"metadata": fields{"name": name, "labels": labels}, "spec": fields{}})
 	}
 	for _, node := range w.kinds[nodeKind] {
 		if len(list(node.status, "conditions")) > 0 {
@@ -22,7 +27,7 @@ func registerNode(w *state) *Act {
 		room := fields{"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", "pods": "110"}
 		return w.patchStatus(node, fields{
 			"capacity": room, "allocatable": room,
-			"addresses":  []any{fields{"type": "InternalIP", "address": nodeAddress}, fields{"type": "Hostname", "address": node.name}},
+			"addresses":  []any{fields{"type": "InternalIP", "address": facts.AddressOfNode(node.name)}, fields{"type": "Hostname", "address": node.name}},
 			"conditions": w.conditions(nil, "Ready", "True", "KubeletReady", "kubelet is posting ready status"),
 		})
 	}
@@ -34,24 +39,27 @@ func untaint(w *state, node *object) *Act {
 	if !isTrue(node, "Ready") {
 		return nil
 	}
-	taints := slices.DeleteFunc(slices.Clone(list(node.spec, "taints")), func(taint any) bool {
-		return text(taint, "key") == "node.kubernetes.io/not-ready"
-	})
+	return w.removeTaints(node, "node.kubernetes.io/not-ready")
+}
+
+func (w *state) removeTaints(node *object, key string) *Act {
+	taints := slices.DeleteFunc(slices.Clone(list(node.spec, "taints")), func(taint any) bool { return text(taint, "key") == key })
 	return w.patch(node, fields{"spec": fields{"taints": taints}})
 }
 
-// schedulePod binds a Pod to a node once its claims are bound. It ignores resource requests and
-// node labels.
+// schedulePod binds a Pod to a node once its claims are bound. It ignores resource requests.
 func schedulePod(w *state) *Act {
 	for _, pod := range w.kinds[podKind] {
 		if pod.deleting || ended(pod) || text(pod.spec, "nodeName") != "" || schedulingGate(pod) != "" || unboundClaim(w, pod) != "" {
 			continue
 		}
-		node := affinityNode(pod)
-		if node == "" && len(w.kinds[nodeKind]) > 0 {
-			node = w.kinds[nodeKind][0].name
-		}
-		if node == "" {
+		node := cmp.Or(affinityNode(pod), chooseNode(w, pod))
+		if node == "" || w.mustWait(pod) {
+			message := fmt.Sprintf("0/%d nodes are available", len(w.kinds[nodeKind]))
+			conditions := w.conditions(list(pod.status, "conditions"), "PodScheduled", "False", "Unschedulable", message)
+			if act := w.patchStatus(pod, fields{"conditions": conditions}); act != nil {
+				return act
+			}
 			continue
 		}
 		act := w.on(pod, "create")
@@ -62,6 +70,39 @@ func schedulePod(w *state) *Act {
 		})
 	}
 	return nil
+}
+
+// chooseNode spreads Pods, as the scheduler's default topology constraints do. It returns "" if no node is
+// reachable. A node selector that matches no node is ignored, since it may name a label of the user's cluster.
+func chooseNode(w *state, pod *object) string {
+	nodes := slices.Clone(w.kinds[nodeKind])
+	isSelected := func(node *object) bool { return has(node.labels(), part(pod.spec, "nodeSelector")) }
+	hasSelection := slices.ContainsFunc(nodes, isSelected)
+	nodes = slices.DeleteFunc(nodes, func(node *object) bool {
+		return node.name == w.options.LostNode || (hasSelection && !isSelected(node))
+	})
+	if len(nodes) == 0 {
+		return ""
+	}
+	return slices.MinFunc(nodes, func(a, b *object) int { return slices.Compare(costOf(w, pod, a), costOf(w, pod, b)) }).name
+}
+
+// costOf returns the reasons against placing a Pod on a node, the strongest reason first.
+func costOf(w *state, pod, node *object) []int {
+	var cordoned, siblings, neighbours int
+	if yes(node.spec, "unschedulable") {
+		cordoned = 1
+	}
+	for _, other := range active(w.kinds[podKind]) {
+		if text(other.spec, "nodeName") != node.name || other.namespace != pod.namespace || !runsForever(other) {
+			continue
+		}
+		neighbours++
+		if groupOf(other) == groupOf(pod) && text(other.controller, "uid") == text(pod.controller, "uid") {
+			siblings++
+		}
+	}
+	return []int{cordoned, siblings, neighbours}
 }
 
 // schedulingGate describes the first gate that keeps a Pod from being scheduled, or returns "".

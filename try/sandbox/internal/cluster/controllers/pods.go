@@ -26,22 +26,12 @@ func runsForever(pod *object) bool {
 // RunsForever is runsForever for a stored Pod.
 func RunsForever(pod *unstructured.Unstructured) bool { return runsForever(newObject(pod)) }
 
-// evictPod evicts a ready, long-running Pod that Options.PodEvicted selects.
-func evictPod(w *state) *Act {
-	if w.options.PodEvicted == nil {
-		return nil
-	}
-	for _, pod := range w.kinds[podKind] {
-		if !pod.deleting && runsForever(pod) && ready(pod) && w.options.PodEvicted(pod.stored) {
-			return w.remove(pod, fields{})
-		}
-	}
-	return nil
-}
-
 // runPod acts as the kubelet: it starts Pods, reports their termination and removes deleted ones.
 func runPod(w *state, pod *object) *Act {
-	if report := w.reportOf(pod); report != nil {
+	if w.isCutOff(pod) {
+		return nil
+	}
+	if report := w.reportOf(pod); report != nil && text(pod.status, "reason") != evictedReason {
 		return reportPrograms(w, pod, report)
 	}
 	switch {
@@ -49,7 +39,7 @@ func runPod(w *state, pod *object) *Act {
 		return stopPod(w, pod)
 	case ended(pod) || text(pod.spec, "nodeName") == "":
 	case phase(pod) != "Running":
-		if missingInput(w, pod) != "" || !hasStarted(w, pod) {
+		if missingInput(w, pod) != "" || w.mustWait(pod) || !hasStarted(w, pod) {
 			return nil
 		}
 		if w.runtimeOf(pod) == Images {
@@ -102,12 +92,13 @@ func fails(w *state, pod *object) bool {
 	return w.options.PodFails != nil && w.options.PodFails(pod.stored)
 }
 
-// address returns a simulated Pod's IP address, derived from its name.
-func address(pod *object) string { return addressFrom(pod.namespace + "/" + pod.name) }
-
-func addressFrom(seed string) string {
+// address returns the IP address that a Pod has or is to get. A Pod's successor gets another address.
+func address(pod *object) string {
+	if known := text(pod.status, "podIP"); known != "" {
+		return known
+	}
 	sum := fnv.New32a()
-	fmt.Fprint(sum, seed)
+	fmt.Fprint(sum, pod.uid)
 	n := sum.Sum32()
 	return fmt.Sprintf("10.%d.%d.%d", 128+n>>16&127, n>>8&255, n&255)
 }

@@ -83,17 +83,6 @@ func TestAPodMayFailOnRequest(t *testing.T) {
 	}
 }
 
-func TestAPodIsEvictedOnRequest(t *testing.T) {
-	for policy, left := range map[string]int{"Always": 0, "Never": 1} {
-		s := newStore(t, podWith("restartPolicy: "+policy))
-		s.options.PodEvicted = imageIs("main:1")
-		s.settle()
-		if pods := s.keys("Pod/"); len(pods) != left {
-			t.Errorf("%s: %v", policy, pods)
-		}
-	}
-}
-
 func TestAPodWaitsForWhatItIsGiven(t *testing.T) {
 	const secret = "{apiVersion: v1, kind: Secret, metadata: {name: given, namespace: default}, data: {key: eA==}}"
 	for _, test := range []struct {

@@ -3,6 +3,8 @@ package controllers
 import (
 	"cmp"
 	"fmt"
+
+	"stopgap.dev/sandbox/internal/observe/facts"
 )
 
 // startedStatus returns the status of a Pod whose containers are running, or crashing if it is
@@ -32,6 +34,7 @@ func startedStatus(w *state, pod *object) fields {
 
 // placement returns the part of the status that says where and since when a Pod runs.
 func placement(w *state, pod *object, address string) fields {
+	nodeAddress := facts.AddressOfNode(text(pod.spec, "nodeName"))
 	return fields{
 		"observedGeneration": pod.generation(), "hostIP": nodeAddress, "hostIPs": []any{fields{"ip": nodeAddress}},
 		"podIP": address, "podIPs": []any{fields{"ip": address}}, "startTime": cmp.Or(text(pod.status, "startTime"), w.now()),

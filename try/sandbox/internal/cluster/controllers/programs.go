@@ -1,7 +1,6 @@
 package controllers
 
 import (
-	"cmp"
 	"fmt"
 
 	core "k8s.io/api/core/v1"
@@ -47,13 +46,10 @@ type Report struct {
 }
 
 // Pod returns the stored Pod of an Act with RunVerb, and the address that it has or is to get.
-func (a *Act) Pod() (pod *unstructured.Unstructured, address string) {
-	// Unlike a simulated Pod, the successor of a real one must not be taken for it by its peers.
-	return a.target.stored, cmp.Or(text(a.target.status, "podIP"), addressFrom(a.target.uid))
-}
+func (a *Act) Pod() (*unstructured.Unstructured, string) { return a.target.stored, address(a.target) }
 
 func (w *state) runtimeOf(pod *object) Runtime {
-	if w.options.Programs == nil {
+	if keepsCrashing := runsForever(pod) && fails(w, pod); keepsCrashing || w.options.Programs == nil {
 		return Simulated
 	}
 	return w.options.Programs.RuntimeOf(pod.stored)
@@ -71,7 +67,7 @@ func startPrograms(w *state, pod *object) *Act {
 	if !w.options.StartsPrograms {
 		return nil
 	}
-	if runsForever(pod) || !fails(w, pod) {
+	if !fails(w, pod) {
 		return w.on(pod, RunVerb)
 	}
 	if phase(pod) == "Running" {

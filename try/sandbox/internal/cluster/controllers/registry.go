@@ -40,7 +40,7 @@ var (
 	provisioner  = controller{name: "volume-provisioner", actor: "volume provisioner"}
 	scheduler    = controller{name: "scheduler", actor: "scheduler"}
 	kubelet      = controller{name: "kubelet", actor: "kubelet"}
-	clusterFault = controller{actor: "cluster fault"}
+	cleanupTool  = controller{actor: "cleanup tool"}
 )
 
 // Manager is the name for all controllers that kube-controller-manager contains.
@@ -52,8 +52,6 @@ var rules = []struct {
 	controller
 	next func(*state) *Act
 }{
-	{clusterFault, loseJob},
-	{clusterFault, evictPod},
 	{garbageCollector, collectGarbage},
 	{namespaceController, emptyNamespace},
 	{accountController, createServiceAccount},
@@ -71,10 +69,12 @@ var rules = []struct {
 	{cronJobController, forEach(cronJobKind, runCronJob)},
 	{jobController, claimChildren(jobKind, podKind)},
 	{jobController, runJob},
-	{clusterFault, forEach(jobKind, pruneJob)},
+	{cleanupTool, forEach(jobKind, pruneJob)},
 	{ttlController, forEach(jobKind, expire)},
 	{kubelet, registerNode},
 	{nodeController, forEach(nodeKind, untaint)},
+	{nodeController, giveUpNode},
+	{nodeController, readmitNode},
 	{provisioner, createStorageClass},
 	{ephemeralController, forEach(podKind, createEphemeralClaim)},
 	{volumeBinder, forEach(claimKind, bind)},

@@ -219,7 +219,7 @@ func (w *Store) Save(state *protocol.Snapshot) (id string, err error) {
 		}
 	}
 	state = &protocol.Snapshot{
-		Execs: state.Execs, Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, RequestsDone: state.RequestsDone, ClusterFaults: state.ClusterFaults,
+		Execs: state.Execs, Logs: state.Logs, External: state.External, StepsDone: state.StepsDone, RequestsDone: state.RequestsDone,
 		TimeMs: state.TimeMs, Locks: state.Locks, AdvanceUntilMs: state.AdvanceUntilMs, StubFiles: state.StubFiles, Hidden: w.hiddenID, Version: w.version,
 		Origin: state.Origin,
 	}

@@ -6,10 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"stopgap.dev/sandbox/internal/cluster/builtin"
 	"stopgap.dev/sandbox/internal/faults/leadership"
 	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/host/lockstep"
+	"stopgap.dev/sandbox/internal/node/application"
 	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/node/replicas"
 	"stopgap.dev/sandbox/internal/observe/journal"
@@ -20,20 +23,30 @@ import (
 // all has every action by its name in Fault.action. A crash is not among them: the client starts a new run
 // from a snapshot instead.
 var all = map[string]func() action{
+	"api-outage":         func() action { return new(apiOutage) },
+	"broken-rollout":     func() action { return new(brokenRollout) },
 	"busy-cluster":       func() action { return new(busyCluster) },
 	"conflict":           func() action { return new(conflict) },
 	"delayed-watch":      func() action { return new(delayedWatch) },
 	"deleted-child":      func() action { return new(deletedChild) },
-	"deleted-pod":        func() action { return new(deletedPod) },
+	"deleted-inputs":     func() action { return new(deletedInputs) },
 	"disconnected-watch": func() action { return new(disconnectedWatch) },
 	"downtime":           func() action { return new(downtime) },
 	"early-step":         func() action { return new(earlyStep) },
+	"evicted-pod":        func() action { return new(evictedPod) },
+	"failed-job":         func() action { return new(failedJob) },
+	"failed-pod":         func() action { return new(failedPod) },
 	"failed-read":        func() action { return new(failedRead) },
 	"killed-container":   func() action { return new(killedContainer) },
+	"lost-job":           func() action { return new(lostJob) },
 	"lost-lease":         func() action { return new(lostLease) },
+	"lost-node":          func() action { return new(lostNode) },
+	"lost-pods":          func() action { return new(lostPods) },
 	"lost-request":       func() action { return new(lostRequest) },
 	"lost-response":      func() action { return new(lostResponse) },
 	"paused-leader":      func() action { return new(pausedLeader) },
+	"pending-pods":       func() action { return new(pendingPods) },
+	"pruned-job":         func() action { return new(prunedJob) },
 	"race":               func() action { return new(race) },
 	"rejected-write":     func() action { return new(rejectedWrite) },
 	"second-process":     func() action { return new(secondProcess) },
@@ -76,6 +89,10 @@ type action interface {
 	// isPending returns true if the action may still have an effect after a convergence point. It keeps the run
 	// from ending early. An action that expires well within the horizon, like rejectedWrite, does not need it.
 	isPending() bool
+	// deadline returns a time that no jump passes, and before which the system does not converge. It may be zero.
+	deadline() time.Time
+	// endsRun returns true to omit the steps after the next convergence point.
+	endsRun() bool
 }
 
 // Run has the parts of a run that actions use.
@@ -94,6 +111,12 @@ type Run struct {
 	Kubelet    *kubelet.Kubelet
 	Steps      *workload.Progress
 	Journal    *journal.Journal
+	Router     *application.Router // may be nil
+
+	Objects     func() []*unstructured.Unstructured
+	RunningPods func() []*protocol.RunningPod
+	IsGiven     func(*unstructured.Unstructured) bool // see workload.Given
+	View        func() *protocol.ClusterView
 
 	Admin        workload.API                            // makes a request as an administrator
 	Record       func(*protocol.WriteRecord)             // takes a snapshot after a write, and reports both
@@ -103,6 +126,8 @@ type Run struct {
 	ResetTimeout func()                                  // restarts the limit of real time
 	Check        func(error) bool                        // ends the run on an error, and reports whether there was none
 	IsOver       func() bool
+
+	impact *protocol.Impact // nil until a fault of the cluster begins
 }
 
 // base is an action that has its whole effect in inject.
@@ -125,6 +150,8 @@ func (*base) beforeJump() bool         { return false }
 func (*base) beforeConvergence() bool  { return false }
 func (*base) excusesDelay() bool       { return false }
 func (*base) isPending() bool          { return false }
+func (*base) deadline() time.Time      { return time.Time{} }
+func (*base) endsRun() bool            { return false }
 
 // duration returns Fault.seconds.
 func (b *base) duration() time.Duration { return time.Duration(b.fault.Seconds) * time.Second }

@@ -6,9 +6,13 @@ import "stopgap.dev/sandbox/internal/faults/proxy"
 type downtime struct{ base }
 
 func (a *downtime) inject(*proxy.Write) {
-	length := a.duration()
-	if !a.World.Virtual() {
-		length = min(length, a.Horizon)
+	a.passDowntime()
+}
+
+func (b *base) passDowntime() {
+	length := b.duration()
+	if !b.World.Virtual() {
+		length = min(length, b.Horizon)
 	}
-	a.BuiltIn.PassDowntime(length, a.Advance)
+	b.BuiltIn.PassDowntime(length, b.Advance)
 }

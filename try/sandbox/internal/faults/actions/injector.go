@@ -4,18 +4,20 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
-// Injector injects at most one fault. The run calls its methods at fixed points of the loop; see
+// Injector injects at most one fault, and its background. The run calls its methods at fixed points of the loop; see
 // docs/internals/run-loop.md. It implements proxy.Interceptor.
 type Injector struct {
-	run     *Run
-	fault   *protocol.Fault
-	actions []action // that of Trigger.during, if any, and then the fault's own
-	begun   int      // the number of actions whose inject has been called
+	run        *Run
+	fault      *protocol.Fault
+	actions    []action  // that of Trigger.during, if any, and then the fault's own
+	background *Injector // nil without Fault.background
+	begun      int       // the number of actions whose inject has been called
 }
 
 // NewInjector accepts a nil or empty fault. It returns an error for an unknown action.
@@ -30,7 +32,11 @@ func NewInjector(fault *protocol.Fault) (*Injector, error) {
 		}
 		in.actions = append(in.actions, all[name]())
 	}
-	return in, nil
+	var err error
+	if fault.GetBackground() != nil {
+		in.background, err = NewInjector(fault.Background)
+	}
+	return in, err
 }
 
 // Replicas returns the largest number of the controller's replicas that run at once. Only this method may
@@ -49,12 +55,27 @@ func (in *Injector) Start(r *Run) {
 	for _, a := range in.actions {
 		a.attach(r, in.fault)
 	}
-	if in.awaits(protocol.Trigger_START) {
+	if in.background != nil {
+		in.background.Start(r)
+	}
+	if in.awaits(protocol.Trigger_START) || in.awaitsStep(0) {
 		in.beginNext(nil)
 	}
 }
 
-func (in *Injector) active() []action { return in.actions[:in.begun] }
+func (in *Injector) active() []action {
+	if in.background == nil {
+		return in.actions[:in.begun]
+	}
+	return slices.Concat(in.background.active(), in.actions[:in.begun])
+}
+
+// first returns the Injector whose trigger comes first. With a background, the other trigger is a write.
+func (in *Injector) first() *Injector { return cmp.Or(in.background, in) }
+
+func (in *Injector) awaitsStep(step int32) bool {
+	return in.awaits(protocol.Trigger_BEFORE_STEP) && in.fault.Trigger.Step == step
+}
 
 func (in *Injector) beginNext(w *proxy.Write) {
 	in.begun++
@@ -119,12 +140,32 @@ func (in *Injector) ExcusesDelay() bool { return slices.ContainsFunc(in.active()
 // BeforeConvergence is called when the system would converge. It reports whether it has done anything, which
 // postpones the convergence.
 func (in *Injector) BeforeConvergence() bool {
-	if in.awaits(protocol.Trigger_BEFORE_CONVERGENCE) && in.isInStep() {
-		in.beginNext(nil)
-		return true
-	}
 	return slices.ContainsFunc(in.active(), action.beforeConvergence)
 }
+
+// Deadline returns a time that no jump may pass, and before which the system must not converge. It may be zero.
+func (in *Injector) Deadline() time.Time {
+	for _, a := range in.active() {
+		if deadline := a.deadline(); !deadline.IsZero() { // only a fault of the cluster has one
+			return deadline
+		}
+	}
+	return time.Time{}
+}
+
+// EndsRun reports whether the steps after this convergence point must be omitted.
+func (in *Injector) EndsRun() bool { return slices.ContainsFunc(in.active(), action.endsRun) }
+
+// Impact returns the value of Observations.impact.
+func (in *Injector) Impact() *protocol.Impact { return in.run.impact }
+
+// IsDueWhileIdle reports whether WhileIdle must follow this convergence point, in place of the next step.
+func (in *Injector) IsDueWhileIdle() bool {
+	return in.first().awaits(protocol.Trigger_WHILE_IDLE) && in.first().isInStep()
+}
+
+// WhileIdle begins the action. It requires IsDueWhileIdle.
+func (in *Injector) WhileIdle() { in.first().beginNext(nil) }
 
 // IsDueAfterConvergence reports whether the run must go on for AfterConvergence, even without a further step.
 func (in *Injector) IsDueAfterConvergence() bool {
@@ -133,19 +174,24 @@ func (in *Injector) IsDueAfterConvergence() bool {
 
 // AfterConvergence follows a convergence point. The next step, if there is one, is due but not applied.
 func (in *Injector) AfterConvergence() {
-	if in.IsDueAfterConvergence() {
-		in.beginNext(nil)
+	if first := in.first(); first.IsDueAfterConvergence() || first.awaitsStep(in.run.State.StepsDone+1) {
+		first.beginNext(nil)
 	}
 }
 
 // HasFired returns the value of Ended.fault_fired.
 func (in *Injector) HasFired() bool {
+	if in.background != nil && !in.background.HasFired() {
+		return false
+	}
 	return in.begun > 0 && in.begun == len(in.actions) && in.actions[in.begun-1].hasFired()
 }
 
 // Obstacle returns the value of Ended.fault_obstacle.
 func (in *Injector) Obstacle() string {
 	switch {
+	case in.background != nil && !in.background.HasFired():
+		return in.background.Obstacle()
 	case in.begun == 0 || in.HasFired():
 		return ""
 	case in.begun < len(in.actions):
@@ -158,5 +204,6 @@ func (in *Injector) Obstacle() string {
 func (in *Injector) IsOver() bool {
 	_, holdsEvents := in.run.Session.Deadline()
 	isActive := holdsEvents || in.run.Steps.HasDue() || slices.ContainsFunc(in.active(), action.isPending)
+	isActive = isActive || in.run.World.Now().Before(in.Deadline())
 	return (len(in.actions) == 0 || in.HasFired()) && !isActive
 }

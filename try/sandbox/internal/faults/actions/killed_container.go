@@ -1,7 +1,6 @@
 package actions
 
 import (
-	"fmt"
 	"net/http"
 	"slices"
 
@@ -10,27 +9,18 @@ import (
 )
 
 // killedContainer sends SIGKILL to Fault.container of the Pod that Fault.pod and Fault.pod_index name.
-type killedContainer struct {
-	base
-	fired bool
-}
+type killedContainer struct{ clusterFault }
 
 func (a *killedContainer) inject(*proxy.Write) {
-	running := a.runningPod()
-	if running == nil || !slices.Contains(running.Containers, a.fault.Container) {
+	running, pod := a.target()
+	if !slices.Contains(running.GetContainers(), a.fault.Container) {
+		a.skip("container %s of Pod %s was not running", a.fault.Container, a.fault.Pod)
 		return
 	}
-	a.fired = true
-	pod := a.Kubelet.Stored(running.Name)
+	a.hit(pod)
 	a.Kubelet.KillContainer(running.Name, a.fault.Container)
 	a.Record(&protocol.WriteRecord{
 		By: protocol.WriteRecord_CLUSTER, Actor: OtherActor, Verb: "kill", Kind: "Pod", Subresource: a.fault.Container,
 		Namespace: pod.GetNamespace(), Name: pod.GetName(), Code: http.StatusOK, Faulted: true,
 	})
 }
-
-func (a *killedContainer) obstacle() string {
-	return fmt.Sprintf("container %s of Pod %s was not running", a.fault.Container, a.fault.Pod)
-}
-
-func (a *killedContainer) hasFired() bool { return a.fired }

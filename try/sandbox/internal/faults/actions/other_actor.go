@@ -2,8 +2,8 @@ package actions
 
 import (
 	"net/http"
-	"slices"
 
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -15,27 +15,21 @@ import (
 // OtherActor is WriteRecord.actor for the writes of an action.
 const OtherActor = "another actor"
 
-// send makes a request as the other actor. The server may reject it, as for an immutable field. isFault
-// sets WriteRecord.faulted.
-func (b *base) send(q *workload.Request, isFault bool) {
-	code, _, err := q.Send(b.Admin)
+// send makes a request as the other actor. If the server rejects it, as for an immutable field, send returns the
+// server's message. isFault sets WriteRecord.faulted.
+func (b *base) send(q *workload.Request, isFault bool) (refusal string) {
+	code, response, err := q.Send(b.Admin)
 	b.Disturb()
-	if b.Check(err) && code < http.StatusBadRequest {
-		w := q.Record(protocol.WriteRecord_CLUSTER, code)
-		w.Actor, w.Faulted = OtherActor, isFault
-		b.Record(w)
+	if !b.Check(err) {
+		return err.Error()
 	}
-}
-
-// runningPod returns the Pod that Fault.pod and Fault.pod_index name, or nil.
-func (b *base) runningPod() *protocol.RunningPod {
-	running := slices.DeleteFunc(b.Kubelet.RunningPods(), func(pod *protocol.RunningPod) bool {
-		return !proxy.MatchesPattern(b.fault.Pod, pod.Name)
-	})
-	if int(b.fault.PodIndex) >= len(running) || b.IsOver() {
-		return nil
+	if code >= http.StatusBadRequest {
+		return apiserver.ErrorMessage(response)
 	}
-	return running[b.fault.PodIndex]
+	w := q.Record(protocol.WriteRecord_CLUSTER, code)
+	w.Actor, w.Faulted = OtherActor, isFault
+	b.Record(w)
+	return ""
 }
 
 // childEdit is the base of an action that writes to the object of the trigger's write. It implements

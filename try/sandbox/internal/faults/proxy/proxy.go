@@ -59,7 +59,13 @@ func Parse(q *http.Request) (*apirequest.RequestInfo, error) {
 }
 
 // Serve serves a connection in its task.
-func (p *Proxy) Serve(c *lockstep.Conn) { lockstep.ServeHTTP(c, p.TLS, p.Handle) }
+func (p *Proxy) Serve(c *lockstep.Conn) {
+	if s := p.Session; s != nil && s.outage.phase == Down && !c.IsFromStub() {
+		s.noteRefusal()
+		return
+	}
+	lockstep.ServeHTTP(c, p.TLS, p.Handle)
+}
 
 // Handle serves one request; see lockstep.ServeHTTP. No fault applies to those of other programs than the
 // controller. They have the permissions of their lockstep.Program.Account.
@@ -117,6 +123,10 @@ func (s *Session) recordWriteOfPod(q *request, result *response) {
 func (s *Session) serve(q *request) *response {
 	s.hasRequests = true
 	switch info := q.info; {
+	case s.outage.phase != Serving:
+		return s.refuse(q)
+	case s.needsLostKubelet(q):
+		return s.timeOutAtKubelet(q)
 	case info.Verb == "watch":
 		return s.watch(q)
 	case info.Resource == "events":

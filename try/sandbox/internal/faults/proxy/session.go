@@ -67,6 +67,8 @@ type Session struct {
 	LocksFailUntil time.Time
 	// LosesTarget announces that the Interceptor loses the request of the trigger's write.
 	LosesTarget bool
+	// IsCutOff, if not nil, selects the Pods whose kubelet does not answer. It takes NAMESPACE/NAME.
+	IsCutOff func(pod string) bool
 
 	host        Host
 	stubs       Stubs
@@ -87,6 +89,7 @@ type Session struct {
 	stale             staleness
 	reads             directReads
 	disconnection     disconnection
+	outage            outage
 
 	senders map[*lockstep.Conn][]gostack.Process // the Go programs at the time of a connection's first write
 

@@ -25,6 +25,7 @@ type Listener struct {
 	fd      int
 	serve   func(*Conn)         // for TCP
 	respond func([]byte) []byte // for UDP
+	isDeaf  bool
 }
 
 // Listen serves each connection to address with a task, which closes it when serve returns. Port 0
@@ -67,6 +68,27 @@ func (l *Listener) Close() {
 			c.Close()
 		}
 	}
+}
+
+// SetDeaf makes the port and its connections drop all packets, or undoes that.
+func (l *Listener) SetDeaf(isDeaf bool) (err error) {
+	if l.isDeaf == isDeaf {
+		return nil
+	}
+	l.isDeaf = isDeaf
+	dropAll := &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
+	set := func(fd int) error {
+		if isDeaf {
+			return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, dropAll)
+		}
+		return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_DETACH_FILTER, 0)
+	}
+	for _, c := range l.world.conns {
+		if c.Listener == l {
+			err = cmp.Or(err, set(c.fd))
+		}
+	}
+	return cmp.Or(err, set(l.fd))
 }
 
 // StopAccepting closes only the port.

@@ -67,7 +67,10 @@ func (r *Router) forwardToPods(address netip.AddrPort) error {
 			return
 		}
 		turn++
-		if server, err := r.node.Dial(endpoints[turn%len(endpoints)]); err == nil {
+		endpoint := endpoints[turn%len(endpoints)]
+		if r.isCutOff(endpoint.Addr()) {
+			r.world.Wait(lockstep.Immediate, func() bool { return client.Ended() || !r.isCutOff(endpoint.Addr()) })
+		} else if server, err := r.node.Dial(endpoint); err == nil {
 			r.world.Relay(client, server, nil)
 		}
 	})

@@ -36,6 +36,7 @@ type Router struct {
 
 	node     *podnet.Node // nil until AddNode
 	forwards map[netip.AddrPort]*lockstep.Listener
+	cutOff   []netip.Addr // see Partition
 }
 
 type listenerKey struct {
@@ -73,6 +74,7 @@ func (r *Router) AddNetwork(network *isolate.Network) error {
 
 // Reset removes all names and routes, and forgets the protocols and failures.
 func (r *Router) Reset() {
+	r.Heal() // a run may fail during a partition
 	for _, l := range r.api {
 		l.Close()
 	}
@@ -106,7 +108,7 @@ func (r *Router) Update(objects []*unstructured.Unstructured, ports []uint16) er
 // listen makes the listeners match the table.
 func (r *Router) listen() (err error) {
 	maps.DeleteFunc(r.listeners, func(key listenerKey, l *lockstep.Listener) bool {
-		isGone := r.table.routes[key.address] != key.route
+		isGone := r.table.routes[key.address] != key.route && !r.isCutOff(key.address.Addr())
 		if isGone {
 			l.Close()
 		}

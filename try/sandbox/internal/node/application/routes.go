@@ -92,7 +92,8 @@ func (t table) addPod(pod *corev1.Pod, b backends) {
 	t.pointers[address] = pod.Name + "." + pod.Namespace + ".pod." + domain
 	t.addName(t.pointers[address], address)
 	t.addName(dashed(address)+"."+pod.Namespace+".pod."+domain, address)
-	if !b.isStubbed(pod) {
+	isWaiting := func(status corev1.ContainerStatus) bool { return status.State.Waiting != nil }
+	if !b.isStubbed(pod) || slices.ContainsFunc(pod.Status.ContainerStatuses, isWaiting) {
 		return
 	}
 	for _, port := range b.stubPorts {

@@ -83,6 +83,7 @@ type Kubelet struct {
 	used             map[string]bool // the names of the images that have run
 	usedByController map[string]bool // those of them that have run in a Replica
 	hasRealPod       bool            // one of them has run in an application's Pod
+	lostNode         string          // see SetLostNode
 	isDirty          bool            // Dir may have files
 }
 
@@ -94,8 +95,12 @@ func New(config Config) *Kubelet {
 // Attach begins a run. The Pods of the last one go on, unless Reset has been called. Its Replicas end.
 func (k *Kubelet) Attach(run Run) {
 	k.killReplicas()
-	k.run = run
+	k.run, k.lostNode = run, ""
 }
+
+// SetLostNode keeps the Pods of a node from seeing any change of the stored objects, even their own deletion.
+// The name "" undoes that.
+func (k *Kubelet) SetLostNode(name string) { k.lostNode, k.followed = name, 0 }
 
 // Close forgets all Pods. The World must be closed.
 func (k *Kubelet) Close() {
@@ -194,14 +199,10 @@ func imagesOf(stored *unstructured.Unstructured) (names []string) {
 	return names
 }
 
-func isPod(o *unstructured.Unstructured) bool {
-	return o.GetKind() == "Pod" && o.GetAPIVersion() == "v1"
-}
-
 // ImagesIn returns the images that the Pods among objects name: those that run, and the others.
 func (k *Kubelet) ImagesIn(objects []*unstructured.Unstructured) (real, simulated []string) {
 	for _, o := range objects {
-		if !isPod(o) {
+		if !controllers.IsPod(o) {
 			continue
 		}
 		for _, name := range imagesOf(o) {
@@ -319,6 +320,9 @@ func (k *Kubelet) Sync() {
 
 func (k *Kubelet) follow(objects []*unstructured.Unstructured) {
 	for _, p := range k.pods {
+		if k.lostNode != "" && p.spec.Spec.NodeName == k.lostNode {
+			continue
+		}
 		if err := p.follow(podWith(p.spec.UID, objects), objects); err != nil {
 			k.run.Fail(fmt.Errorf("updating Pod %s: %w", p.name(), err))
 		}
@@ -328,7 +332,7 @@ func (k *Kubelet) follow(objects []*unstructured.Unstructured) {
 // podWith returns nil if the Pod is gone.
 func podWith(uid types.UID, objects []*unstructured.Unstructured) *unstructured.Unstructured {
 	for _, o := range objects {
-		if isPod(o) && o.GetUID() == uid {
+		if controllers.IsPod(o) && o.GetUID() == uid {
 			return o
 		}
 	}
@@ -372,7 +376,7 @@ func (k *Kubelet) BusyUntil() (until time.Time) {
 	return until
 }
 
-// RunningPods returns the value of protocol.Converged.running_pods.
+// RunningPods returns the names and the containers of the running Pods that have a real container.
 func (k *Kubelet) RunningPods() (pods []*protocol.RunningPod) {
 	for _, p := range k.pods {
 		if containers := p.victims(); containers != nil {
@@ -382,9 +386,6 @@ func (k *Kubelet) RunningPods() (pods []*protocol.RunningPod) {
 	slices.SortFunc(pods, func(a, b *protocol.RunningPod) int { return cmp.Compare(a.Name, b.Name) })
 	return pods
 }
-
-// Stored returns the object of one of RunningPods.
-func (k *Kubelet) Stored(name string) *unstructured.Unstructured { return k.running(name).stored }
 
 // KillContainer sends SIGKILL to a container that RunningPods lists.
 func (k *Kubelet) KillContainer(pod, name string) {

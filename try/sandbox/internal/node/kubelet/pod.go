@@ -173,7 +173,7 @@ func (p *pod) follow(stored *unstructured.Unstructured, objects []*unstructured.
 	}
 	p.stored = stored
 	switch {
-	case stored == nil:
+	case stored == nil, p.spec.Status.Phase == core.PodFailed && !p.hasStopped:
 		p.terminate(0)
 	case stored.GetDeletionTimestamp() != nil:
 		p.terminate(p.gracePeriod())

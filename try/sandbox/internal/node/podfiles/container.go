@@ -12,6 +12,8 @@ import (
 
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/observe/facts"
 )
 
 // Container is a container of a Pod.
@@ -180,7 +182,7 @@ func (c *Container) field(path string) string {
 	return map[string]string{
 		"metadata.name": c.Pod.Name, "metadata.namespace": c.Pod.Namespace, "metadata.uid": string(c.Pod.UID),
 		"metadata.labels": entries(c.Pod.Labels), "metadata.annotations": entries(c.Pod.Annotations),
-		"spec.serviceAccountName": c.Pod.Spec.ServiceAccountName, "spec.nodeName": cmp.Or(c.Pod.Spec.NodeName, "node"),
+		"spec.serviceAccountName": c.Pod.Spec.ServiceAccountName, "spec.nodeName": cmp.Or(c.Pod.Spec.NodeName, facts.DefaultNodes[0]),
 		"status.podIP": address, "status.podIPs": address, "status.hostIP": loopback, "status.hostIPs": loopback,
 	}[path]
 }

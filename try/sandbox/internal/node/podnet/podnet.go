@@ -33,6 +33,10 @@ var (
 
 	nodeAddress = netip.MustParseAddr("10.0.0.1") // the controller's namespaces have the next ones
 	everywhere  = netip.MustParsePrefix("0.0.0.0/0")
+
+	// Without ARP, a link sends to its own hardware address, so both ends need the same address.
+	hardware      = net.HardwareAddr{2, 0, 0, 0, 0, 1}
+	otherHardware = net.HardwareAddr{2, 0, 0, 0, 0, 2}
 )
 
 // The node's source ports lie above the kernel's own range.
@@ -47,7 +51,7 @@ type Node struct {
 	hosts  []*host
 	links  int // ever created
 
-	pods     map[netip.Addr]bool // those with a link; after its end, false
+	pods     map[netip.Addr]*Link // nil after the end of the link
 	services map[netip.Addr]bool
 	dials    int
 }
@@ -69,7 +73,7 @@ type host struct {
 // Open creates the node, and connects the controller's namespaces, the sandbox's own one first. It needs
 // CAP_SYS_ADMIN, CAP_NET_ADMIN and CAP_NET_RAW. The node lasts until this process exits.
 func Open(world *lockstep.World, hosts ...*isolate.Network) (n *Node, err error) {
-	n = &Node{world: world, pods: map[netip.Addr]bool{}, services: map[netip.Addr]bool{}}
+	n = &Node{world: world, pods: map[netip.Addr]*Link{}, services: map[netip.Addr]bool{}}
 	if n.Network, err = isolate.NewNetwork(); err != nil {
 		return nil, fmt.Errorf("cannot create a network namespace: %w", err)
 	}
@@ -96,6 +100,7 @@ func prepare(network *isolate.Network, more map[string]string) (handle *netlink.
 	settings := map[string]string{
 		"ipv6/conf/default/disable_ipv6": "1", "ipv4/icmp_ratemask": "0",
 		"ipv4/tcp_slow_start_after_idle": "0", "ipv4/tcp_autocorking": "0",
+		"ipv4/tcp_syn_retries": "127", // a connection across a partition must not fail after a real time
 	}
 	maps.Copy(settings, more)
 	err = network.Do(func() (err error) {
@@ -141,7 +146,6 @@ func (n *Node) connect(network *isolate.Network, name string) (e end, err error)
 	defer namespace.Close()
 	n.links++
 	const mtu = 65535
-	hardware := net.HardwareAddr{2, 0, 0, 0, 0, 1} // without ARP, a link sends to its own address
 	near := netlink.NewLinkAttrs()
 	near.Name, near.HardwareAddr, near.MTU = fmt.Sprint("veth", n.links), hardware, mtu
 	pair := netlink.NewVeth(near)
@@ -224,11 +228,13 @@ type Link struct {
 	Network *isolate.Network
 	node    *Node
 	address netip.Addr
+	near    int // the index of the node's end
+	isCut   bool
 }
 
 // AddPod creates a namespace with the interface eth0. The address must be free and in Addresses.
 func (n *Node) AddPod(address netip.Addr, hostname string) (*Link, error) {
-	if n.pods[address] {
+	if n.HasPod(address) {
 		return nil, fmt.Errorf("two Pods have the address %s", address)
 	}
 	network, err := isolate.NewNetwork()
@@ -236,7 +242,7 @@ func (n *Node) AddPod(address netip.Addr, hostname string) (*Link, error) {
 		return nil, fmt.Errorf("cannot create a network namespace: %w", err)
 	}
 	l := &Link{Network: network, node: n, address: address}
-	n.pods[address] = true
+	n.pods[address] = l
 	if err := errors.Join(network.SetHostname(hostname), network.SeparateIPC(), l.configure()); err != nil {
 		l.Close()
 		return nil, err
@@ -253,6 +259,7 @@ func (l *Link) configure() error {
 	if err != nil {
 		return err
 	}
+	l.near = e.near
 	outward := route(everywhere, e.index, l.address)
 	outward.Table = unix.RT_TABLE_MAIN
 	eth0 := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: e.index, Name: "eth0"}}
@@ -272,12 +279,12 @@ func (l *Link) configure() error {
 // Close removes the Pod's address. Its processes must be gone, so that their peers have been told.
 func (l *Link) Close() {
 	l.node.release(l.address)
-	l.node.pods[l.address] = false
+	l.node.pods[l.address] = nil
 	l.Network.Close()
 }
 
 // HasPod reports whether an address is that of a Link. n may be nil.
-func (n *Node) HasPod(address netip.Addr) bool { return n != nil && n.pods[address] }
+func (n *Node) HasPod(address netip.Addr) bool { return n != nil && n.pods[address] != nil }
 
 // HasServed reports whether an address has been that of a Link or of AddService since Reset. n may be nil.
 func (n *Node) HasServed(address netip.Addr) bool {
@@ -297,12 +304,17 @@ func (n *Node) AddService(address netip.Addr) error {
 	return errors.Join(n.handle.RouteReplace(localRoute(only(address))), n.attract(address))
 }
 
-// Dial connects from the node to a Pod, with a reproducible source port.
+// Dial connects from the node to a Pod, with a reproducible source port. Like a kubelet's probe, it also reaches a
+// Pod whose link is cut.
 func (n *Node) Dial(to netip.AddrPort) (*lockstep.Conn, error) {
+	network, from := n.Network, nodeAddress
+	if l := n.pods[to.Addr()]; l != nil && l.isCut {
+		network, from = l.Network, l.address
+	}
 	for {
 		port := firstPort + n.dials%portCount
 		n.dials++
-		conn, err := n.world.DialFrom(n.Network, netip.AddrPortFrom(nodeAddress, uint16(port)), to)
+		conn, err := n.world.DialFrom(network, netip.AddrPortFrom(from, uint16(port)), to)
 		if !errors.Is(err, unix.EADDRINUSE) {
 			return conn, err
 		}

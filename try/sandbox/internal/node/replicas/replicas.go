@@ -88,17 +88,19 @@ type Replica struct {
 	restartAt   time.Time // zero unless it is backing off
 	exits       int       // since the back-off was reset
 	futileExits int       // consecutive ones without a relevant change
+	backOffs    int       // like exits, but with the excused exits
 	isLooping   bool
 }
 
 // Set holds the replicas of one run.
 type Set struct {
-	config      Config
-	all         []*Replica
-	startup     startup
-	restarts    uint32
-	exitsInStep int
-	killAt      time.Time // the end of the grace period; zero before Terminate
+	config       Config
+	all          []*Replica
+	startup      startup
+	restarts     uint32
+	exitsInStep  int
+	excusedUntil time.Time // see ExcuseExits
+	killAt       time.Time // the end of the grace period; zero before Terminate
 }
 
 // New returns a set without replicas.
@@ -196,15 +198,22 @@ func (s *Set) Supervise() (Event, error) {
 func (s *Set) backOff(one *Replica, now time.Time) Event {
 	one.Process.Kill()
 	if now.Sub(one.started) >= backOffReset {
-		one.exits, one.futileExits = 0, 0
+		one.exits, one.futileExits, one.backOffs = 0, 0, 0
 	} else if s.config.LastChange(now).After(one.started) {
 		one.futileExits = 0
 	}
-	delay := min(firstBackOff<<one.exits, maxBackOff)
+	delay := min(firstBackOff<<one.backOffs, maxBackOff)
 	if !s.config.Clock.Virtual() {
 		delay /= realTimeSpeedUp
 	}
 	one.restartAt = now.Add(delay)
+	if delay < maxBackOff {
+		one.backOffs++
+	}
+	if one.started.Before(s.excusedUntil) {
+		s.config.Disturb()
+		return Exited
+	}
 	one.exits++
 	one.futileExits++
 	cannotStart := one.futileExits >= exitsWithoutRequests && !s.config.HasRequests()
@@ -223,6 +232,9 @@ func (s *Set) disturb() {
 		s.config.Disturb()
 	}
 }
+
+// ExcuseExits keeps the exit of any process that starts before a time from counting towards a crash loop.
+func (s *Set) ExcuseExits(until time.Time) { s.excusedUntil = until }
 
 // NextStep records the start of a workload step.
 func (s *Set) NextStep() { s.exitsInStep = 0 }

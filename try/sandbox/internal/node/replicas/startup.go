@@ -65,7 +65,7 @@ func (s *Set) FollowStartup() (isStuck bool) {
 	now := s.config.Clock.Now()
 	switch s.startup.phase {
 	case beforeFirstRequest:
-		return now.Sub(s.startup.began) >= StartupHorizons*s.config.Horizon
+		return min(now.Sub(s.startup.began), now.Sub(s.excusedUntil)-maxBackOff) >= StartupHorizons*s.config.Horizon
 	case beforeElection:
 		s.startup.phase = started
 		s.startup.holdsUntil = time.Time{}

@@ -23,6 +23,15 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
+// DefaultNodes are the nodes of a cluster in which the user gives none; see Facts.is_interchangeable. No
+// application uses such names for its own members.
+var DefaultNodes = []string{"stopgap-node-a", "stopgap-node-b", "stopgap-node-c"}
+
+// AddressOfNode returns the IP address of a node. The user's nodes share one address.
+func AddressOfNode(name string) string {
+	return fmt.Sprint("172.18.0.", 3+slices.Index(DefaultNodes, name))
+}
+
 // OfObject returns the facts of an object that was written during the period.
 func OfObject(o *unstructured.Unstructured, crds []*unstructured.Unstructured, period Period) *protocol.Facts {
 	f := flattener{Facts: identify(o, period), period: period, generation: fmt.Sprint(o.GetGeneration())}
@@ -123,6 +132,8 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 	case kind == "Pod":
 		f.Address = text("status", "podIP")
 		f.IsOneOff = text("spec", "restartPolicy") != "Always" && owner != "Job"
+	case kind == "Node" && slices.Contains(DefaultNodes, f.Name):
+		f.Address, f.IsInterchangeable = AddressOfNode(f.Name), true
 	case kind == "Service" && text("spec", "clusterIP") != corev1.ClusterIPNone:
 		f.Address = text("spec", "clusterIP")
 	}
@@ -148,7 +159,10 @@ var (
 		"resourceVersion", "pod-template-hash", "controller-revision-hash", "pod-template-generation", "deprecated.daemonset.template.generation",
 		"deployment.kubernetes.io/revision", "deployment.kubernetes.io/revision-history", "endpoints.kubernetes.io/last-change-trigger-time",
 	}
-	assignedByKind = map[string][]string{"Service": {"clusterIPs", "healthCheckNodePort", "nodePort"}, "Pod": {"containerID"}}
+	assignedByKind = map[string][]string{
+		"Service": {"clusterIPs", "healthCheckNodePort", "nodePort"}, "Pod": {"containerID"},
+		"Endpoints": {"nodeName"}, "EndpointSlice": {"nodeName", "topology"},
+	}
 )
 
 var brackets = strings.NewReplacer("[", "%5B", "]", "%5D", "#", "%23")
@@ -223,6 +237,8 @@ func (f *flattener) addMap(path string, fields map[string]any, s shape) {
 		isAssigned := slices.Contains(assignedPaths, at) || slices.Contains(assignedNames, name) || slices.Contains(assignedByKind[f.Kind], name)
 		switch {
 		case f.Kind != "" && isAssigned:
+		case f.Kind == "Pod" && at == "spec.nodeName" && f.isPlacedByScheduler(fields):
+			f.emit(at, "<a node>", protocol.Facts_Field_STRING)
 		case f.Kind == "" || name != "observedGeneration":
 			f.add(at, fields[name], s.field(name))
 		case fmt.Sprint(fields[name]) == f.generation:
@@ -231,6 +247,12 @@ func (f *flattener) addMap(path string, fields map[string]any, s shape) {
 			f.emit(at, "outdated", protocol.Facts_Field_STRING)
 		}
 	}
+}
+
+// isPlacedByScheduler reports whether the default scheduler has chosen a Pod's node. That choice depends on the
+// order in which the Pods were created.
+func (f *flattener) isPlacedByScheduler(spec map[string]any) bool {
+	return spec["schedulerName"] == corev1.DefaultSchedulerName && !strings.Contains(f.FieldOwners, "f:spec f:nodeName")
 }
 
 func (f *flattener) addList(path string, items []any, s shape) {

@@ -262,6 +262,9 @@ func (j *Journal) Flush(now time.Time) (writes []*protocol.WriteRecord) {
 // Flushed returns the number of writes that Flush has returned.
 func (j *Journal) Flushed() uint32 { return j.flushed }
 
+// Count returns the number of the run's writes so far, whether flushed or not.
+func (j *Journal) Count() uint32 { return j.flushed + uint32(len(j.held)) }
+
 // Summary describes the controller's writes, in a phrase such as "made no writes".
 func (j *Journal) Summary() string {
 	if len(j.own) == 0 {

@@ -3,6 +3,7 @@ package sandbox
 import (
 	"slices"
 
+	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/observe/health"
 	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
@@ -18,18 +19,23 @@ func (r *run) Responded(request string, code int, body []byte) {
 
 // addView records the state of the idle cluster.
 func (r *run) addView() {
+	r.missing.AddIdleCluster(r.sandbox.snapshots.Objects(), r.Now())
+	r.views = append(r.views, r.view())
+}
+
+func (r *run) view() *protocol.ClusterView {
 	s, step := r.sandbox, int(r.state.StepsDone)
 	view := &protocol.ClusterView{
 		Step:            r.state.StepsDone,
 		FollowsDeletion: s.workload.IsDeletion(step),
 		Objects:         health.ViewsOf(s.snapshots.Objects(), s.given.Has),
 		BlockedWrite:    r.errors.BlockedWrite(),
+		PodGroups:       controllers.PodGroups(s.snapshots.Objects()),
+		Services:        controllers.Services(s.snapshots.Objects()),
 	}
 	r.describePods(view)
-	r.missing.AddIdleCluster(s.snapshots.Objects(), r.Now())
-	r.views = append(r.views, view)
 	if r.achievements.IsEmpty() {
-		return
+		return view
 	}
 	state := r.expressionState()
 	r.achievements.Reached(state)
@@ -49,6 +55,10 @@ func (r *run) addView() {
 			}
 		}
 	}
+	for _, one := range s.checks.Expectations {
+		view.FinalExpectations = append(view.FinalExpectations, one.Require(state))
+	}
+	return view
 }
 
 // noteGivenState follows the start of the run and each write of the user.
@@ -88,7 +98,7 @@ func (s *sandbox) expectationsAfter(step int) []*invariant.Invariant {
 // observations returns the value of Ended.observations.
 func (r *run) observations() *protocol.Observations {
 	all := r.errors.Observations()
-	all.Views = r.views
+	all.Views, all.Impact = r.views, r.faults.Impact()
 	all.MissingFeatures = append(r.missing.Sorted(r.sandbox.cluster.HasManager()), r.sandbox.pods.SkippedContainers()...)
 	all.Unreachable, all.ApplicationRefused = r.unreachable, r.applicationRefused
 	all.RealImages, all.SimulatedImages, all.UnusedImages = r.realImages, r.simulatedImages, r.sandbox.kubelet.UnusedImages()

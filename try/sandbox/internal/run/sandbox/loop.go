@@ -120,7 +120,7 @@ func (r *run) jumpOrConverge() {
 	horizonEnd := r.tracker.Deadline(now)
 	usual := min(r.tracker.Jump(now, nextTimer), s.horizon)
 	jump := r.lengthened(usual)
-	waits := []time.Time{r.earliestConvergence(), r.steps.WaitsUntil(), s.kubelet.BusyUntil()}
+	waits := []time.Time{r.earliestConvergence(), r.steps.WaitsUntil(), s.kubelet.BusyUntil(), r.faults.Deadline()}
 	shortEnd := r.short.Deadline(r.tracker, now)
 	isEarly := !shortEnd.IsZero()
 	switch {
@@ -144,7 +144,7 @@ func (r *run) jumpOrConverge() {
 		return
 	}
 	release, _ := r.session.Deadline()
-	for _, deadline := range append(r.replicas.Deadlines(), convergesAt, release, r.builtIn.Deadline()) {
+	for _, deadline := range append(r.replicas.Deadlines(), convergesAt, release, r.builtIn.Deadline(), r.faults.Deadline()) {
 		if deadline.After(now) {
 			jump = min(jump, deadline.Sub(now))
 		}
@@ -275,7 +275,8 @@ func (r *run) reportConverged(now time.Time, point *protocol.Converged) {
 	point.Writes = r.journal.Flushed()
 	point.DelayMs = r.stage.Delay(r.session.LastRelease(), r.tracker.LastChange(now)).Milliseconds()
 	point.LogLines = r.log.lines
-	point.RunningPods = r.sandbox.kubelet.RunningPods()
+	point.RunningPods = r.runningPods()
+	point.View = uint32(len(r.views) - 1)
 	if lease, isHeld := r.leadership.LeaseDuration(); isHeld {
 		point.LeaseMs = lease.Milliseconds()
 	}
@@ -288,13 +289,18 @@ func (r *run) reportConverged(now time.Time, point *protocol.Converged) {
 
 // continueWorkload follows a convergence point.
 func (r *run) continueWorkload() {
+	if r.faults.IsDueWhileIdle() {
+		r.beginStage()
+		r.faults.WhileIdle()
+		return
+	}
 	isFaultDue := r.faults.IsDueAfterConvergence()
 	hasSteps := r.steps.Left() > 0
 	if !hasSteps && !isFaultDue {
 		r.stop(ending(protocol.Ended_FINISHED))
 		return
 	}
-	if !isFaultDue && r.mayBeCut() {
+	if r.faults.EndsRun() || (!isFaultDue && r.mayBeCut()) {
 		r.stop(ending(protocol.Ended_CUT))
 		return
 	}

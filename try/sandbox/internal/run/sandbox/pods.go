@@ -1,12 +1,14 @@
 package sandbox
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/faults/proxy"
 	"stopgap.dev/sandbox/internal/host/lockstep"
 	"stopgap.dev/sandbox/internal/node/application"
@@ -193,6 +195,23 @@ func (s *sandbox) beat() {
 		s.lastBeat = time.Now()
 		s.out.Send(&protocol.Heartbeat{})
 	}
+}
+
+// runningPods returns the value of protocol.Converged.running_pods.
+func (r *run) runningPods() (pods []*protocol.RunningPod) {
+	s := r.sandbox
+	containers := map[string][]string{}
+	for _, real := range s.kubelet.RunningPods() {
+		containers[real.Name] = real.Containers
+	}
+	for _, o := range s.snapshots.Objects() {
+		if pod := controllers.AsRunningPod(o); pod != nil && !s.kubelet.IsOwn(o) {
+			pod.Containers, pod.IsGiven = containers[pod.Name], s.given.Has(o)
+			pods = append(pods, pod)
+		}
+	}
+	slices.SortFunc(pods, func(a, b *protocol.RunningPod) int { return cmp.Compare(a.Name, b.Name) })
+	return pods
 }
 
 // describePods adds what only the kubelet knows to a view, and notes the images in use.

@@ -181,9 +181,6 @@ func begin(s *sandbox, q *protocol.RunRequest, options runOptions) (*run, error)
 	if isWithinStep := state.RequestsDone > 0; isWithinStep && q.Fault.GetSteps() == 0 {
 		r.steps.Continue() // no convergence point lies within a step
 	}
-	if q.WithoutClusterFaults {
-		r.builtIn.DisableFaults()
-	}
 	r.startFaults(staleVersion)
 	r.beginStage()
 	if err := r.replicas.Add(); err != nil {
@@ -310,7 +307,6 @@ func (r *run) connectActors(objects journal.Objects) {
 	})
 	r.stubs.Attach(r.session)
 	r.builtIn = s.cluster.NewRun(builtin.RunConfig{
-		State:           r.state,
 		Session:         r.session,
 		External:        r.stubs,
 		PodPeriod:       builtin.PodPeriod(s.horizon),
@@ -345,7 +341,7 @@ func (r *run) admin(method, uri, contentType string, body []byte) (code int, res
 // isReference reports whether the run starts at the initial snapshot, with the controller and no fault.
 func (r *run) isReference() bool {
 	q := r.request
-	isAltered := q.WithoutController || q.WithoutClusterFaults || r.options.onlyWrites != nil
+	isAltered := q.WithoutController || r.options.onlyWrites != nil
 	return q.Snapshot == r.sandbox.start && q.Fault.GetAction() == "" && !isAltered
 }
 

@@ -56,7 +56,6 @@ func open(s *sandbox, q *protocol.OpenRequest) error {
 	if err := s.checkControlPlane(); err != nil {
 		return err
 	}
-	s.cluster.EnableFaults(q.Campaign.GetClusterFault())
 	s.reportOpened(q)
 	return nil
 }
@@ -292,7 +291,7 @@ func (u *setUp) applyStage(stage workload.Stage) error {
 
 // converge runs the built-in controllers. The routes let a stub reach the application.
 func (u *setUp) converge() error {
-	return u.sandbox.cluster.Converge(u.state, u.sandbox.stubs.UpdateRoutes)
+	return u.sandbox.cluster.Converge(u.sandbox.stubs.UpdateRoutes)
 }
 
 // hideOwnPods hides the controller's Deployments and all that they own.

@@ -101,7 +101,7 @@ func (r *run) Record(w *protocol.WriteRecord) {
 	w.Ms = now.Sub(r.began).Milliseconds()
 	w.AwaitsPod = r.builtIn.AwaitsPod()
 	w.Disrupted = r.disruptedBy(w)
-	w.RunningPods = r.sandbox.kubelet.RunningPods()
+	w.RunningPods = r.runningPods()
 	w.LogLines = r.log.lines
 	if checks := r.sandbox.checks; checks.HasWriteChecks() {
 		checks.CheckWrite(w, r.expressionState(r.journal.Versions()...))

@@ -69,6 +69,28 @@ func NewProgress(steps Steps, c RunConfig) *Progress { return &Progress{steps: s
 // Left returns the number of steps that are not completed.
 func (p *Progress) Left() int { return len(p.steps) - int(p.config.State.StepsDone) }
 
+// NextRequests returns the requests of the next step, with their expressions evaluated now. It omits a request whose
+// expression has no value, and does not apply the step.
+func (p *Progress) NextRequests() (requests []*Request) {
+	if p.Left() == 0 {
+		return nil
+	}
+	for _, q := range p.steps[p.config.State.StepsDone].requests {
+		if expanded, err := p.expand(q); err == nil {
+			requests = append(requests, expanded)
+		}
+	}
+	return requests
+}
+
+func (p *Progress) expand(q *Request) (_ *Request, err error) {
+	expanded := *q // other runs share the request
+	if q.template != nil {
+		expanded.body, err = q.template.Expand(p.config.Expressions())
+	}
+	return &expanded, err
+}
+
 // Obstacle returns why the last attempt to apply the next step failed, or "".
 func (p *Progress) Obstacle() string { return p.obstacle }
 
@@ -232,14 +254,10 @@ func (q *Request) helpsDeletion() bool {
 
 // send returns the record of a request, or nil if it failed.
 func (p *Progress) send(q *Request) *protocol.WriteRecord {
-	if q.template != nil {
-		expanded := *q // other runs share the request
-		q = &expanded
-		var err error
-		if q.body, err = q.template.Expand(p.config.Expressions()); err != nil {
-			p.setObstacle(fmt.Sprintf("%s: %v", q.origin, err))
-			return nil
-		}
+	q, err := p.expand(q)
+	if err != nil {
+		p.setObstacle(fmt.Sprintf("%s: %v", q.origin, err))
+		return nil
 	}
 	code, response, err := q.Send(p.config.API)
 	if err != nil {

@@ -50,6 +50,9 @@ type Request struct {
 // Origin returns where the user has asked for the request.
 func (q *Request) Origin() string { return q.origin }
 
+// Namespace returns the namespace of the request's object, or "".
+func (q *Request) Namespace() string { return q.namespace }
+
 // Send makes the request, with server-side apply and background deletion.
 func (q *Request) Send(api API) (code int, response []byte, err error) {
 	const options = "?fieldManager=kubectl&fieldValidation=Strict"

@@ -1,0 +1,37 @@
+// The API server refuses all requests of the controller for minutes.
+#include "try/faults/actions.h"
+
+namespace try_ {
+namespace {
+
+// An outage before a step comes first, because the step shows whether the watches have come back.
+Faults PlanApiOutages(const PlanInput& input) {
+  Faults faults = {kApiOutage.At(WhileIdle(0)), kApiOutage.At(AtStart())};
+  for (size_t step = 1; step < input.options.workload.size(); ++step) {
+    if (!input.options.client_steps.contains(step))
+      faults.push_back(kApiOutage.At(WhileIdle(step)));
+  }
+  for (Fault& fault : faults) fault.set_seconds(300);
+  return faults;
+}
+
+std::string DescribeApiOutage(const Fault& fault) {
+  if (fault.trigger().moment() == Trigger::START)
+    return "the API server is down for $duration when the controller starts";
+  return "the API server is down for $duration after $write";
+}
+
+}  // namespace
+
+const FaultAction kApiOutage = {
+    .name = "api-outage",
+    .family = Family::kApi,
+    .describe = DescribeApiOutage,
+    .aftermath = "after an API outage",
+    .plan = PlanApiOutages,
+    .lasts = true,
+    .is_excluded_by_focus = true,
+    .fails_cluster = true,
+};
+
+}  // namespace try_

@@ -1,0 +1,52 @@
+// The Pods of a new revision never become ready, and the user takes the step back.
+#include "absl/algorithm/container.h"
+#include "try/faults/actions.h"
+#include "try/faults/pods.h"
+
+namespace try_ {
+namespace {
+
+// Taking back a step that only adds Pods would be a scale-down, which a controller need not
+// support.
+bool ReplacesRunningPod(const protocol::Converged& before, const RunRecord& reference) {
+  bool deletes_pod = false, is_edit = false;
+  for (const WriteRecord& write : reference.writes) {
+    if (write.by() == WriteRecord::USER && write.step() == before.step())
+      is_edit = write.verb() == "apply" || write.verb() == "patch";
+    if (write.step() != before.step() + 1 || write.verb() != "delete" || KindOf(write) != "/Pod")
+      continue;
+    const std::string name = write.namespace_() + "/" + write.name();
+    deletes_pod |=
+        absl::c_any_of(before.running_pods(), [&](const auto& pod) { return pod.name() == name; });
+  }
+  return is_edit && deletes_pod;
+}
+
+Faults PlanBrokenRollouts(const PlanInput& input) {
+  const std::set<int32_t> steps = StepsWithNewPods(input);
+  Faults faults;
+  for (const protocol::Converged& point : input.reference.converged) {
+    if (!steps.contains(point.step() + 1) || !ReplacesRunningPod(point, input.reference)) continue;
+    Fault& fault = faults.emplace_back(kBrokenRollout.At(WhileIdle(point.step())));
+    fault.set_steps(1);
+    fault.set_step_labels(StepLabelsOf(fault, input.options.workload));
+  }
+  return faults;
+}
+
+}  // namespace
+
+const FaultAction kBrokenRollout = {
+    .name = "broken-rollout",
+    .family = Family::kPods,
+    .description = "the new Pods of $steps never become ready, and the user takes that step back",
+    .aftermath = "after a rollback",
+    .plan = PlanBrokenRollouts,
+    .why_unplanned = "no step replaces a long-running Pod",
+    .lasts = true,
+    .is_excluded_by_focus = true,
+    .fails_cluster = true,
+    .undoes_step = true,
+};
+
+}  // namespace try_

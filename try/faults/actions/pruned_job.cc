@@ -1,0 +1,29 @@
+// A cleanup tool deletes the Jobs that finish while the controller is down.
+#include "absl/algorithm/container.h"
+#include "try/faults/actions.h"
+
+namespace try_ {
+namespace {
+
+Faults PlanPrunedJobs(const RestartInput& input) {
+  const auto is_job = [](const auto& entry) { return entry.first.kind == "Job"; };
+  if (absl::c_none_of(input.snapshots.Get(input.past().snapshot).objects, is_job)) return {};
+  Faults faults = kDowntime.plan_restart(input);
+  for (Fault& fault : faults) fault.set_action(kPrunedJob.name);
+  return faults;
+}
+
+}  // namespace
+
+const FaultAction kPrunedJob = {
+    .name = "pruned-job",
+    .family = Family::kRestarts,
+    .description = "finished Jobs are deleted while the controller is down for $duration",
+    .plan_restart = PlanPrunedJobs,
+    .why_unplanned = "no crash leaves a Job behind",
+    .must_be_named = true,
+    .ends_at_convergence = true,
+    .delays_start = true,
+};
+
+}  // namespace try_

@@ -1,0 +1,148 @@
+#include "try/faults/pods.h"
+
+#include <map>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "try/faults/action.h"
+
+namespace try_ {
+namespace {
+
+using protocol::RunningPod;
+
+std::string PodPatternOf(const Subject& pod) { return absl::StrCat(pod.name_space, "/", pod.name); }
+
+// Returns the number of Pods in each group, without the Pods that the user has created.
+std::map<std::string, int> GroupSizesAt(const protocol::Converged& point) {
+  std::map<std::string, int> sizes;
+  for (const RunningPod& pod : point.running_pods()) {
+    if (!pod.is_given()) ++sizes[pod.group()];
+  }
+  return sizes;
+}
+
+// Returns the Pod that a write of the controller or of the cluster creates, or null.
+const Object* PodCreatedBy(size_t index, const PlanInput& input) {
+  const WriteRecord& write = input.reference.writes[index];
+  if (KindOf(write) != "/Pod" || !IsSignificant(write) || write.by() == WriteRecord::USER)
+    return nullptr;
+  const Segment run = WholeRun({.snapshot = input.options.start}, input.reference);
+  const Snapshot& before = input.snapshots.Get(StateBefore(run, index));
+  for (const auto& [subject, object] : input.snapshots.Get(write.snapshot()).objects) {
+    if (subject.kind == "Pod" && before.FindUid(object->uid) == nullptr) return object;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+Faults ForVictims(const Fault& fault, Victims victims,
+                  const google::protobuf::RepeatedPtrField<RunningPod>& running,
+                  const PlannerOptions& options, SnapshotStore& snapshots) {
+  std::map<std::string, const RunningPod*> last_of_group;
+  for (const RunningPod& pod : running) last_of_group[pod.group()] = &pod;
+  Faults faults;
+  std::map<std::string, uint32_t> counts;  // By pattern.
+  Texts roles, nodes;
+  for (const RunningPod& pod : running) {
+    const std::pair<std::string, std::string> name = absl::StrSplit(pod.name(), '/');
+    Fault aimed = fault;
+    aimed.set_pod(PodPatternOf(snapshots.SubjectOf("Pod", name.first, name.second)));
+    aimed.set_pod_index(counts[aimed.pod()]++);
+    if (victims == Victims::kRealContainers) {
+      for (const std::string& container : pod.containers())
+        faults.emplace_back(aimed).set_container(container);
+      continue;
+    }
+    if (pod.is_given()) continue;
+    const bool is_first_of_role = roles.insert(pod.group() + pod.role()).second;
+    const bool may_be_special =
+        is_first_of_role || last_of_group[pod.group()] == &pod || !pod.containers().empty();
+    const bool is_victim =
+        may_be_special && (victims == Victims::kEachRole || nodes.insert(pod.node()).second);
+    if (is_victim || options.thorough) faults.push_back(aimed);
+  }
+  return faults;
+}
+
+bool PodsFailAfter(int32_t step, const RunRecord& reference, const PlannerOptions& options) {
+  const bool follows_client = step > 0 && options.client_steps.contains(step - 1);
+  std::set<std::pair<std::string, int>> seen;
+  for (const protocol::Converged& point : reference.converged) {
+    for (const auto& group_and_size : GroupSizesAt(point)) {
+      const bool is_new = seen.insert(group_and_size).second;
+      if (point.step() == step && (is_new || follows_client || options.thorough)) return true;
+    }
+  }
+  return false;
+}
+
+Faults AtIdlePods(const FaultAction& action, Victims victims, const PlanInput& input) {
+  // The state of a real container is unknown, so a short fault hits it at every point.
+  const bool takes_all_points = input.options.has_images && !action.lasts;
+  Faults faults;
+  for (const protocol::Converged& point : input.reference.converged) {
+    if (!takes_all_points && !PodsFailAfter(point.step(), input.reference, input.options)) continue;
+    input.snapshots.Get(point.snapshot());  // Records the generated names.
+    const Faults all = ForVictims(action.At(WhileIdle(point.step())), victims, point.running_pods(),
+                                  input.options, input.snapshots);
+    faults.insert(faults.end(), all.begin(), all.end());
+  }
+  return faults;
+}
+
+Faults AtIdleAndBusyPods(const FaultAction& action, Victims victims, const PlanInput& input) {
+  Faults faults = AtIdlePods(action, victims, input);
+  Texts seen;
+  size_t turn = victims == Victims::kRealContainers ? 0 : 1;  // Two actions hit different Pods.
+  for (const size_t i : SampledOwnWrites(input)) {
+    const WriteRecord& write = input.reference.writes[i];
+    const Faults all = ForVictims(action.At(AfterWrite(input.targets[i])), victims,
+                                  write.running_pods(), input.options, input.snapshots);
+    if (all.empty()) continue;
+    if (input.options.thorough) {
+      faults.insert(faults.end(), all.begin(), all.end());
+    } else if (seen.insert(absl::StrCat(write.step(), " ", write.verb(), " ", KindOf(write)))
+                   .second) {
+      faults.push_back(all[turn++ % all.size()]);
+    }
+  }
+  return faults;
+}
+
+std::string OmittedVictims(const PlanInput& input) {
+  const auto has_pods = [](const protocol::Converged& point) {
+    return !GroupSizesAt(point).empty();
+  };
+  return absl::c_any_of(input.reference.converged, has_pods) ? "for each Pod at each point" : "";
+}
+
+Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput& input) {
+  Faults faults;
+  std::set<Subject> stems;
+  for (size_t i = 0; i < input.targets.size(); ++i) {
+    const Object* pod = PodCreatedBy(i, input);
+    if (pod == nullptr) continue;
+    const WriteRecord& write = input.reference.writes[i];
+    const bool is_of_job = pod->owner && pod->owner->kind == "Job";
+    if (!is_of_job && (which == OneOffPods::kOfJobs || !pod->is_one_off)) continue;
+    const Object* work = is_of_job ? input.snapshots.Get(write.snapshot()).Find(*pod->owner) : pod;
+    if (work == nullptr || (!stems.insert(work->stem).second && !input.options.thorough)) continue;
+    Fault fault = action.At(BeforeStep(write.step()));
+    fault.set_pod(PodPatternOf(input.snapshots.SubjectOf(write)));
+    if (!absl::c_linear_search(faults, fault)) faults.push_back(fault);
+  }
+  return faults;
+}
+
+std::set<int32_t> StepsWithNewPods(const PlanInput& input) {
+  std::set<int32_t> steps;
+  for (size_t i = 0; i < input.targets.size(); ++i) {
+    if (PodCreatedBy(i, input) != nullptr) steps.insert(input.reference.writes[i].step());
+  }
+  return steps;
+}
+
+}  // namespace try_

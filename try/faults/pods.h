@@ -1,0 +1,52 @@
+// Chooses the Pods and the steps that the faults of the cluster hit.
+// See: "Default faults" in docs/internals/try-search.md
+#ifndef TRY_FAULTS_PODS_H_
+#define TRY_FAULTS_PODS_H_
+
+#include <cstdint>
+#include <set>
+
+#include "try/faults/planning.h"
+
+namespace try_ {
+
+inline constexpr char kNoRunningPod[] = "no long-running Pod starts";
+
+// Which of the running Pods an action hits. With --thorough, it hits all that it can.
+enum class Victims : uint8_t {
+  kRealContainers,  // Each container from an image.
+  kEachRole,        // The first Pod with each role, the last Pod of each group, and each real Pod.
+  kEachNode,        // Of those, one on each node.
+};
+
+// Returns a copy of `fault` for each victim among `running`.
+Faults ForVictims(const Fault& fault, Victims victims,
+                  const google::protobuf::RepeatedPtrField<protocol::RunningPod>& running,
+                  const PlannerOptions& options, SnapshotStore& snapshots);
+
+// Returns whether Pods fail at the convergence point of `reference` after `step`. That holds if a
+// group appears there for the first time with its size, or if the step is a client that may have
+// written data.
+bool PodsFailAfter(int32_t step, const RunRecord& reference, const PlannerOptions& options);
+
+// Returns a fault for each victim at each such convergence point.
+Faults AtIdlePods(const FaultAction& action, Victims victims, const PlanInput& input);
+
+// Returns those faults, and one for a victim at the first write with each verb and kind in a step.
+// The victims take turns.
+Faults AtIdleAndBusyPods(const FaultAction& action, Victims victims, const PlanInput& input);
+
+// Returns the value of FaultAction::omission for the actions that use these functions.
+std::string OmittedVictims(const PlanInput& input);
+
+// Returns a fault for each Pod that runs to completion, before the step that creates the Pod. Of
+// Pods whose names differ only in numbers, the first stands for all.
+enum class OneOffPods : uint8_t { kAll, kOfJobs };
+Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput& input);
+
+// Returns the steps in which a Pod is created.
+std::set<int32_t> StepsWithNewPods(const PlanInput& input);
+
+}  // namespace try_
+
+#endif  // TRY_FAULTS_PODS_H_

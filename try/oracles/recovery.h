@@ -1,0 +1,53 @@
+// The oracle for a history in which the cluster has failed. Another primary or another address is
+// then a correct result, so the history need not equal the reference run. It must be as healthy.
+// See: "Recovery" in docs/internals/try-oracles.md
+#ifndef TRY_ORACLES_RECOVERY_H_
+#define TRY_ORACLES_RECOVERY_H_
+
+#include "try/faults/action.h"
+#include "try/oracles/difference.h"
+#include "try/oracles/pod_history.h"
+#include "try/oracles/trace.h"
+
+namespace try_ {
+
+class Recovery {
+ public:
+  // `history` must have a ClusterFailureIn. `trace` and `usual` are the traces of `history` and of
+  // `reference`. All arguments must outlive this object.
+  Recovery(const History& history, const Trace& trace, const RunRecord& reference,
+           const Trace& usual, SnapshotStore& snapshots);
+
+  // Checks what belongs to no convergence point: the end of the run, the invariants, `verify`, the
+  // availability, and the state before the return of a lost node.
+  Differences CheckEvents() const;
+
+  // Checks a stage of the history against the same step of a run without faults.
+  Differences CheckStage(const Stage& expected, const Stage& stage) const;
+
+ private:
+  Differences CheckWithoutNode() const;
+  Differences CheckEffects(Stage expected, const Stage& stage) const;
+  Differences CheckObjects(const Stage& expected, const Stage& stage) const;
+  Differences CheckStepIsDone(const Stage& expected, const Stage& stage) const;
+  Differences CheckFailedWork(const Stage& expected, const Stage& stage) const;
+  const Snapshot& StateBeforeFault() const;
+  bool ReportsFailure() const;
+  bool HasOtherCopy(const Subject& claim, const Stage& stage) const;
+  Differences Qualified(Differences differences) const;
+
+  const History& history_;
+  const Trace& trace_;
+  const RunRecord& reference_;
+  const Trace& usual_;
+  SnapshotStore& snapshots_;
+  const Segment& failure_;
+  const Fault& fault_;
+  const protocol::Impact& impact_;
+  const PodHistory pods_;
+  const bool reports_failure_;
+};
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_RECOVERY_H_

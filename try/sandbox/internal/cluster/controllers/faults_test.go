@@ -1,0 +1,70 @@
+package controllers
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"stopgap.dev/sandbox/internal/observe/facts"
+)
+
+// loseNodeOf returns a cluster whose only Pod has just lost its node, and a function that lets time pass.
+func loseNodeOf(t *testing.T, toleration string) (*store, func(time.Duration)) {
+	s := newStore(t, podWith("tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists, "+toleration+"}]"))
+	s.settle()
+	s.options.Faults = Faults{LostNode: facts.DefaultNodes[0], LostAt: s.options.Now, IsSpared: imageIs("none")}
+	return s, func(d time.Duration) {
+		s.options.Now = s.options.Now.Add(d)
+		s.settle()
+	}
+}
+
+const (
+	readyPod = "status: {phase: Running, conditions: [{}, {}, {}, {status: 'True'}, {type: Ready, status: 'True'}]}"
+	lostPod  = "status: {phase: Running, conditions: [{}, {}, {}, {status: 'True'}, {type: Ready, status: 'False'}]}"
+)
+
+func TestThePodOfALostNodeStaysTerminatingUntilTheNodeReturns(t *testing.T) {
+	s, wait := loseNodeOf(t, "effect: NoExecute, tolerationSeconds: 300")
+	wait(49 * time.Second)
+	s.expect("Pod/", readyPod)
+	wait(time.Second)
+	s.expect("Pod/", lostPod)
+	s.expect("Node/stopgap-node-a", "status: {conditions: [{type: Ready, status: Unknown}]}")
+	for i, d := range []time.Duration{299 * time.Second, time.Second, time.Hour} {
+		wait(d)
+		if isTerminating := text(s.one("Pod/"), "metadata", "deletionTimestamp") != ""; isTerminating != (i > 0) {
+			t.Errorf("after %v more, terminating is %v", d, isTerminating)
+		}
+	}
+	s.options.Faults = Faults{ReturnedNode: facts.DefaultNodes[0]}
+	s.settle()
+	if pods, taints := s.keys("Pod/"), list(s.one("Node/stopgap-node-a"), "spec", "taints"); len(pods)+len(taints) > 0 {
+		t.Error(pods, taints)
+	}
+}
+
+func TestAPodThatToleratesALostNodeGoesOnlyIfTheNodeIsFenced(t *testing.T) {
+	s, wait := loseNodeOf(t, "effect: NoExecute")
+	wait(time.Minute)
+	wait(time.Hour)
+	s.expect("Pod/", lostPod)
+	s.remove("Node/stopgap-node-a")
+	s.settle()
+	if pods := s.keys("Pod/"); len(pods) > 0 {
+		t.Error(pods)
+	}
+}
+
+func TestPodsAreSpreadOverNodesAlsoAfterARollout(t *testing.T) {
+	s := newStore(t, strings.Replace(web, "replicas: 2", "replicas: 3", 1))
+	s.settle()
+	s.image("web:2")
+	nodes := map[string]bool{}
+	for _, key := range s.keys("Pod/") {
+		nodes[text(s.one(key), "spec", "nodeName")] = true
+	}
+	if len(nodes) != 3 {
+		t.Error(nodes)
+	}
+}

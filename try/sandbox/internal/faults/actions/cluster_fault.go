@@ -1,0 +1,108 @@
+package actions
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/protocol"
+)
+
+// clusterFault is the base of the actions in which the cluster fails, and not the controller. It records the
+// protocol.Impact.
+type clusterFault struct {
+	base
+	whySkipped  string
+	recoveredAt time.Time // see awaitBackOffs
+}
+
+// longestBackOff is the limit of the work queues of client-go and controller-runtime.
+const longestBackOff = 1000 * time.Second
+
+func (a *clusterFault) hasFired() bool      { return a.impact != nil && a.whySkipped == "" }
+func (a *clusterFault) obstacle() string    { return a.whySkipped }
+func (a *clusterFault) endsRun() bool       { return a.whySkipped != "" }
+func (a *clusterFault) deadline() time.Time { return a.recoveredAt }
+
+// skip says what was observed to make the fault impossible. The oracles then do not judge the run.
+func (a *clusterFault) skip(format string, values ...any) {
+	a.whySkipped = fmt.Sprintf(format, values...)
+}
+
+// hit notes that the fault has begun, and adds Pods to its impact.
+func (a *clusterFault) hit(pods ...*unstructured.Unstructured) {
+	if a.impact == nil {
+		a.impact = &protocol.Impact{Writes: a.Journal.Count()}
+	}
+	for _, pod := range pods {
+		if !a.hasHit(pod) {
+			a.impact.PodUids = append(a.impact.PodUids, string(pod.GetUID()))
+		}
+	}
+}
+
+func (a *clusterFault) hasHit(pod *unstructured.Unstructured) bool {
+	return slices.Contains(a.impact.GetPodUids(), string(pod.GetUID()))
+}
+
+// lose is hit for running Pods that are about to lose their memory and their temporary volumes.
+func (a *clusterFault) lose(pods ...*unstructured.Unstructured) {
+	a.hit(pods...)
+	hasSurvivor := map[string]bool{} // by group
+	for _, running := range a.RunningPods() {
+		hasSurvivor[running.Group] = hasSurvivor[running.Group] || !a.hasHit(a.podNamed(running.Name))
+	}
+	losesGroup := slices.Contains(slices.Collect(maps.Values(hasSurvivor)), false)
+	mountsClaim := func(pod *unstructured.Unstructured) bool { return len(controllers.ClaimsOf(pod)) > 0 }
+	a.impact.LosesAllCopies = losesGroup && !slices.ContainsFunc(pods, mountsClaim)
+}
+
+// awaitBackOffs follows the end of a fault that has lasted since began. A back-off that doubles has then grown to
+// at most the length of the fault, which may be longer than the horizon.
+func (a *clusterFault) awaitBackOffs(began time.Time) {
+	now := a.World.Now()
+	a.recoveredAt = now.Add(min(now.Sub(began), longestBackOff))
+	a.Disturb()
+	a.ResetTimeout()
+}
+
+// perform makes the fault's request, or skips the fault if the API server refuses that request.
+func (a *clusterFault) perform(act *controllers.Act) {
+	act.Actor = OtherActor
+	if refusal := a.BuiltIn.Inject(act); refusal != "" {
+		a.skip("the API server refused it: %s", refusal)
+	}
+}
+
+// pods returns all Pods but those of the controller itself.
+func (a *clusterFault) pods() []*unstructured.Unstructured {
+	return slices.DeleteFunc(a.Objects(), func(o *unstructured.Unstructured) bool { return !controllers.IsPod(o) || a.Kubelet.IsOwn(o) })
+}
+
+func nameOf(o *unstructured.Unstructured) string { return o.GetNamespace() + "/" + o.GetName() }
+
+// podNamed takes NAMESPACE/NAME, and returns nil if there is no such Pod.
+func (a *clusterFault) podNamed(name string) *unstructured.Unstructured {
+	for _, pod := range a.pods() {
+		if nameOf(pod) == name {
+			return pod
+		}
+	}
+	return nil
+}
+
+// target returns the Pod that Fault.pod and Fault.pod_index name. Without that Pod, it skips the fault and returns nil.
+func (a *clusterFault) target() (*protocol.RunningPod, *unstructured.Unstructured) {
+	matches := slices.DeleteFunc(a.RunningPods(), func(pod *protocol.RunningPod) bool { return !proxy.MatchesPattern(a.fault.Pod, pod.Name) })
+	if int(a.fault.PodIndex) >= len(matches) || a.IsOver() {
+		a.skip("Pod %s was not running", a.fault.Pod)
+		return nil, nil
+	}
+	running := matches[a.fault.PodIndex]
+	return running, a.podNamed(running.Name)
+}

@@ -1,0 +1,94 @@
+#include "try/state/entries.h"
+
+#include <map>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "try/state/text.h"
+
+namespace try_ {
+namespace {
+
+std::map<std::string, size_t> ChildCountsOf(const Texts& entries) {
+  std::map<std::string, size_t> counts;
+  for (const std::string& entry : entries) ++counts[ParentEntryOf(entry)];
+  return counts;
+}
+
+}  // namespace
+
+// Keys have no brackets, and their dots are escaped.
+std::string ParentEntryOf(const std::string& path) {
+  if (path.ends_with(']')) return path.substr(0, path.rfind('['));
+  for (size_t at = path.size(); at-- > 1;) {
+    if (path[at] == '.' && path[at - 1] != '\\') return path.substr(0, at);
+  }
+  return "";
+}
+
+Texts EntriesIn(const Snapshot& state) {
+  const Object* external = state.Find(ExternalState());
+  Texts entries;
+  if (external == nullptr) return entries;
+  for (const auto& [path, value] : external->fields) {
+    if (path.ends_with(kOrderField)) continue;
+    for (std::string at = path; !at.empty() && entries.insert(at).second;) at = ParentEntryOf(at);
+    if (value.type != protocol::Facts::Field::LIST) continue;
+    std::map<std::string, int> counts;
+    for (const absl::string_view line : absl::StrSplit(value.text, '\n')) {
+      const std::string item = absl::StrReplaceAll(line, {{"[", "%5B"}, {"]", "%5D"}});
+      const int count = ++counts[item];
+      entries.insert(
+          absl::StrCat(path, "[", item, count > 1 ? absl::StrCat(" (", count, ")") : "", "]"));
+    }
+  }
+  return entries;
+}
+
+Texts EntriesOnlyIn(const Snapshot& state, const Snapshot& other) {
+  if (state.Find(ExternalState()) == other.Find(ExternalState())) return {};
+  const Texts own = EntriesIn(state), others = EntriesIn(other);
+  auto own_counts = ChildCountsOf(own), other_counts = ChildCountsOf(others);
+  Texts entries;
+  for (const std::string& entry : own) {
+    if (others.contains(entry)) continue;
+    const std::string list = ParentEntryOf(entry);
+    const bool is_plain_item = entry.ends_with(']') && own_counts[entry] == 0;
+    if (!is_plain_item || own_counts[list] > other_counts[list]) entries.insert(entry);
+  }
+  return entries;
+}
+
+Texts RecordsAmong(const Texts& entries) {
+  const auto counts = ChildCountsOf(entries);
+  Texts candidates;
+  for (const std::string& entry : entries) {
+    if (counts.contains(entry)) continue;
+    const std::string parent = ParentEntryOf(entry);
+    const bool is_field = !entry.ends_with(']') && entries.contains(parent);
+    candidates.insert(is_field ? parent : entry);
+  }
+  Texts records;
+  for (const std::string& candidate : candidates) {
+    std::string outer = ParentEntryOf(candidate);
+    while (!outer.empty() && !candidates.contains(outer)) outer = ParentEntryOf(outer);
+    if (outer.empty()) records.insert(candidate);
+  }
+  return records;
+}
+
+std::string FamilyOfEntry(const std::string& path) {
+  std::string family;
+  for (const std::string& token : TokensOf(path))
+    family += absl::c_any_of(token, absl::ascii_isdigit) ? "*" : token;
+  return absl::StrReplaceAll(family, {{" (*)]", "]"}});
+}
+
+std::string TitleOfEntry(const std::string& path) {
+  return "external entry " + absl::StrReplaceAll(path, {{"\\.", "."}});
+}
+
+}  // namespace try_

@@ -1,0 +1,37 @@
+// Treats the parts of the external state as objects.
+//
+// A stub's format is unknown, so each member of a map and each item of a list is an *entry*. The
+// state {"vms": {"a": {"size": 2}}, "zones": ["x"]} has the entries vms, vms.a, vms.a.size, zones
+// and zones[x].
+#ifndef TRY_STATE_ENTRIES_H_
+#define TRY_STATE_ENTRIES_H_
+
+#include <string>
+
+#include "try/state/snapshot.h"
+
+namespace try_ {
+
+// Returns the paths of all entries. A repeated item of a list has a suffix: "zones[x (2)]".
+Texts EntriesIn(const Snapshot& state);
+
+// Returns the entry that directly contains `path`, or "".
+std::string ParentEntryOf(const std::string& path);
+
+// Returns the entries that `state` has and `other` lacks. An item of a list counts only if its list
+// is longer than in `other`; otherwise it has merely changed.
+Texts EntriesOnlyIn(const Snapshot& state, const Snapshot& other);
+
+// Returns the entries by which a person would name `entries`. That is vms.a for vms, vms.a and
+// vms.a.size: the outermost entry with a plain value of its own.
+Texts RecordsAmong(const Texts& entries);
+
+// Returns a text that is equal for entries whose paths differ only in words with a digit.
+std::string FamilyOfEntry(const std::string& path);
+
+// Returns a title such as "external entry app/cloud.json.vms.a".
+std::string TitleOfEntry(const std::string& path);
+
+}  // namespace try_
+
+#endif  // TRY_STATE_ENTRIES_H_
