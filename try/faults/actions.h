@@ -57,6 +57,9 @@ inline constexpr std::array kFaultActions = {
 // If half of all orders show a bug, six orders miss that bug with a probability of 1/64.
 inline constexpr uint32_t kOrders = 6;
 
+// The two lengths of `delayed-watch`.
+inline constexpr uint32_t kShortDelaySeconds = 5, kLongDelaySeconds = 60;
+
 // Returns the `race` fault that runs the threads in the numbered order.
 Fault RaceWith(uint32_t order);
 

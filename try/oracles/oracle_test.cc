@@ -507,7 +507,8 @@ TEST_F(OracleTest, ComparesExternalStateDespiteIds) {
 }
 
 TEST_F(OracleTest, AnEstablishedEntryMayChangeButMustNotVanish) {
-  for (const State& dumps : {State{"{'vm':{'a':{'v':1},'b':{'v':1}}}", "{'vm':{'a':{'v':2},'b':{'v':1}}}", "{'vm':{'b':{'v':1}}}"},
+  for (const State& dumps : {State{"{'vm':{'a':{'v':1},'b':{'v':1}}}",
+                                   "{'vm':{'a':{'v':2},'b':{'v':1}}}", "{'vm':{'b':{'v':1}}}"},
                              State{"{'a':'x','b':'x'}", "{'a':'y','b':'x'}", "{'b':'x'}"},
                              State{"a x\nb x", "a y\nb x", "b x"}}) {
     const State whole = {dumps[0]}, changed = {dumps[1]}, without = {dumps[2]};
@@ -674,7 +675,7 @@ TEST_F(OracleTest, EarlyDeletionMustRemoveEntriesIfTheReferenceDoes) {
   };
   fresh_ = {{}, {}, {none}};
   Learn({{one}, {two}, {none}});
-  EXPECT_EQ(ErrorsAfterSkipping(one), Kinds{kField});
+  EXPECT_EQ(ErrorsAfterSkipping(one), Kinds{kExtra});
   Learn({{one}, {two}, {two}});
   EXPECT_EQ(ErrorsAfterSkipping(one), Kinds());
 }

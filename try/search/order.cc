@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "try/faults/actions.h"
 #include "try/state/targets.h"
 
 namespace try_ {
@@ -88,7 +89,7 @@ Risk Lowered(Risk risk) {
 
 // Returns whether the run waits for a failing cluster, or for watches that lag by a minute.
 bool IsSlow(const PlannedRun& run) {
-  const bool lags_long = run.before.empty() && run.request.fault.seconds() >= 60;
+  const bool lags_long = run.before.empty() && run.request.fault.seconds() >= kLongDelaySeconds;
   return ActionOf(run).fails_cluster || lags_long;
 }
 

@@ -341,7 +341,7 @@ TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
                           HasSubstr("default/1"), HasSubstr("default/5"), HasSubstr("Task")));
   CampaignIn(options).set_thorough(true);
   Explore(options);
-  EXPECT_EQ(count(kLostRequest), 5);
+  EXPECT_EQ(count(kLostRequest), 3 * 5);  // Alone, and after each of two API outages.
 }
 
 TEST_F(SearchTest, TakesTheKindsOfFaultInTurnsAndAnnouncesABugAtOnce) {

@@ -15,7 +15,7 @@ Faults PlanDelayedWatches(const PlanInput& input) {
     if (IsSignificant(write)) changed_kinds.insert(KindOf(write));
   }
   Faults faults;
-  for (const uint32_t seconds : {5, 60}) {
+  for (const uint32_t seconds : {kShortDelaySeconds, kLongDelaySeconds}) {
     for (const std::string& kind : changed_kinds) {
       if (!absl::c_linear_search(input.reference.notified, kind)) continue;
       Fault& fault = faults.emplace_back(kDelayedWatch.At(AtStart()));

@@ -46,7 +46,8 @@ void AddStepsAtWrites(const PlanInput& input, Faults& faults) {
 // The controller sees the next step before the events of the last step, or misses steps entirely.
 void AddStepsAtWatches(const PlanInput& input, Faults& faults) {
   if (input.reference.watched.empty()) return;
-  const Faults delays = kDelayedWatch.plan(input);
+  Faults delays = kDelayedWatch.plan(input);
+  std::erase_if(delays, [](const Fault& one) { return one.seconds() != kShortDelaySeconds; });
   for (int32_t step = 0; std::cmp_less(step, input.options.workload.size()); ++step) {
     for (Fault delay : delays) {
       const bool has_event = absl::c_any_of(input.reference.writes, [&](const WriteRecord& one) {
