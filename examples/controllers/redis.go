@@ -125,8 +125,9 @@ func (r *redisReconciler) serversOf(ctx context.Context, cache *unstructured.Uns
 	}
 	for i := range pods.Items {
 		server := &redisServer{pod: &pods.Items[i]}
+		isWithdrawn := server.pod.Labels["version"] != version && keepsCrashing(server.pod)
 		switch {
-		case server.pod.Status.Phase == corev1.PodFailed:
+		case server.pod.Status.Phase == corev1.PodFailed || isWithdrawn:
 			return nil, nil, cmp.Or(r.Delete(ctx, server.pod), errPending)
 		case isOnLostNode(server.pod):
 			lost = append(lost, server)
@@ -137,6 +138,12 @@ func (r *redisReconciler) serversOf(ctx context.Context, cache *unstructured.Uns
 		}
 	}
 	return servers, lost, nil
+}
+
+func keepsCrashing(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.ContainerStatuses, func(status corev1.ContainerStatus) bool {
+		return status.State.Waiting != nil && status.State.Waiting.Reason == "CrashLoopBackOff"
+	})
 }
 
 // isOnLostNode reports whether Kubernetes has marked a Pod as unready although its kubelet has not.

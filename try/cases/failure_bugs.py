@@ -114,6 +114,29 @@ def fix_blocked(app):
         delete(broken[0])
 
 
+@case("Job")
+def obsolete_job(app):
+    """Waits for the end of its last Job, even if that Job's image has been withdrawn."""
+    template = {"spec": pod_spec(app["spec"]["image"], restartPolicy="Never")}
+    job = ensure("Job", "setup", owned_by(app), spec={"template": template})
+    is_old = job["spec"]["template"]["spec"]["containers"][0]["image"] != app["spec"]["image"]
+    report(app, job["status"].get("succeeded") and not is_old)
+    if is_old and (FIXED or job["status"].get("succeeded")):
+        delete(job)
+
+
+@case("Pod")
+def needs_a_survivor(app):
+    """Removes Failed Pods only while another is ready. A terminating Pod counts as a member."""
+    pods = list_objects("Pod")
+    if len(pods) < SIZE:
+        create("Pod", "db-", owned_by(app), spec=pod_spec())
+    for pod in pods:
+        if pod["status"]["phase"] == "Failed" and (FIXED or any(map(is_ready, pods))):
+            delete(pod)
+    report(app, are_ready(pods))
+
+
 @case("Pod")
 def old_address(app):
     """Tells the replica the primary's address once. An evicted primary returns with another."""
@@ -171,6 +194,16 @@ def watch_ends(app):
     """A restarting API server briefly answers 403. That ends the informer, but not the process."""
     kube.apply("ConfigMap", "settings", data={"image": app["spec"]["image"]})
     report(app, True)
+
+
+@case()
+def retries_run_out(app):
+    """Drops a generation after 15 failed reconciles, which is more than a rejected write causes."""
+    generation = app["metadata"]["generation"]
+    memory[generation] = memory.get(generation, 0) + 1
+    if FIXED or memory[generation] <= 15:
+        report(app, True)
+        memory[generation] = 0
 
 
 def detect_feature():

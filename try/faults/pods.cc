@@ -137,6 +137,26 @@ Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput
   return faults;
 }
 
+std::string OneOffPodWithNewImage(const protocol::Converged& before, const PlanInput& input) {
+  const int32_t step = before.step() + 1;
+  const Texts values =
+      ValuesOfStep(step, input.reference, input.snapshots.Get(before.snapshot()), input.snapshots);
+  const auto is_new_image = [&](const auto& field) {
+    const std::string& image = field.second.text;
+    const auto names_it = [&](const std::string& value) {
+      return image == value || image.ends_with(":" + value);
+    };
+    return field.first.ends_with("].image") && absl::c_any_of(values, names_it);
+  };
+  for (size_t i = 0; i < input.targets.size(); ++i) {
+    const Object* pod = input.targets[i].step() == step ? PodCreatedBy(i, input) : nullptr;
+    if (pod == nullptr || pod->Text("spec.restartPolicy") == "Always") continue;
+    if (absl::c_any_of(pod->fields, is_new_image))
+      return PodPatternOf(input.snapshots.SubjectOf(input.reference.writes[i]));
+  }
+  return "";
+}
+
 std::set<int32_t> StepsWithNewPods(const PlanInput& input) {
   std::set<int32_t> steps;
   for (size_t i = 0; i < input.targets.size(); ++i) {

@@ -44,6 +44,10 @@ std::string OmittedVictims(const PlanInput& input);
 enum class OneOffPods : uint8_t { kAll, kOfJobs };
 Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput& input);
 
+// Returns the first Pod of a step that runs to completion, and whose image has a value that the
+// step has changed. `before` is the point before the step. The result is a Fault.pod, or "".
+std::string OneOffPodWithNewImage(const protocol::Converged& before, const PlanInput& input);
+
 // Returns the steps in which a Pod is created.
 std::set<int32_t> StepsWithNewPods(const PlanInput& input);
 

@@ -44,6 +44,9 @@ rules:
   - match: {check: [repeated], when: [no-copy]}
     action: ignore
     reason: The earlier result was lost with the Pods.
+  - match: {check: [no-failover], object: [Pod]}
+    action: warn
+    reason: A controller may wait until the lost member has surely stopped, as a StatefulSet does.
   - match: {check: [deleted], when: [other-copy]}
     action: warn
     reason: The fault has hit this claim's Pod, and the claim of another member remains.

@@ -150,22 +150,6 @@ bool ControllerActsIn(int64_t step, const Segment& segment) {
                      });
 }
 
-// Returns the values that the user's writes of a step have stored.
-Texts ValuesOfStep(int64_t step, const RunRecord& run, const Snapshot& before,
-                   SnapshotStore& snapshots) {
-  Texts values;
-  for (const WriteRecord& write : run.writes) {
-    if (write.by() != WriteRecord::USER || write.step() + 1 != step || !write.changed()) continue;
-    const Subject subject = snapshots.SubjectOf(write);
-    const Object *old = before.Find(subject), *now = snapshots.Get(write.snapshot()).Find(subject);
-    if (old == nullptr || now == nullptr || now->is_deleting) continue;
-    for (const std::string& path : ChangedPaths(old->fields, now->fields)) {
-      if (!IsWithin(path, "status") && !now->Text(path).empty()) values.insert(now->Text(path));
-    }
-  }
-  return values;
-}
-
 // Returns the texts in the status of an object, each after its path. Numbers do not count.
 Texts StatusTextsOf(const Object* object) {
   Texts texts;
@@ -197,7 +181,8 @@ Recovery::Recovery(const History& history, const Trace& trace, const RunRecord& 
 // that it never has in the reference run. A status that stays "Running" has none.
 bool Recovery::ReportsFailure() const {
   const Stage* stage = StageAfter(StepOf(fault_), trace_);
-  if (stage == nullptr || pods_.UnfinishedWork() == nullptr) return false;
+  if (stage == nullptr || pods_.UnfinishedWork() == nullptr || ActionOf(fault_).undoes_step)
+    return false;
   for (const ObjectView& sample : stage->view->objects()) {
     if (!IsSample(sample)) continue;
     Texts news = StatusTextsOf(stage->state->Find(SubjectOf(sample)));
@@ -240,6 +225,22 @@ Differences Recovery::CheckEvents() const {
   return Qualified(std::move(differences));
 }
 
+// Returns the lost Pods that the controller itself could have replaced while their node was away:
+// the successor needs neither the name nor a volume of the lost Pod. `after` follows the node's
+// return.
+Differences Recovery::CheckReplacements(const Snapshot& after) const {
+  Differences differences;
+  for (const Object* pod : pods_.victims()) {
+    const bool keeps_name = absl::c_any_of(after.objects, [&](const auto& entry) {
+      return entry.first.kind == "Pod" && entry.second->name == pod->name;
+    });
+    if (keeps_name || MountsClaimNamed(*pod, "*")) return {};  // That explains the missing Pod.
+    if (pod->owner && ManagesPods(pod->owner->kind)) continue;
+    differences.push_back({.kind = kNoFailover, .object = pod->family, .field = "is not replaced"});
+  }
+  return differences;
+}
+
 // The Pods of the lost node are deleted when it returns. A Pod that was ready all along, and that
 // takes over only then, could have taken over before.
 Differences Recovery::CheckWithoutNode() const {
@@ -274,6 +275,8 @@ Differences Recovery::CheckWithoutNode() const {
                              .found = "all wanted Pods are ready; " + one.found});
     }
   }
+  if (ReadyPodCountOf(during) < ReadyPodCountOf(*usual->view))
+    Append(CheckReplacements(*after->state), differences);
   for (Difference& one : differences) one.step = StepOf(fault_);
   return differences;
 }
@@ -390,7 +393,9 @@ Differences Recovery::CheckStepIsDone(const Stage& expected, const Stage& stage)
 // that claimed success before the fault has not waited for that work.
 Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage) const {
   const Object* pod = pods_.UnfinishedWork();
-  if (pod == nullptr || &stage != StageAfter(StepOf(fault_), trace_)) return {};
+  if (pod == nullptr || ActionOf(fault_).undoes_step ||
+      &stage != StageAfter(StepOf(fault_), trace_))
+    return {};
   const Snapshot& before = StateBeforeFault();
   for (const ObjectView& sample : stage.view->objects()) {
     if (!IsSample(sample)) continue;

@@ -27,6 +27,7 @@ class Recovery {
 
  private:
   Differences CheckWithoutNode() const;
+  Differences CheckReplacements(const Snapshot& after) const;
   Differences CheckEffects(Stage expected, const Stage& stage) const;
   Differences CheckObjects(const Stage& expected, const Stage& stage) const;
   Differences CheckStepIsDone(const Stage& expected, const Stage& stage) const;

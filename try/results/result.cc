@@ -155,6 +155,7 @@ std::string ToleratedText(const RunResult& run) {
   constexpr size_t kListedMax = 8;
   std::vector<std::string> places;
   for (const Difference& one : run.tolerated) {
+    if (one.object.kind == "Endpoints" || one.object.kind == "EndpointSlice") continue;
     const std::string place = absl::StrCat(TitleOf(FamilyOf(one.object)),
                                            one.field.empty() ? "" : " ", GenericPath(one.field));
     if (!absl::c_linear_search(places, place)) places.push_back(place);
@@ -163,7 +164,8 @@ std::string ToleratedText(const RunResult& run) {
     places.resize(kListedMax);
     places.push_back(absl::StrCat("and ", count - kListedMax, " more"));
   }
-  return absl::StrCat("healthy, but different in ", absl::StrJoin(places, ", "));
+  return places.empty() ? ""
+                        : absl::StrCat("healthy, but different in ", absl::StrJoin(places, ", "));
 }
 
 // Adds one check per distinct fault sequence. Conclude fails those that show a bug.

@@ -22,10 +22,6 @@ std::string ShortValue(const std::string& value) {
   return absl::c_all_of(text, is_part) ? text : value;
 }
 
-std::string SubjectTitleOf(const Difference& one) {
-  return IsAboutEntry(one) ? TitleOfEntry(one.field) : TitleOf(one.object);
-}
-
 // States the wrong result in a field, such as "Degraded stays True".
 std::string WrongValueText(const Difference& one) {
   const size_t item = one.field.find("[#");
@@ -44,6 +40,10 @@ std::string WrongValueText(const Difference& one) {
 }
 
 }  // namespace
+
+std::string SubjectTitleOf(const Difference& one) {
+  return IsAboutEntry(one) ? TitleOfEntry(one.field) : TitleOf(one.object);
+}
 
 std::string LineOf(const Difference& difference) {
   return absl::StrCat(

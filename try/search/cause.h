@@ -44,6 +44,9 @@ struct Cause {
 // Returns the object and the description of a difference, with its step.
 std::string LineOf(const Difference& difference);
 
+// Returns the title of the difference's object, or of its external entry.
+std::string SubjectTitleOf(const Difference& one);
+
 // Returns a one-line title that states the wrong result, without the numbers of generated names.
 std::string TitleOf(const Difference& difference);
 

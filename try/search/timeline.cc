@@ -69,7 +69,7 @@ std::string SummaryOfWrites(absl::Span<const WriteTarget> writes) {
   for (const WriteTarget& write : writes) {
     const bool is_major =
         write.by() == WriteRecord::USER || IsOneOf(write.verb(), {"create", "delete"});
-    const bool is_notable = write.verb() == "kill" || (is_major && write.subresource().empty());
+    const bool is_notable = is_major && write.subresource().empty();
     if (is_notable && listed.size() < kListedMax) listed.push_back(LabelInTimeline(write));
   }
   if (const size_t more = writes.size() - listed.size(); more > 0) {
@@ -102,6 +102,12 @@ class RunSteps {
         write.snapshot(), write.log_lines());
     steps_.back().is_own_write = true;
     steps_.back().response = response;
+  }
+
+  // The request of a fault is a step of its own.
+  void AddInjectedWrite(const WriteRecord& write, const WriteTarget& target) {
+    Add({.type = Type::kWrites, .writes = {target}}, WhoOf(write), LabelInTimeline(target),
+        write.snapshot(), write.log_lines());
   }
 
   // Extends the last step if it has writes of the same writer.
@@ -154,16 +160,20 @@ void AddRun(const History& history, size_t index, SnapshotStore& snapshots,
   const RunRecord& record = *segment.record;
   RunSteps run(index, steps);
   run.AddStart(segment.request.snapshot);
-  const size_t start = steps.size() - 1;
-  std::optional<size_t> faulted;  // The step of the first write with a fault.
+  size_t start = steps.size() - 1;  // Of a fault that has no write.
+  std::optional<size_t> faulted;    // The step of the first write with a fault.
   for (size_t at = 0, points = 0; at <= segment.writes; ++at) {
     for (; points < segment.converged && record.converged[points].writes() <= at; ++points)
       run.AddConvergence(record.converged[points]);
+    if (record.observations.has_impact() && record.observations.impact().writes() == at)
+      start = steps.size() - 1;
     if (at == segment.writes) continue;
     const WriteRecord& write = record.writes[at];
     if (write.periodic() && !IsPoll(write)) continue;
     if (IsControllers(write)) {
       run.AddOwnWrite(write, TargetOf(write, snapshots), LabelWithChanges(segment, at, snapshots));
+    } else if (write.faulted()) {
+      run.AddInjectedWrite(write, TargetOf(write, snapshots));
     } else {
       run.AddOtherWrite(write, TargetOf(write, snapshots));
     }
@@ -224,7 +234,7 @@ engine::Timeline TimelineOf(const RunResult& result, SnapshotStore& snapshots) {
   TimelineStep& last = *timeline.mutable_steps(timeline.steps_size() - 1);
   for (const Difference& difference : result.differences) {
     engine::PropertyViolation* violation = last.add_violations();
-    violation->set_text(absl::StrCat(TitleOf(difference.object), " ", Describe(difference)));
+    violation->set_text(absl::StrCat(SubjectTitleOf(difference), " ", Describe(difference)));
     violation->set_event(-1);
   }
   return timeline;

@@ -226,6 +226,21 @@ std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record
   return last;
 }
 
+Texts ValuesOfStep(int64_t step, const RunRecord& run, const Snapshot& before,
+                   SnapshotStore& snapshots) {
+  Texts values;
+  for (const WriteRecord& write : run.writes) {
+    if (write.by() != WriteRecord::USER || write.step() + 1 != step || !write.changed()) continue;
+    const Subject subject = snapshots.SubjectOf(write);
+    const Object *old = before.Find(subject), *now = snapshots.Get(write.snapshot()).Find(subject);
+    if (old == nullptr || now == nullptr || now->is_deleting) continue;
+    for (const std::string& path : ChangedPaths(old->fields, now->fields)) {
+      if (!IsWithin(path, "status") && !now->Text(path).empty()) values.insert(now->Text(path));
+    }
+  }
+  return values;
+}
+
 bool EndsConverged(const Segment& segment) {
   return segment.converged > 0 &&
          segment.record->converged[segment.converged - 1].writes() == segment.writes;

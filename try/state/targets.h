@@ -71,6 +71,11 @@ std::vector<std::string> LabelsOf(const RunRecord& record, SnapshotStore& snapsh
 std::map<std::string, const WriteRecord*> RejectedWrites(const RunRecord& record,
                                                          SnapshotStore& snapshots);
 
+// Returns the new values of the fields that the user's writes of a step change. `before` is the
+// state before that step.
+Texts ValuesOfStep(int64_t step, const RunRecord& run, const Snapshot& before,
+                   SnapshotStore& snapshots);
+
 // Returns whether `segment` ends at a convergence point.
 bool EndsConverged(const Segment& segment);
 

@@ -5,8 +5,17 @@
 namespace try_ {
 namespace {
 
+// A fault without a Pod hits all Pods, as the shutdown of all nodes does.
 Faults PlanFailedPods(const PlanInput& input) {
-  return AtIdlePods(kFailedPod, Victims::kEachRole, input);
+  Faults faults = AtIdlePods(kFailedPod, Victims::kEachRole, input);
+  if (faults.size() < 2 && !input.options.thorough) return faults;
+  for (const Fault& loss : kLostPods.plan(input)) faults.push_back(kFailedPod.At(loss.trigger()));
+  return faults;
+}
+
+std::string DescribeFailedPod(const Fault& fault) {
+  if (fault.pod().empty()) return "all Pods end in the phase Failed after $write";
+  return "Pod $pod ends in the phase Failed after $write";
 }
 
 }  // namespace
@@ -14,7 +23,7 @@ Faults PlanFailedPods(const PlanInput& input) {
 const FaultAction kFailedPod = {
     .name = "failed-pod",
     .family = Family::kPods,
-    .description = "Pod $pod ends in the phase Failed after $write",
+    .describe = DescribeFailedPod,
     .aftermath = "after a Pod has failed",
     .plan = PlanFailedPods,
     .why_unplanned = kNoRunningPod,

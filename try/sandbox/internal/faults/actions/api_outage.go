@@ -7,7 +7,7 @@ import (
 )
 
 // apiOutage ends the controller's watches, and refuses all of its requests for Fault.seconds: first by closing the
-// connection, then with 503. A short period of 403 follows.
+// connection, then with 503. A short period of 403 follows. The trigger's write, if there is one, is lost.
 type apiOutage struct {
 	clusterFault
 	began time.Time
@@ -20,7 +20,10 @@ const (
 	jumpDuringOutage = 10 * time.Second
 )
 
-func (a *apiOutage) inject(*proxy.Write) {
+func (a *apiOutage) inject(w *proxy.Write) {
+	if w != nil {
+		w.Error = proxy.Timeout()
+	}
 	a.hit()
 	a.began = a.World.Now()
 	a.Replicas.ExcuseExits(a.began.Add(a.duration() + periodWithoutRoles))

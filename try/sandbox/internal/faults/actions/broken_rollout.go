@@ -8,16 +8,20 @@ import (
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/faults/proxy"
+	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/run/workload"
 )
 
 // brokenRollout makes the requests of the next step, but the Pods of each new revision keep crashing. Once nothing
 // changes any more, it undoes those requests. The step does not count as applied, and the run ends before it.
+//
+// With Fault.pod, that Pod stays Pending instead, and so does each later Pod with the same images.
 type brokenRollout struct {
 	clusterFault
 	began        time.Time
 	isBroken     map[string]bool     // by revision
 	rollback     []*workload.Request // in the order of the step's requests
+	images       []string            // of Fault.pod
 	isRolledBack bool
 }
 
@@ -27,7 +31,11 @@ func (a *brokenRollout) inject(*proxy.Write) {
 	for _, pod := range a.pods() {
 		a.isBroken[controllers.RevisionOfPod(pod)] = false
 	}
-	a.BuiltIn.SetFaults(controllers.Faults{PodFails: a.fails})
+	if a.fault.Pod == "" {
+		a.BuiltIn.SetFaults(controllers.Faults{PodFails: a.fails})
+	} else {
+		a.BuiltIn.SetFaults(controllers.Faults{PodWaits: a.waits})
+	}
 	for _, q := range a.Steps.NextRequests() {
 		if refusal := a.send(q, true); refusal != "" {
 			a.skip("the API server refused the step: %s", refusal)
@@ -56,6 +64,17 @@ func (a *brokenRollout) fails(pod *unstructured.Unstructured) bool {
 		a.hit(pod)
 	}
 	return a.isBroken[revision]
+}
+
+func (a *brokenRollout) waits(pod *unstructured.Unstructured) bool {
+	if a.images == nil && proxy.MatchesPattern(a.fault.Pod, nameOf(pod)) {
+		a.images = kubelet.ImagesOf(pod)
+	}
+	isBroken := slices.Equal(a.images, kubelet.ImagesOf(pod))
+	if isBroken {
+		a.hit(pod)
+	}
+	return isBroken
 }
 
 func (a *brokenRollout) beforeConvergence() bool {

@@ -62,6 +62,20 @@ func (a *clusterFault) lose(pods ...*unstructured.Unstructured) {
 	a.impact.LosesAllCopies = losesGroup && !slices.ContainsFunc(pods, mountsClaim)
 }
 
+// loseAll calls lose for all running Pods but those that the user has created, and returns them.
+func (a *clusterFault) loseAll() (pods []*unstructured.Unstructured) {
+	for _, running := range a.RunningPods() {
+		if !running.IsGiven {
+			pods = append(pods, a.podNamed(running.Name))
+		}
+	}
+	if len(pods) == 0 {
+		a.skip("no Pod was running")
+	}
+	a.lose(pods...)
+	return pods
+}
+
 // awaitBackOffs follows the end of a fault that has lasted since began. A back-off that doubles has then grown to
 // at most the length of the fault, which may be longer than the horizon.
 func (a *clusterFault) awaitBackOffs(began time.Time) {

@@ -174,7 +174,7 @@ func (k *Kubelet) RuntimeOf(stored *unstructured.Unstructured) controllers.Runti
 	if !k.HasPrograms() || k.IsOwn(stored) {
 		return controllers.Simulated
 	}
-	if slices.ContainsFunc(imagesOf(stored), func(name string) bool { return image.Match(k.Images, name) != nil }) {
+	if slices.ContainsFunc(ImagesOf(stored), func(name string) bool { return image.Match(k.Images, name) != nil }) {
 		return controllers.Images
 	}
 	hasRun := k.run.Logs[string(stored.GetUID())] != ""
@@ -185,8 +185,8 @@ func (k *Kubelet) RuntimeOf(stored *unstructured.Unstructured) controllers.Runti
 	return controllers.Stub
 }
 
-// imagesOf returns the image of each of a Pod's containers.
-func imagesOf(stored *unstructured.Unstructured) (names []string) {
+// ImagesOf returns the image of each of a Pod's containers.
+func ImagesOf(stored *unstructured.Unstructured) (names []string) {
 	for _, key := range []string{"initContainers", "containers"} {
 		value, _, _ := unstructured.NestedFieldNoCopy(stored.Object, "spec", key)
 		containers, _ := value.([]any)
@@ -205,7 +205,7 @@ func (k *Kubelet) ImagesIn(objects []*unstructured.Unstructured) (real, simulate
 		if !controllers.IsPod(o) {
 			continue
 		}
-		for _, name := range imagesOf(o) {
+		for _, name := range ImagesOf(o) {
 			if image.Match(k.Images, name) != nil {
 				real = append(real, name)
 			} else {
