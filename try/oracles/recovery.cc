@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "try/oracles/availability.h"
 #include "try/oracles/effects.h"
+#include "try/oracles/outcome.h"
 #include "try/oracles/progress.h"
 #include "try/oracles/readiness.h"
 #include "try/oracles/state.h"
@@ -60,7 +61,7 @@ uint32_t ReadyPodCountOf(const ClusterView& view) {
 }
 
 // Returns a difference for each condition and each expectation that holds only in `usual`.
-Differences LostEvidence(const ClusterView& usual, const ClusterView& view) {
+Differences LostEvidence(const ClusterView& usual, const ClusterView& view, const RunRecord& run) {
   Differences differences;
   for (const ObjectView& wanted : usual.objects()) {
     const ObjectView* sample =
@@ -76,16 +77,20 @@ Differences LostEvidence(const ClusterView& usual, const ClusterView& view) {
                            .found = OneLine(text)});
   }
   const auto add = [&](const protocol::InvariantResult& result) {
-    Subject subject = {Subject::Type::kCluster};
+    Difference one = {.kind = kUnrecovered,
+                      .object = {Subject::Type::kCluster},
+                      .field = "never meets `expect`",
+                      .found = result.invariant()};
     for (const ObjectView& object : view.objects()) {
-      if (IsSample(object) &&
-          JoinPath({object.kind(), object.namespace_(), object.name()}) == result.object())
-        subject = SubjectOf(object);
+      if (!IsSample(object) ||
+          JoinPath({object.kind(), object.namespace_(), object.name()}) != result.object())
+        continue;
+      one.object = SubjectOf(object);
+      one.found =
+          absl::StrCat("it has ", DescribeOutcome(object, view, run), "; expected ", one.found);
     }
-    differences.push_back({.kind = kUnrecovered,
-                           .object = subject,
-                           .field = "never meets `expect`",
-                           .found = OneLine(result.invariant())});
+    one.found = OneLine(one.found);
+    differences.push_back(one);
   };
   for (int at = 0; at < std::min(usual.final_expectations_size(), view.final_expectations_size());
        ++at) {
@@ -265,8 +270,8 @@ Differences Recovery::CheckWithoutNode() const {
              " is ready, but takes over only when the lost Pod is gone")});
   }
   if (ReadyPodCountOf(during) >= ReadyPodCountOf(*usual->view)) {
-    const Differences lasting = LostEvidence(*usual->view, *after->view);
-    for (const Difference& one : LostEvidence(*usual->view, during)) {
+    const Differences lasting = LostEvidence(*usual->view, *after->view, *failure_.record);
+    for (const Difference& one : LostEvidence(*usual->view, during, *failure_.record)) {
       // An expectation about all Pods may be false for the lost one.
       if (one.object.type != Subject::Type::kObject || FindAlike(lasting, one) != nullptr) continue;
       differences.push_back({.kind = kNoFailover,
@@ -419,7 +424,7 @@ Differences Recovery::CheckStage(const Stage& expected, const Stage& stage) cons
   Differences differences = CheckEffects(expected, stage);
   if (has_converged) {
     Append(CheckStepIsDone(expected, stage), differences);
-    Append(LostEvidence(*expected.view, *stage.view), differences);
+    Append(LostEvidence(*expected.view, *stage.view, *history_.back().record), differences);
     Append(CompareServing(*expected.view, *stage.view), differences);
     Append(CheckFailedWork(expected, stage), differences);
     Append(CheckObjects(expected, stage), differences);

@@ -29,6 +29,7 @@ Faults PlanBrokenRollouts(const PlanInput& input) {
     if (!steps.contains(point.step() + 1)) continue;
     Fault fault = kBrokenRollout.At(WhileIdle(point.step()));
     fault.set_steps(1);
+    fault.set_seconds(720);  // Beyond the usual deadline for the progress of a rollout.
     fault.set_step_labels(StepLabelsOf(fault, input.options.workload));
     if (ReplacesRunningPod(point, input.reference)) faults.push_back(fault);
     fault.set_pod(OneOffPodWithNewImage(point, input));

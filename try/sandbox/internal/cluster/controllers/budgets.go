@@ -26,6 +26,7 @@ func countBudget(w *state) *Act {
 		if act := w.patchStatus(budget, fields{
 			"currentHealthy": healthy, "desiredHealthy": needed, "expectedPods": expected, "disruptionsAllowed": allowed,
 			"observedGeneration": budget.generation(), "conditions": conditions,
+			"disruptedPods": nil, // the evicted Pods are terminating by now
 		}); act != nil {
 			return act
 		}

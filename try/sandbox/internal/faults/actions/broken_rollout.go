@@ -12,8 +12,9 @@ import (
 	"stopgap.dev/sandbox/internal/run/workload"
 )
 
-// brokenRollout makes the requests of the next step, but the Pods of each new revision keep crashing. Once nothing
-// changes any more, it undoes those requests. The step does not count as applied, and the run ends before it.
+// brokenRollout makes the requests of the next step, but the Pods of each new revision keep crashing. After
+// Fault.seconds, and once nothing changes any more, it undoes those requests.
+// The step does not count as applied, and the run ends before it.
 //
 // With Fault.pod, that Pod stays Pending instead, and so does each later Pod with the same images.
 type brokenRollout struct {
@@ -67,7 +68,7 @@ func (a *brokenRollout) fails(pod *unstructured.Unstructured) bool {
 }
 
 func (a *brokenRollout) waits(pod *unstructured.Unstructured) bool {
-	if a.images == nil && proxy.MatchesPattern(a.fault.Pod, nameOf(pod)) {
+	if a.images == nil && a.matches(pod) {
 		a.images = kubelet.ImagesOf(pod)
 	}
 	isBroken := slices.Equal(a.images, kubelet.ImagesOf(pod))
@@ -111,6 +112,13 @@ func (a *brokenRollout) act() bool {
 		return true
 	}
 	return false
+}
+
+func (a *brokenRollout) deadline() time.Time {
+	if a.isRolledBack || a.whySkipped != "" {
+		return a.recoveredAt
+	}
+	return a.began.Add(a.duration())
 }
 
 func (a *brokenRollout) endsRun() bool { return true }

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -110,9 +111,15 @@ func (a *clusterFault) podNamed(name string) *unstructured.Unstructured {
 	return nil
 }
 
+// matches reports whether Fault.pod names a Pod. A name has only the start of a long generateName.
+func (a *clusterFault) matches(pod *unstructured.Unstructured) bool {
+	return proxy.MatchesPattern(a.fault.Pod, nameOf(pod)) ||
+		proxy.MatchesPattern(a.fault.Pod, pod.GetNamespace()+"/"+cmp.Or(pod.GetGenerateName(), pod.GetName()))
+}
+
 // target returns the Pod that Fault.pod and Fault.pod_index name. Without that Pod, it skips the fault and returns nil.
 func (a *clusterFault) target() (*protocol.RunningPod, *unstructured.Unstructured) {
-	matches := slices.DeleteFunc(a.RunningPods(), func(pod *protocol.RunningPod) bool { return !proxy.MatchesPattern(a.fault.Pod, pod.Name) })
+	matches := slices.DeleteFunc(a.RunningPods(), func(pod *protocol.RunningPod) bool { return !a.matches(a.podNamed(pod.Name)) })
 	if int(a.fault.PodIndex) >= len(matches) || a.IsOver() {
 		a.skip("Pod %s was not running", a.fault.Pod)
 		return nil, nil

@@ -16,7 +16,7 @@ type failedJob struct{ clusterFault }
 func (a *failedJob) inject(*proxy.Write) { a.BuiltIn.SetFaults(controllers.Faults{PodFails: a.fails}) }
 
 func (a *failedJob) fails(pod *unstructured.Unstructured) bool {
-	if a.impact == nil && !controllers.RunsForever(pod) && proxy.MatchesPattern(a.fault.Pod, nameOf(pod)) {
+	if a.impact == nil && !controllers.RunsForever(pod) && a.matches(pod) {
 		a.hit(pod)
 	}
 	return a.hasHit(pod) && !controllers.HasRestarted(pod)

@@ -16,13 +16,16 @@ type lostJob struct{ clusterFault }
 
 func (a *lostJob) inject(*proxy.Write) {}
 
+// afterWrite serves a controller that is never idle while the Pod is Pending.
+func (a *lostJob) afterWrite(*proxy.Write) { a.act() }
+
 func (a *lostJob) act() bool {
 	if a.impact != nil {
 		return false
 	}
 	for _, pod := range a.pods() {
 		phase, _, _ := unstructured.NestedString(pod.Object, "status", "phase")
-		if phase != "Pending" || !proxy.MatchesPattern(a.fault.Pod, nameOf(pod)) {
+		if phase != "Pending" || !a.matches(pod) {
 			continue
 		}
 		for _, job := range a.Objects() {
