@@ -199,6 +199,11 @@ void RecordNamesTheReportedDatabase(const CheckContext& context, Findings& findi
     return;
   const std::optional<api::FramePayload> frame = FrameOf(context.world, context.operation);
   if (!frame || frame->target_identity_digest().empty()) return;
+  // A request for a blocked log counts as a read, but returns no frame.
+  for (const api::Pod* pod : PodsOf(context.world, context.before.claim->job_uid())) {
+    const sim::PodLog* log = context.world.logs.Get(pod->metadata().uid());
+    if (log != nullptr && log->unreadable) return;
+  }
   const bool named =
       context.after.unresolved->target_identity_digest() == frame->target_identity_digest();
   findings.Expect(Property::kOutcomeNamesTheRightDatabase, named, [&] {
