@@ -54,7 +54,9 @@ class NodeOffers {
     if (MayReconnect(world_, run)) Add(NodeStep::kReconnect, 1, "reconnect the node of");
     if (world_.now_ms < NodeForgottenAtMs(run)) return;
     if (!HasEnded(pod)) return Add(NodeStep::kFailPod, 0, "fail unreachable");
-    Add(NodeStep::kDeletePod, 0, "delete unreachable");
+    const bool awaits_only_finalizers = pod.metadata().deletion_timestamp_ms() != 0 &&
+                                        pod.metadata().deletion_grace_period_seconds() == 0;
+    if (!awaits_only_finalizers) Add(NodeStep::kDeletePod, 0, "delete unreachable");
   }
 
   void Add(NodeStep::Mode mode, int32_t cost, absl::string_view verb) {
