@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/digest.h"
+#include "lifecycle/api/errors.h"
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
 #include "model/properties/admitted.h"
@@ -555,7 +556,10 @@ void RefusedCreateIsNotLost(const PassContext& context, Findings& findings) {
   if (!context.trace.contract->dispatches_in_refused_realm && CensusRefuses(context)) return;
   const bool retained =
       context.now.claim != nullptr && context.now.claim->id() == start.claim->id();
-  const bool goes_on = context.trace.create_sent ||
+  // A namespace that is being deleted also refuses the ConfigMap that precedes the Job.
+  const auto error = api::ApiErrorOf(context.result.status);
+  const bool is_refused_again = error && error->code == 403;
+  const bool goes_on = context.trace.create_sent || is_refused_again ||
                        context.trace.writes.Has(Write::kSnapshotStored) ||
                        context.trace.writes.Has(Write::kSnapshotDropped);
   findings.Expect(Property::kRefusedCreateIsNotLost, retained && goes_on, [&] {
