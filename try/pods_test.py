@@ -188,7 +188,7 @@ class PodsTest(Fixture):
         self.assertIn("too few ready Pods", self.stopgap(1, "try", self.leader("forgets")))
         self.assertRegex(self.stopgap(1, "try", self.leader("rotates")),
                          "Secret default/db data.password is replaced needlessly")
-        self.assertIn("never meets `expect`", self.stopgap(1, "try", self.leader("unlabelled")))
+        self.assertIn("metadata.labels.role", self.stopgap(1, "try", self.leader("unlabelled")))
 
     def test_check_lists_the_images_and_needs_verify_to_pass(self):
         config = self.leader(verify={"command": "echo empty; false"})

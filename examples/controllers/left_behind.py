@@ -14,7 +14,9 @@ TASKS = ("example.dev", "v1", "tasks")
 
 
 @kopf.on.startup()
-def connect(**_):
+def connect(settings, **_):
+    # By default, kopf drops a request after nine attempts, and with it the event.
+    settings.networking.error_backoffs = [1, 2, 5, 10, *[30] * 1000]
     kubernetes.config.load_config()
 
 

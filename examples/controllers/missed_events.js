@@ -45,7 +45,7 @@ function call(method, path, body) {
 }
 
 // Resolves when the watch has ended, for whatever reason.
-function watch(path, version, seen) {
+function watch(path, version, seen, deleted) {
   return new Promise((resolve) => {
     request('GET', `${path}?watch=true&resourceVersion=${version}`, null, (response) => {
       let text = '';
@@ -54,6 +54,7 @@ function watch(path, version, seen) {
         text = lines.pop();
         for (const event of lines.map((line) => JSON.parse(line))) {
           if (event.type === 'ADDED' || event.type === 'MODIFIED') seen(event.object);
+          if (event.type === 'DELETED') deleted(event.object);
         }
       });
       response.on('error', resolve);
@@ -64,13 +65,14 @@ function watch(path, version, seen) {
 
 const pause = (milliseconds) => new Promise((resolve) => { setTimeout(resolve, milliseconds); });
 
-// Calls `seen` with each object of a kind, and again whenever one changes.
-async function follow(path, seen) {
+// Calls `seen` with each object of a kind, and again whenever one changes. Calls `deleted` with
+// an object that goes.
+async function follow(path, seen, deleted = () => {}) {
   for (let first = true; ; first = false) {
     try {
       const list = await call('GET', path);
       if (first || !process.env.LISTS_ONCE) list.items.forEach(seen);
-      await watch(path, list.metadata.resourceVersion, seen);
+      await watch(path, list.metadata.resourceVersion, seen, deleted);
     } catch (error) {
       console.error(`${path}: ${error.message}`);
     }
@@ -105,15 +107,15 @@ async function start(task) {
   }
 }
 
-async function note(job) {
+async function note(job, phase) {
   const { name, namespace } = job.metadata;
   const path = `${TASKS}/namespaces/${namespace}/tasks/${name}`;
   const task = await call('GET', path);
   if (task.status && task.status.phase === 'Done') return;
-  await call('PATCH', `${path}/status`, { status: { phase: 'Done' } });
+  await call('PATCH', `${path}/status`, { status: { phase } });
 }
 
 follow(`${TASKS}/tasks`, (task) => insist(() => start(task)));
 follow(`${JOBS}/jobs`, (job) => {
-  if (job.status && job.status.succeeded) insist(() => note(job));
-});
+  if (job.status && job.status.succeeded) insist(() => note(job, 'Done'));
+}, (job) => insist(() => note(job, 'Lost')));

@@ -35,6 +35,9 @@ func (r *commandRunner) Reconcile(ctx context.Context, task *Task) (ctrl.Result,
 	if err := r.Get(ctx, client.ObjectKeyFromObject(task), pod); err != nil {
 		return ctrl.Result{}, client.IgnoreNotFound(err) // Not cached yet; its watch event will requeue.
 	}
+	if pod.Status.Phase == corev1.PodFailed {
+		return ctrl.Result{}, client.IgnoreNotFound(r.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}))
+	}
 	if pod.Status.Phase != corev1.PodRunning || task.Status.Phase == "Done" {
 		return ctrl.Result{}, nil
 	}

@@ -114,6 +114,27 @@ def fix_blocked(app):
         delete(broken[0])
 
 
+@case("Deployment")
+def rollback_ignored(app):
+    """Never edits its Deployment during a rollout. The old Pods keep the App ready."""
+    status = (get("Deployment", "db") or {}).get("status", {})
+    if FIXED or status.get("replicas") == status.get("updatedReplicas"):
+        run_members(app, "Deployment")
+    report(app, status.get("readyReplicas", 0) >= SIZE)
+
+
+@case("Pod", "Job")
+def restores_again(app):
+    """Runs its initial restore into db-0 whenever all members have become ready."""
+    claims = [{"metadata": {"name": "data"}, "spec": CLAIM}]
+    pods = [pod for pod in run_members(app, volumeClaimTemplates=claims) if "db-" in name_of(pod)]
+    if are_ready(pods):
+        ensure("Job", "restore", {"annotations": {"host": "db-0"}}, spec=job_spec())
+    elif not FIXED:
+        delete(get("Job", "restore"))
+    report(app, are_ready(pods))
+
+
 @case("Job")
 def obsolete_job(app):
     """Waits for the end of its last Job, even if that Job's image has been withdrawn."""
@@ -142,10 +163,26 @@ def old_address(app):
     """Tells the replica the primary's address once. An evicted primary returns with another."""
     pods = run_members(app)
     if are_ready(pods):
-        source, replica = {"host": pods[0]["status"]["podIP"]}, pods[1]["status"]["podIP"] + ":3000"
+        source = {"host": pods[0]["status"]["podIP"].replace(".", os.environ.get("DOT", "."))}
+        replica = pods[1]["status"]["podIP"] + ":3000"
         followed = call("GET", "/follows", server=replica)
         if not followed or (FIXED and followed != source):
             call("PUT", "/follows", source, server=replica)
+    report(app, are_ready(pods))
+
+
+@case("Pod")
+def fine_per_node(app):
+    """Correct. Keeps a ConfigMap for each node with a ready Pod, and a record while any serves."""
+    pods = list(filter(is_ready, run_members(app, "Deployment")))
+    wanted = {"agent-" + pod["spec"]["nodeName"] for pod in pods}
+    for name in sorted(wanted):
+        ensure("ConfigMap", name)
+    for agent in list_objects("ConfigMap"):
+        if name_of(agent).startswith("agent-") and name_of(agent) not in wanted:
+            delete(agent)
+    if bool(pods) != bool(call("GET", "/", server=CLOUD)):
+        call("PUT" if pods else "DELETE", "/record", {"ttl": 60}, server=CLOUD)
     report(app, are_ready(pods))
 
 
@@ -249,7 +286,7 @@ def failure_unseen(app):
 def gone_is_done(app):
     """Takes a Job that has vanished for one that was cleaned up after its success."""
     if app["status"] and not get("Job", "step") and not FIXED:
-        report(app, True)
+        set_status(app, phase="Ready", message="the Job was cleaned up")
     else:
         job = ensure("Job", "step", owned_by(app), spec=job_spec())
         report(app, job["status"].get("succeeded"))

@@ -36,6 +36,19 @@ const Object* PodCreatedBy(size_t index, const PlanInput& input) {
   return nullptr;
 }
 
+// `creation` is the index of the write that creates the Pod.
+bool ControllerAwaits(const Object& pod, size_t creation, const PlanInput& input) {
+  const std::vector<WriteRecord>& writes = input.reference.writes;
+  bool has_succeeded = false;
+  for (size_t i = creation; i < writes.size() && writes[i].step() == writes[creation].step(); ++i) {
+    if (!IsSignificant(writes[i])) continue;
+    if (has_succeeded && writes[i].by() == WriteRecord::CONTROLLER) return true;
+    const Object* now = input.snapshots.Get(writes[i].snapshot()).FindUid(pod.uid);
+    has_succeeded |= now != nullptr && now->Text("status.phase") == "Succeeded";
+  }
+  return false;
+}
+
 }  // namespace
 
 Faults ForVictims(const Fault& fault, Victims victims,
@@ -127,7 +140,8 @@ Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput
     if (pod == nullptr) continue;
     const WriteRecord& write = input.reference.writes[i];
     const bool is_of_job = pod->owner && pod->owner->kind == "Job";
-    if (!is_of_job && (which == OneOffPods::kOfJobs || !pod->is_one_off)) continue;
+    if (!is_of_job && (which == OneOffPods::kOfAwaitedJobs || !pod->is_one_off)) continue;
+    if (which == OneOffPods::kOfAwaitedJobs && !ControllerAwaits(*pod, i, input)) continue;
     const Object* work = is_of_job ? input.snapshots.Get(write.snapshot()).Find(*pod->owner) : pod;
     if (work == nullptr || (!stems.insert(work->stem).second && !input.options.thorough)) continue;
     Fault fault = action.At(BeforeStep(write.step()));

@@ -40,8 +40,9 @@ Faults AtIdleAndBusyPods(const FaultAction& action, Victims victims, const PlanI
 std::string OmittedVictims(const PlanInput& input);
 
 // Returns a fault for each Pod that runs to completion, before the step that creates the Pod. Of
-// Pods whose names differ only in numbers, the first stands for all.
-enum class OneOffPods : uint8_t { kAll, kOfJobs };
+// Pods whose names differ only in numbers, the first stands for all. A Job is awaited if the
+// controller makes a change in the same step after the Job's success.
+enum class OneOffPods : uint8_t { kAll, kOfAwaitedJobs };
 Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput& input);
 
 // Returns the first Pod of a step that runs to completion, and whose image has a value that the

@@ -35,7 +35,7 @@ rules:
     reason: A container may exit while it waits for another.
 
   # Faults of Pods and nodes. The controller is not to blame for the fault itself.
-  - match: {check: [recovery, missing, extra, field, omitted, blocked, verify], when: [reported-failure]}
+  - match: {check: [recovery, missing, extra, field, kept, blocked, verify], when: [reported-failure]}
     action: note
     reason: After a fault of its Pod, one-off work has ended with a status that says so.
   - match: {check: [verify, blocked], when: [no-copy]}
@@ -63,9 +63,18 @@ rules:
       fault: *pod-faults
     action: ignore
     reason: A repair may replace objects that hold no data.
-  - match: {check: [replaced], object: [Secret, external], fault: *pod-faults}
+  - match: {check: [repeated], when: [kept-data]}
+    action: warn
+    reason: It names the Pod that has failed, but that Pod's successor still has the data.
+  - match: {check: [deleted], object: [external], fault: *pod-faults}
+    action: warn
+    reason: An entry such as a DNS record may be withdrawn while Pods are down.
+  - match: {check: [replaced], object: [Secret], field: [data], fault: *pod-faults}
     action: fail
-    reason: Clients and stored data depend on these values.
+    reason: &relied-on Clients and stored data depend on these values.
+  - match: {check: [replaced], object: [external], fault: *pod-faults}
+    action: fail
+    reason: *relied-on
   - match: {check: [replaced], fault: *pod-faults}
     action: ignore
     reason: The value may be derived from a Pod that was replaced.

@@ -11,11 +11,12 @@ namespace try_ {
 
 const char* NameOf(Qualifier qualifier) {
   static constexpr const char* kNames[] = {
-      "varies",      "longer-run", "skipped-steps", "upgraded",         "never-repaired",
-      "unfinished",  "duplicate",  "established",   "early-deletion",   "no-claims",
-      "resurrected", "exchanged",  "timestamp",     "false-condition",  "command",
-      "revision",    "cumulative", "reordered",     "failover",         "moved",
-      "names-pod",   "other-copy", "no-copy",       "reported-failure", "started-pods"};
+      "varies",      "longer-run", "skipped-steps", "upgraded",        "never-repaired",
+      "unfinished",  "duplicate",  "established",   "early-deletion",  "no-claims",
+      "resurrected", "exchanged",  "timestamp",     "false-condition", "command",
+      "revision",    "cumulative", "reordered",     "failover",        "moved",
+      "names-pod",   "kept-data",  "other-copy",    "no-copy",         "reported-failure",
+      "started-pods"};
   static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kStartedPods) + 1);
   return kNames[static_cast<size_t>(qualifier)];
 }

@@ -44,6 +44,7 @@ enum class Qualifier : uint8_t {
   kFailover,
   kMoved,
   kNamesPod,
+  kKeptData,
   kOtherCopy,
   kNoCopy,
   kReportedFailure,

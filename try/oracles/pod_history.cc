@@ -4,7 +4,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "try/oracles/state.h"
 #include "try/state/entries.h"
 #include "try/state/text.h"
 
@@ -25,14 +24,15 @@ bool HasAddressOf(const Object& pod, const Snapshot& state, const std::string& t
   for (const auto& [subject, object] : state.objects) {
     if (object->uid == pod.uid) return absl::StrContains(text, AddressSymbolOf(subject));
   }
-  return HasWord(Unescaped(text), pod.address);
+  return HasWord(Unescaped(text), pod.address) || HasWord(text, Dashed(pod.address));
 }
 
 // Returns a text that is equal for the attempts at one piece of work.
 std::string ProgramOf(const Object& pod) {
   std::string program;
   for (const auto& [path, value] : pod.fields) {
-    const bool names_program = path.ends_with("].image") || path.ends_with("].command");
+    const bool names_program =
+        path.ends_with("].image") || path.ends_with("].command") || path.ends_with("].args");
     if (IsWithin(path, "spec.containers") && names_program)
       absl::StrAppend(&program, path, value.text);
   }
@@ -108,10 +108,10 @@ const Object* PodHistory::UnfinishedWork() const {
   return nullptr;
 }
 
-bool PodHistory::NamesPod(const Difference& one) const {
+bool PodHistory::NamesOneOf(const std::vector<const Object*>& pods, const Difference& one) const {
   const auto names_pod = [&](const std::string& text) {
     const std::string plain = WithoutNumbers(Unescaped(text));
-    return absl::c_any_of(pods_, [&](const Object* pod) {
+    return absl::c_any_of(pods, [&](const Object* pod) {
       const bool has_address = !pod->address.empty() && HasWord(plain, pod->address);
       return IsLongRunningPod(*pod) &&
              (has_address || HasWord(plain, pod->name) || HasWord(plain, pod->family.name));

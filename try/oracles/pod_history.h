@@ -33,13 +33,17 @@ class PodHistory {
 
   // Returns whether the object or entry of a difference belongs to the work for one Pod: it has
   // ever named a long-running Pod, or a request to a Pod has created it.
-  bool NamesPod(const Difference& difference) const;
+  bool NamesPod(const Difference& difference) const { return NamesOneOf(pods_, difference); }
+
+  // The same for the victims, and for successors with their names.
+  bool NamesVictim(const Difference& difference) const { return NamesOneOf(victims_, difference); }
 
   // Returns a difference for each field of `found` that has the address of a Pod that is gone or
   // has failed, where `expected` has the address of a Pod. That Pod's own entries do not count.
   Differences StaleAddresses(const Snapshot& expected, const Snapshot& found) const;
 
  private:
+  bool NamesOneOf(const std::vector<const Object*>& pods, const Difference& one) const;
   bool IsOwnEntry(const Subject& holder, const std::string& path, const Object& pod,
                   const Snapshot& found) const;
 

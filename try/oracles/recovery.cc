@@ -128,6 +128,39 @@ Differences CompareServing(const ClusterView& usual, const ClusterView& view) {
   return differences;
 }
 
+bool IsReadyPod(const Object& object) {
+  return object.kind == "Pod" && object.Text("status.conditions[Ready].status") == "True";
+}
+
+// Returns the paths of the labels that all ready Pods with alike names have, whatever their values.
+Texts CommonLabelsOf(const Subject& stem, const Snapshot& state) {
+  std::optional<Texts> common;
+  for (const auto& [subject, pod] : state.objects) {
+    if (pod->stem != stem || !IsReadyPod(*pod)) continue;
+    Texts labels;
+    for (const auto& [path, value] : pod->fields) {
+      if (IsWithin(path, "metadata.labels") && (!common || common->contains(path)))
+        labels.insert(path);
+    }
+    common = labels;
+  }
+  return common.value_or(Texts());
+}
+
+// A Pod may get another role, but must not be left without a role if all Pods usually have one.
+Differences CompareLabels(const Snapshot& expected, const Snapshot& found) {
+  Differences differences;
+  for (const auto& [subject, pod] : found.objects) {
+    if (!IsReadyPod(*pod)) continue;
+    for (const std::string& path : CommonLabelsOf(pod->stem, expected)) {
+      if (!pod->fields.contains(path))
+        differences.push_back(
+            {.kind = kUnrecovered, .object = subject, .field = "never gets " + path});
+    }
+  }
+  return differences;
+}
+
 // Returns what `state` has in the place of a difference: the objects of its kind, or the entries of
 // its family. A repair may choose other names.
 int64_t CountLike(const Difference& one, const Snapshot& state) {
@@ -137,6 +170,42 @@ int64_t CountLike(const Difference& one, const Snapshot& state) {
   return absl::c_count_if(EntriesIn(state), [&](const std::string& path) {
     return ParentEntryOf(path) == ParentEntryOf(one.field);
   });
+}
+
+bool IsCleanup(const Stage& stage) {
+  return stage.view->follows_deletion() && absl::c_none_of(stage.view->objects(), IsSample);
+}
+
+// Returns whether the deletion of the last sample leaves a kind of thing that it usually removes.
+bool IsLeftAfterCleanup(const Difference& one, const Stage& expected) {
+  return one.kind == kExtra && IsCleanup(expected) && CountLike(one, *expected.state) == 0;
+}
+
+// Returns whether a missing or extra object or entry is more than a change of its name.
+bool HasWrongCount(const Difference& one, const Stage& expected, const Stage& stage,
+                   const FaultAction& action) {
+  if (one.object.kind == "Pod")
+    return one.kind == kExtra && ReadyPodCountOf(*stage.view) > ReadyPodCountOf(*expected.view);
+  const bool follows_pods =
+      IsOneOf(one.object.kind,
+              {"Job", "ReplicaSet", "Node", "PersistentVolume", "Endpoints", "EndpointSlice"});
+  if (follows_pods) return false;
+  const int64_t usual = CountLike(one, *expected.state), count = CountLike(one, *stage.state);
+  if (one.kind == kMissing) return count < usual;
+  // A live resource may keep records of a repair. A step that was taken back may leave its work.
+  const bool is_second_entry = IsAboutEntry(one) && usual > 0 && !action.undoes_step;
+  return count > usual && (IsCleanup(expected) || is_second_entry);
+}
+
+// Returns whether a field of a sample's status is a part of its evidence of success.
+bool IsEvidence(const std::string& path, const ObjectView& sample, const ClusterView& view) {
+  if (StatesSuccess(sample) &&
+      path == absl::StrCat("status.conditions[", SuccessConditionOf(sample)->type(), "].status"))
+    return true;
+  return IsWithin(path, "status") &&
+         absl::c_any_of(view.final_expectations(), [&](const auto& one) {
+           return one.holds() && HasWord(one.invariant(), path);
+         });
 }
 
 bool MountsClaimNamed(const Object& pod, const std::string& name) {
@@ -155,13 +224,14 @@ bool ControllerActsIn(int64_t step, const Segment& segment) {
                      });
 }
 
-// Returns the texts in the status of an object, each after its path. Numbers do not count.
+// Returns the texts in the status of an object, each after its path. All numbers but 0
+// are alike.
 Texts StatusTextsOf(const Object* object) {
   Texts texts;
   if (object == nullptr) return texts;
   for (const auto& [path, value] : object->fields) {
     const std::string text = FamilyOfEntry(value.text);
-    if (IsWithin(path, "status") && !IsOneOf(text, {"*", kTime, kRandom}))
+    if (IsWithin(path, "status") && !IsOneOf(value.text, {"0", kTime, kRandom}))
       texts.insert(absl::StrCat(GenericPath(path), "=", text));
   }
   return texts;
@@ -320,9 +390,13 @@ Differences Recovery::CheckEffects(Stage expected, const Stage& stage) const {
     const bool is_object = one.object.type == Subject::Type::kObject;
     const bool is_retry =
         one.kind == kRepeated && is_object && hits_one_off_work && stage.last == StepOf(fault_);
-    if (one.kind == kKept || one.kind == kOmitted || is_retry) continue;
+    if ((one.kind == kKept && one.field != "spec.template") || one.kind == kOmitted || is_retry)
+      continue;
     if (one.object.kind == "PersistentVolumeClaim") {
       if (HasOtherCopy(one.object, stage)) one.when.insert(Qualifier::kOtherCopy);
+    } else if (is_object && one.kind == kRepeated) {
+      if (pods_.NamesVictim(one))
+        one.when.insert(victims_keep_data ? Qualifier::kKeptData : Qualifier::kNamesPod);
     } else if (is_object || one.object == ExternalState()) {
       if (pods_.NamesPod(one)) one.when.insert(Qualifier::kNamesPod);
     } else if (!victims_keep_data && NamesPodOf(*stage.state, TitleOf(one.object))) {
@@ -344,20 +418,13 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
       continue;
     }
     if (one.kind == kTerminating) differences.push_back(one);
-    const bool follows_pods = IsOneOf(
-        one.object.kind,
-        {"Pod", "Job", "ReplicaSet", "Node", "PersistentVolume", "Endpoints", "EndpointSlice"});
-    if ((one.kind != kMissing && one.kind != kExtra) || follows_pods) continue;
-    const int64_t surplus = CountLike(one, *stage.state) - CountLike(one, *expected.state);
-    // A live resource may keep records of a repair. A step that was taken back may leave its work.
-    const bool is_cleanup = expected.view->follows_deletion() && !has_sample;
-    const bool is_second_entry =
-        IsAboutEntry(one) && CountLike(one, *expected.state) > 0 && !ActionOf(fault_).undoes_step;
-    const bool is_harm =
-        one.kind == kMissing ? surplus < 0 : surplus > 0 && (is_cleanup || is_second_entry);
-    if (!is_harm) continue;
-    if (pods_.NamesPod(one)) one.when.insert(Qualifier::kNamesPod);
-    differences.push_back(std::move(one));
+    if (one.kind != kMissing && one.kind != kExtra) continue;
+    if (IsLeftAfterCleanup(one, expected) && !IsAboutEntry(one)) {
+      differences.push_back(std::move(one));
+    } else if (HasWrongCount(one, expected, stage, ActionOf(fault_))) {
+      if (pods_.NamesPod(one)) one.when.insert(Qualifier::kNamesPod);
+      differences.push_back(std::move(one));
+    }
   }
   return differences;
 }
@@ -388,8 +455,8 @@ Differences Recovery::CheckStepIsDone(const Stage& expected, const Stage& stage)
       return HasWord(wanted, value) && !HasWord(found, value);
     };
     const bool has_failed = object.kind == "Pod" && object.Text("status.phase") == "Failed";
-    if (!has_failed && found == old->Text(one.field) && absl::c_any_of(values, is_lost))
-      differences.push_back(one);
+    const bool is_of_step = IsWithin(one.field, "spec.template") || absl::c_any_of(values, is_lost);
+    if (!has_failed && found == old->Text(one.field) && is_of_step) differences.push_back(one);
   }
   return differences;
 }
@@ -401,18 +468,35 @@ Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage)
   if (pod == nullptr || ActionOf(fault_).undoes_step ||
       &stage != StageAfter(StepOf(fault_), trace_))
     return {};
+  if (!LostEvidence(*expected.view, *stage.view, *history_.back().record).empty()) return {};
   const Snapshot& before = StateBeforeFault();
   for (const ObjectView& sample : stage.view->objects()) {
     if (!IsSample(sample)) continue;
-    const auto status_in = [&](const Snapshot& state) {
-      return StatusTextsOf(state.Find(SubjectOf(sample)));
+    const Object *old = before.Find(SubjectOf(sample)), *now = stage.state->Find(SubjectOf(sample));
+    if (now == nullptr) continue;
+    const auto is_new_evidence = [&](const auto& field) {
+      const bool is_new = old == nullptr || old->Text(field.first) != field.second.text;
+      return is_new && IsEvidence(field.first, sample, *stage.view);
     };
-    const Texts status = status_in(*stage.state);
-    if (status == status_in(before) || status != status_in(*expected.state)) continue;
+    if (absl::c_none_of(now->fields, is_new_evidence)) continue;
     return {{.kind = kUnrecovered,
              .object = SubjectOf(sample),
              .field = "falsely reports success",
+             .expected = ActionOf(fault_).aftermath,
              .found = TitleOf(pod->family) + " never succeeds"}};
+  }
+  return {};
+}
+
+// The old Pods of a Deployment keep the sample ready, even if the controller ignores the rollback.
+Differences Recovery::CheckRollback(const Stage& stage) const {
+  if (!ActionOf(fault_).undoes_step) return {};
+  for (const Object* victim : pods_.victims()) {
+    const Object* pod = stage.state->FindUid(victim->uid);
+    const bool is_broken =
+        pod != nullptr && pod->Text("spec.restartPolicy") == "Always" && !IsReadyPod(*pod);
+    if (is_broken)
+      return {{.kind = kUnrecovered, .object = pod->family, .field = "keeps the broken revision"}};
   }
   return {};
 }
@@ -426,11 +510,19 @@ Differences Recovery::CheckStage(const Stage& expected, const Stage& stage) cons
     Append(CheckStepIsDone(expected, stage), differences);
     Append(LostEvidence(*expected.view, *stage.view, *history_.back().record), differences);
     Append(CompareServing(*expected.view, *stage.view), differences);
-    Append(CheckFailedWork(expected, stage), differences);
+    Append(CompareLabels(*expected.state, *stage.state), differences);
+    Append(CheckRollback(stage), differences);
     Append(CheckObjects(expected, stage), differences);
     Append(pods_.StaleAddresses(*expected.state, *stage.state), differences);
   }
-  return Qualified(std::move(differences));
+  differences = Qualified(std::move(differences));
+  if (!has_converged) return differences;
+  // A reported failure excuses neither a leak nor a claim of success beside it.
+  for (Difference& one : differences) {
+    if (one.kind == kExtra && IsCleanup(expected)) one.when.erase(Qualifier::kReportedFailure);
+  }
+  Append(CheckFailedWork(expected, stage), differences);
+  return differences;
 }
 
 }  // namespace try_

@@ -32,6 +32,7 @@ class Recovery {
   Differences CheckObjects(const Stage& expected, const Stage& stage) const;
   Differences CheckStepIsDone(const Stage& expected, const Stage& stage) const;
   Differences CheckFailedWork(const Stage& expected, const Stage& stage) const;
+  Differences CheckRollback(const Stage& stage) const;
   const Snapshot& StateBeforeFault() const;
   bool ReportsFailure() const;
   bool HasOtherCopy(const Subject& claim, const Stage& stage) const;

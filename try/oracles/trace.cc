@@ -18,8 +18,9 @@ void AddLosses(const Object& object, const Snapshot& after, Changes& changes) {
     changes.push_back({{type, object.family, path}, object.family, id});
   };
   const bool remains = next != nullptr && !next->is_deleting;
-  if (!object.is_deleting && !remains && object.family != ExternalState())
-    add(kDeletion, "", object.uid);
+  const bool follows_scheduler = object.is_interchangeable && object.kind != "Node";
+  const bool may_vanish = follows_scheduler || object.family == ExternalState();
+  if (!object.is_deleting && !remains && !may_vanish) add(kDeletion, "", object.uid);
   for (const auto& [path, values] : object.symbols) {
     const Texts kept = after.SymbolsAt(object.family, path);
     for (const std::string& value : values) {

@@ -418,7 +418,7 @@ TEST_F(SearchTest, FindsARaceWithoutAnotherFault) {
 TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
   EXPECT_THAT(Explore(Options("noisy")).nondeterminism(), HasSubstr("differ at request 1, read"));
   EXPECT_THAT(search_->untested(), IsEmpty());
-  EXPECT_THAT(Explore(Options("misses")).untested(), testing::SizeIs(9));
+  EXPECT_THAT(Explore(Options("misses")).untested(), testing::SizeIs(10));
   EXPECT_THAT(Injected(kLostRequest), IsEmpty());
 }
 

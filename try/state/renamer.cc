@@ -42,7 +42,7 @@ std::multiset<std::string> Mentions(const StoredObject& object, const StoredObje
 // The node of a Pod depends on the order in which the Pods were created.
 void AddAnonymousNodes(const StoredObjects& objects, Renames& renames) {
   for (const StoredObject* object : objects) {
-    if (!object->facts.is_interchangeable()) continue;
+    if (!object->facts.is_interchangeable() || object->facts.kind() != "Node") continue;
     renames.emplace_back(object->facts.name(), "<a node>");
     renames.emplace_back(object->facts.address(), "<address of a node>");
   }
@@ -127,8 +127,10 @@ Renamer::Renamer(const StoredObjects& objects, FieldsOf fields_of,
   }
   for (const StoredObject* object : objects) {
     const protocol::Facts& facts = object->facts;
-    if (facts.address().empty() || facts.is_interchangeable()) continue;
-    renames_.emplace_back(facts.address(), AddressSymbolOf(subjects_.at(facts.uid())));
+    if (facts.address().empty() || facts.kind() == "Node") continue;
+    const std::string symbol = AddressSymbolOf(subjects_.at(facts.uid()));
+    renames_.emplace_back(facts.address(), symbol);
+    renames_.emplace_back(Dashed(facts.address()), symbol + "<dashed>");
   }
   AddAnonymousNodes(objects, renames_);
   // As a map's key, a name or an address has its dots escaped. See Escape in

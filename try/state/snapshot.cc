@@ -152,6 +152,7 @@ Object& SnapshotStore::Convert(const StoredObject& stored, const Subject& family
   if (has_literal_name) object.stem.name = facts.stem();
   object.is_deleting = object.fields.contains("metadata.deletionTimestamp");
   object.is_one_off = facts.is_one_off();
+  object.is_interchangeable = facts.is_interchangeable();
   object.has_no_pods = facts.has_no_pods();
   base::Hasher content, pod_template;
   for (const auto& [path, value] : object.fields) content.Text(path).Text(value.text);

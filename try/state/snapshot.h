@@ -27,14 +27,15 @@ struct Object : Content {
   std::string address;  // See protocol::Facts.
   Subject family;       // See FamilyOf.
   Subject stem;         // The same, also without the parts that merely look numbered or random.
-  std::optional<Subject> owner;  // The first one. A ReplicaSet stands for its Deployment.
-  bool is_garbage = false;       // An owner, direct or not, no longer exists.
-  bool is_deleting = false;      // It has a deletionTimestamp.
-  bool is_one_off = false;       // See protocol::Facts.
-  bool has_no_pods = false;      // See protocol::Facts.
-  base::Hash128 pod_template;    // Including timestamps and random values.
-  base::Hash128 hash;            // Of `fields`.
-  base::Hash128 field_owners;    // See protocol::Facts.
+  std::optional<Subject> owner;     // The first one. A ReplicaSet stands for its Deployment.
+  bool is_garbage = false;          // An owner, direct or not, no longer exists.
+  bool is_deleting = false;         // It has a deletionTimestamp.
+  bool is_one_off = false;          // See protocol::Facts.
+  bool is_interchangeable = false;  // See protocol::Facts.
+  bool has_no_pods = false;         // See protocol::Facts.
+  base::Hash128 pod_template;       // Including timestamps and random values.
+  base::Hash128 hash;               // Of `fields`.
+  base::Hash128 field_owners;       // See protocol::Facts.
 
   // Returns the field's text, or "" if it is not set.
   std::string Text(const std::string& path) const;

@@ -44,6 +44,11 @@ std::string WithWord(const std::string& text, const std::string& word,
   return out.append(text, copied, std::string::npos);
 }
 
+std::string Dashed(std::string address) {
+  absl::c_replace(address, '.', '-');
+  return address;
+}
+
 bool HasWord(const std::string& text, const std::string& word) {
   return absl::StrContains(text, word) && WithWord(text, word, "") != text;
 }

@@ -27,6 +27,9 @@ std::string WithWord(const std::string& text, const std::string& word,
 // Returns whether `text` has such an occurrence. `word` must not be empty.
 bool HasWord(const std::string& text, const std::string& word);
 
+// Returns an IP address as it appears in a Pod's DNS name: 10-1-2-3.
+std::string Dashed(std::string address);
+
 // Returns the maximal sequences of letters and digits, and the other characters one by one.
 std::vector<std::string> TokensOf(absl::string_view text);
 

@@ -1,4 +1,5 @@
-// Another actor deletes a Job before its Pod has run.
+// Another actor deletes a Job before its Pod has run. A controller that only starts a Job need not
+// notice that, just as it need not repair any other child.
 #include "try/faults/actions.h"
 #include "try/faults/pods.h"
 
@@ -6,7 +7,7 @@ namespace try_ {
 namespace {
 
 Faults PlanLostJobs(const PlanInput& input) {
-  return AtOneOffPods(kLostJob, OneOffPods::kOfJobs, input);
+  return AtOneOffPods(kLostJob, OneOffPods::kOfAwaitedJobs, input);
 }
 
 }  // namespace
@@ -17,7 +18,7 @@ const FaultAction kLostJob = {
     .description = "a Job $stage is deleted before its Pod $pod runs",
     .aftermath = "after a Job is lost",
     .plan = PlanLostJobs,
-    .why_unplanned = "no Job starts a Pod",
+    .why_unplanned = "the controller waits for no Job",
     .is_excluded_by_focus = true,
     .fails_cluster = true,
 };

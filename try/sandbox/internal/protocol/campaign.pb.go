@@ -1966,7 +1966,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x128\n" +
 	"\x06action\x18\x02 \x01(\tB \x82\xb5\x18\x1c\x18\x01R\x06ignoreR\x04noteR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xc1\a\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xcc\a\n" +
 	"\x05Match\x12\x0e\n" +
 	"\x02id\x18\t \x03(\tR\x02id\x12\x8e\x03\n" +
 	"\x05check\x18\x01 \x03(\tB\xf7\x02\x82\xb5\x18\xf2\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
@@ -1977,11 +1977,11 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x05field\x18\x04 \x03(\tB\n" +
 	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
 	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
-	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xc5\x02\n" +
-	"\x04when\x18\a \x03(\tB\xb0\x02\x82\xb5\x18\xab\x02R\x06variesR\n" +
+	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xd0\x02\n" +
+	"\x04when\x18\a \x03(\tB\xbb\x02\x82\xb5\x18\xb6\x02R\x06variesR\n" +
 	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
 	"unfinishedR\tduplicateR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\brevisionR\n" +
-	"cumulativeR\treorderedR\bfailoverR\x05movedR\tnames-podR\n" +
+	"cumulativeR\treorderedR\bfailoverR\x05movedR\tnames-podR\tkept-dataR\n" +
 	"other-copyR\ano-copyR\x10reported-failureR\fstarted-podsR\x04when\x12\x14\n" +
 	"\x05state\x18\b \x03(\tR\x05state\"\xed\x03\n" +
 	"\n" +

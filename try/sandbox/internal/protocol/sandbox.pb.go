@@ -5399,6 +5399,7 @@ type Facts struct {
 	// A Job for a tick of a CronJob. Whether it exists depends on the time at which a run ends.
 	IsScheduled bool `protobuf:"varint,16,opt,name=is_scheduled,json=isScheduled,proto3" json:"is_scheduled,omitempty"`
 	// A Node that the sandbox has created. It does not matter which of these Nodes a Pod runs on.
+	// An object that is named after such a Node comes and goes with its Pods, unless it is a claim.
 	IsInterchangeable bool `protobuf:"varint,17,opt,name=is_interchangeable,json=isInterchangeable,proto3" json:"is_interchangeable,omitempty"`
 	// The object's metadata.managedFields as sorted lines, without times and the keys of list items.
 	// They decide what a later server-side apply removes.

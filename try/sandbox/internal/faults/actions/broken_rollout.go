@@ -54,7 +54,7 @@ func (a *brokenRollout) inject(*proxy.Write) {
 
 // fails decides about a revision when its first Pod starts. A broken revision stays broken after the rollback.
 func (a *brokenRollout) fails(pod *unstructured.Unstructured) bool {
-	if !controllers.RunsForever(pod) || a.Kubelet.IsOwn(pod) {
+	if !controllers.RunsForever(pod) || a.isSpared(pod) {
 		return false
 	}
 	revision := controllers.RevisionOfPod(pod)

@@ -56,6 +56,9 @@ func (a *clusterFault) lose(pods ...*unstructured.Unstructured) {
 	a.hit(pods...)
 	hasSurvivor := map[string]bool{} // by group
 	for _, running := range a.RunningPods() {
+		if holdsNoData := len(a.Kubelet.Images) > 0 && len(running.Containers) == 0; holdsNoData {
+			continue
+		}
 		hasSurvivor[running.Group] = hasSurvivor[running.Group] || !a.hasHit(a.podNamed(running.Name))
 	}
 	losesGroup := slices.Contains(slices.Collect(maps.Values(hasSurvivor)), false)
@@ -97,6 +100,11 @@ func (a *clusterFault) perform(act *controllers.Act) {
 // pods returns all Pods but those of the controller itself.
 func (a *clusterFault) pods() []*unstructured.Unstructured {
 	return slices.DeleteFunc(a.Objects(), func(o *unstructured.Unstructured) bool { return !controllers.IsPod(o) || a.Kubelet.IsOwn(o) })
+}
+
+// isSpared reports whether a Pod is the controller's own, or one that the user has created.
+func (a *clusterFault) isSpared(pod *unstructured.Unstructured) bool {
+	return a.Kubelet.IsOwn(pod) || a.IsGiven(pod)
 }
 
 func nameOf(o *unstructured.Unstructured) string { return o.GetNamespace() + "/" + o.GetName() }

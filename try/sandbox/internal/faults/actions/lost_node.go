@@ -28,10 +28,6 @@ const defaultToleration = 5 * time.Minute
 
 func (a *lostNode) isLong() bool { return a.duration() > defaultToleration }
 
-func (a *lostNode) isSpared(pod *unstructured.Unstructured) bool {
-	return a.Kubelet.IsOwn(pod) || a.IsGiven(pod)
-}
-
 func (a *lostNode) inject(*proxy.Write) {
 	target, _ := a.target()
 	if target == nil {

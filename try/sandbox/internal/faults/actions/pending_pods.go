@@ -20,7 +20,7 @@ func (a *pendingPods) inject(*proxy.Write) {
 }
 
 func (a *pendingPods) waits(pod *unstructured.Unstructured) bool {
-	if a.Kubelet.IsOwn(pod) {
+	if a.isSpared(pod) {
 		return false
 	}
 	if a.impact == nil {

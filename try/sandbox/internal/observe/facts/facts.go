@@ -119,6 +119,12 @@ func identify(o *unstructured.Unstructured, period Period) *protocol.Facts {
 	} else if timeless := period.ReplaceTimes(f.Name, "*"); timeless != f.Name {
 		f.Generated = timeless
 	}
+	for _, node := range DefaultNodes { // an object for each node that has a Pod depends on the scheduler's choices
+		if f.Kind != "Node" && f.Name != node && strings.Contains(f.Name, node) {
+			f.Generated = strings.Replace(cmp.Or(f.Generated, f.Name), node, "*", 1)
+			f.IsInterchangeable = f.Kind != "PersistentVolumeClaim"
+		}
+	}
 	switch kind := o.GroupVersionKind().GroupKind().String(); {
 	case kind == "ControllerRevision.apps" && (owner == "StatefulSet" || owner == "DaemonSet"):
 		f.Generated, f.IsHistory = f.OwnerName+"-*", true
