@@ -350,7 +350,7 @@ class RecordTest(ReferenceTestCase):
         self.assertIn("1.yaml: expected a mapping", self.stopgap(2, "check"))
 
     def test_a_workload_that_cannot_run_again_is_reported(self):
-        self.configure(CONTROLLERS, "random-name", "--with-bug")
+        self.configure(CONTROLLERS, "retried-create")  # Its Job has a generateName.
         output = self.stopgap(3, "record", "e2e", "--", "sh", "-ec", """
             kubectl create -f task.yaml
             until kubectl get jobs | grep backup; do :; done
