@@ -5,8 +5,8 @@
                   [CASE...] [-- OPTIONS OF TRY]
 
 Without names, it runs all cases. With names, it also prints their reports.
-A bug that a crash exposes gets only crashes, unless --nightly is set. Correct controllers get all
-faults.
+Unless --nightly is set, a bug that a crash exposes gets only crashes, and only the cases named
+fine-* get the slowest faults without asking for them.
 --rename gives the custom kind and fields random names, and checks only the exit codes.
 --compare-cuts also runs each case with --whole-runs, and compares the findings.
 Exit codes: 0 all results are as expected; 1 one is not; 2 bad input.
@@ -81,11 +81,14 @@ def renamed(case, directory):
 
 
 def narrowed(case):
-    """Returns a case with only crashes and delayed restarts, if they suffice for its finding."""
-    if not case.trigger.startswith("crashes") or any("faults" in one for one in case.settings):
+    """Returns a case without the faults that it is not about, unless it selects its own."""
+    if case.name.startswith("fine-") or any("faults" in one for one in case.settings):
         return case
-    crashes = {"faults": ["crash", "downtime"]}
-    return dataclasses.replace(case, settings=(*case.settings, crashes))
+    if case.trigger.startswith("crashes"):
+        faults = table.only("crash", "downtime")
+    else:
+        faults = table.only("no-api-outage", "no-nodes")
+    return dataclasses.replace(case, settings=(*case.settings, faults))
 
 
 def run_case(case, command, directory):
