@@ -2,6 +2,7 @@
 
 import _socket
 import os
+import threading
 import time
 
 import kube
@@ -292,19 +293,23 @@ def gone_is_done(app):
         report(app, job["status"].get("succeeded"))
 
 
-@case("Pod")
+def watch_pods():
+    is_filled = threading.Event()
+    threading.Thread(target=kube.inform, args=("Pod", is_filled), daemon=True).start()
+    is_filled.wait(None if FIXED else 1)
+
+
+@case(start=watch_pods)
 def targets_dropped(app):
-    """First reconciles before its cache of Pods is filled, and empties the load balancer."""
-    pods = run_members(app)
-    is_filled, memory["filled"] = FIXED or "filled" in memory, True
-    wanted = {name_of(pod) for pod in pods if is_filled and is_ready(pod)}
+    """Waits only briefly for its cache of Pods, and then empties the load balancer."""
+    run_members(app)
+    wanted = {name for name, pod in kube.cache.get("Pod", {}).items() if is_ready(pod)}
     targets = set(call("GET", "/", server=CLOUD))
     for name in sorted(wanted - targets):
         call("PUT", "/" + name, {"port": 3000}, server=CLOUD)
     for name in sorted(targets - wanted):
         call("DELETE", "/" + name, server=CLOUD)
     report(app, len(wanted) == SIZE)
-    return None if is_filled else 1
 
 
 @case()

@@ -40,18 +40,19 @@ extern const FaultAction kRace;
 extern const FaultAction kRejectedWrite;
 extern const FaultAction kSecondProcess;
 extern const FaultAction kShutdown;
+extern const FaultAction kSlowList;
 extern const FaultAction kStaleState;
 extern const FaultAction kUndoneWrite;
 
 // In the order in which the search starts them: the most productive and the cheapest first.
 inline constexpr std::array kFaultActions = {
-    &kCrash,           &kStaleState,        &kLostResponse,  &kLostRequest,   &kEarlyStep,
-    &kKilledContainer, &kEvictedPod,        &kDowntime,      &kRace,          &kFailedRead,
-    &kDelayedWatch,    &kDisconnectedWatch, &kShutdown,      &kPausedLeader,  &kLostLease,
-    &kConflict,        &kRejectedWrite,     &kDeletedChild,  &kUndoneWrite,   &kSecondProcess,
-    &kFailedPod,       &kFailedJob,         &kLostJob,       &kDeletedInputs, &kLostPods,
-    &kLostNode,        &kApiOutage,         &kBrokenRollout, &kPendingPods,   &kPrunedJob,
-    &kBusyCluster};
+    &kCrash,           &kStaleState,        &kLostResponse, &kLostRequest,   &kEarlyStep,
+    &kKilledContainer, &kEvictedPod,        &kDowntime,     &kRace,          &kFailedRead,
+    &kDelayedWatch,    &kDisconnectedWatch, &kShutdown,     &kPausedLeader,  &kLostLease,
+    &kConflict,        &kRejectedWrite,     &kDeletedChild, &kUndoneWrite,   &kSecondProcess,
+    &kSlowList,        &kFailedPod,         &kFailedJob,    &kLostJob,       &kDeletedInputs,
+    &kLostPods,        &kLostNode,          &kApiOutage,    &kBrokenRollout, &kPendingPods,
+    &kPrunedJob,       &kBusyCluster};
 
 // The number of races without --thorough. The oracles use the same runs to find values that vary.
 // If half of all orders show a bug, six orders miss that bug with a probability of 1/64.

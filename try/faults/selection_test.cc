@@ -32,7 +32,7 @@ std::string ProblemWith(const std::string& project) {
 
 TEST(FaultSelectionTest, TheLastItemThatNamesAnActionDecides) {
   EXPECT_THAT(Selected({"watches", "crash", "no-delayed-watch"}),
-              ElementsAre("crash", "disconnected-watch"));
+              ElementsAre("crash", "disconnected-watch", "slow-list"));
   EXPECT_THAT(Selected({"no-api", "conflict"}), ElementsAre("conflict"));
   EXPECT_EQ(Selected({"all"}).size(), kFaultActions.size() - 1);
   EXPECT_THAT(Selected({"all", "pods"}), Not(Contains("pruned-job")));

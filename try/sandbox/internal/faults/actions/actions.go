@@ -51,6 +51,7 @@ var all = map[string]func() action{
 	"rejected-write":     func() action { return new(rejectedWrite) },
 	"second-process":     func() action { return new(secondProcess) },
 	"shutdown":           func() action { return new(shutdown) },
+	"slow-list":          func() action { return new(slowList) },
 	"stale-state":        func() action { return new(staleState) },
 	"undone-write":       func() action { return new(undoneWrite) },
 }

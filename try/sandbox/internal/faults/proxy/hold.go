@@ -26,6 +26,19 @@ type delay struct {
 // DelayWatch holds each later batch of the events of a GROUP/KIND for length.
 func (s *Session) DelayWatch(kind string, length time.Duration) { s.delay = delay{kind, length} }
 
+// DelayList makes the next list of a GROUP/KIND wait for length before the API server sees it.
+func (s *Session) DelayList(kind string, length time.Duration) {
+	s.listDelay = delay{kind, min(length, s.maxHold)}
+}
+
+func (s *Session) awaitListDelay(q *request) {
+	isList := q.info.Verb == "list" || (q.info.Verb == "watch" && q.hasInitialEvents())
+	if isList && q.kind == s.listDelay.kind {
+		s.listDelay.kind, s.fired = "", true
+		s.World.WaitFor(s.listDelay.length, q.Conn.Ended)
+	}
+}
+
 // holdFor starts a hold or moves its end.
 func (s *Session) holdFor(d time.Duration) { s.hold.until = s.World.Now().Add(min(d, s.maxHold)) }
 

@@ -122,6 +122,7 @@ func (s *Session) recordWriteOfPod(q *request, result *response) {
 
 func (s *Session) serve(q *request) *response {
 	s.hasRequests = true
+	s.awaitListDelay(q)
 	switch info := q.info; {
 	case s.outage.phase != Serving:
 		return s.refuse(q)

@@ -86,6 +86,7 @@ type Session struct {
 	watched, notified map[string]bool // by GROUP/KIND
 	hold              hold
 	delay             delay
+	listDelay         delay
 	stale             staleness
 	reads             directReads
 	disconnection     disconnection
