@@ -11,7 +11,7 @@ func TestADisabledControllerDoesNothing(t *testing.T) {
 	for name, replicaSets := range map[string]int{"replicaset-controller": 1, "replicaset": 1, Manager: 0} {
 		s := newStore(t, web)
 		s.options.Disabled, _ = Select(name)
-		if s.settle(); len(s.keys("ReplicaSet/")) != replicaSets || len(s.keys("Pod/")) > 0 || len(s.keys("Node/")) != 1 {
+		if s.settle(); len(s.keys("ReplicaSet/")) != replicaSets || len(s.keys("Pod/")) > 0 || len(s.keys("Node/")) != 3 {
 			t.Error(name, s.keys(""))
 		}
 	}
