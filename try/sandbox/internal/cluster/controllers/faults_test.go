@@ -68,3 +68,13 @@ func TestPodsAreSpreadOverNodesAlsoAfterARollout(t *testing.T) {
 		t.Error(nodes)
 	}
 }
+
+func TestAPodStaysPendingUntilTheFaultEnds(t *testing.T) {
+	s := newStore(t, strings.Replace(web, "replicas: 2", "replicas: 1", 1))
+	s.options.Faults = Faults{PodWaits: IsPod}
+	s.settle()
+	s.expect("Pod/", "status: {conditions: [{type: PodScheduled, status: 'False'}]}")
+	s.options.Faults = Faults{}
+	s.settle()
+	s.expect("Pod/", "status: {phase: Running}")
+}
