@@ -6,7 +6,6 @@
 // See: docs/gate/properties.md#guarantees.
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -44,18 +43,11 @@ void PlanRunsOnce(const sim::World& world, const sim::Database& database, Findin
 }
 
 void SqlRunsOnce(const sim::World& world, Findings& findings) {
-  std::map<std::pair<int32_t, std::string>, int32_t> committed;  // By database and version.
-  for (const auto& [id, operation] : world.truth.operations) {
-    for (const sim::FileEffect& file : operation.effect)
-      committed[{std::max(operation.database, 0), file.version}] += file.committed;
-  }
-  for (int32_t index = 0; index < std::ssize(world.truth.databases); ++index) {
-    const sim::Database& database = *world.truth.databases[index];
+  for (const sim::Database& database : world.truth.databases) {
     PlanRunsOnce(world, database, findings);
     for (const sim::Database::File& file : database.files) {
-      const int32_t statements = committed[{index, file.version}];
-      if (statements == 0 && !file.recorded) continue;
-      findings.Expect(Property::kSqlRunsOnce, statements <= file.statements && !file.run_again,
+      if (file.committed == 0 && !file.recorded) continue;
+      findings.Expect(Property::kSqlRunsOnce, !file.run_again,
                       [&] { return absl::StrCat("file ", file.version, " was run again"); });
     }
   }

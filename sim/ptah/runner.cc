@@ -176,7 +176,8 @@ void RunSchemaStatement(Database& database, PodRun& run, OperationTruth* operati
 void RunMigrationStatement(Database& database, PodRun& run, const Instructions& instructions,
                            OperationTruth* operation) {
   Database::File& file = database.files[run.file];
-  file.run_again = file.run_again || file.recorded;
+  const bool is_applied = file.recorded || run.statement < file.committed;
+  file.run_again = file.run_again || is_applied;
   const bool recording = run.statement == file.statements;
   ++run.statement;
   if (!recording && file.transactional) return;

@@ -263,6 +263,19 @@ TEST(MigrationRunTest, AFileWithoutTransactionIsCommittedStatementByStatement) {
   }
 }
 
+TEST(MigrationRunTest, TheDatabaseNotesARepeatedStatementOfAnUnrecordedFile) {
+  for (const int32_t committed : {0, 1}) {
+    ActorWorld at;
+    at.UseMigration({{.statements = 3, .transactional = false}});
+    at.world.truth.databases[0].Edit().files[0].committed = committed;
+    at.AddJob();
+    at.Take(StepKind::kStartPod);
+    at.Take(RunStep::kFinish);
+
+    EXPECT_EQ(at.TheDatabase().files[0].run_again, committed > 0);
+  }
+}
+
 TEST(MigrationRunTest, AFailingStatementOfATransactionLeavesNothingOfItsFile) {
   ActorWorld at;
   at.UseMigration({{.statements = 1}, {.statements = 3, .fails_at = 1}});
