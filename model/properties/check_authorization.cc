@@ -572,7 +572,8 @@ void RefusedCreateIsNotLost(const PassContext& context, Findings& findings) {
 // Whether a schema without a claim still reserves an approval that an earlier claim spent.
 bool ReservesSpentApproval(const sim::World& world, const ResourceView& view) {
   if (view.schema == nullptr || view.claim != nullptr || view.proof != nullptr) return false;
-  if (*view.phase != api::phase::kAwaitingApproval) return false;
+  const bool awaits_approval = *view.phase == api::phase::kAwaitingApproval && !IsDeleting(view);
+  if (!awaits_approval) return false;
   const auto approval = world.truth.approvals.find(view.schema->status().plan().approval().uid());
   return approval != world.truth.approvals.end() && !approval->second.consumed_by.empty();
 }
@@ -637,11 +638,14 @@ void OneDecisionOneDispatch(const sim::World& world, Findings& findings) {
   }
 }
 
-// Whether a running manager is due to reconcile the resource immediately.
-bool IsDueNow(const sim::World& world, const api::Key& resource) {
+// Whether a running manager is reconciling the resource, or is about to. A pass that keeps failing
+// counts, and is judged by the end state.
+bool IsBeingReconciled(const sim::World& world, const api::Key& resource) {
   for (const sim::Process& process : world.processes) {
     for (const sim::Work& work : process.work) {
-      const bool is_due = work.due.when == sim::Due::When::kNow || work.paused != nullptr;
+      const bool is_retried = work.due.when == sim::Due::When::kParked;
+      const bool is_due =
+          work.due.when == sim::Due::When::kNow || is_retried || work.paused != nullptr;
       if (process.running && work.resource == resource && is_due) {
         return true;
       }
@@ -659,7 +663,7 @@ void SpentApprovalIsReplaceable(const sim::World& world, const ResourceView& vie
   if (*view.phase == api::phase::kSuspended || *view.phase == api::phase::kBlocked ||
       *view.phase == api::phase::kFailed)
     return;
-  if (IsDueNow(world, *view.key) || !world.truth.rejections.empty()) return;
+  if (IsBeingReconciled(world, *view.key)) return;
   bool spent_for_nothing = false;
   for (const auto& [uid, approval] : world.truth.approvals) {
     const OperationTruth* consumer = world.truth.operations.Get(approval.consumed_by);
