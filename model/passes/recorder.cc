@@ -28,10 +28,26 @@ bool IsMarked(const api::Request& request) {
   return migration.status().active_operation().dispatch_started();
 }
 
-// Whether the write only renews a Lease, which is safe even after a failed read.
+// Whether the write only renews a Lease.
 bool IsRenewal(const SentWrite& sent) {
   return sent.writes == Write::kLeaseHeld && sent.before != nullptr &&
          sim::EpochOf(sent.before->As<api::Lease>()) == sim::EpochOf(sent.after->As<api::Lease>());
+}
+
+// Whether the write only keeps the Lease of an Apply that may be running, or shows the wait for it.
+// A pass that cannot tell whether the executor has stopped must do so.
+bool GuardsADispatchedApply(const SentWrite& sent, const api::Key& resource) {
+  const WriteSet guarding = WriteSet(Write::kLeaseHeld) | Write::kLeaseEvicted |
+                            Write::kLeaseLossRecorded | Write::kWaitingShown;
+  const sim::Entry* entry = sent.world_before->Find(resource);
+  if ((sent.writes | guarding) != guarding || entry == nullptr) return false;
+  const api::ActiveOperation* claim = ViewOf(entry->object).claim;
+  return claim != nullptr && IsApply(*claim) && MayHaveDispatched(*claim);
+}
+
+bool IsSafeAfterAFailedRead(const SentWrite& sent, const api::Key& resource) {
+  return IsRenewal(sent) || sent.writes == Write::kFailedReleaseRecorded ||
+         GuardsADispatchedApply(sent, resource);
 }
 
 void SetSource(const api::Site& site, engine::Event& event) {
@@ -154,8 +170,8 @@ SentWrite& PassRecorder::AddWrite(SentWrite sent, api::Site site) {
     sent.writes = WritesOf(sent.request, sent.before, sent.after,
                            {.created_in_this_pass = trace_.create_stored});
     trace_.writes |= sent.writes;
-    const bool records_failure = sent.writes == Write::kFailedReleaseRecorded;
-    trace_.wrote_after_failed_read |= trace_.read_failed && !IsRenewal(sent) && !records_failure;
+    trace_.wrote_after_failed_read |=
+        trace_.read_failed && !IsSafeAfterAFailedRead(sent, trace_.resource);
     if (run_ != nullptr) run_->Wrote();
   }
   Note([&] { return EventOf(sent, site); });
