@@ -9,6 +9,7 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/names.h"
+#include "sim/state/actor.h"
 #include "sim/state/truth.h"
 #include "sim/state/world.h"
 
@@ -67,13 +68,13 @@ bool AJobMayStart(const World& world, const OperationTruth& operation) {
   });
 }
 
-// Whether the operation has a pending Pod, even if its Job is gone.
+// Whether the operation has a pending Pod with an executor, even if its Job is gone.
 bool APodMayStart(const World& world, const OperationTruth& operation) {
   return std::any_of(world.objects.begin(), world.objects.end(), [&](const Entry& entry) {
     if (entry.object->key.kind != api::Kind::kPod) return false;
     const api::Pod& pod = entry.object->As<api::Pod>();
     const auto& owners = pod.metadata().owner_references();
-    return pod.status().phase() == api::pod_phase::kPending &&
+    return ExecutorOf(pod.spec()) != nullptr && pod.status().phase() == api::pod_phase::kPending &&
            pod.metadata().deletion_timestamp_ms() == 0 &&
            std::any_of(owners.begin(), owners.end(),
                        [&](const api::OwnerReference& owner) {
