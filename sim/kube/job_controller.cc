@@ -208,8 +208,10 @@ void FinishAfterPods(const ApiServer& server, World& world, const api::Key& key)
            complete ? kCompletionsReached : api::reason::kBackoffLimitExceeded);
 }
 
-// Deletes the Pods of a suspended or scaled-down Job without counting them as failed.
+// Deletes the Pods of a suspended or scaled-down Job without counting them as failed. The Pods of a
+// Job that is ending stay counted.
 void WithdrawPods(const ApiServer& server, World& world, const api::Key& key) {
+  if (TerminatingSince(*Find(world, key))) return DeleteRunningPods(server, world, key);
   auto job = std::make_shared<api::Job>(*Find(world, key));
   job->mutable_status()->set_active(0);
   if (job->spec().suspend()) {
