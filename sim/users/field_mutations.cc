@@ -53,6 +53,24 @@ constexpr struct {
                    {"sharing", api::sharing::kExclusive, api::sharing::kShared},
                    {"engine", "postgresql", "mysql"}};
 
+// The ranges that the CRDs allow, in seconds (operator/crdgen/additions.yaml).
+constexpr struct {
+  const char* field;
+  int64_t min;
+  int64_t max;
+} kRanges[] = {{"lifecycle.api.ExecutionSpec.active_deadline_seconds", 30, 86'400},
+               {"lifecycle.api.PtahSchemaSpec.interval_seconds", 10, 86'400},
+               {"lifecycle.api.PtahMigrationSpec.interval_seconds", 10, 86'400},
+               {"lifecycle.api.MigrationPolicy.lock_timeout_seconds", 1, 3'600}};
+
+// Returns the value nearest to `value` that an API server accepts for `field`.
+int64_t WithinRange(const FieldDescriptor* field, int64_t value) {
+  for (const auto& range : kRanges) {
+    if (field->full_name() == range.field) return std::clamp(value, range.min, range.max);
+  }
+  return value;
+}
+
 // Returns a different string of the same format, so that digests and names stay valid.
 std::string AnotherText(const std::string& field, const std::string& text) {
   for (const auto& values : kEnumFields) {
@@ -105,8 +123,8 @@ void ChangeScalar(const FieldDescriptor* field, To to, Message* message) {
   }
   if (IsInteger(field)) {
     const int64_t value = IntegerOf(*message, field);
-    return SetInteger(field, to == To::kLess ? value / 2 : std::max<int64_t>(1, value * 2),
-                      message);
+    const int64_t changed = to == To::kLess ? value / 2 : std::max<int64_t>(1, value * 2);
+    return SetInteger(field, WithinRange(field, changed), message);
   }
   if (field->cpp_type() != FieldDescriptor::CPPTYPE_STRING) return;
   reflection->SetString(message, field,

@@ -70,6 +70,18 @@ TEST(FieldMutationTest, PreserveTheValuesFormat) {
   EXPECT_TRUE(Changed("metadata.labels[app]: gone").metadata().labels().empty());
 }
 
+TEST(FieldMutationTest, StayWithinTheRangesOfTheCrds) {
+  api::PtahMigration migration;
+  migration.mutable_spec()->mutable_execution()->set_active_deadline_seconds(40);
+  std::vector<int64_t> windows;
+  for (const FieldMutation& one : FieldMutationsOf(api::KeyOf(migration), migration)) {
+    if (one.path.ToString() != "spec.execution.activeDeadlineSeconds") continue;
+    const auto altered = std::static_pointer_cast<api::PtahMigration>(Altered(migration, one));
+    windows.push_back(altered->spec().execution().active_deadline_seconds());
+  }
+  EXPECT_EQ(windows, (std::vector<int64_t>{0, 80, 30}));
+}
+
 // A World with an operation's Job and one allowed Job mutation.
 struct Changing : ActorWorld {
   explicit Changing(const std::string& described) {
