@@ -263,24 +263,34 @@ class FromHere {
   const State start_;
 };
 
-// Returns the start of a quiet phase that hangs as a lasso. `moves` are its steps from `last`. The
-// loop is the first cycle of states, or else the steps after the stem.
-engine::Lasso<sim::World> LassoOfQuietPhase(OperatorSystem& system, const sim::World& last,
-                                            std::vector<Move> moves) {
+// Returns a quiet phase that hangs as a lasso. `moves` are its steps from `from`. The loop is the
+// cycle that leads back to the last state. Without one, it is empty or, if the phase `goes_on`, has
+// all steps.
+engine::Lasso<sim::World> LassoOfQuietPhase(OperatorSystem& system, const sim::World& from,
+                                            const std::vector<Move>& moves, bool goes_on) {
+  const std::vector<engine::PathEntry> entries = PathOf(system, from, moves).entries;
+  const auto is_last_state = [&](const engine::PathEntry& entry) {
+    return entry.key == entries.back().key;
+  };
+  const auto begin = std::find_if(entries.begin(), entries.end(), is_last_state);
+  const auto end =
+      begin == entries.end() ? begin : std::find_if(begin + 1, entries.end(), is_last_state);
+  if (end != entries.end()) return {{entries.begin(), begin + 1}, {begin + 1, end + 1}, from, from};
+  if (goes_on) return {{}, entries, from, from};
+  return {entries, {}, from, from};
+}
+
+// Only the end of a long quiet phase shows why it hangs. Takes the earlier `moves` from `state`,
+// and removes them. Returns their number.
+size_t SkipToTheHang(OperatorSystem& system, sim::World& state, std::vector<Move>& moves) {
   constexpr size_t kStepsShown = 80;
-  const bool goes_on = moves.size() > kStepsShown;
-  if (goes_on) moves.resize(kStepsShown);
-  const std::vector<engine::PathEntry> entries = PathOf(system, last, moves).entries;
-  for (auto end = entries.begin(); end != entries.end(); ++end) {
-    const auto begin = std::find_if(entries.begin(), end, [&](const engine::PathEntry& entry) {
-      return entry.key == end->key;
-    });
-    if (begin != end)
-      return engine::Lasso<sim::World>{
-          {entries.begin(), begin + 1}, {begin + 1, end + 1}, last, last};
-  }
-  const auto loop = goes_on ? entries.begin() + kStepsShown / 2 : entries.end();
-  return engine::Lasso<sim::World>{{entries.begin(), loop}, {loop, entries.end()}, last, last};
+  const size_t skipped = moves.size() - std::min(moves.size(), kStepsShown);
+  WalkCounts counts;
+  Walk walk(system, state, counts, /*faults=*/1);
+  for (size_t at = 0; at < skipped; ++at) walk.Take(moves[at]);
+  state = walk.state();
+  moves.erase(moves.begin(), moves.begin() + skipped);
+  return skipped;
 }
 
 // Returns the steps of a path from `last`, without their violations: a continuation does not know
@@ -310,7 +320,7 @@ void AddFailedRecovery(const engine::Timeline& continuation, const Walk::Failure
 }
 
 // Adds the lasso reachable from `last`, if any. `began_ms` is the time of the initial state.
-void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, int64_t began_ms,
+void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t began_ms,
                    ReplayDescription& description) {
   Hang hang = system.EndStateOf(last).DescribeHang();
   std::optional<engine::Lasso<sim::World>> lasso;
@@ -325,7 +335,13 @@ void DescribeLasso(OperatorSystem& system, const sim::World& last, bool spin, in
                                description);
     }
     hang = {walk.failure()->property, walk.failure()->text};
-    lasso = LassoOfQuietPhase(system, last, walk.moves());
+    std::vector<Move> moves = walk.moves();
+    const size_t skipped = SkipToTheHang(system, last, moves);
+    if (skipped > 0) {
+      description.timeline.mutable_cycle()->add_stem()->set_step(
+          absl::StrCat("(", skipped, " steps: not shown)"));
+    }
+    lasso = LassoOfQuietPhase(system, last, moves, /*goes_on=*/skipped > 0);
   } else {
     lasso = engine::FindLasso(system, last,
                               spin ? engine::LassoKind::kSpin : engine::LassoKind::kStuck);
