@@ -63,6 +63,23 @@ absl::Status CheckPod(const AdmissionSnapshot* snapshot, const Job& job, const a
   return Refused("the Pod does not match its Job's template");
 }
 
+// An orphan deletion or a user can remove a Job's owner. The Job must still have a record.
+absl::Status CheckPodOfUnownedJob(const Job& job, const api::Pod& pod,
+                                  const api::DirectReader& reader) {
+  const std::string& space = job.metadata().namespace_();
+  for (const api::AnyStored& schema : reader.List(api::Kind::kPtahSchema, space)) {
+    const api::PtahSchemaStatus& status = As<api::PtahSchema>(schema.object).status();
+    for (const auto* snapshot : {SnapshotOfClaim(status, job), SnapshotOfProof(status, job)}) {
+      if (snapshot != nullptr) return CheckPod(snapshot, job, pod, reader);
+    }
+  }
+  for (const api::AnyStored& migration : reader.List(api::Kind::kPtahMigration, space)) {
+    const auto* snapshot = SnapshotOfClaim(As<api::PtahMigration>(migration.object).status(), job);
+    if (snapshot != nullptr) return CheckPod(snapshot, job, pod, reader);
+  }
+  return Refused("the Pod's Job has no owner, and no claim or proof names it");
+}
+
 bool IsOfKind(const api::OwnerReference& owner, api::Kind kind) {
   return owner.kind() == api::KindName(kind) && owner.api_version() == api::ApiVersionOf(kind);
 }
@@ -95,7 +112,8 @@ absl::Status ReviewPod(const api::Pod& pod, const api::DirectReader& reader) {
       return CheckPod(SnapshotOfClaim(migration->status(), *job), *job, pod, reader);
     }
   }
-  return absl::OkStatus();
+  const bool runs_an_operation = pod.metadata().labels().contains(api::label::kOperation);
+  return runs_an_operation ? CheckPodOfUnownedJob(*job, pod, reader) : absl::OkStatus();
 }
 
 }  // namespace lifecycle::admission

@@ -1,8 +1,8 @@
 // Validates operation Pods against the admission snapshot of their claim.
 //
 // Admission plugins modify a Pod based on objects such as its ServiceAccount. The snapshot records
-// those objects, and the Pod is rejected if they have changed. It is also rejected if a resource
-// owns its Job but no longer has a snapshot for it, because nothing could validate it.
+// those objects, and the Pod is rejected if they have changed. It is also rejected if no resource
+// has a snapshot for its Job, because nothing could validate it.
 //
 // See: docs/lifecycle/objects.md#pod-intent-webhook.
 

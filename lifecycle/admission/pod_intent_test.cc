@@ -95,9 +95,22 @@ TEST_F(MigrationPodTest, ChecksPodOfAJobWithASecondOwner) {
   EXPECT_FALSE(Admits(pod));
 }
 
+TEST_F(MigrationPodTest, AdmitsPodOfAnUnownedJobOnlyWhileItIsRecorded) {
+  const api::Pod pod = PodOf(fixture_.job());
+  fixture_.store.Edit<api::Job>("app", fixture_.job().metadata().name(), [](api::Job& job) {
+    job.mutable_metadata()->clear_owner_references();
+  });
+  EXPECT_TRUE(Admits(pod));
+  fixture_.EditMigration([](api::PtahMigration& migration) {
+    migration.mutable_status()->mutable_active_operation()->set_job_uid("another");
+  });
+  EXPECT_FALSE(Admits(pod));
+}
+
 TEST_F(MigrationPodTest, AdmitsPodOfNoOperation) {
   api::Pod pod = PodOf(fixture_.job());
   pod.mutable_spec()->mutable_containers(0)->set_image("another");
+  pod.mutable_metadata()->clear_labels();
   ASSERT_FALSE(Admits(pod));
   fixture_.store.Edit<api::Job>("app", fixture_.job().metadata().name(), [](api::Job& job) {
     job.mutable_metadata()->clear_owner_references();

@@ -13,6 +13,7 @@
 #include "lifecycle/api/names.h"
 #include "model/passes/objects.h"
 #include "model/properties/checker.h"
+#include "sim/state/actor.h"
 
 namespace model {
 namespace {
@@ -36,7 +37,7 @@ bool Owns(const ResourceView& view, const api::Job& job) {
 }
 
 // Whether the Job names a PtahSchema or PtahMigration as an owner, even one that is gone.
-bool IsOfAnOperation(const api::Job& job) {
+bool IsOwnedByAResource(const api::Job& job) {
   const auto& owners = job.metadata().owner_references();
   return std::any_of(owners.begin(), owners.end(), [](const api::OwnerReference& owner) {
     return owner.kind() == "PtahSchema" || owner.kind() == "PtahMigration";
@@ -47,7 +48,8 @@ bool IsOfAnOperation(const api::Job& job) {
 const api::AdmissionSnapshot* SnapshotOf(const sim::World& world, const api::Job& job) {
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
-    if (view.key == nullptr || !Owns(view, job)) continue;
+    if (view.key == nullptr || view.key->namespace_ != job.metadata().namespace_()) continue;
+    if (IsOwnedByAResource(job) && !Owns(view, job)) continue;
     if (view.claim != nullptr && view.claim->job_name() == job.metadata().name() &&
         view.claim->has_admission_snapshot()) {
       return &view.claim->admission_snapshot();
@@ -153,7 +155,7 @@ void CheckPods(const sim::World& before, const sim::World& after, Findings& find
         before.Get<api::Pod>(entry.object->key.namespace_, entry.object->key.name);
     if (existing != nullptr && existing->metadata().uid() == pod.metadata().uid()) continue;
     const api::Job* job = ControllerOf(before, pod);
-    if (job == nullptr || !IsOfAnOperation(*job)) continue;
+    if (job == nullptr || sim::ExecutorOf(pod.spec()) == nullptr) continue;
     const api::AdmissionSnapshot* snapshot = SnapshotOf(before, *job);
     if (snapshot == nullptr) {
       findings.Violate(Property::kPodStartsAsBound, [&] {

@@ -688,7 +688,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .promise = "a Pod matches its admission snapshot",
      .risk = kUnauthorized,
      .definition =
-         "A Pod of a resource's Job starts only if it matches the admission snapshot of its claim.",
+         "An operation's Pod starts only if it matches the admission snapshot of its claim.",
      .check = "At Pod creation, a claim or proof has the snapshot. The service account, runtime "
               "class, priority class and limit ranges match it by name, UID and version, and the "
               "containers match the template."},
