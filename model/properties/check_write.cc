@@ -272,16 +272,21 @@ CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
   return checked;
 }
 
-// Whether the violation also occurs if the pass is judged at the time of each of its pauses.
-bool IsViolatedAtEveryPause(const PassRecord& resumed, Property property) {
+// Whether the same check also fails if the pass is judged at the time of each of its pauses.
+// Another check of the property does not count, because it may be about a read after the pause.
+bool FailsAtEveryPause(const PassRecord& resumed, Property property, const Findings::Site& check) {
   return absl::c_all_of(WithoutPauses(resumed), [&](const PassRecord& record) {
-    engine::FindingList list;
-    engine::Visit visit(list, engine::kNoNode, /*faults=*/1);
-    Findings findings(visit);
+    bool fails = false;
+    const Findings::Filter note_failure = [&](Property violated, const Findings::Site& at) {
+      fails |=
+          violated == property && at.line == check.line && absl::string_view(at.file) == check.file;
+      return false;
+    };
+    engine::FindingList ignored;
+    engine::Visit visit(ignored, engine::kNoNode, /*faults=*/1);
+    Findings findings = Findings(visit).Through(&note_failure);
     CheckRecord(record, findings, {});
-    return absl::c_any_of(list.findings, [&](const engine::Finding& finding) {
-      return finding.property == static_cast<uint32_t>(property);
-    });
+    return fails;
   });
 }
 
@@ -291,8 +296,8 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
                       const PassCheckOptions& options) {
   if (record.earlier.empty()) return CheckRecord(record, findings, options);
   // A pause excuses no harm, so the guarantees are judged only at the write.
-  const Findings::Filter filter = [&](Property property) {
-    return IsGuarantee(property) || IsViolatedAtEveryPause(record, property);
+  const Findings::Filter filter = [&](Property property, const Findings::Site& check) {
+    return IsGuarantee(property) || FailsAtEveryPause(record, property, check);
   };
   Findings filtered = findings.Through(&filter);
   return CheckRecord(record, filtered, options);

@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "engine/run.h"
+#include "lifecycle/api/env.h"
 #include "model/properties/properties.h"
 
 namespace model {
@@ -31,8 +32,11 @@ class Findings {
     return findings;
   }
 
-  // Decides whether a violation of `property` is reported.
-  using Filter = std::function<bool(Property property)>;
+  // The source line of a check. One property can have several checks.
+  using Site = lifecycle::api::Site;
+
+  // Decides whether the violation of `property` that `check` has found is reported.
+  using Filter = std::function<bool(Property property, const Site& check)>;
 
   // Returns a copy that reports only the violations that `filter` accepts, or all if it is null.
   // `filter` must outlive the copy.
@@ -43,8 +47,8 @@ class Findings {
   }
 
   // Reports a violation. `text` is evaluated only if the message is needed.
-  void Violate(Property property, engine::TextFn text) {
-    if (filter_ != nullptr && !(*filter_)(property)) return;
+  void Violate(Property property, engine::TextFn text, Site check = Site::Here()) {
+    if (filter_ != nullptr && !(*filter_)(property, check)) return;
     const uint32_t number = static_cast<uint32_t>(property);
     if (run_ != nullptr) {
       run_->ViolateAt(position_, number, text);
@@ -62,9 +66,9 @@ class Findings {
     }
   }
   // Counts the premise, and reports a violation unless `holds` is true.
-  void Expect(Property property, bool holds, engine::TextFn text) {
+  void Expect(Property property, bool holds, engine::TextFn text, Site check = Site::Here()) {
     Premise(property);
-    if (!holds) Violate(property, text);
+    if (!holds) Violate(property, text, check);
   }
   // Reports that a scenario goal was reached.
   void Reach(uint32_t goal) {
