@@ -117,6 +117,9 @@ void FailureIsReported(const PassContext& context, Findings& findings) {
   const absl::Status& status = context.result.status;
   if (status.ok() || api::IsConflict(status) || context.trace.faulted || context.trace.resumed)
     return;
+  // A stale cache is a fault too, and can list an object that is gone.
+  const bool used_stale_cache = context.trace.cached && context.process().cache != nullptr;
+  if (used_stale_cache && api::IsNotFound(status)) return;
   findings.Expect(Property::kWaitingSaysWhy, !context.trace.warnings.empty(), [&] {
     return absl::StrCat(context.Name(), ": fails without a Warning Event: ", status.message());
   });
