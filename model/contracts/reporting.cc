@@ -36,13 +36,16 @@ bool MayContinue(const OriginalPass& pass, const Rerun& rerun, size_t at) {
   const Request& failed = rerun.requests[at];
   if (DefersCleanup(rerun)) return true;  // account-before-cleanup.
   const bool applying = start.claim != nullptr && IsApply(*start.claim);
-  // Storing a changed epoch is part of a renewal.
+  // Storing a changed epoch, or a wait for the Lease, is part of a renewal.
   const WriteSet writes = pass.record.trace.writes;
   const bool new_epoch =
       writes.Has(Write::kLeaseLossRecorded) || writes.Has(Write::kLeaseEpochRecorded);
+  const bool has_read_lease = at > 0 && rerun.requests[at - 1].kind == api::Kind::kLease;
   const auto of_lease = [&](const Request& one) {
     const bool confirms_the_claim = one.kind == api::Kind::kPtahMigration && at > 0;
-    return one.kind == api::Kind::kLease || (new_epoch && (one.write || confirms_the_claim));
+    const bool shows_the_wait = one.write && has_read_lease && writes.Has(Write::kWaitingShown);
+    return one.kind == api::Kind::kLease || shows_the_wait ||
+           (new_epoch && (one.write || confirms_the_claim));
   };
   // wait-for-a-deleted-migrations-run always ends with a renewal, and ignores its result.
   if (applying && start.migration != nullptr && IsDeleting(start) &&

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/json.h"
+#include "lifecycle/api/names.h"
 #include "lifecycle/api/time_fields.h"
 #include "model/passes/check_context.h"
 #include "model/passes/faults.h"
@@ -34,20 +35,33 @@ bool IsRenewal(const SentWrite& sent) {
          sim::EpochOf(sent.before->As<api::Lease>()) == sim::EpochOf(sent.after->As<api::Lease>());
 }
 
-// Whether the write only keeps the Lease of an Apply that may be running, or shows the wait for it.
-// A pass that cannot tell whether the executor has stopped must do so.
-bool GuardsADispatchedApply(const SentWrite& sent, const api::Key& resource) {
-  const WriteSet guarding = WriteSet(Write::kLeaseHeld) | Write::kLeaseEvicted |
-                            Write::kLeaseLossRecorded | Write::kWaitingShown;
-  const sim::Entry* entry = sent.world_before->Find(resource);
-  if ((sent.writes | guarding) != guarding || entry == nullptr) return false;
-  const api::ActiveOperation* claim = ViewOf(entry->object).claim;
-  return claim != nullptr && IsApply(*claim) && MayHaveDispatched(*claim);
+// Whether the resource is a deleted migration whose Apply may have a Job. If a pass cannot tell
+// whether that Job has stopped, it must hold the Lease (wait-for-a-deleted-migrations-run).
+bool DeletionAwaitsAnApply(const sim::World& world, const api::Key& resource) {
+  const sim::Entry* entry = world.Find(resource);
+  const ResourceView view = ViewOf(entry == nullptr ? nullptr : entry->object);
+  if (view.migration == nullptr || !IsDeleting(view)) return false;
+  if (view.claim == nullptr || !IsApply(*view.claim)) return false;
+  return MayHaveDispatched(*view.claim) ||
+         world.Get<api::Job>(resource.namespace_, view.claim->job_name()) != nullptr;
 }
 
-bool IsSafeAfterAFailedRead(const SentWrite& sent, const api::Key& resource) {
-  return IsRenewal(sent) || sent.writes == Write::kFailedReleaseRecorded ||
-         GuardsADispatchedApply(sent, resource);
+// Whether the write takes the Lease, or stores in a migration what later reads have shown.
+bool IsPartOfWaiting(const SentWrite& sent, const PassTrace& trace) {
+  if (sent.writes == Write::kLeaseHeld || sent.writes == Write::kLeaseEvicted) return true;
+  const ResourceView before = ViewOf(sent.before), after = ViewOf(sent.after);
+  if (before.claim == nullptr || after.claim == nullptr) return false;
+  if (before.claim->lease_epoch() != after.claim->lease_epoch()) return true;
+  const auto waits_for_lease = [](const ResourceView& view) {
+    return IsTrue(view.migration->status().conditions(), api::condition::kWaitingForLease);
+  };
+  const bool has_news = trace.listed_pods || waits_for_lease(before) != waits_for_lease(after);
+  return sent.writes == Write::kWaitingShown && has_news;
+}
+
+bool IsSafeAfterAFailedRead(const SentWrite& sent, const PassTrace& trace) {
+  if (IsRenewal(sent) || sent.writes == Write::kFailedReleaseRecorded) return true;
+  return DeletionAwaitsAnApply(*sent.world_before, trace.resource) && IsPartOfWaiting(sent, trace);
 }
 
 void SetSource(const api::Site& site, engine::Event& event) {
@@ -170,8 +184,7 @@ SentWrite& PassRecorder::AddWrite(SentWrite sent, api::Site site) {
     sent.writes = WritesOf(sent.request, sent.before, sent.after,
                            {.created_in_this_pass = trace_.create_stored});
     trace_.writes |= sent.writes;
-    trace_.wrote_after_failed_read |=
-        trace_.read_failed && !IsSafeAfterAFailedRead(sent, trace_.resource);
+    trace_.wrote_after_failed_read |= trace_.read_failed && !IsSafeAfterAFailedRead(sent, trace_);
     if (run_ != nullptr) run_->Wrote();
   }
   Note([&] { return EventOf(sent, site); });
