@@ -100,8 +100,15 @@ bool NamespaceWaitsForAPod(const sim::World& world, const ResourceView& view) {
   });
 }
 
+bool ClaimHoldsItsLease(const sim::World& world, const ResourceView& view) {
+  const api::Lease* lease = LeaseOf(world, view.claim->coordination_digest());
+  return lease != nullptr &&
+         lease->spec().holder_identity() == api::HolderIdentity(view.meta->uid(), view.claim->id());
+}
+
 // Whether the assumption rejections-end covers the lack of progress. After dispatch, it covers
-// only the writes to the resource itself. It never covers Job cleanup.
+// only the writes to the resource itself, and to a Lease that must be taken again. It never covers
+// Job cleanup.
 bool IsBlockedByRejection(const sim::World& world, const ResourceView& view) {
   if (!world.truth.assumptions.Has(sim::Assumption::kRejectionsEnd)) return false;
   const bool dispatched =
@@ -109,7 +116,8 @@ bool IsBlockedByRejection(const sim::World& world, const ResourceView& view) {
   return absl::c_any_of(world.truth.rejections, [&](const sim::PersistentRejection& rejection) {
     if (rejection.everything || rejection.kind == view.key->kind) return true;
     if (rejection.kind == api::Kind::kJob && rejection.verb != api::Verb::kCreate) return false;
-    return !dispatched;
+    if (!dispatched) return true;
+    return rejection.kind == api::Kind::kLease && !ClaimHoldsItsLease(world, view);
   });
 }
 

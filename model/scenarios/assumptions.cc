@@ -145,7 +145,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .scenarios = "schema-always migration-always",
      .checked = "Each kind of write, or every write, is rejected from any point on. Every property "
                 "other than the eventual end of a claim, proof or release holds. A dispatched "
-                "Apply gets its outcome unless the writes to its resource are rejected "
+                "Apply gets its outcome unless the writes to its resource are rejected, or it has "
+                "lost its Lease and cannot take it again "
                 "(schema-forbidden, migration-forbidden).",
      .without = "A claim never ends.",
      .why = "A manager can only retry.",
