@@ -82,8 +82,9 @@ class ExternalEditOffers {
 
   void OfferPauses(const api::Key& key, const api::Job& job) {
     if (IsPaused(job)) {
-      // An unowned Job is never resumed.
-      if (!job.metadata().owner_references().empty()) Add(Act::kResumeJob, key, /*cost=*/0);
+      // The Job of squat-job has no executor, and stays suspended.
+      if (ExecutorOf(job.spec().template_().spec()) != nullptr)
+        Add(Act::kResumeJob, key, /*cost=*/0);
       return;
     }
     Add(Act::kSuspendJob, key);
