@@ -97,7 +97,10 @@ std::shared_ptr<const Resource> ReadOwner(const Job& job, const api::OwnerRefere
 absl::Status ReviewPod(const api::Pod& pod, const api::DirectReader& reader) {
   constexpr char kOwnerIsGone[] = "the owner of the Pod's Job is gone";
   const std::shared_ptr<const Job> job = JobOf(pod, reader);
-  if (job == nullptr) return absl::OkStatus();
+  const bool runs_an_operation = pod.metadata().labels().contains(api::label::kOperation);
+  // The Job controller's create can arrive after the Job was deleted or replaced.
+  if (job == nullptr)
+    return runs_an_operation ? Refused("the Pod has no existing Job") : absl::OkStatus();
   for (const api::OwnerReference& owner : job->metadata().owner_references()) {
     if (IsOfKind(owner, api::Kind::kPtahSchema)) {
       const auto schema = ReadOwner<api::PtahSchema>(*job, owner, reader);
@@ -112,7 +115,6 @@ absl::Status ReviewPod(const api::Pod& pod, const api::DirectReader& reader) {
       return CheckPod(SnapshotOfClaim(migration->status(), *job), *job, pod, reader);
     }
   }
-  const bool runs_an_operation = pod.metadata().labels().contains(api::label::kOperation);
   return runs_an_operation ? CheckPodOfUnownedJob(*job, pod, reader) : absl::OkStatus();
 }
 

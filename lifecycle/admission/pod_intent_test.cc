@@ -107,6 +107,12 @@ TEST_F(MigrationPodTest, AdmitsPodOfAnUnownedJobOnlyWhileItIsRecorded) {
   EXPECT_FALSE(Admits(pod));
 }
 
+TEST_F(MigrationPodTest, RejectsPodOfADeletedJob) {
+  const api::Job job = fixture_.job();
+  fixture_.store.Erase<api::Job>("app", job.metadata().name());
+  EXPECT_FALSE(Admits(PodOf(job)));
+}
+
 TEST_F(MigrationPodTest, AdmitsPodOfNoOperation) {
   api::Pod pod = PodOf(fixture_.job());
   pod.mutable_spec()->mutable_containers(0)->set_image("another");

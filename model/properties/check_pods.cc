@@ -46,15 +46,19 @@ bool IsOwnedByAResource(const api::Job& job) {
 
 // Returns the snapshot of the claim or proof that names the Job, or null.
 const api::AdmissionSnapshot* SnapshotOf(const sim::World& world, const api::Job& job) {
+  const auto names_it = [&](const std::string& name, const std::string& uid) {
+    return name == job.metadata().name() && (uid.empty() || uid == job.metadata().uid());
+  };
   for (const sim::Entry& entry : world.objects) {
     const ResourceView view = ViewOf(entry.object);
     if (view.key == nullptr || view.key->namespace_ != job.metadata().namespace_()) continue;
     if (IsOwnedByAResource(job) && !Owns(view, job)) continue;
-    if (view.claim != nullptr && view.claim->job_name() == job.metadata().name() &&
+    if (view.claim != nullptr && names_it(view.claim->job_name(), view.claim->job_uid()) &&
         view.claim->has_admission_snapshot()) {
       return &view.claim->admission_snapshot();
     }
-    if (view.proof != nullptr && view.proof->apply_job_name() == job.metadata().name() &&
+    if (view.proof != nullptr &&
+        names_it(view.proof->apply_job_name(), view.proof->apply_job_uid()) &&
         view.proof->has_admission_snapshot()) {
       return &view.proof->admission_snapshot();
     }
