@@ -638,14 +638,11 @@ void OneDecisionOneDispatch(const sim::World& world, Findings& findings) {
   }
 }
 
-// Whether a running manager is reconciling the resource, or is about to. A pass that keeps failing
-// counts, and is judged by the end state.
-bool IsBeingReconciled(const sim::World& world, const api::Key& resource) {
+// Whether a running manager is due to reconcile the resource immediately.
+bool IsDueNow(const sim::World& world, const api::Key& resource) {
   for (const sim::Process& process : world.processes) {
     for (const sim::Work& work : process.work) {
-      const bool is_retried = work.due.when == sim::Due::When::kParked;
-      const bool is_due =
-          work.due.when == sim::Due::When::kNow || is_retried || work.paused != nullptr;
+      const bool is_due = work.due.when == sim::Due::When::kNow || work.paused != nullptr;
       if (process.running && work.resource == resource && is_due) {
         return true;
       }
@@ -655,15 +652,18 @@ bool IsBeingReconciled(const sim::World& world, const api::Key& resource) {
 }
 
 // If an approval was spent without a Job, the resource must request another once all due passes
-// have run, unless it reports another obstacle.
-void SpentApprovalIsReplaceable(const sim::World& world, const ResourceView& view,
-                                Findings& findings) {
+// have run, unless it reports another obstacle. A pass that keeps failing is judged by the end
+// state.
+void NewApprovalIsRequested(const PassContext& context, Findings& findings) {
+  const sim::World& world = context.end;
+  const ResourceView& view = context.now;
+  if (!context.result.status.ok() || view.key == nullptr) return;
   if (view.claim != nullptr || view.proof != nullptr || view.unresolved != nullptr) return;
   if (view.meta->deletion_timestamp_ms() != 0) return;
   if (*view.phase == api::phase::kSuspended || *view.phase == api::phase::kBlocked ||
       *view.phase == api::phase::kFailed)
     return;
-  if (IsBeingReconciled(world, *view.key)) return;
+  if (IsDueNow(world, *view.key) || !world.truth.rejections.empty()) return;
   bool spent_for_nothing = false;
   for (const auto& [uid, approval] : world.truth.approvals) {
     const OperationTruth* consumer = world.truth.operations.Get(approval.consumed_by);
@@ -703,10 +703,6 @@ void RefusedCreateIsNotLost(const CheckContext& context, Findings& findings) {
 void CheckAuthorizationOfState(const sim::World& world, Findings& findings) {
   ApplyRunsItsPlansSequence(world, findings);
   OneDecisionOneDispatch(world, findings);
-  for (const sim::Entry& entry : world.objects) {
-    const ResourceView view = ViewOf(entry.object);
-    if (view.key != nullptr) SpentApprovalIsReplaceable(world, view, findings);
-  }
 }
 
 void CheckAuthorizationOfAct(const sim::World& before, const sim::World& after,
@@ -740,6 +736,7 @@ void CheckAuthorizationEnded(const PassContext& context, Findings& findings) {
     RefusedCreateIsNotLost(context, findings);
   }
   SpentApprovalIsReplaceable(context, findings);
+  NewApprovalIsRequested(context, findings);
   OnlyAUsableApprovalSupersedes(context, findings);
 }
 

@@ -641,12 +641,13 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "it notices the release.",
      .check = "When a fault-free pass leaves it waiting for another holder."},
     {.name = "spent-approval-is-replaceable",
-     .kind = kState,
+     .kind = kWrite,
      .promise = "an approval spent without a Job can be replaced",
      .risk = kUnauthorized,
      .definition = "If an approval was spent but its Apply never started, the resource requests a "
                    "new one, unless it is suspended, blocked or failed.",
-     .check = "Once no pass is due, a resource with a plan is `AwaitingApproval` with "
+     .check = "Once a pass succeeds and no other is due, a resource with a plan is "
+              "`AwaitingApproval` with "
               "`ApprovalRequired` True. The spent approval is dropped. Only a usable approval "
               "supersedes another. It depends on the assumption rejections-end."},
     {.name = "fault-free-outcome-is-known",
@@ -682,7 +683,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "directly instead of from a cache.",
      .check = "After a failed read, the pass returns an error or stores only a Lease renewal. It "
               "may also record an outcome that does not depend on that read, without releasing the "
-              "Lease. Only the census and candidate lists may be cached."},
+              "Lease. A deleted migration may take the Lease again while it waits for its Apply. "
+              "Only the census and candidate lists may be cached."},
     {.name = "pod-starts-as-bound",
      .kind = kState,
      .promise = "a Pod matches its admission snapshot",
