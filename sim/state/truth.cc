@@ -185,14 +185,21 @@ base::Hash128 HashOfDesiredSpec(const Spec& spec) {
   return HashOfPart(desired);
 }
 
-// Whether every database is fully up to date.
-bool IsAllInPlace(const World& world) {
-  return std::all_of(world.truth.databases.begin(), world.truth.databases.end(),
-                     [](const Cow<Database>& database) {
-                       return database->in_force == database->statements &&
-                              std::all_of(database->files.begin(), database->files.end(),
-                                          [](const Database::File& file) { return file.recorded; });
-                     });
+// Whether the migration's spec has been applied. Among several databases, its Secret may have led
+// to any one, so a database counts only together with a current Ready condition.
+bool IsApplied(const World& world, const api::PtahMigration& migration) {
+  const auto has_all_files = [](const Cow<Database>& database) {
+    return std::ranges::all_of(database->files, &Database::File::recorded);
+  };
+  const auto is_ready = [&](const api::Condition& condition) {
+    return condition.type() == api::condition::kReady &&
+           condition.status() == api::condition_status::kTrue &&
+           condition.observed_generation() == migration.metadata().generation();
+  };
+  if (std::ranges::all_of(world.truth.databases, has_all_files)) return true;
+  const auto& conditions = migration.status().conditions();
+  return std::ranges::any_of(world.truth.databases, has_all_files) &&
+         std::any_of(conditions.begin(), conditions.end(), is_ready);
 }
 
 // The last writer of a field replaces its previous author.
@@ -211,7 +218,7 @@ void LearnAuthor(World& world, const api::PtahMigration& before, const api::Ptah
                                  }),
                   authors.end());
   };
-  if (IsAllInPlace(world)) {
+  if (IsApplied(world, before)) {
     forget("");
     authors.push_back({uid, "", ""});
   }
