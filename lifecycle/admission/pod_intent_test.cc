@@ -21,7 +21,9 @@ using lifecycle::testing::MemoryEnv;
 
 // The first Pod of the Job.
 api::Pod PodOf(const api::Job& job) {
-  return lifecycle::testing::PodOf(job, job.metadata().name() + "-0");
+  api::Pod pod = lifecycle::testing::PodOf(job, job.metadata().name() + "-0");
+  *pod.mutable_metadata()->mutable_labels() = job.spec().template_().metadata().labels();
+  return pod;
 }
 
 void WriteOnAccount(MemoryEnv& store, const std::string& namespace_) {
