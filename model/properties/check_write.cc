@@ -37,10 +37,12 @@ bool StateVersionChanged(const PassTrace& trace) {
 
 void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool probe,
                   Findings& findings) {
-  findings.Expect(Property::kEveryVerdictIsSound, !checked.unsound.has_value(), [&] {
+  const auto describe = [&] {
     return absl::StrCat(api::ShortName(trace.resource), ": unsound verdict \"",
                         VerdictName(checked.verdict), "\": ", *checked.unsound);
-  });
+  };
+  findings.Expect(Property::kEveryVerdictIsSound, !checked.unsound.has_value(), describe,
+                  CheckId::Here(static_cast<int>(checked.verdict)));
   const bool doubt = checked.verdict == Verdict::kUnaccounted;
   const bool account =
       checked.verdict == Verdict::kAccounted || checked.verdict == Verdict::kPartial;
@@ -274,12 +276,11 @@ CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
 
 // Whether the same check also fails if the pass is judged at the time of each of its pauses.
 // Another check of the property does not count, because it may be about a read after the pause.
-bool FailsAtEveryPause(const PassRecord& resumed, Property property, const Findings::Site& check) {
+bool FailsAtEveryPause(const PassRecord& resumed, Property property, const CheckId& check) {
   return absl::c_all_of(WithoutPauses(resumed), [&](const PassRecord& record) {
     bool fails = false;
-    const Findings::Filter note_failure = [&](Property violated, const Findings::Site& at) {
-      fails |=
-          violated == property && at.line == check.line && absl::string_view(at.file) == check.file;
+    const Findings::Filter note_failure = [&](Property violated, const CheckId& at) {
+      fails |= violated == property && at == check;
       return false;
     };
     engine::FindingList ignored;
@@ -296,7 +297,7 @@ CheckedPass CheckPass(const PassRecord& record, Findings& findings,
                       const PassCheckOptions& options) {
   if (record.earlier.empty()) return CheckRecord(record, findings, options);
   // A pause excuses no harm, so the guarantees are judged only at the write.
-  const Findings::Filter filter = [&](Property property, const Findings::Site& check) {
+  const Findings::Filter filter = [&](Property property, const CheckId& check) {
     return IsGuarantee(property) || FailsAtEveryPause(record, property, check);
   };
   Findings filtered = findings.Through(&filter);

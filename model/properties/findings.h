@@ -6,11 +6,25 @@
 
 #include <functional>
 
+#include "absl/strings/string_view.h"
 #include "engine/run.h"
-#include "lifecycle/api/env.h"
 #include "model/properties/properties.h"
 
 namespace model {
+
+// Identifies one of a property's checks by its source line. A line that checks several things, such
+// as each kind of verdict, numbers them with `part`.
+struct CheckId {
+  absl::string_view file;
+  int line = 0;
+  int part = 0;
+
+  static constexpr CheckId Here(int part = 0, const char* file = __builtin_FILE(),
+                                int line = __builtin_LINE()) {
+    return {file, line, part};
+  }
+  friend bool operator==(const CheckId&, const CheckId&) = default;
+};
 
 class Findings {
  public:
@@ -32,11 +46,8 @@ class Findings {
     return findings;
   }
 
-  // The source line of a check. One property can have several checks.
-  using Site = lifecycle::api::Site;
-
   // Decides whether the violation of `property` that `check` has found is reported.
-  using Filter = std::function<bool(Property property, const Site& check)>;
+  using Filter = std::function<bool(Property property, const CheckId& check)>;
 
   // Returns a copy that reports only the violations that `filter` accepts, or all if it is null.
   // `filter` must outlive the copy.
@@ -47,7 +58,7 @@ class Findings {
   }
 
   // Reports a violation. `text` is evaluated only if the message is needed.
-  void Violate(Property property, engine::TextFn text, Site check = Site::Here()) {
+  void Violate(Property property, engine::TextFn text, CheckId check = CheckId::Here()) {
     if (filter_ != nullptr && !(*filter_)(property, check)) return;
     const uint32_t number = static_cast<uint32_t>(property);
     if (run_ != nullptr) {
@@ -66,7 +77,7 @@ class Findings {
     }
   }
   // Counts the premise, and reports a violation unless `holds` is true.
-  void Expect(Property property, bool holds, engine::TextFn text, Site check = Site::Here()) {
+  void Expect(Property property, bool holds, engine::TextFn text, CheckId check = CheckId::Here()) {
     Premise(property);
     if (!holds) Violate(property, text, check);
   }
