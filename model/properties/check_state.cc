@@ -75,10 +75,13 @@ void ProjectionIsExactlyItsPlan(const sim::World& world, const ResourceView& vie
     const auto* projection = world.Get<api::ConfigMap>(space, chunk.name());
     const auto* source = world.Get<api::PtahSchemaPlanChunk>(space, chunk.name());
     if (source == nullptr) continue;
-    // A deletion removes objects in any order. A Pod cannot start without its projection.
+    // A deletion removes objects in any order. A Pod cannot start without its projection, and its
+    // executor refuses other content that a user then stores under the name.
     const bool is_collected =
         IsDeleting(view) || sim::Contains(world.truth.deleted_namespaces, space);
-    if (projection == nullptr && is_collected) continue;
+    const bool is_gone =
+        projection == nullptr || !sim::ControlledBy(projection->metadata(), plan->metadata().uid());
+    if (is_gone && is_collected) continue;
     const bool equal = projection != nullptr && projection->binary_data_size() == 1 &&
                        projection->binary_data().begin()->second == source->spec().data();
     findings.Expect(Property::kProjectionIsExactlyItsPlan, equal, [&] {

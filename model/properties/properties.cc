@@ -488,7 +488,9 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "The plan mounted by a schema's Apply equals the stored plan byte for byte.",
      .check =
          "In every state from the creation of the Job until its claim is retired, each ConfigMap "
-         "holds one value equal to its chunk, if the plan and the chunk are still stored."},
+         "holds one value equal to its chunk, if the plan and the chunk are still stored. Once a "
+         "deletion has removed the ConfigMap, only the executor's check of the digest guards its "
+         "name."},
     {.name = "authorization-needs-no-realm",
      .kind = kWrite,
      .promise = "authorization is checked before the Lease",
