@@ -12,6 +12,7 @@
 #include "lifecycle/migration/retire.h"
 #include "lifecycle/migration/settle.h"
 #include "lifecycle/migration/status.h"
+#include "lifecycle/migration/unresolved_copy.h"
 #include "lifecycle/rules/approval_selection.h"
 #include "lifecycle/rules/history_verdict.h"
 
@@ -153,6 +154,8 @@ PassResult ReportOccupiedName(const std::string& name, Pass& pass) {
 // Creates the plan (migration-plan-created), marks the previous plan's approvals Stale
 // (retire-approvals-with-their-plan), then updates status (migration-plan-recorded).
 PassResult Publish(const Pending& pending, Pass& pass) {
+  // An unreadable copy may have appeared during the reading. The next pass blocks on it.
+  if (pass.policy().copies_unresolved_run && HeldUnresolvedRun(pass)) return PassResult::Now();
   ASSIGN_OR_RETURN(std::optional<VerificationPolicy> policy, ReadVerificationPolicy(pass));
   // A plan must use the policy that verified the artifact. If that changed, stay in Planning; the
   // next pass restarts from Resolve (decide-on-a-migration-plan).

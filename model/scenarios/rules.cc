@@ -986,7 +986,8 @@ constexpr Named kUnresolvedRules[] = {
          "The copy may describe an unresolved run, so parsing is strict (copied-record-is-exact). "
          "The controller writes `Blocked` with the reason `ApplyOutcomeUnknown` once, and rechecks "
          "at the interval. It still watches and accounts for an Apply that may have dispatched, "
-         "whose record would otherwise be lost. Other claims wait. To recover, run the newer "
+         "whose record would otherwise be lost. A dispatched reading ends too, but leads to no "
+         "plan. Other claims wait. To recover, run the newer "
          "manager that wrote the copy, repair the annotation, or remove it and accept losing the "
          "record. An acknowledgment does not work, because it must name a run in status."},
     {.name = "remove-the-copy",
