@@ -94,6 +94,10 @@ TEST(RunWalkTest, TheQuietPhaseFindsAHangAndItsScheduleReplays) {
   walked.moves.resize(walked.failure->moves);
   const Violation shrunk = Shrink(std::move(walked), options);
   EXPECT_EQ(shrunk.property, Property::kUnresolvedRunIsReadAgain);
+  const engine::Cycle& hang = shrunk.timeline.cycle();
+  ASSERT_FALSE(hang.stem().empty() || hang.loop().empty());
+  EXPECT_TRUE(hang.stem(0).step().ends_with("steps: not shown)"));
+  EXPECT_GT(hang.loop(0).at_ms(), 3'600'000) << "the loop is from the end of the quiet phase";
   const auto file = engine::ParseSchedule(engine::FormatSchedule(shrunk.schedule), "s").value();
   const auto scenario = ScenarioFromLines("walk", file.schedule.scenario_lines).value();
   EXPECT_EQ(ReplaySchedule(scenario, file, {})->outcome, ReplayResult::Outcome::kViolated);
