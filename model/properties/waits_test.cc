@@ -40,11 +40,17 @@ class Stage {
 
   sim::World& world() { return world_; }
 
+  // Judges a successful pass of the first resource that changes nothing.
   bool Violates(Property property) const {
     engine::FindingList list;
     engine::Visit visit(list, engine::kNoNode, 0);
     Findings findings(visit);
-    CheckState(world_, findings);
+    PassRecord record;
+    record.trace.resource = world_.processes[0].work[0].resource;
+    record.trace.start = &world_;
+    record.end = world_;
+    record.result = api::PassResult::Done();
+    CheckPass(record, findings, {});
     return std::any_of(list.findings.begin(), list.findings.end(),
                        [&](const engine::Finding& found) {
                          return found.property == static_cast<uint32_t>(property);

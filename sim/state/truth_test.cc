@@ -4,6 +4,7 @@
 
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/runner_contract.h"
 #include "sim/state/names.h"
 #include "sim/testing/world_testing.h"
 
@@ -299,6 +300,7 @@ TEST_F(TruthTest, PendingPodCanStartWithoutItsJob) {
   store_.Create(Named<api::ServiceAccount>(api::kDefaultServiceAccount));
   api::Pod pod = Named<api::Pod>("p");
   SetOwner(job, &pod);
+  pod.mutable_spec()->add_containers()->set_name(api::kExecutorContainer);
   pod = store_.Create(pod);
   EXPECT_TRUE(Can(id));
   store_.Delete<api::Job>("job-1");
