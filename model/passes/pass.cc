@@ -33,14 +33,6 @@ bool ChangesTheClaim(const api::Request& request) {
       [](const api::FieldPath& path) { return path.Touches("status.activeOperation"); });
 }
 
-void ForgetRefusalsOf(const api::Key& resource, const std::string& process, sim::World& world) {
-  std::vector<std::string> known;
-  for (const auto& [id, operation] : world.truth.operations) {
-    if (operation.resource == resource && operation.refused_to == process) known.push_back(id);
-  }
-  for (const std::string& id : known) world.truth.operations.Edit(id).refused_to.clear();
-}
-
 // Updates the ground truth about which process knows that a marked claim has no Job. A process
 // learns this from a rejected create, and can no longer rely on it after an ambiguous write to the
 // claim.
@@ -58,7 +50,7 @@ void TrackKnownRefusal(const SentWrite& sent, const std::string& process, sim::W
     world.truth.operations.Edit(operation->id).refused_to =
         nothing_stored && !sent.trace.create_ambiguous ? process : "";
   } else if (request.key == sent.trace.resource && !nothing_stored && ChangesTheClaim(request)) {
-    ForgetRefusalsOf(request.key, process, world);
+    sim::ForgetRefusals(world, process, request.key);
   }
 }
 

@@ -446,10 +446,12 @@ std::string RealmOf(absl::string_view namespace_, const api::TargetSpec& target)
   return absl::StrCat(dialect, " key ", namespace_, " ", target.coordination_key());
 }
 
-void ForgetRefusals(World& world, const std::string& process) {
+void ForgetRefusals(World& world, const std::string& process,
+                    const std::optional<api::Key>& resource) {
   std::vector<std::string> known;
   for (const auto& [id, operation] : world.truth.operations) {
-    if (operation.refused_to == process) known.push_back(id);
+    const bool is_affected = !resource || operation.resource == *resource;
+    if (is_affected && operation.refused_to == process) known.push_back(id);
   }
   for (const std::string& id : known) world.truth.operations.Edit(id).refused_to.clear();
 }

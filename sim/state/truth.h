@@ -231,9 +231,10 @@ struct Truth {
   Replanning replanning = Replanning::kNotFollowed;
 };
 
-// Clears OperationTruth::refused_to for `process`. Call when the process stops or one of its writes
-// has an unknown outcome.
-void ForgetRefusals(World& world, const std::string& process);
+// Clears OperationTruth::refused_to for `process`. Call when the process stops, or with `resource`
+// when its write to that resource's claim has an unknown outcome.
+void ForgetRefusals(World& world, const std::string& process,
+                    const std::optional<lifecycle::api::Key>& resource = std::nullopt);
 
 // Updates the ground truth after a change to the store. `before` is null for a create, and `after`
 // for a removal.
