@@ -155,7 +155,9 @@ PassResult ReportOccupiedName(const std::string& name, Pass& pass) {
 // (retire-approvals-with-their-plan), then updates status (migration-plan-recorded).
 PassResult Publish(const Pending& pending, Pass& pass) {
   // An unreadable copy may have appeared during the reading. The next pass blocks on it.
-  if (pass.policy().copies_unresolved_run && HeldUnresolvedRun(pass)) return PassResult::Now();
+  const auto held = HeldUnresolvedRun(pass);
+  const bool is_unreadable = held && !held->ok();
+  if (pass.policy().copies_unresolved_run && is_unreadable) return PassResult::Now();
   ASSIGN_OR_RETURN(std::optional<VerificationPolicy> policy, ReadVerificationPolicy(pass));
   // A plan must use the policy that verified the artifact. If that changed, stay in Planning; the
   // next pass restarts from Resolve (decide-on-a-migration-plan).
