@@ -26,6 +26,7 @@ namespace lifecycle::api {
 class Job;
 class PtahMigrationSpec;
 class PtahSchemaSpec;
+class TargetSpec;
 }  // namespace lifecycle::api
 
 namespace sim {
