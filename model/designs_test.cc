@@ -63,6 +63,14 @@ TEST(DesignsTest, ThePagesStopTheExecutorOfAnUnresolvedRun) {
   EXPECT_TRUE(FailuresOf({.contract = "newer", .policy = "newer"}, kScenario, 2).empty());
 }
 
+TEST(DesignsTest, AWindowBeyondTheEndOfAScenarioDoesNotEndTheCheck) {
+  CheckOptions options;
+  options.design = lifecycle::dispatch::DesignByName("older-patched").value();
+  options.follow_replanning = true;
+  const LoadedScenario scenario = LoadNamedScenario("scenarios", "migration-realm-absent").value();
+  EXPECT_TRUE(Check(scenario, options).value().violations.empty());
+}
+
 TEST(DesignsTest, TheCurrentDesignAdmitsNothing) {
   EXPECT_TRUE(FailuresOf({.contract = "current", .policy = "newer"})
                   .contains("unknown-outcome-is-justified"));

@@ -11,7 +11,10 @@ uint32_t GoalOf(AdmittedWindow window) { return kVerdictCount + static_cast<uint
 bool Admit(std::optional<AdmittedWindow> window, const CheckContext& context, Findings& findings) {
   if (!window || !context.trace.contract->Admits(*window)) return false;
   // A schedule cannot show the writes of a probe, or a stop at a write whose response is lost.
-  if (findings.in_step() && context.write.fault == WriteFault::kNone)
+  // Nor is a stop offered beyond the end of a scenario (model/replanning.h).
+  const bool offers_stops = context.world.truth.replanning == sim::Replanning::kNotFollowed;
+  const bool lacks_its_stop = InfoOf(*window).needs_stop && !offers_stops;
+  if (findings.in_step() && context.write.fault == WriteFault::kNone && !lacks_its_stop)
     findings.Reach(GoalOf(*window));
   return true;
 }
