@@ -112,11 +112,14 @@ void OnlySuccessIsCredited(const CheckContext& context, Findings& findings) {
     return absl::StrCat(context.Name(),
                         ": attributed convergence to an Apply not known to have succeeded");
   });
-  // Conversely, an Apply that converged must replace the previous status.applied
-  // (lifecycle/api/schema.proto).
+  // Conversely, status.applied must describe an Apply that converged (lifecycle/api/schema.proto).
+  // It need not change: the same plan can converge twice within the resolution of a timestamp.
+  const api::AppliedRecord& applied = context.after.schema->status().applied();
+  const bool is_current = applied.plan_ref().uid() == context.before.proof->plan().uid() &&
+                          applied.completed_at_ms() == context.WallMs();
   const bool converged = context.before.proof->outcome() == api::proof_outcome::kApplySucceeded &&
                          *context.after.phase == api::phase::kInSync;
-  findings.Expect(Property::kOnlySuccessIsCredited, !converged || attributed, [&] {
+  findings.Expect(Property::kOnlySuccessIsCredited, !converged || attributed || is_current, [&] {
     return absl::StrCat(context.Name(), ": an Apply converged but status.applied was not updated");
   });
 }
