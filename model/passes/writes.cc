@@ -546,6 +546,9 @@ WriteSet OfRetiredSchemaClaim(const PtahSchemaStatus& before, const PtahSchemaSt
                          after.phase() == phase::kFailed;
     return dropped ? Write::kClaimDiscarded : Write::kSchemaPlanRecorded;
   }
+  // An Observe can store the same values as the previous one.
+  if (type == operation::kObserve && after.phase() == phase::kPlanning)
+    return Write::kSchemaReadingRecorded;
   const bool result = !SameMessage(before.source(), after.source()) ||
                       !SameMessage(before.target(), after.target());
   return result && after.phase() != phase::kPending ? Write::kSchemaReadingRecorded

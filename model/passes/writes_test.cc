@@ -159,6 +159,15 @@ TEST_F(WritesTest, AClaimIsWritten) {
   EXPECT_EQ(Status(Migration(), WithClaim(Migration(), operation::kHistory)), "claim-written");
 }
 
+TEST_F(WritesTest, AnObserveThatStoresTheSameValuesIsRecorded) {
+  const PtahSchema observing = WithClaim(Schema(), operation::kObserve);
+  PtahSchema after = Schema();
+  after.mutable_status()->set_phase(phase::kPlanning);
+  EXPECT_EQ(Status(observing, after), InfoOf(Write::kSchemaReadingRecorded).name);
+  after.mutable_status()->set_phase(phase::kObserving);
+  EXPECT_EQ(Status(observing, after), "claim-discarded");
+}
+
 TEST_F(WritesTest, ClaimUpdates) {
   const PtahSchema before = WithClaim(Schema(), operation::kApply);
   const auto change = [&](auto edit) {
