@@ -49,6 +49,19 @@ struct Claimed : ActorWorld {
   }
 };
 
+TEST(ExternalEditTest, ResumesAJobWithoutAnOwnerButNotOneWithoutAnExecutor) {
+  Claimed unowned;
+  unowned.AddJob();
+  ASSERT_TRUE(unowned.TheJob()->metadata().owner_references().empty());
+  unowned.Do(Act::kSuspendJob);
+  unowned.Do(Act::kResumeJob);
+  EXPECT_FALSE(unowned.TheJob()->spec().suspend());
+
+  Claimed squatted;
+  squatted.Do(Act::kSquatJob);
+  EXPECT_FALSE(squatted.Offers(Act::kResumeJob));
+}
+
 TEST(ExternalEditTest, SquattingJobIsUnownedAndNeverRuns) {
   Claimed at;
   EXPECT_EQ(at.Find(Act::kSquatJob), std::nullopt) << "not in the budget";

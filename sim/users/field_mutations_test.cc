@@ -1,14 +1,20 @@
 #include "sim/users/field_mutations.h"
 
 #include <gtest/gtest.h>
+#include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_split.h"
+#include "absl/time/time.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/migration.pb.h"
+#include "lifecycle/api/schema.pb.h"
 #include "sim/testing/actor_testing.h"
 
 namespace sim {
@@ -70,16 +76,72 @@ TEST(FieldMutationTest, PreserveTheValuesFormat) {
   EXPECT_TRUE(Changed("metadata.labels[app]: gone").metadata().labels().empty());
 }
 
-TEST(FieldMutationTest, StayWithinTheRangesOfTheCrds) {
-  api::PtahMigration migration;
-  migration.mutable_spec()->mutable_execution()->set_active_deadline_seconds(40);
-  std::vector<int64_t> windows;
-  for (const FieldMutation& one : FieldMutationsOf(api::KeyOf(migration), migration)) {
-    if (one.path.ToString() != "spec.execution.activeDeadlineSeconds") continue;
-    const auto altered = std::static_pointer_cast<api::PtahMigration>(Altered(migration, one));
-    windows.push_back(altered->spec().execution().active_deadline_seconds());
+struct Range {
+  int64_t min = 0;
+  int64_t max = 0;
+};
+
+// Returns the limits of an integer, or those of a duration in seconds, from its OpenAPI schema.
+std::optional<Range> RangeOf(const YAML::Node& schema) {
+  if (schema["minimum"])
+    return Range{schema["minimum"].as<int64_t>(), schema["maximum"].as<int64_t>()};
+  for (const YAML::Node& validation : schema["x-kubernetes-validations"]) {
+    // For example: duration(self) >= duration('10s') && duration(self) <= duration('24h')
+    const std::vector<std::string> parts = absl::StrSplit(validation["rule"].Scalar(), '\'');
+    absl::Duration min, max;
+    const bool has_two_durations = parts.size() == 5 && absl::ParseDuration(parts[1], &min) &&
+                                   absl::ParseDuration(parts[3], &max);
+    if (has_two_durations) return Range{absl::ToInt64Seconds(min), absl::ToInt64Seconds(max)};
   }
-  EXPECT_EQ(windows, (std::vector<int64_t>{0, 80, 30}));
+  return std::nullopt;
+}
+
+// Returns the integer at `path` after it was halved or doubled 20 times, or -1 if it is not set.
+int64_t AfterManyEdits(api::MessagePtr object, const std::string& path, FieldMutation::To to) {
+  for (const FieldMutation& edit : FieldMutationsOf(api::KeyOf(*object), *object)) {
+    if (edit.path.ToString() != path || edit.to != to) continue;
+    for (int round = 0; round < 20; ++round) {
+      if (api::MessagePtr altered = Altered(*object, edit)) object = altered;
+    }
+    const google::protobuf::Message* part = object.get();
+    for (size_t at = 0; at + 1 < edit.path.fields.size(); ++at)
+      part = &part->GetReflection()->GetMessage(*part, edit.path.fields[at]);
+    return part->GetReflection()->GetInt64(*part, edit.path.fields.back());
+  }
+  return -1;
+}
+
+// Checks that repeated edits of `object` end at the limits that the CRD's `schema` sets for the
+// field at `path` and for those below it. Returns the number of fields with limits.
+int ExpectEditsEndAtTheLimits(const api::MessagePtr& object, const YAML::Node& schema,
+                              const std::string& path) {
+  const std::optional<Range> range = RangeOf(schema);
+  if (range) {
+    EXPECT_EQ(AfterManyEdits(object, path, FieldMutation::To::kLess), range->min) << path;
+    EXPECT_EQ(AfterManyEdits(object, path, FieldMutation::To::kAnother), range->max) << path;
+    return 1;
+  }
+  int fields = 0;
+  for (const auto& field : schema["properties"])
+    fields += ExpectEditsEndAtTheLimits(object, field.second, path + "." + field.first.Scalar());
+  return fields;
+}
+
+TEST(FieldMutationTest, StayWithinTheRangesOfTheCrds) {
+  const auto schema = std::make_shared<api::PtahSchema>();
+  schema->mutable_spec()->set_interval_seconds(100);
+  schema->mutable_spec()->mutable_execution()->set_active_deadline_seconds(100);
+  const auto migration = std::make_shared<api::PtahMigration>();
+  migration->mutable_spec()->set_interval_seconds(100);
+  migration->mutable_spec()->mutable_execution()->set_active_deadline_seconds(100);
+  migration->mutable_spec()->mutable_policy()->set_lock_timeout_seconds(100);
+  std::map<std::string, YAML::Node> specs;  // By kind.
+  for (const YAML::Node& crd : YAML::LoadAllFromFile("operator/config/crd/crds.yaml")) {
+    specs.emplace(crd["spec"]["names"]["kind"].Scalar(),
+                  crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]);
+  }
+  EXPECT_EQ(ExpectEditsEndAtTheLimits(schema, specs.at("PtahSchema"), "spec"), 2);
+  EXPECT_EQ(ExpectEditsEndAtTheLimits(migration, specs.at("PtahMigration"), "spec"), 3);
 }
 
 // A World with an operation's Job and one allowed Job mutation.
