@@ -264,11 +264,11 @@ class FromHere {
 };
 
 // Returns a quiet phase that hangs as a lasso. `moves` are its steps from `from`. The loop is the
-// cycle that leads back to the last state. Without one, it is empty or, if the phase `goes_on`, has
-// all steps.
+// cycle that leads back to the last state. Without one, it has all steps. A deadlock has no loop.
 engine::Lasso<sim::World> LassoOfQuietPhase(OperatorSystem& system, const sim::World& from,
-                                            const std::vector<Move>& moves, bool goes_on) {
+                                            const std::vector<Move>& moves, bool is_deadlock) {
   const std::vector<engine::PathEntry> entries = PathOf(system, from, moves).entries;
+  if (is_deadlock) return {entries, {}, from, from};
   const auto is_last_state = [&](const engine::PathEntry& entry) {
     return entry.key == entries.back().key;
   };
@@ -276,8 +276,7 @@ engine::Lasso<sim::World> LassoOfQuietPhase(OperatorSystem& system, const sim::W
   const auto end =
       begin == entries.end() ? begin : std::find_if(begin + 1, entries.end(), is_last_state);
   if (end != entries.end()) return {{entries.begin(), begin + 1}, {begin + 1, end + 1}, from, from};
-  if (goes_on) return {{}, entries, from, from};
-  return {entries, {}, from, from};
+  return {{}, entries, from, from};
 }
 
 // Only the end of a long quiet phase shows why it hangs. Takes the earlier `moves` from `state`,
@@ -341,7 +340,7 @@ void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t b
       description.timeline.mutable_cycle()->add_stem()->set_step(
           absl::StrCat("(", skipped, " steps: not shown)"));
     }
-    lasso = LassoOfQuietPhase(system, last, moves, /*goes_on=*/skipped > 0);
+    lasso = LassoOfQuietPhase(system, last, moves, walk.failure()->is_deadlock);
   } else {
     lasso = engine::FindLasso(system, last,
                               spin ? engine::LassoKind::kSpin : engine::LassoKind::kStuck);

@@ -124,6 +124,7 @@ bool Walk::RunUntilAtRest() {
   base::Random random(system_.Key(state_).lo);
   std::map<engine::Key128, int> idle_rounds;
   int steps_at_once = 0;
+  bool is_deadlock = false;
   for (int steps = 0; steps < kRecoveryStepsMax && ++steps_at_once <= kStepsAtOnceMax; ++steps) {
     const QuietSteps quiet = QuietStepsOf(Steps());
     if (!quiet.automatic.empty()) {
@@ -134,12 +135,13 @@ bool Walk::RunUntilAtRest() {
       Take({*quiet.clock});
       steps_at_once = 0;
     } else {
+      is_deadlock = !quiet.clock;
       break;
     }
     if (failure_) return false;
   }
   const Hang hang = system_.EndStateOf(state_).DescribeHang();
-  failure_ = Failure{hang.property, hang.text, moves_before, /*is_hang=*/true};
+  failure_ = Failure{hang.property, hang.text, moves_before, /*is_hang=*/true, is_deadlock};
   return false;
 }
 

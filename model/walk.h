@@ -36,8 +36,9 @@ class Walk {
   struct Failure {
     Property property = Property::kRecoveryEnds;
     std::string text;
-    size_t moves = 0;      // The number of moves that lead to it.
-    bool is_hang = false;  // The quiet phase after those moves does not end.
+    size_t moves = 0;          // The number of moves that lead to it.
+    bool is_hang = false;      // The quiet phase after those moves does not end.
+    bool is_deadlock = false;  // It is a hang whose last state has no step without a fault or help.
   };
 
   // Starts at `start`, which took `faults` faults to reach. `system` and `counts` must outlive the
