@@ -97,7 +97,9 @@ StepResult MigrationDispatch::AuthorizeInputs() {
   ASSIGN_OR_RETURN(const Inputs inputs, InputsOf(pass_));
   if (inputs == Inputs::kMoved) return DiscardToPending(pass_);
   const int64_t not_before_ms = claim().retry_not_before_ms();
-  if (not_before_ms > 0 && pass_.NowMs() < not_before_ms) {
+  // A manager with a faster clock may already have started the retry.
+  const bool has_started = !claim().job_uid().empty();
+  if (!has_started && pass_.NowMs() < not_before_ms) {
     return PassResult::After(not_before_ms - pass_.NowMs());
   }
   if (inputs == Inputs::kUnreadable) return DiscardToPending(pass_);
