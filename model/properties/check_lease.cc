@@ -74,9 +74,7 @@ void TakeoverWaitsForExpiry(const CheckContext& context, Findings& findings) {
   if (!TakesOver(context.write)) return;
   const api::Lease& before = context.write.before->As<api::Lease>();
   const std::string& foreign = before.spec().holder_identity();
-  const sim::Process& process = context.trace.start->processes[context.trace.id.process];
-  const bool watched =
-      HasWatchedLapse(process, context.trace.resource, before, context.world.now_ms);
+  const bool watched = HasWatchedLapse(context.trace, before, context.world.now_ms);
   findings.Expect(Property::kTakeoverWaitsForExpiry, watched, [&] {
     return absl::StrCat(context.Name(), ": took the Lease from ", foreign,
                         " without having watched it lapse");
@@ -449,14 +447,19 @@ void Comparer::Takeover(const SentWrite& write, Findings& findings) {
   });
 }
 
-bool HasWatchedLapse(const sim::Process& process, const lifecycle::api::Key& resource,
-                     const api::Lease& lease, int64_t now_ms) {
-  const auto seen = process.MemoryOf(resource)->leases.find(lease.metadata().name());
-  return seen != process.MemoryOf(resource)->leases.end() &&
-         seen->second.holder == lease.spec().holder_identity() &&
-         seen->second.renew_time_ms == lease.spec().renew_time_ms() &&
-         now_ms - process.started_ms - seen->second.first_seen_ms >=
-             lease.spec().lease_duration_seconds() * 1000;
+bool HasWatchedLapse(const PassTrace& trace, const api::Lease& lease, int64_t now_ms) {
+  const sim::Process& process = trace.start->processes[trace.id.process];
+  const auto& observations = process.MemoryOf(trace.resource)->leases;
+  const auto found = observations.find(lease.metadata().name());
+  const sim::Entry* stored = trace.start->Find(api::KeyOf(lease));
+  if (found == observations.end() || stored == nullptr) return false;
+  const api::LeaseObservation& seen = found->second;
+  // The holder and the time can repeat, if the Lease is released and taken again in one instant.
+  const bool is_unchanged = seen.uid == lease.metadata().uid() && seen.version == stored->version &&
+                            seen.holder == lease.spec().holder_identity() &&
+                            seen.renew_time_ms == lease.spec().renew_time_ms();
+  const int64_t watched_ms = now_ms - process.started_ms - seen.first_seen_ms;
+  return is_unchanged && watched_ms >= lease.spec().lease_duration_seconds() * 1000;
 }
 
 const OperationTruth* HolderOf(const sim::World& world, const api::Lease& lease) {

@@ -86,8 +86,7 @@ void UnusedLeaseBecomesFree(const CheckContext& context, Findings& findings) {
 
 // A process that has watched a Lease expire must take it over.
 void LapsedRealmIsTaken(const PassContext& context, const api::Lease& awaited, Findings& findings) {
-  const bool lapsed =
-      HasWatchedLapse(context.process(), context.trace.resource, awaited, context.begin().now_ms);
+  const bool lapsed = HasWatchedLapse(context.trace, awaited, context.begin().now_ms);
   findings.Expect(Property::kUnusedLeaseBecomesFree, !lapsed, [&] {
     return absl::StrCat(context.Name(), ": still waits for a Lease that it has watched expire");
   });

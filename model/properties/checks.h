@@ -82,9 +82,8 @@ void CheckUnstagedReleases(const PassRecord& record, Findings& findings);
 void CheckLeaseEnded(const PassContext& context, Findings& findings);
 // Returns the operation that holds `lease`, or null.
 const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::api::Lease& lease);
-// Whether `process` has observed `lease` unchanged for its full duration.
-bool HasWatchedLapse(const sim::Process& process, const lifecycle::api::Key& resource,
-                     const lifecycle::api::Lease& lease, int64_t now_ms);
+// Whether the process of the pass has observed `lease` unchanged for its full duration.
+bool HasWatchedLapse(const PassTrace& trace, const lifecycle::api::Lease& lease, int64_t now_ms);
 // Returns the Lease of another holder that a claim or a proof is waiting for after a fault-free
 // pass, or null.
 const lifecycle::api::Lease* AwaitedLease(const PassContext& context);
