@@ -1,5 +1,6 @@
 #include "model/properties/end_state.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -10,10 +11,12 @@
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
+#include "lifecycle/rules/names_rule.h"
 #include "model/passes/check_context.h"
 #include "model/properties/checks.h"
 #include "sim/kube/kubelet.h"
 #include "sim/ptah/database.h"
+#include "sim/ptah/runner.h"
 #include "sim/state/old_crd.h"
 
 namespace model {
@@ -44,17 +47,23 @@ bool StatusNamesAny(const ResourceView& view, const Obstacles& obstacles) {
   return absl::c_any_of(obstacles, [&](const std::string& one) { return StatusNames(view, one); });
 }
 
-// Returns the database to which the URL in `secret` connects. As for a Pod, an unknown Secret
-// stands for the first database.
-const sim::Database& DatabaseBehind(const sim::World& world, const std::string& secret) {
-  for (const sim::Database& database : world.truth.databases) {
-    if (database.secret == secret) return database;
-  }
-  return *world.truth.databases.front();
+// Returns the database to which a Pod with `secret` and this realm would connect, or the first one
+// if it could not connect.
+const sim::Database& DatabaseBehind(const sim::World& world, const std::string& secret,
+                                    const std::string& coordination_digest) {
+  const int32_t index = sim::DatabaseBehind(
+      world, [&](const std::string& one) { return one == secret; }, coordination_digest);
+  return *world.truth.databases[std::max(index, 0)];
 }
 
 const sim::Database& DatabaseOfSpec(const sim::World& world, const ResourceView& view) {
-  return DatabaseBehind(world, TargetOf(view).url_from().name());
+  const api::TargetSpec& target = TargetOf(view);
+  const std::string coordination_digest =
+      lifecycle::rules::CoordinationDigest({.engine = target.engine(),
+                                            .namespace_ = view.key->namespace_,
+                                            .coordination_key = target.coordination_key(),
+                                            .realm_name = target.realm_ref().name()});
+  return DatabaseBehind(world, target.url_from().name(), coordination_digest);
 }
 
 bool IsIdle(const ResourceView& view) {
@@ -243,9 +252,9 @@ bool ProofCannotComplete(const sim::World& world, const ResourceView& view,
   const api::PendingObservation& proof = *view.proof;
   const bool lacks_artifact =
       !contract.ends_proof_without_artifact && IsWithoutItsArtifact(world, proof);
-  const bool is_pointed_away =
-      DatabaseBehind(world, proof.target().url_from().name()).identity_digest !=
-      proof.plan().target_identity_digest();
+  const sim::Database& database =
+      DatabaseBehind(world, proof.target().url_from().name(), proof.coordination_digest());
+  const bool is_pointed_away = database.identity_digest != proof.plan().target_identity_digest();
   const bool is_settled = contract.has_proof_settlement && IsSettledByUser(view);
   return (lacks_artifact || is_pointed_away) && !is_settled;
 }

@@ -437,18 +437,24 @@ int64_t KillTimeOf(const Instructions& instructions) {
          instructions.grace_seconds * 1000 * api::kStopShareNumerator / api::kStopShareDenominator;
 }
 
-int32_t DatabaseOf(const World& world, const api::Pod& pod, const Instructions& instructions) {
+int32_t DatabaseBehind(const World& world, absl::FunctionRef<bool(const std::string&)> uses_secret,
+                       absl::string_view coordination_digest) {
   const size_t count = world.truth.databases.size();
   for (size_t at = 0; at < count; ++at) {
     const std::string& secret = world.truth.databases[at]->secret;
-    if (!secret.empty() && MountsSecret(pod, secret)) return static_cast<int32_t>(at);
+    if (!secret.empty() && uses_secret(secret)) return static_cast<int32_t>(at);
   }
   for (size_t at = 0; at < count; ++at) {
-    if (world.truth.databases[at]->coordination_digest == instructions.coordination_digest) {
+    if (world.truth.databases[at]->coordination_digest == coordination_digest) {
       return static_cast<int32_t>(at);
     }
   }
   return count == 1 ? 0 : -1;
+}
+
+int32_t DatabaseOf(const World& world, const api::Pod& pod, const Instructions& instructions) {
+  const auto is_mounted = [&](const std::string& secret) { return MountsSecret(pod, secret); };
+  return DatabaseBehind(world, is_mounted, instructions.coordination_digest);
 }
 
 RunView ViewOf(const World& world, const PodRun& run) {

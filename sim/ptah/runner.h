@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/frame.pb.h"
@@ -51,8 +52,11 @@ Instructions InstructionsOf(const lifecycle::api::Pod& pod);
 // thirds of the grace period.
 int64_t KillTimeOf(const Instructions& instructions);
 
-// Returns the index in Truth::databases of the database that the Pod would connect to, or -1.
+// Returns the index in Truth::databases of the database that a client would connect to, or -1.
 // Matches by Secret, then by coordination digest, then falls back to the only database.
+int32_t DatabaseBehind(const World& world, absl::FunctionRef<bool(const std::string&)> uses_secret,
+                       absl::string_view coordination_digest);
+// The same for the executor of a Pod.
 int32_t DatabaseOf(const World& world, const lifecycle::api::Pod& pod,
                    const Instructions& instructions);
 
