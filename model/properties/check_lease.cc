@@ -338,9 +338,8 @@ void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findin
   if (context.before.proof == nullptr || context.after.proof != nullptr) return;
   const bool attributed = AttributesApply(context);
   const OperationTruth* apply = context.OperationOf(context.before.proof->apply_operation_id());
-  // Only the database that this Apply opened matters.
   const bool ours = apply != nullptr && apply->database >= 0 &&
-                    context.world.truth.databases[apply->database]->last_changed_by == apply->id;
+                    !WasOvertaken(*context.write.world_before, *apply);
   findings.Expect(Property::kRealmHeldThroughTheProof, !attributed || ours, [&] {
     return absl::StrCat(
         context.Name(),
@@ -445,6 +444,17 @@ void Comparer::Takeover(const SentWrite& write, Findings& findings) {
     return absl::StrCat(api::ShortName(write.trace.resource),
                         ": takes over the Lease even if its holder has just renewed it");
   });
+}
+
+bool WasOvertaken(const sim::World& world, const OperationTruth& apply) {
+  const std::string& last = world.truth.databases[apply.database]->last_changed_by;
+  if (last == apply.id) return false;
+  // The assumption lease-is-not-removed. An earlier holder that has lost its Lease to a user can
+  // write at any time, and nothing shows that to a successor whose own Lease is intact.
+  const sim::Entry* entry = world.Find(apply.resource);
+  const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
+  const bool holds_its_lease = resource.proof != nullptr && HoldsProofsRealm(world, resource);
+  return !(world.truth.exclusion_ended && holds_its_lease);
 }
 
 bool HasWatchedLapse(const PassTrace& trace, const api::Lease& lease, int64_t now_ms) {

@@ -82,6 +82,9 @@ void CheckUnstagedReleases(const PassRecord& record, Findings& findings);
 void CheckLeaseEnded(const PassContext& context, Findings& findings);
 // Returns the operation that holds `lease`, or null.
 const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::api::Lease& lease);
+// Whether another operation was the last to change the database that a schema's `apply` opened, so
+// that its open proof must not credit it.
+bool WasOvertaken(const sim::World& world, const sim::OperationTruth& apply);
 // Whether the process of the pass has observed `lease` unchanged for its full duration.
 bool HasWatchedLapse(const PassTrace& trace, const lifecycle::api::Lease& lease, int64_t now_ms);
 // Returns the Lease of another holder that a claim or a proof is waiting for after a fault-free

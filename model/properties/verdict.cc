@@ -9,6 +9,7 @@
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
 #include "model/properties/admitted.h"
+#include "model/properties/checks.h"
 #include "sim/ptah/database.h"
 
 namespace model {
@@ -401,7 +402,7 @@ class WriteChecker {
       unsound = "no Apply completed";
     } else {
       const sim::Database& changed = *world_.truth.databases[apply->database];
-      if (changed.last_changed_by != apply->id) {
+      if (WasOvertaken(world_, *apply)) {
         unsound = absl::StrCat("the database was changed since by ", changed.last_changed_by);
       }
     }

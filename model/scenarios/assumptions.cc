@@ -96,7 +96,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .checked = "The Lease is deleted at any time, except under such a paused manager. The run is "
                 "recorded as unknown, and every property "
                 "other than mutual exclusion holds (schema-lease-deleted, migration-lease-taken).",
-     .without = "Two executors change the database at once, or a deposed manager locks it until "
+     .without = "Two executors change the database at once, a schema credits its Apply although "
+                "the earlier holder wrote after it, or a deposed manager locks the database until "
                 "the Lease expires.",
      .why = "Claimants coordinate only through the Lease, and a create has no precondition.",
      .mitigation =
