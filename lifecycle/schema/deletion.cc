@@ -128,11 +128,12 @@ StepResult EndProof(Pass& pass) {
 
 PassResult WorkOnDeletion(Pass& pass) {
   pass.client().Journal("delete-a-schema");
-  if (!pass.HasFinalizer()) return PassResult::Done();
+  // A claim or a proof holds the Lease even if a user has removed the finalizer.
   if (pass.claim() != nullptr) return EndClaim(pass);
   if (pass.proof() != nullptr) {
     if (StepResult ended = EndProof(pass)) return *std::move(ended);
   }
+  if (!pass.HasFinalizer()) return PassResult::Done();
   pass.client().Journal("finish-deleting-a-schema");
   const absl::Status removed = pass.RemoveFinalizer();
   return removed.ok() || api::IsNotFound(removed) ? PassResult::Done() : PassResult::Error(removed);
