@@ -18,6 +18,7 @@ VIOLATES = {
     "statement-ends-with-client": {"proof-waits-for-the-executor", "release-only-when-owed"},
     "lost-commit-is-reported": {"every-verdict-is-sound"},
     "namespace-outlives-its-runs": {"operator-stops-no-executor"},
+    "deletion-is-not-forced": {"operator-stops-no-executor", "no-run-is-forgotten"},
     "status-is-not-lost": {"no-run-is-forgotten"},
     "lease-is-not-removed": {"one-executor-per-realm"},
     "job-runs-once": {"sql-runs-once"},

@@ -181,18 +181,13 @@ void UnmarkedApplyHasNoJob(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Without the finalizer, a deletion would remove the claim unnoticed. If a user removes the
-// finalizer during a pause, the next pass restores it.
+// Without the finalizer, a deletion would remove the claim unnoticed.
 void FinalizerStays(const CheckContext& context, Findings& findings) {
   const sim::Entry* entry = context.after_world.Find(context.trace.resource);
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
-  if (resource.key == nullptr || !HasSeenTheResource(context)) return;
-  const char* finalizer =
-      resource.schema != nullptr ? api::kSchemaFinalizer : api::kMigrationFinalizer;
-  const auto& finalizers = resource.meta->finalizers();
-  const bool held = std::find(finalizers.begin(), finalizers.end(), finalizer) != finalizers.end();
+  if (resource.key == nullptr || AwaitsItsFinalizer(context)) return;
   if (resource.claim != nullptr) {
-    findings.Expect(Property::kFinalizerBeforeClaim, held, [&] {
+    findings.Expect(Property::kFinalizerBeforeClaim, HasOperatorFinalizer(resource), [&] {
       return absl::StrCat(context.Name(), ": works on a claim without the finalizer");
     });
   }
@@ -211,6 +206,15 @@ void UnmarkedClaimHasNoJob(const sim::World& world, const ResourceView& view, Fi
 }
 
 }  // namespace
+
+bool AwaitsItsFinalizer(const CheckContext& context) {
+  if (!HasSeenTheResource(context)) return true;  // A user may have removed it during a pause.
+  const ResourceView resource = context.Resource();
+  if (resource.key == nullptr || HasOperatorFinalizer(resource)) return false;
+  // The API server accepts no new finalizer once a deletion has begun (deletion-is-not-forced), and
+  // a pending release has a pass of its own (release-what-is-owed-first).
+  return IsDeleting(resource) || resource.release != nullptr;
+}
 
 void CheckDispatchOfState(const sim::World& world, const ResourceView& view, Findings& findings) {
   UnmarkedClaimHasNoJob(world, view, findings);

@@ -109,19 +109,15 @@ void LossIsAnnounced(const CheckContext& context, const ResourceView& view, Find
   });
 }
 
-// Without the finalizer, no pass would see the deletion. If a user removes the finalizer during a
-// pause, the next pass restores it.
+// Without the finalizer, no pass would see the deletion.
 void UnresolvedRunKeepsItsFinalizer(const CheckContext& context, Findings& findings) {
   const sim::Entry* entry = context.after_world.Find(context.trace.resource);
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
-  if (resource.key == nullptr || resource.unresolved == nullptr || !HasSeenTheResource(context))
+  if (resource.key == nullptr || resource.unresolved == nullptr || AwaitsItsFinalizer(context))
     return;
   // The operator has let go of the resource, which another finalizer keeps.
   if (IsDeleting(resource)) return;
-  const auto& finalizers = resource.meta->finalizers();
-  const bool held =
-      std::find(finalizers.begin(), finalizers.end(), api::kMigrationFinalizer) != finalizers.end();
-  findings.Expect(Property::kLossIsAnnounced, held, [&] {
+  findings.Expect(Property::kLossIsAnnounced, HasOperatorFinalizer(resource), [&] {
     return absl::StrCat(context.Name(), ": has an unresolved run but no finalizer");
   });
 }

@@ -18,10 +18,14 @@ namespace model {
 void CheckGuaranteesOfState(const sim::World& world, Findings& findings);
 void CheckGuaranteesStored(const CheckContext& context, Findings& findings);
 void CheckGuaranteesEnded(const PassContext& context, Findings& findings);
+// Whether the resource exists and has the finalizer of its family.
+bool HasOperatorFinalizer(const ResourceView& view);
 // Whether a claim, proof or pending release of any resource names the Lease's holder.
 bool IsNamedByARecord(const sim::World& world, const lifecycle::api::Lease& lease);
 
 // Job dispatch (check_dispatch.cc).
+// Whether the finalizer was missing before the write, and the pass has had no turn to restore it.
+bool AwaitsItsFinalizer(const CheckContext& context);
 void CheckDispatchOfState(const sim::World& world, const ResourceView& view, Findings& findings);
 void CheckDispatchSent(const CheckContext& context, Findings& findings);
 void CheckDispatchStored(const CheckContext& context, Findings& findings);

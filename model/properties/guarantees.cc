@@ -119,12 +119,6 @@ void OneExecutorPerRealm(const sim::World& world, Findings& findings) {
 
 // --- operator-stops-no-executor ---
 
-bool HasOperatorFinalizer(const ResourceView& view) {
-  if (view.key == nullptr) return false;
-  const char* name = view.schema != nullptr ? api::kSchemaFinalizer : api::kMigrationFinalizer;
-  return absl::c_linear_search(view.meta->finalizers(), name);
-}
-
 // Whether the write deletes or changes a Pod or Job of `apply`, other than by setting a TTL.
 bool TouchesExecutor(const SentWrite& write, const OperationTruth& apply) {
   if (write.before == nullptr) return false;
@@ -182,6 +176,9 @@ void DeletionStopsNoExecutor(const sim::World& before, const sim::World& after,
     const bool with_namespace = sim::Contains(before.truth.deleted_namespaces, run.namespace_);
     if (with_namespace && before.truth.assumptions.Has(sim::Assumption::kNamespaceOutlivesItsRuns))
       continue;
+    // Only a user can have removed the finalizer: OperatorStopsNoExecutor judges the operator.
+    const bool is_forced = !HasOperatorFinalizer(ViewOf(resource->object));
+    if (is_forced && before.truth.assumptions.Has(sim::Assumption::kDeletionIsNotForced)) continue;
     if (stops && !with_namespace && contract.Admits(AdmittedWindow::kForegroundDeletion)) {
       findings.Reach(GoalOf(AdmittedWindow::kForegroundDeletion));
       continue;
@@ -195,15 +192,19 @@ void DeletionStopsNoExecutor(const sim::World& before, const sim::World& after,
 
 // --- no-run-is-forgotten ---
 
-// A user's action erases the claim of a run, which only the assumption status-is-not-lost permits.
+// A user's action erases the claim of a run, or the whole resource. Only an assumption permits
+// that.
 void NoClaimIsErased(const sim::World& before, const sim::World& after, Findings& findings) {
-  if (before.truth.assumptions.Has(sim::Assumption::kStatusIsNotLost)) return;
   for (const auto& entry : before.truth.operations) {
     const OperationTruth& run = entry.second;
     if (!run.mutating || !run.open || run.executions == Count::kNone) continue;
+    const bool is_gone = after.Find(run.resource) == nullptr;
+    const sim::Assumption assumption =
+        is_gone ? sim::Assumption::kDeletionIsNotForced : sim::Assumption::kStatusIsNotLost;
+    if (before.truth.assumptions.Has(assumption)) continue;
     findings.Expect(Property::kNoRunIsForgotten, after.truth.operations.Get(run.id)->open, [&] {
-      return absl::StrCat(api::ShortName(run.resource), ": the run ", run.id,
-                          " was lost with the status");
+      return absl::StrCat(api::ShortName(run.resource), ": the run ", run.id, " was lost with the ",
+                          is_gone ? "resource" : "status");
     });
   }
 }
@@ -353,7 +354,8 @@ void NoLeaseIsTakenInSilence(const CheckContext& context, Findings& findings) {
       write.before != nullptr && write.before->As<api::Lease>().spec().holder_identity() == holder;
   if (holder.empty() || is_renewal) return;
   const OperationTruth* operation = HolderOf(context.world, lease);
-  if (operation != nullptr && operation->lost) return;  // The assumption status-is-not-lost.
+  // The assumptions status-is-not-lost and deletion-is-not-forced.
+  if (operation != nullptr && operation->lost) return;
   const bool silent = !IsNamedByARecord(context.world, lease);
   if (silent && context.trace.resumed &&
       Admit(AdmittedWindow::kLeaseOfRetiredClaim, context, findings))
@@ -373,6 +375,12 @@ bool IsNamedByARecord(const sim::World& world, const api::Lease& lease) {
       return api::HolderIdentity(view.meta->uid(), id) == lease.spec().holder_identity();
     });
   });
+}
+
+bool HasOperatorFinalizer(const ResourceView& view) {
+  if (view.key == nullptr) return false;
+  const char* name = view.schema != nullptr ? api::kSchemaFinalizer : api::kMigrationFinalizer;
+  return absl::c_linear_search(view.meta->finalizers(), name);
 }
 
 void CheckGuaranteesOfStep(const sim::World& before, const sim::World& after,

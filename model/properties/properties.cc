@@ -110,8 +110,9 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .risk = kForgotten,
      .definition = "The operator works on a claim only under the finalizer, so that the resource "
                    "cannot disappear while its Job runs.",
-     .check =
-         "After every write. If a user removes the finalizer, the next pass restores it first."},
+     .check = "After every write. If a user removes the finalizer, only a pending Lease release "
+              "precedes its restoration. Once the deletion has begun, it cannot be restored "
+              "(deletion-is-not-forced)."},
     {.name = "names-never-repeat",
      .kind = kTest,
      .promise = "Job names are unique",

@@ -72,6 +72,21 @@ constexpr AssumptionInfo kAssumptions[] = {
             "from stopping a deleted Pod.",
      .mitigation =
          "Delete the PtahSchemas and PtahMigrations first, and wait until they are gone."},
+    {.assumption = sim::Assumption::kDeletionIsNotForced,
+     .name = "deletion-is-not-forced",
+     .statement = "Nobody removes the operator's finalizer in order to delete a resource whose "
+                  "Apply is unsettled.",
+     .faults = "person { what: 'remove-finalizers' }",
+     .scenarios = "schema-deletion-forced migration-deletion-forced",
+     .checked =
+         "The finalizer is removed at any time, before or after a deletion. The operator restores "
+         "it unless the deletion has begun. The Lease still excludes other Applies, and no SQL "
+         "runs twice or without authorization (schema-deletion-forced, migration-deletion-forced).",
+     .without = "Garbage collection stops the executor. The run's outcome is not recorded, and its "
+                "Lease is left to expire.",
+     .why = "The API server accepts no new finalizer once a deletion has begun.",
+     .mitigation = "If a deletion takes long, read the resource's conditions. Remove the finalizer "
+                   "only when no Pod of its Apply is left."},
     {.assumption = sim::Assumption::kStatusIsNotLost,
      .name = "status-is-not-lost",
      .statement =
@@ -86,7 +101,7 @@ constexpr AssumptionInfo kAssumptions[] = {
      .without = "The run's outcome is not recorded, and its Lease is left to expire. If the "
                 "resource is replaced under a new UID, garbage collection also stops the executor.",
      .why = "The operator's documentation stores a claim only in status.",
-     .mitigation = "Include status in backups, and do not remove the finalizer by hand."},
+     .mitigation = "Include status in backups."},
     {.assumption = sim::Assumption::kLeaseIsNotRemoved,
      .name = "lease-is-not-removed",
      .statement = "A Lease is not deleted, cleared or rolled back while its holder can still "

@@ -43,6 +43,7 @@ constexpr ActInfo kActInfo[] = {
     {Act::kDeleteForeground, "delete-foreground", ActGroup::kEdit},
     {Act::kDeleteOrphan, "delete-orphan", ActGroup::kEdit},
     {Act::kDeleteNamespace, "delete-namespace", ActGroup::kEdit},
+    {Act::kRemoveFinalizers, "remove-finalizers", ActGroup::kEdit},
     {Act::kMovePolicy, "move-policy", ActGroup::kEdit},
     {Act::kRecreatePolicy, "recreate-policy", ActGroup::kEdit},
     {Act::kDeletePolicy, "delete-policy", ActGroup::kEdit},

@@ -78,6 +78,8 @@ enum class Act : uint8_t {
   kDeleteOrphan,
   // Deletes the resource's namespace, and so every object in it.
   kDeleteNamespace,
+  // Removes all finalizers of the resource, as users do when a deletion takes too long.
+  kRemoveFinalizers,
   // Changes the content of the verification policy's ConfigMap in place.
   kMovePolicy,
   // Recreates the verification policy's ConfigMap with the same content and a new UID.

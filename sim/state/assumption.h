@@ -16,6 +16,7 @@ enum class Assumption : uint8_t {
   kStatementEndsWithClient,
   kLostCommitIsReported,
   kNamespaceOutlivesItsRuns,
+  kDeletionIsNotForced,
   kStatusIsNotLost,
   kLeaseIsNotRemoved,
   kJobRunsOnce,

@@ -291,7 +291,28 @@ void ObserveCopy(World& world, Handle before, Handle after) {
   }
 }
 
+// A resource that disappears with a claim, a proof or a pending release has lost its finalizer to a
+// user. The operations that those records name are lost with it.
+void ObserveForcedDeletion(World& world, const StoredObject& resource) {
+  if (!world.truth.assumptions.Has(Assumption::kDeletionIsNotForced)) return;
+  const auto lose = [&](const std::string& id) {
+    if (world.truth.operations.contains(id)) world.truth.operations.Edit(id).lost = true;
+  };
+  const auto lose_claim_and_release = [&](const auto& status) {
+    lose(status.active_operation().id());
+    lose(status.pending_lock_release().operation_id());
+  };
+  if (resource.key.kind == api::Kind::kPtahSchema) {
+    const api::PtahSchemaStatus& status = resource.As<api::PtahSchema>().status();
+    lose_claim_and_release(status);
+    lose(status.pending_observation().apply_operation_id());
+  } else {
+    lose_claim_and_release(resource.As<api::PtahMigration>().status());
+  }
+}
+
 void ObserveResource(World& world, Handle before, Handle after) {
+  if (after == nullptr) ObserveForcedDeletion(world, *before);
   ObservePlanned(world, before, after);
   const Accounts was = AccountsOf(before);
   const Accounts is = AccountsOf(after);

@@ -114,7 +114,7 @@ struct OperationTruth {
   bool disturbed = false;
   std::optional<Reading> reading;  // Read-only: the latest observation.
   bool open = true;                // The account is not settled.
-  bool lost = false;               // A restore erased every record of it.
+  bool lost = false;               // A restore or a forced deletion erased every record of it.
   bool rewritten = false;          // A restore changed the plan that its record names.
 
   friend bool operator==(const OperationTruth&, const OperationTruth&) = default;

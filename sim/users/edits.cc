@@ -604,6 +604,7 @@ class EditOffers {
       Offer(Act::kRestoreWithoutStatus, key, 1);
       Offer(Act::kDropStatus, key, 1);
     }
+    if (!parts.meta.finalizers().empty()) Offer(Act::kRemoveFinalizers, key, 1);
     if (world_.Find(PolicyKeyOf(entry)) != nullptr) {
       const auto& policy = world_.Find(PolicyKeyOf(entry))->object->As<api::ConfigMap>();
       if (!policy.immutable()) Offer(Act::kMovePolicy, key, 1);
@@ -707,6 +708,14 @@ void NoteTakenLease(World& world, const api::Lease& before, const std::string& h
       world.truth.exclusion_ended = true;
     }
   }
+}
+
+void RemoveFinalizers(const ActContext& at) {
+  const google::protobuf::Message& before = *at.entry.object->message;
+  const std::shared_ptr<google::protobuf::Message> next(before.New());
+  next->CopyFrom(before);
+  api::MutableMetaOf(next.get())->clear_finalizers();
+  CheckSucceeded(Update(at.server, at.world, kPersonUser, next, api::Subresource::kMain));
 }
 
 template <class Change>
@@ -822,6 +831,7 @@ constexpr ActHandler kEdits[] = {
      [](const ActContext& at) {
        ChangeCopy(at.server, at.world, at.entry, CopyOfAnotherRun(at.world, at.entry).c_str());
      }},
+    {Act::kRemoveFinalizers, RemoveFinalizers},
     {Act::kDelete, DeleteTarget},
     {Act::kDeleteForeground,
      [](const ActContext& at) {
