@@ -15,6 +15,7 @@
 #include "lifecycle/api/meta.pb.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
+#include "lifecycle/api/plan_content.h"
 #include "lifecycle/api/schema.pb.h"
 #include "sim/apiserver/object_rules.h"
 #include "sim/users/act_handler.h"
@@ -233,6 +234,23 @@ const char* ChangeName(To to) {
   return "";
 }
 
+// Whether the edit lets a resource work under another Lease. An unsupported engine, or another name
+// or engine of a PtahRealm, only blocks the resource.
+bool EntersAnotherRealm(const StoredObject& before, const Message& after) {
+  const api::Key& key = before.key;
+  if (key.kind != api::Kind::kPtahSchema && key.kind != api::Kind::kPtahMigration) return false;
+  const auto target_of = [&](const Message& resource) -> const api::TargetSpec& {
+    return key.kind == api::Kind::kPtahSchema
+               ? static_cast<const api::PtahSchema&>(resource).spec().target()
+               : static_cast<const api::PtahMigration&>(resource).spec().target();
+  };
+  const api::TargetSpec& target = target_of(after);
+  const bool can_work =
+      target.realm_ref().name().empty() && !api::DialectOfEngine(target.engine()).empty();
+  return can_work &&
+         RealmOf(key.namespace_, target) != RealmOf(key.namespace_, target_of(*before.message));
+}
+
 }  // namespace
 
 std::vector<FieldMutation> FieldMutationsOf(const api::Key& key, const Message& object) {
@@ -305,9 +323,9 @@ void OfferFieldMutations(const std::vector<FieldMutation>& mutations, const Worl
     if (world.person.Left(Act::kAlter, key) == 0) continue;
     for (size_t at = 0; at < mutations.size(); ++at) {
       if (mutations[at].kind != key.kind) continue;
-      const bool changes_realm = mutations[at].path.fields.back()->name() == "coordination_key";
-      if (changes_realm && !MayLeaveTheRealm(world, key)) continue;
-      if (Altered(*entry.object->message, mutations[at]) == nullptr) continue;
+      const std::shared_ptr<Message> altered = Altered(*entry.object->message, mutations[at]);
+      if (altered == nullptr) continue;
+      if (EntersAnotherRealm(*entry.object, *altered) && !MayLeaveTheRealm(world, key)) continue;
       OfferStep(steps,
                 {.action = UserStep{.act = Act::kAlter, .mutation = static_cast<int32_t>(at)},
                  .target = key,

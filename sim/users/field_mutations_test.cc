@@ -144,6 +144,29 @@ TEST(FieldMutationTest, StayWithinTheRangesOfTheCrds) {
   EXPECT_EQ(ExpectEditsEndAtTheLimits(migration, specs.at("PtahMigration"), "spec"), 3);
 }
 
+TEST(FieldMutationTest, OnlyALoneResourceEntersAnotherRealm) {
+  for (const std::string edit :
+       {"spec.target.engine: another", "spec.target.coordinationKey: another",
+        "spec.target.engine: gone"}) {
+    api::PtahMigration migration;
+    migration.mutable_metadata()->set_namespace_("test");
+    migration.mutable_metadata()->set_name("a");
+    migration.mutable_spec()->mutable_target()->set_engine("postgresql");
+    migration.mutable_spec()->mutable_target()->set_coordination_key("orders");
+    ActorWorld at;
+    for (FieldMutation& one : FieldMutationsOf(api::KeyOf(migration), migration)) {
+      if (Describe(one) == edit) at.actors.OfferFieldMutations({std::move(one)});
+    }
+    at.world.person.Edit(*ParseAct("alter-ptahmigration")) = 1;
+    at.Add(std::make_shared<api::PtahMigration>(migration));
+    EXPECT_TRUE(at.Find(Act::kAlter).has_value()) << edit;
+
+    migration.mutable_metadata()->set_name("b");
+    at.Add(std::make_shared<api::PtahMigration>(migration));
+    EXPECT_EQ(at.Find(Act::kAlter).has_value(), edit.ends_with("gone")) << edit;
+  }
+}
+
 // A World with an operation's Job and one allowed Job mutation.
 struct Changing : ActorWorld {
   explicit Changing(const std::string& described) {
