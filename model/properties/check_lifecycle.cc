@@ -458,4 +458,9 @@ void CheckReleaseStart(const sim::World& world, const api::Configuration& releas
   }
 }
 
+int64_t PauseAfterAFailureMs(const ResourceView& view) {
+  const bool has_failed = *view.phase == api::phase::kFailed || LeadsToTheSameRun(view);
+  return has_failed ? FailureRetryMs(view) : 0;
+}
+
 }  // namespace model

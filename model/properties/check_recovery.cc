@@ -157,7 +157,8 @@ void RequeuesWithinInterval(const PassContext& context, Findings& findings) {
   const auto& after_ms = context.result.requeue_after_ms;
   const Property property = RecoveryPropertyOf(context.end, now);
   // Another manager may have set the deadline by its own clock.
-  const int64_t longest_ms = IntervalMsOf(now) + ClockSpreadMs(context.end);
+  const int64_t longest_ms =
+      std::max(IntervalMsOf(now), PauseAfterAFailureMs(now)) + ClockSpreadMs(context.end);
   findings.Expect(property, after_ms && *after_ms <= longest_ms, [&] {
     return absl::StrCat(context.Name(), ": did not requeue within its interval");
   });

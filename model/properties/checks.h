@@ -18,6 +18,8 @@ namespace model {
 void CheckGuaranteesOfState(const sim::World& world, Findings& findings);
 void CheckGuaranteesStored(const CheckContext& context, Findings& findings);
 void CheckGuaranteesEnded(const PassContext& context, Findings& findings);
+// Returns the failure retry interval in milliseconds if the resource must wait it out, and else 0.
+int64_t PauseAfterAFailureMs(const ResourceView& view);
 // Whether the resource exists and has the finalizer of its family.
 bool HasOperatorFinalizer(const ResourceView& view);
 // Whether a claim, proof or pending release of any resource names the Lease's holder.

@@ -854,7 +854,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "again within one interval.",
      .check = "A pass that leaves no claim requeues within `spec.interval`, plus any skew between "
               "two managers, unless the resource is "
-              "suspended, deleted or has an unsupported engine."},
+              "suspended, deleted or has an unsupported engine. After a failure, it may wait for a "
+              "longer failure retry interval."},
 }};
 
 }  // namespace
