@@ -104,8 +104,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .mitigation = "Include status in backups."},
     {.assumption = sim::Assumption::kLeaseIsNotRemoved,
      .name = "lease-is-not-removed",
-     .statement = "A Lease is not deleted, cleared or rolled back while its holder can still "
-                  "write, or while a paused manager is about to create it.",
+     .statement = "A Lease is not deleted, cleared, shortened or rolled back while its holder can "
+                  "still write, or while a paused manager is about to create it.",
      .faults = "person { what: 'delete-lease' } world { rival_rounds: 1 }",
      .scenarios = "schema-lease-deleted migration-lease-taken",
      .checked = "The Lease is deleted at any time, except under such a paused manager. The run is "

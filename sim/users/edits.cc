@@ -697,9 +697,15 @@ bool HasPausedPass(const World& world, const OperationTruth& operation) {
 // The Lease is the only protection against rivals, so taking it from a holder that can still write
 // ends mutual exclusion
 // (docs/internals/decisions.md#removing-a-held-lease-breaks-mutual-exclusion).
-void NoteTakenLease(World& world, const api::Lease& before, const std::string& holder_after) {
+void NoteTakenLease(World& world, const api::Lease& before, const api::LeaseSpec& after) {
   const std::string& holder = before.spec().holder_identity();
-  if (holder == holder_after || !world.truth.assumptions.Has(Assumption::kLeaseIsNotRemoved)) {
+  // A Lease without a duration never expires.
+  const int64_t seconds_before = before.spec().lease_duration_seconds();
+  const int64_t seconds_after = after.lease_duration_seconds();
+  const bool is_shortened =
+      seconds_after > 0 && (seconds_before == 0 || seconds_after < seconds_before);
+  const bool is_kept = holder == after.holder_identity() && !is_shortened;
+  if (is_kept || !world.truth.assumptions.Has(Assumption::kLeaseIsNotRemoved)) {
     return;
   }
   for (const auto& [id, operation] : world.truth.operations) {
@@ -722,7 +728,7 @@ template <class Change>
 void ChangeLease(const ApiServer& server, World& world, const Entry& entry, Change change) {
   auto lease = std::make_shared<api::Lease>(entry.object->As<api::Lease>());
   change(*lease->mutable_spec());
-  NoteTakenLease(world, entry.object->As<api::Lease>(), lease->spec().holder_identity());
+  NoteTakenLease(world, entry.object->As<api::Lease>(), lease->spec());
   CheckSucceeded(Update(server, world, kPersonUser, std::move(lease), api::Subresource::kMain));
 }
 
@@ -848,7 +854,7 @@ constexpr ActHandler kEdits[] = {
     {Act::kDeleteJob, DeleteTarget},
     {Act::kDeleteLease,
      [](const ActContext& at) {
-       NoteTakenLease(at.world, at.entry.object->As<api::Lease>(), "");
+       NoteTakenLease(at.world, at.entry.object->As<api::Lease>(), api::LeaseSpec());
        DeleteTarget(at);
      }},
     {Act::kEmptyLease,
@@ -898,7 +904,7 @@ constexpr ActHandler kEdits[] = {
 void NoteEdit(World& world, const Entry& before, const google::protobuf::Message& after) {
   if (before.object->key.kind == api::Kind::kLease) {
     NoteTakenLease(world, before.object->As<api::Lease>(),
-                   static_cast<const api::Lease&>(after).spec().holder_identity());
+                   static_cast<const api::Lease&>(after).spec());
   }
   const std::string* was = CopyOf(before);
   const std::string* is = CopyIn(after);
