@@ -15,12 +15,11 @@ CensusVerdict VerdictOfCensus(const CensusFacts& facts) {
 }
 
 int64_t RefusalDeadline(const RecheckFacts& facts) {
-  // A deadline set before the refusal may be a full interval away, too late to notice a grant.
-  if (facts.stored_deadline_ms > facts.now_ms) {
-    return std::min(facts.stored_deadline_ms, facts.now_ms + facts.recheck_max_ms);
-  }
   const bool shorter = facts.interval_ms > 0 && facts.interval_ms <= facts.recheck_max_ms;
-  return facts.now_ms + (shorter ? facts.interval_ms : facts.recheck_max_ms);
+  const int64_t latest_ms = facts.now_ms + (shorter ? facts.interval_ms : facts.recheck_max_ms);
+  // A deadline set before the refusal, or under a longer interval, is too late to notice a grant.
+  if (facts.stored_deadline_ms > facts.now_ms) return std::min(facts.stored_deadline_ms, latest_ms);
+  return latest_ms;
 }
 
 }  // namespace lifecycle::rules

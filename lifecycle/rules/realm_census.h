@@ -37,7 +37,8 @@ struct RecheckFacts {
   int64_t recheck_max_ms = 60'000;
 };
 // Returns when to recheck a refusal, in wall-clock milliseconds: the stored deadline if it is in
-// the future, otherwise one interval from now. Never more than `recheck_max_ms` from now.
+// the future, otherwise one interval from now. Never further away than the interval or
+// `recheck_max_ms`.
 int64_t RefusalDeadline(const RecheckFacts& facts);
 
 }  // namespace lifecycle::rules

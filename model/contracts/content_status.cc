@@ -125,7 +125,7 @@ int64_t NextTimeMs(const CheckContext& context, const std::string& reason) {
                        600);
   if (!absl::StartsWith(reason, "Realm")) return now_ms + interval_ms;
   const int64_t left_ms = NextTimeOf(context.before) - now_ms;
-  return now_ms + std::min<int64_t>(OrDefault(left_ms, interval_ms), 60'000);
+  return now_ms + std::min<int64_t>({OrDefault(left_ms, interval_ms), interval_ms, 60'000});
 }
 
 void CheckWaiting(const CheckContext& context, Fields& fields) {
