@@ -234,21 +234,30 @@ const char* ChangeName(To to) {
   return "";
 }
 
+// Returns the target of a PtahSchema or PtahMigration, and an empty one for any other object.
+const api::TargetSpec& TargetIn(const Message& object) {
+  const std::optional<api::Kind> kind = api::KindOfMessage(object);
+  if (kind == api::Kind::kPtahSchema)
+    return static_cast<const api::PtahSchema&>(object).spec().target();
+  if (kind == api::Kind::kPtahMigration)
+    return static_cast<const api::PtahMigration&>(object).spec().target();
+  return api::TargetSpec::default_instance();
+}
+
+// The CRDs reject such a resource (operator/crdgen/additions.yaml).
+bool NamesTwoRealms(const Message& object) {
+  const api::TargetSpec& target = TargetIn(object);
+  return target.has_realm_ref() && !target.coordination_key().empty();
+}
+
 // Whether the edit lets a resource work under another Lease. An unsupported engine, or another name
 // or engine of a PtahRealm, only blocks the resource.
 bool EntersAnotherRealm(const StoredObject& before, const Message& after) {
-  const api::Key& key = before.key;
-  if (key.kind != api::Kind::kPtahSchema && key.kind != api::Kind::kPtahMigration) return false;
-  const auto target_of = [&](const Message& resource) -> const api::TargetSpec& {
-    return key.kind == api::Kind::kPtahSchema
-               ? static_cast<const api::PtahSchema&>(resource).spec().target()
-               : static_cast<const api::PtahMigration&>(resource).spec().target();
-  };
-  const api::TargetSpec& target = target_of(after);
+  const api::TargetSpec& target = TargetIn(after);
   const bool can_work =
       target.realm_ref().name().empty() && !api::DialectOfEngine(target.engine()).empty();
-  return can_work &&
-         RealmOf(key.namespace_, target) != RealmOf(key.namespace_, target_of(*before.message));
+  const std::string& space = before.key.namespace_;
+  return can_work && RealmOf(space, target) != RealmOf(space, TargetIn(*before.message));
 }
 
 }  // namespace
@@ -277,7 +286,7 @@ std::shared_ptr<Message> Altered(const Message& object, const FieldMutation& mut
     if (shorter && at->GetReflection()->FieldSize(*at, field.descriptor) == 0) return nullptr;
     ChangeField(field, path.map_key, mutation.to, at);
   }
-  return api::Equal(object, *next) ? nullptr : next;
+  return api::Equal(object, *next) || NamesTwoRealms(*next) ? nullptr : next;
 }
 
 std::string Describe(const FieldMutation& mutation) {

@@ -42,7 +42,8 @@ struct FieldMutation {
 std::vector<FieldMutation> FieldMutationsOf(const lifecycle::api::Key& key,
                                             const google::protobuf::Message& object);
 
-// Returns a mutated copy of `object`, or nullptr if the mutation has no effect.
+// Returns a mutated copy of `object`, or nullptr if the mutation has no effect or would set
+// both `coordinationKey` and `realmRef`.
 std::shared_ptr<google::protobuf::Message> Altered(const google::protobuf::Message& object,
                                                    const FieldMutation& mutation);
 

@@ -144,6 +144,15 @@ TEST(FieldMutationTest, StayWithinTheRangesOfTheCrds) {
   EXPECT_EQ(ExpectEditsEndAtTheLimits(migration, specs.at("PtahMigration"), "spec"), 3);
 }
 
+TEST(FieldMutationTest, AddsNoKeyToAResourceThatNamesARealm) {
+  api::PtahSchema schema;
+  schema.mutable_spec()->mutable_target()->mutable_realm_ref()->set_name("orders");
+  for (const FieldMutation& one : FieldMutationsOf(api::KeyOf(schema), schema)) {
+    const auto altered = std::static_pointer_cast<api::PtahSchema>(Altered(schema, one));
+    EXPECT_TRUE(altered == nullptr || altered->spec().target().coordination_key().empty());
+  }
+}
+
 TEST(FieldMutationTest, OnlyALoneResourceEntersAnotherRealm) {
   for (const std::string edit :
        {"spec.target.engine: another", "spec.target.coordinationKey: another",
