@@ -253,11 +253,12 @@ bool NamesTwoRealms(const Message& object) {
 // Whether the edit lets a resource work under another Lease. An unsupported engine, or another name
 // or engine of a PtahRealm, only blocks the resource.
 bool EntersAnotherRealm(const StoredObject& before, const Message& after) {
-  const api::TargetSpec& target = TargetIn(after);
-  const bool can_work =
-      target.realm_ref().name().empty() && !api::DialectOfEngine(target.engine()).empty();
+  const api::TargetSpec& was = TargetIn(*before.message);
+  const api::TargetSpec& is = TargetIn(after);
+  if (!is.realm_ref().name().empty()) return false;
+  if (was.coordination_key() != is.coordination_key()) return true;
   const std::string& space = before.key.namespace_;
-  return can_work && RealmOf(space, target) != RealmOf(space, TargetIn(*before.message));
+  return !api::DialectOfEngine(is.engine()).empty() && RealmOf(space, is) != RealmOf(space, was);
 }
 
 }  // namespace
