@@ -181,14 +181,15 @@ void UnmarkedApplyHasNoJob(const CheckContext& context, Findings& findings) {
   });
 }
 
-// Without the finalizer, a deletion would remove the claim unnoticed.
+// Without the finalizer, a deletion would remove the claim or proof unnoticed.
 void FinalizerStays(const CheckContext& context, Findings& findings) {
   const sim::Entry* entry = context.after_world.Find(context.trace.resource);
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
   if (resource.key == nullptr || AwaitsItsFinalizer(context)) return;
-  if (resource.claim != nullptr) {
+  if (resource.claim != nullptr || resource.proof != nullptr) {
     findings.Expect(Property::kFinalizerBeforeClaim, HasOperatorFinalizer(resource), [&] {
-      return absl::StrCat(context.Name(), ": works on a claim without the finalizer");
+      return absl::StrCat(context.Name(), ": works on a ",
+                          resource.claim != nullptr ? "claim" : "proof", " without the finalizer");
     });
   }
 }
@@ -213,7 +214,9 @@ bool AwaitsItsFinalizer(const CheckContext& context) {
   if (resource.key == nullptr || HasOperatorFinalizer(resource)) return false;
   // The API server accepts no new finalizer once a deletion has begun (deletion-is-not-forced), and
   // a pending release has a pass of its own (release-what-is-owed-first).
-  return IsDeleting(resource) || resource.release != nullptr;
+  const bool is_about_the_lease = context.write.request.key.kind == api::Kind::kLease ||
+                                  context.write.writes == Write::kReleaseCleared;
+  return IsDeleting(resource) || (resource.release != nullptr && is_about_the_lease);
 }
 
 void CheckDispatchOfState(const sim::World& world, const ResourceView& view, Findings& findings) {

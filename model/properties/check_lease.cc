@@ -453,8 +453,9 @@ bool WasOvertaken(const sim::World& world, const OperationTruth& apply) {
   // write at any time, and nothing shows that to a successor whose own Lease is intact.
   const sim::Entry* entry = world.Find(apply.resource);
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
-  const bool holds_its_lease = resource.proof != nullptr && HoldsProofsRealm(world, resource);
-  return !(world.truth.exclusion_ended && holds_its_lease);
+  const bool has_kept_its_lease =
+      !apply.realm_moved && resource.proof != nullptr && HoldsProofsRealm(world, resource);
+  return !(world.truth.exclusion_ended && has_kept_its_lease);
 }
 
 bool HasWatchedLapse(const PassTrace& trace, const api::Lease& lease, int64_t now_ms) {

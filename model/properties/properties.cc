@@ -108,8 +108,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .kind = kState,
      .promise = "the finalizer is added before the claim",
      .risk = kForgotten,
-     .definition = "The operator works on a claim only under the finalizer, so that the resource "
-                   "cannot disappear while its Job runs.",
+     .definition = "The operator works on a claim or a proof only under the finalizer, so that the "
+                   "resource cannot disappear while its Job runs.",
      .check = "After every write. If a user removes the finalizer, only a pending Lease release "
               "precedes its restoration. Once the deletion has begun, it cannot be restored "
               "(deletion-is-not-forced)."},
