@@ -66,6 +66,14 @@ class AssumptionsTest(unittest.TestCase):
                 cause = result["causes"][0]
                 self.assertIn(cause["property"], self.stopgap(1, "replay", cause["schedule_file"]))
 
+    def test_a_counterexample_of_a_users_own_file_replays(self):
+        own = self.directory / "own.textproto"
+        original = TREE / "scenarios/migration/migration-deletion-forced.textproto"
+        own.write_text(original.read_text())
+        self.stopgap(1, "gate", own.name, "--drop-assumption=deletion-is-not-forced", "--json=json")
+        schedule = self.result()["causes"][0]["schedule_file"]
+        self.assertIn("no-run-is-forgotten", self.stopgap(1, "replay", schedule))
+
     def test_endless_rejections_violate_no_guarantee(self):
         self.stopgap(1, "gate", "--drop-assumption=rejections-end", "--faults-max=1", "--json=json")
         violated = {one["property"] for scenario in self.result()["gate"]["scenarios"]

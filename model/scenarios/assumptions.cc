@@ -2,12 +2,14 @@
 
 #include <google/protobuf/text_format.h>
 
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/sha256.h"
 #include "base/status_macros.h"
@@ -211,6 +213,11 @@ absl::StatusOr<LoadedScenario> WithoutAssumption(const LoadedScenario& base,
   // The new faults could make an exhaustive search infinite.
   if (scenario->faults_max() == 0) scenario->set_faults_max(2);
   const std::string derived = absl::StrCat(base.name, kDropSeparator, name);
+  // A replay cannot find a file outside scenarios/ by its name, so the schedule must contain it.
+  if (std::filesystem::path(base.path).is_absolute()) {
+    return ScenarioFromLines(derived,
+                             absl::StrSplit(FormatScenario(*scenario), '\n', absl::SkipEmpty()));
+  }
   return LoadedScenario{.name = derived,
                         .path = absl::StrCat("scenarios/", derived, ".textproto"),
                         .sha256 = base::Sha256Hex(FormatScenario(*scenario)),
