@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "base/nearest.h"
 #include "base/status_macros.h"
 #include "engine/text_errors.h"
 #include "lifecycle/api/configuration.h"
@@ -266,9 +267,13 @@ class Validator {
       const Part part = whole_.Inside("person", act, i);
       const std::optional<sim::ActKey> key = sim::ParseAct(act.what());
       if (!key) {
-        return Expected(
-            part.LineOf("what"),
-            absl::StrCat("a user action, such as approve or suspend, got \"", act.what(), "\""));
+        std::vector<std::string> names;
+        for (const sim::Act known : sim::ListableActs()) names.emplace_back(sim::ActName(known));
+        const std::string hint =
+            base::NearestTo(act.what(), names).empty() ? "" : base::DidYouMean(act.what(), names);
+        return Expected(part.LineOf("what"),
+                        absl::StrCat("a user action, such as approve or suspend, got \"",
+                                     act.what(), "\"", hint));
       }
       if (act.what() == sim::ActName(sim::Act::kSign) && !scenario_.from_start()) {
         return Expected(
