@@ -60,7 +60,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .check = "While an Apply can run, no write removes its resource's finalizer, which would let "
               "garbage collection delete the Job. None changes its Job or Pods, other than by a "
               "cleanup TTL. Garbage collection deletes neither while the resource exists. It "
-              "depends on the assumptions status-is-not-lost and namespace-outlives-its-runs."},
+              "depends on the assumptions deletion-is-not-forced, status-is-not-lost and "
+              "namespace-outlives-its-runs."},
     {.name = "no-run-is-forgotten",
      .kind = kWrite,
      .promise = "every run is recorded or announced",
@@ -69,7 +70,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .check = "At the write that removes the last claim, record or copy that names the run. Its "
               "outcome is stored, a reading or a user has settled it, or a Warning Event has named "
               "its operation. A dispatched claim of an unknown type counts as such a run. It "
-              "depends on the assumption status-is-not-lost."},
+              "depends on the assumptions deletion-is-not-forced and status-is-not-lost."},
     {.name = "nothing-is-left-in-silence",
      .kind = kWrite,
      .promise = "no Job, Lease or finalizer is left behind in silence",
@@ -79,7 +80,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .check = "At the write that removes the last record through which a pass could release the "
               "Lease or give the Job its TTL, and at each write that takes a Lease. The Jobs of a "
               "deleted resource are garbage "
-              "collected. A pass that finds no record and goes idle leaves no finalizer."},
+              "collected. A pass that finds no record and goes idle leaves no finalizer. It "
+              "depends on the assumptions deletion-is-not-forced and status-is-not-lost."},
     {.name = "claim-or-record",
      .kind = kWrite,
      .promise = "status has a run's claim or its outcome: never both, never neither",
