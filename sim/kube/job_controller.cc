@@ -277,7 +277,7 @@ class JobOffers {
         Add(StartPodStep{StartPodStep::kRefused}, key,
             absl::StrCat("refuse the Pod of ", Short(key)), 1);
       }
-      if (IsMutating(key) && rules_.wrong_database) {
+      if (MayBeMisrouted(key)) {
         Add(StartPodStep{StartPodStep::kWrongDatabase}, key,
             absl::StrCat("start ", Short(key), " against another database"), 1);
       }
@@ -365,6 +365,18 @@ class JobOffers {
     if (!rules_.refused_pods) return false;
     const OperationTruth* operation = OperationOfJobName(world_, job.namespace_, job.name);
     return operation != nullptr && (!operation->repeated || rules_.faults_in_retries);
+  }
+
+  // A misrouted Apply reaches the second database. Each further one belongs to another namespace's
+  // realm, whose Applies must not reach it too (the assumption one-realm-per-database).
+  bool MayBeMisrouted(const api::Key& key) const {
+    if (!rules_.wrong_database || !IsMutating(key)) return false;
+    const auto& databases = world_.truth.databases;
+    const bool has_several_realms = databases.size() > 2;
+    if (!has_several_realms || !world_.truth.assumptions.Has(Assumption::kOneRealmPerDatabase))
+      return true;
+    const OperationTruth* apply = OperationOfJobName(world_, key.namespace_, key.name);
+    return apply != nullptr && apply->coordination_digest == databases.front()->coordination_digest;
   }
 
   bool IsMutating(const api::Key& job) const {

@@ -27,6 +27,20 @@ void SetTtl(ActorWorld& at) {
   ASSERT_TRUE(Update(at.server, at.world, "test", job, api::Subresource::kMain).status.ok());
 }
 
+TEST(JobControllerTest, OnlyOneRealmIsMisroutedToTheSecondDatabase) {
+  ActorWorld at({.wrong_database = true});
+  at.AddJob();
+  while (at.world.truth.databases.size() < 3) at.world.truth.databases.emplace_back(Database());
+  const auto is_misrouted_in = [&](const std::string& realm) {
+    at.world.truth.operations.Edit(TestJob().operation_id).coordination_digest = realm;
+    return at.Find(StartPodStep::kWrongDatabase).has_value();
+  };
+  EXPECT_TRUE(is_misrouted_in(at.TheDatabase().coordination_digest));
+  EXPECT_FALSE(is_misrouted_in("another realm"));
+  at.world.truth.assumptions.Drop(Assumption::kOneRealmPerDatabase);
+  EXPECT_TRUE(is_misrouted_in("another realm"));
+}
+
 TEST(JobControllerTest, AStoredJobsPodIsCreatedAndRunningInOneStep) {
   ActorWorld at;
   at.AddJob();
