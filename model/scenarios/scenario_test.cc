@@ -106,6 +106,9 @@ TEST(ScenarioTest, ReportsTheLineOfTheInvalidValue) {
        "times from 0 to 16"},
       {"family: SCHEMA\nperson { what: \"approve\" }\nperson {\n\n what: \"sing\" }", 5,
        "a user action"},
+      {"family: SCHEMA\nperson { what: \"remove-finalizer\" }", 2,
+       "a user action, such as approve or suspend, got \"remove-finalizer\"; did you mean "
+       "remove-finalizers?"},
       {"family: SCHEMA\nothers { family: SCHEMA }\nothers { later: true }", 3,
        "family SCHEMA or MIGRATION"},
       {"family: SCHEMA\nothers { family: SCHEMA }\nothers {\n family: MIGRATION }", 4,
