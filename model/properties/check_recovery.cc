@@ -84,6 +84,27 @@ void UnusedLeaseBecomesFree(const CheckContext& context, Findings& findings) {
   });
 }
 
+// HasWatchedLapse relies on the controller's memory, so what a pass puts there must be true.
+void LeaseIsRememberedAsStored(const PassContext& context, const api::Lease& awaited,
+                               Findings& findings) {
+  if (context.trace.resumed) return;  // The Lease may have changed since the pass read it.
+  const auto observation_of =
+      [&](const sim::Process& process) -> std::optional<api::LeaseObservation> {
+    const auto& observations = process.MemoryOf(context.trace.resource)->leases;
+    const auto found = observations.find(awaited.metadata().name());
+    if (found == observations.end()) return std::nullopt;
+    return found->second;
+  };
+  const auto seen = observation_of(context.end.processes[context.trace.id.process]);
+  if (!seen || seen == observation_of(context.process())) return;
+  const bool is_stored = seen->uid == awaited.metadata().uid() &&
+                         seen->version == context.end.Find(api::KeyOf(awaited))->version;
+  findings.Expect(Property::kUnusedLeaseBecomesFree, is_stored, [&] {
+    return absl::StrCat(context.Name(),
+                        ": watches a version of the Lease that is not the stored one");
+  });
+}
+
 // A process that has watched a Lease expire must take it over.
 void LapsedRealmIsTaken(const PassContext& context, const api::Lease& awaited, Findings& findings) {
   const bool lapsed = HasWatchedLapse(context.trace, awaited, context.begin().now_ms);
@@ -199,6 +220,7 @@ void CheckRecoveryStored(const CheckContext& context, Findings& findings) {
 
 void CheckRecoveryEnded(const PassContext& context, Findings& findings) {
   if (const api::Lease* awaited = AwaitedLease(context)) {
+    LeaseIsRememberedAsStored(context, *awaited, findings);
     LapsedRealmIsTaken(context, *awaited, findings);
   }
   RequeuesWithinInterval(context, findings);
