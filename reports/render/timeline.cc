@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "reports/result.h"
 
 namespace reports {
 namespace {
@@ -391,7 +392,8 @@ std::vector<std::string> Wrapped(absl::string_view text, size_t columns) {
 std::string TimelineText(const Timeline& timeline, size_t rows_max) {
   int left_out = 0;
   const std::vector<Row> rows = RowsOf(timeline, timeline.steps(), 0, left_out);
-  const int steps = timeline.steps_size();
+  const int skipped = timeline.cycle().steps_skipped();
+  const int steps = timeline.steps_size() + skipped;
   const std::vector<Row> stem = RowsOf(timeline, timeline.cycle().stem(), steps, left_out);
   const std::vector<Row> loop =
       RowsOf(timeline, timeline.cycle().loop(), steps + timeline.cycle().stem_size(), left_out);
@@ -413,7 +415,8 @@ std::string TimelineText(const Timeline& timeline, size_t rows_max) {
   AddWrapped(
       absl::StrCat(kViolationTag, timeline.cycle().text(), " (", timeline.cycle().property(), ")"),
       2, text);
-  if (!stem.empty()) text += "  without further faults, the run continues:\n";
+  if (skipped > 0 || !stem.empty()) text += "  without further faults, the run continues:\n";
+  if (skipped > 0) absl::StrAppend(&text, "       (", Plural(skipped, "step"), ": not shown)\n");
   text += TextOf(stem, columns, rows_max / 2);
   absl::StrAppend(&text, loop.empty() ? "  deadlock: work remains, but no step is scheduled\n"
                                       : "  then this cycle repeats forever:\n");
