@@ -48,6 +48,7 @@ struct Replayed {
     std::optional<State> state;               // The resulting state, if any.
     PartDigests parts;                        // Hashes of `state`, if the system defines Parts().
     std::vector<Finding> state_findings;      // Violations in `state`.
+    std::vector<uint32_t> goals;              // Reached by the step, or in `state`.
     StateStatus status = StateStatus::kOpen;  // Status of `state`.
     uint32_t faults = 0;                      // Total faults on the path to `state`.
   };
@@ -114,7 +115,9 @@ class Replayer {
       return false;
     }
     result_.start = std::move(initial[path.initial]);
-    result_.start_status = CheckState(*result_.start, 0, result_.start_findings);
+    FindingList found;
+    result_.start_status = CheckState(*result_.start, 0, found);
+    result_.start_findings = std::move(found.findings);
     return true;
   }
 
@@ -166,18 +169,19 @@ class Replayer {
     step.findings = std::move(retaken.findings);
     step.state = std::move(retaken.state);
     step.faults = retaken.faults;
-    if (step.state) step.status = CheckState(*step.state, step.faults, step.state_findings);
+    FindingList found;
+    found.goals = std::move(retaken.goals);
+    if (step.state) step.status = CheckState(*step.state, step.faults, found);
+    step.state_findings = std::move(found.findings);
+    step.goals = std::move(found.goals);
     const bool differs = recorded.key != Key128{} && recorded.key != step.entry.key;
     if (differs && !result_.first_other_key) result_.first_other_key = position;
     result_.steps.push_back(std::move(step));
   }
 
-  StateStatus CheckState(const State& state, uint32_t faults, std::vector<Finding>& findings) {
-    FindingList list;
-    Visit visit(list, kNoNode, faults);
-    const StateStatus status = system_.Check(state, visit);
-    findings = std::move(list.findings);
-    return status;
+  StateStatus CheckState(const State& state, uint32_t faults, FindingList& found) {
+    Visit visit(found, kNoNode, faults);
+    return system_.Check(state, visit);
   }
 
   System& system_;

@@ -28,6 +28,16 @@ VIOLATES = {
     "crds-keep-the-records": {"claim-or-record"},
 }
 
+# A scenario that breaks the assumption on purpose. The simulator keeps the other assumptions.
+BROKEN_IN = {
+    "namespace-outlives-its-runs": "migration-namespace-deleted",
+    "deletion-is-not-forced": "migration-deletion-forced-rival",
+    "status-is-not-lost": "migration-status-lost-deleted",
+    "lease-is-not-removed": "migration-lease-taken",
+    "job-runs-once": "schema-second-pod",
+    "rejections-end": "migration-forbidden",
+}
+
 
 class AssumptionsTest(unittest.TestCase):
     def setUp(self):
@@ -54,6 +64,45 @@ class AssumptionsTest(unittest.TestCase):
             for name in formats:
                 self.assertIn(one["name"], (self.directory / name).read_text(), name)
 
+    def test_a_run_that_keeps_them_has_no_excuse(self):
+        printed = self.stopgap(0, "gate", "schema-always", "migration-always", "--faults-max=2")
+        self.assertNotIn("excused", printed)
+        self.assertNotIn("*", printed)
+
+    def test_what_is_excused_is_violated_without_the_assumption(self):
+        for name, scenario in BROKEN_IN.items():
+            with self.subTest(name):
+                printed = self.stopgap(0, "gate", scenario, "--json=json")
+                excused = self.result()["gate"]["excused"]
+                self.assertEqual({one["assumption"] for one in excused}, {name})
+                cases = sum(int(one["cases"]) for one in excused)
+                self.assertRegex(printed, rf"excused: +\* {cases} violations")
+                self.assertIn(name + "*", printed)
+                properties = {one["property"] for one in excused}
+                self.assertTrue(properties & VIOLATES[name], properties)
+                for guarantee in self.result()["gate"]["guarantees"]:
+                    is_marked = "holds*     " + guarantee["promise"] in printed
+                    self.assertEqual(is_marked, guarantee["name"] in properties, guarantee)
+
+                self.stopgap(1, "gate", scenario, "--drop-assumption", name, "--json=json")
+                self.assertFalse(self.result()["gate"].get("excused"))
+
+    def test_every_report_lists_what_is_excused(self):
+        formats = ("junit", "sarif", "summary")
+        printed = self.stopgap(0, "gate", "schema-namespace-deleted", "--verbose", "--html=html",
+                               *(f"--{name}={name}" for name in formats))
+        for text in (printed, *((self.directory / name).read_text() for name in formats)):
+            self.assertRegex(text, r"operator-stops-no-executor in \d+ cases, by namespace-out")
+        self.assertIn('"excused":', (self.directory / "html").read_text())
+
+    def test_a_replay_names_what_is_excused(self):
+        name = "namespace-outlives-its-runs"
+        self.stopgap(1, "gate", "--drop-assumption", name, "--json=json")
+        schedule = self.directory / self.result()["causes"][0]["schedule_file"]
+        schedule.write_text(schedule.read_text().replace("~" + name, ""))
+        self.assertIn(f"EXCUSED  operator-stops-no-executor, by the assumption {name}",
+                      self.stopgap(0, "replay", str(schedule)))
+
     def test_each_has_a_replayable_counterexample(self):
         for name, properties in VIOLATES.items():
             with self.subTest(name):
@@ -71,8 +120,8 @@ class AssumptionsTest(unittest.TestCase):
         original = TREE / "scenarios/migration/migration-deletion-forced.textproto"
         own.write_text(original.read_text())
         self.stopgap(1, "gate", own.name, "--drop-assumption=deletion-is-not-forced", "--json=json")
-        schedule = self.result()["causes"][0]["schedule_file"]
-        self.assertIn("no-run-is-forgotten", self.stopgap(1, "replay", schedule))
+        cause = self.result()["causes"][0]
+        self.assertIn(cause["property"], self.stopgap(1, "replay", cause["schedule_file"]))
 
     def test_endless_rejections_violate_no_guarantee(self):
         self.stopgap(1, "gate", "--drop-assumption=rejections-end", "--faults-max=1", "--json=json")

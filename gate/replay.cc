@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "absl/strings/str_cat.h"
 #include "base/command.h"
 #include "base/status_macros.h"
 #include "gate/documents.h"
@@ -9,6 +10,7 @@
 #include "gate/regressions.h"
 #include "model/check.h"
 #include "model/properties/properties.h"
+#include "model/scenarios/assumptions.h"
 #include "reports/gate/causes.h"
 #include "reports/render/colour.h"
 #include "reports/render/outputs.h"
@@ -40,6 +42,12 @@ void PrintEndState(const model::ReplayResult& result) {
     for (const std::string& line :
          reports::Wrapped(absl::StrCat("HARM  ", info.text, " ", info.harm), /*columns=*/100))
       std::puts(line.c_str());
+  }
+  if (!result.excused.empty()) std::puts("");
+  for (const model::Excuse& excuse : result.excused) {
+    reports::Print(absl::StrCat("EXCUSED  ", model::InfoOf(excuse.property).name,
+                                ", by the assumption ", model::InfoOf(excuse.assumption).name,
+                                "\n"));
   }
 }
 

@@ -89,6 +89,7 @@ class Swarm {
     report.set_stops(counts.crashes);
     report.set_faults(counts.faults);
     report.mutable_premises()->Assign(counts.premises.begin(), counts.premises.end());
+    report.mutable_excused()->Assign(counts.excused.begin(), counts.excused.end());
     return report.SerializeAsString();
   }
 
@@ -164,11 +165,13 @@ class Swarm {
       ++result.properties[static_cast<size_t>(model::PropertyByName(failure.property()).value())]
             .violations;
     }
+    std::copy(totals_.excused().begin(), totals_.excused().end(), result.excused.begin());
     reports::ScenarioReport report = reports::Summarize(result);
     report.set_covers(absl::StrCat(totals_.walks(), " of ", totals_.planned(),
                                    " random walks with seed ", part_.seed));
     *report.mutable_walks() = totals_;
     report.mutable_walks()->clear_premises();
+    report.mutable_walks()->clear_excused();
     return report;
   }
 

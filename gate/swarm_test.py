@@ -32,6 +32,7 @@ class SwarmTest(unittest.TestCase):
     def test_the_result_depends_on_neither_workers_nor_shards(self):
         whole = self.stopgap(0, "gate --swarm 105 --parallel 2")
         self.assertIn("105 walks: ", whole)
+        self.assertIn("excused: ", whole)
         for shard in (1, 2):
             self.stopgap(0, f"gate --swarm 105 --parallel 1 --shard {shard}/2 --json {shard}.json")
         self.assertEqual(self.stopgap(0, "merge 1.json 2.json"), whole)

@@ -336,10 +336,7 @@ void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t b
     hang = {walk.failure()->property, walk.failure()->text};
     std::vector<Move> moves = walk.moves();
     const size_t skipped = SkipToTheHang(system, last, moves);
-    if (skipped > 0) {
-      description.timeline.mutable_cycle()->add_stem()->set_step(
-          absl::StrCat("(", skipped, " steps: not shown)"));
-    }
+    description.timeline.mutable_cycle()->set_steps_skipped(static_cast<int32_t>(skipped));
     lasso = LassoOfQuietPhase(system, last, moves, walk.failure()->is_deadlock);
   } else {
     lasso = engine::FindLasso(system, last,
@@ -525,6 +522,8 @@ class Collector {
     result_.unreached = Unreached(exploration.goals);
     AddTable();
     AddAdmittedWindows(explorer, exploration);
+    for (size_t at = 0; at < result_.excused.size(); ++at)
+      result_.excused[at] = exploration.goals[GoalOf(kExcuses[at])].times;
     if (options_.watch_growth && !engine::IsComplete(result_.ended)) {
       result_.grows = bench_.growth().Describe();
     }
@@ -825,8 +824,13 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   if (request.detailed) AddDetails(system, replayed, description.timeline);
   result.timeline = std::move(description.timeline);
   result.violated = std::move(description.violated);
-  if (!bench->runner().contract().windows.empty())
-    result.admitted = WindowsOpenedBy(system, replayed);
+  result.admitted = WindowsOpenedBy(replayed);
+  for (const Excuse& excuse : kExcuses) {
+    const auto has_it = [&](const auto& step) {
+      return absl::c_linear_search(step.goals, GoalOf(excuse));
+    };
+    if (absl::c_any_of(replayed.steps, has_it)) result.excused.push_back(excuse);
+  }
   result.claimed = ViolatedBy(schedule.violates);
   result.divergence = followed.divergence;
   if (replayed.last() != nullptr) result.end_state = EndFacts(*replayed.start, *replayed.last());

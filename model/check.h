@@ -24,6 +24,7 @@
 #include "engine/timeline.pb.h"
 #include "lifecycle/dispatch/design.h"
 #include "model/coverage.h"
+#include "model/properties/excuses.h"
 #include "model/properties/properties.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
@@ -132,6 +133,7 @@ struct CheckResult {
   std::vector<PropertyResult> properties;    // By Property.
   std::vector<Violation> violations;         // The shortest one for each violated property.
   std::vector<FoundWindow> admitted;         // They do not fail the scenario.
+  ExcuseCounts excused = {};                 // Nor do these.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
   std::map<WriteOfFamily, WriteRow> writes;  // Durable writes that were reached.
   std::map<WindowKey, WindowRow> windows;    // Crash windows that were reached.
@@ -207,6 +209,7 @@ struct ReplayResult {
   std::optional<Property> claimed;               // The property in the schedule's `violates` field.
   std::vector<Property> violated;                // In order of first occurrence.
   std::vector<AdmittedWindow> admitted;          // The admitted windows that the run opens.
+  std::vector<Excuse> excused;                   // In the order of kExcuses.
   std::vector<engine::Fact> end_state;           // See EndFacts().
   std::vector<std::string> view;  // The final objects, if ReplayRequest::step is set.
   engine::Schedule recorded;      // The schedule re-recorded, without mismatched entries.

@@ -43,15 +43,12 @@ void AdaptWorld(const Contract& contract, sim::World& initial) {
   }
 }
 
-std::vector<AdmittedWindow> WindowsOpenedBy(OperatorSystem& system,
-                                            const engine::Replayed<sim::World>& replayed) {
+std::vector<AdmittedWindow> WindowsOpenedBy(const engine::Replayed<sim::World>& replayed) {
   std::vector<AdmittedWindow> opened;
-  for (size_t at = 0; at < replayed.steps.size(); ++at) {
-    const auto retaken =
-        RetakeEntry(system, replayed, at, replayed.steps[at].entry.crash_point.ordinal);
+  for (const auto& step : replayed.steps) {
     for (uint32_t number = 0; number < kAdmittedWindowCount; ++number) {
       const auto window = static_cast<AdmittedWindow>(number);
-      if (absl::c_linear_search(retaken.goals, GoalOf(window)) &&
+      if (absl::c_linear_search(step.goals, GoalOf(window)) &&
           !absl::c_linear_search(opened, window)) {
         opened.push_back(window);
       }

@@ -20,8 +20,7 @@ namespace model {
 void AdaptWorld(const Contract& contract, sim::World& initial);
 
 // Returns the admitted windows that the steps of `replayed` open, in order of first occurrence.
-std::vector<AdmittedWindow> WindowsOpenedBy(OperatorSystem& system,
-                                            const engine::Replayed<sim::World>& replayed);
+std::vector<AdmittedWindow> WindowsOpenedBy(const engine::Replayed<sim::World>& replayed);
 
 // Returns `path`, whose last step must open `window`, with a stop after the write that opens it.
 engine::Path WithStopIn(AdmittedWindow window, OperatorSystem& system, engine::Path path);

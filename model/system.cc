@@ -386,6 +386,10 @@ engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& vis
   CheckDeterminism(findings);
   if (observer_ != nullptr) observer_->OnState(state, visit);
   const engine::StateStatus status = EndStateOf(state).Status();
+  // A walk lifts every rejection before its end state is judged.
+  const bool ends_waiting = status == engine::StateStatus::kWaiting && !IsEndless();
+  if (ends_waiting && EndStateOf(state).WaitsForARejectionToEnd())
+    visit.Reach(GoalOf(Excuse{sim::Assumption::kRejectionsEnd, Property::kRecoveryEnds}));
   return ended && status == engine::StateStatus::kOpen ? engine::StateStatus::kCut : status;
 }
 

@@ -18,7 +18,8 @@ constexpr int kRecoveryStepsMax = 15000;
 // So is one that is idle in the same state this often, although each round has another order.
 constexpr int kIdleRoundsMax = 12;
 
-// Counts premises, and keeps the violation of the first property. Guarantees come first.
+// Counts premises and excuses, and keeps the violation of the first property. Guarantees come
+// first.
 class WalkRecorder final : public engine::Recorder {
  public:
   explicit WalkRecorder(WalkCounts& counts) : counts_(counts) {}
@@ -28,7 +29,9 @@ class WalkRecorder final : public engine::Recorder {
     if (!failure || property < failure->property) failure = Walk::Failure{property, text()};
   }
   void Premise(uint32_t property) override { ++counts_.premises[property]; }
-  void Goal(uint32_t, uint32_t) override {}
+  void Goal(uint32_t goal, uint32_t) override {
+    if (const std::optional<size_t> excuse = ExcuseOfGoal(goal)) ++counts_.excused[*excuse];
+  }
 
   std::optional<Walk::Failure> failure;
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/run.h"
+#include "model/properties/excuses.h"
 #include "model/properties/properties.h"
 #include "model/system.h"
 
@@ -29,6 +30,7 @@ struct WalkCounts {
   uint64_t crashes = 0;
   uint64_t faults = 0;                                                     // Of all kinds.
   std::vector<uint64_t> premises = std::vector<uint64_t>(kPropertyCount);  // By Property.
+  ExcuseCounts excused = {};
 };
 
 class Walk {

@@ -131,9 +131,12 @@ void AddWalks(const WalksReport& part, WalksReport& sum) {
   sum.set_passes(sum.passes() + part.passes());
   sum.set_faults(sum.faults() + part.faults());
   sum.set_stops(sum.stops() + part.stops());
-  sum.mutable_premises()->Resize(std::max(sum.premises_size(), part.premises_size()), 0);
-  for (int at = 0; at < part.premises_size(); ++at)
-    sum.set_premises(at, sum.premises(at) + part.premises(at));
+  const auto add_each = [](const auto& counts, auto& sums) {
+    sums.Resize(std::max(sums.size(), counts.size()), 0);
+    for (int at = 0; at < counts.size(); ++at) sums[at] += counts[at];
+  };
+  add_each(part.premises(), *sum.mutable_premises());
+  add_each(part.excused(), *sum.mutable_excused());
 }
 
 }  // namespace reports

@@ -73,12 +73,8 @@ std::string MissingProjection(const sim::World& world, const api::PtahSchema& sc
 // Describes how the claim lacks its Lease at the dispatch mark; empty if it does not.
 std::string MissingLease(const CheckContext& context) {
   const api::ActiveOperation& claim = *context.after.claim;
-  // A pause can outlast the Lease, but then also the dispatch deadline, so no executor starts. The
-  // second case is the assumption lease-is-not-removed.
-  if (context.trace.resumed &&
-      (context.WallMs() >= claim.dispatch_not_after_ms() || context.world.truth.exclusion_ended)) {
-    return "";
-  }
+  // A pause can outlast the Lease, but then also the dispatch deadline, so no executor starts.
+  if (context.trace.resumed && context.WallMs() >= claim.dispatch_not_after_ms()) return "";
   const api::Lease* lease = LeaseOf(context.world, claim.coordination_digest());
   if (lease == nullptr || lease->spec().holder_identity() != context.operation->holder) {
     return "the realm's Lease is not held";
@@ -89,10 +85,9 @@ std::string MissingLease(const CheckContext& context) {
   return "";
 }
 
-// Describes the first unmet prerequisite of the dispatch mark; empty if there is none.
+// Describes the first other unmet prerequisite of the dispatch mark; empty if there is none.
 std::string MissingAtMark(const CheckContext& context) {
   const api::ActiveOperation& claim = *context.after.claim;
-  if (std::string missing = MissingLease(context); !missing.empty()) return missing;
   if (!claim.has_admission_snapshot()) return "there is no admission snapshot";
   // If a projection disappears during a pause, the webhook rejects the create.
   if (context.after.schema != nullptr && !context.trace.resumed) {
@@ -111,8 +106,14 @@ std::string MissingAtMark(const CheckContext& context) {
 
 void AllBeforeTheMark(const CheckContext& context, Findings& findings) {
   if (!IsMark(context)) return;
-  const std::string missing = MissingAtMark(context);
-  findings.Expect(Property::kAllBeforeTheMark, missing.empty(), [&] {
+  std::string missing = MissingAtMark(context);
+  std::optional<sim::Assumption> broken;
+  if (missing.empty()) {
+    missing = MissingLease(context);
+    broken = BrokenIf(context.trace.resumed && context.operation->lease_removed,
+                      sim::Assumption::kLeaseIsNotRemoved);
+  }
+  findings.ExpectUnless(broken, Property::kAllBeforeTheMark, missing.empty(), [&] {
     return absl::StrCat(context.Name(), ": set the dispatch mark although ", missing);
   });
 }

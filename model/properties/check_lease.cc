@@ -338,9 +338,11 @@ void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findin
   if (context.before.proof == nullptr || context.after.proof != nullptr) return;
   const bool attributed = AttributesApply(context);
   const OperationTruth* apply = context.OperationOf(context.before.proof->apply_operation_id());
-  const bool ours = apply != nullptr && apply->database >= 0 &&
-                    !WasOvertaken(*context.write.world_before, *apply);
-  findings.Expect(Property::kRealmHeldThroughTheProof, !attributed || ours, [&] {
+  const sim::World& world = *context.write.world_before;
+  const bool has_run = apply != nullptr && apply->database >= 0;
+  const bool ours = has_run && !WasOvertaken(world, *apply);
+  const auto broken = has_run ? BrokenByOvertaking(world, *apply) : std::nullopt;
+  findings.ExpectUnless(broken, Property::kRealmHeldThroughTheProof, !attributed || ours, [&] {
     return absl::StrCat(
         context.Name(),
         ": attributed convergence to an Apply although the database changed afterwards");
@@ -447,15 +449,18 @@ void Comparer::Takeover(const SentWrite& write, Findings& findings) {
 }
 
 bool WasOvertaken(const sim::World& world, const OperationTruth& apply) {
-  const std::string& last = world.truth.databases[apply.database]->last_changed_by;
-  if (last == apply.id) return false;
-  // The assumption lease-is-not-removed. An earlier holder that has lost its Lease to a user can
-  // write at any time, and nothing shows that to a successor whose own Lease is intact.
+  return world.truth.databases[apply.database]->last_changed_by != apply.id;
+}
+
+std::optional<sim::Assumption> BrokenByOvertaking(const sim::World& world,
+                                                  const OperationTruth& apply) {
   const sim::Entry* entry = world.Find(apply.resource);
   const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
   const bool has_kept_its_lease =
       !apply.realm_moved && resource.proof != nullptr && HoldsProofsRealm(world, resource);
-  return !(world.truth.exclusion_ended && has_kept_its_lease);
+  const bool is_unseen =
+      has_kept_its_lease && world.truth.databases[apply.database]->changed_without_lease;
+  return BrokenIf(is_unseen, sim::Assumption::kLeaseIsNotRemoved);
 }
 
 bool HasWatchedLapse(const PassTrace& trace, const api::Lease& lease, int64_t now_ms) {

@@ -41,8 +41,9 @@ void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool pr
     return absl::StrCat(api::ShortName(trace.resource), ": unsound verdict \"",
                         VerdictName(checked.verdict), "\": ", *checked.unsound);
   };
-  findings.Expect(Property::kEveryVerdictIsSound, !checked.unsound.has_value(), describe,
-                  CheckId::Here(static_cast<int>(checked.verdict)));
+  findings.ExpectUnless(checked.broken, Property::kEveryVerdictIsSound,
+                        !checked.unsound.has_value(), describe,
+                        CheckId::Here(static_cast<int>(checked.verdict)));
   const bool doubt = checked.verdict == Verdict::kUnaccounted;
   const bool account =
       checked.verdict == Verdict::kAccounted || checked.verdict == Verdict::kPartial;

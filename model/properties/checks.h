@@ -91,6 +91,10 @@ const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::ap
 // Whether another operation was the last to change the database that a schema's `apply` opened, so
 // that its open proof must not credit it.
 bool WasOvertaken(const sim::World& world, const sim::OperationTruth& apply);
+// Returns lease-is-not-removed if that other operation had lost its Lease to a user. It can then
+// write at any time, and nothing shows that to an `apply` whose own Lease is intact.
+std::optional<sim::Assumption> BrokenByOvertaking(const sim::World& world,
+                                                  const sim::OperationTruth& apply);
 // Whether the process of the pass has observed `lease` unchanged for its full duration.
 bool HasWatchedLapse(const PassTrace& trace, const lifecycle::api::Lease& lease, int64_t now_ms);
 // Returns the Lease of another holder that a claim or a proof is waiting for after a fault-free

@@ -344,7 +344,7 @@ bool EndState::IdleResourceAsks(const ResourceView& view) const {
 }
 
 bool EndState::AsksForAPerson(const ResourceView& view) const {
-  if (IsBlockedByRejection(world_, view) || DeletionWaitsForADependent(world_, view)) return true;
+  if (DeletionWaitsForADependent(world_, view)) return true;
   if (WaitsBehindAnotherResource(world_, view) || StatusNamesAny(view, LostPods(world_)))
     return true;
   if (NamespaceWaitsForAPod(world_, view) || DeletionWaitsForItsUser(view)) return true;
@@ -360,16 +360,27 @@ engine::StateStatus EndState::Status() const {
   for (const sim::Entry& entry : world_.objects) {
     const ResourceView view = ViewOf(entry.object);
     if (view.key == nullptr || IsInSync(world_, view)) continue;
-    if (!AsksForAPerson(view)) return engine::StateStatus::kOpen;
+    if (!IsBlockedByRejection(world_, view) && !AsksForAPerson(view))
+      return engine::StateStatus::kOpen;
     status = engine::StateStatus::kWaiting;
   }
   return status;
 }
 
+bool EndState::WaitsForARejectionToEnd() const {
+  if (world_.truth.rejections.empty()) return false;
+  return absl::c_any_of(world_.objects, [&](const sim::Entry& entry) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key == nullptr || IsInSync(world_, view)) return false;
+    return IsBlockedByRejection(world_, view) && !AsksForAPerson(view);
+  });
+}
+
 Hang EndState::DescribeHang() const {
   for (const sim::Entry& entry : world_.objects) {
     const ResourceView view = ViewOf(entry.object);
-    if (view.key == nullptr || IsInSync(world_, view) || AsksForAPerson(view)) continue;
+    if (view.key == nullptr || IsInSync(world_, view)) continue;
+    if (IsBlockedByRejection(world_, view) || AsksForAPerson(view)) continue;
     return {RecoveryPropertyOf(world_, view), WhereItIsStuck(view)};
   }
   return {RecoveryPropertyOf(world_, ResourceView()), "the controllers never become idle"};

@@ -35,6 +35,9 @@ class EndState {
   // and otherwise kOpen.
   engine::StateStatus Status() const;
 
+  // Whether some resource counts as waiting only under the assumption rejections-end.
+  bool WaitsForARejectionToEnd() const;
+
   // Describes the first resource that is neither in sync nor asks for a person.
   Hang DescribeHang() const;
 

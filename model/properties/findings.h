@@ -5,9 +5,11 @@
 #define MODEL_PROPERTIES_FINDINGS_H_
 
 #include <functional>
+#include <optional>
 
 #include "absl/strings/string_view.h"
 #include "engine/run.h"
+#include "model/properties/excuses.h"
 #include "model/properties/properties.h"
 
 namespace model {
@@ -80,6 +82,13 @@ class Findings {
   void Expect(Property property, bool holds, engine::TextFn text, CheckId check = CheckId::Here()) {
     Premise(property);
     if (!holds) Violate(property, text, check);
+  }
+  // Like Expect, but a violation is counted as excused if `broken` is set. That is the assumption
+  // in force whose breach has caused it.
+  void ExpectUnless(std::optional<sim::Assumption> broken, Property property, bool holds,
+                    engine::TextFn text, CheckId check = CheckId::Here()) {
+    if (broken && !holds) return Reach(GoalOf(Excuse{*broken, property}));
+    Expect(property, holds, text, check);
   }
   // Reports that a scenario goal was reached.
   void Reach(uint32_t goal) {

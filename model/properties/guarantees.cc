@@ -26,6 +26,7 @@ namespace model {
 namespace {
 
 namespace api = lifecycle::api;
+using sim::Assumption;
 using sim::Count;
 using sim::OperationTruth;
 
@@ -34,10 +35,11 @@ using sim::OperationTruth;
 void PlanRunsOnce(const sim::World& world, const sim::Database& database, Findings& findings) {
   if (database.in_force == 0 && database.repeated_by.empty()) return;
   const OperationTruth* again = world.truth.operations.Get(database.repeated_by);
-  const bool by_kubernetes = world.truth.assumptions.Has(sim::Assumption::kJobRunsOnce) &&
+  const bool by_kubernetes = world.truth.assumptions.Has(Assumption::kJobRunsOnce) &&
                              again != nullptr && again->created == Count::kOne &&
                              again->executions == Count::kMore && world.truth.second_pods;
-  findings.Expect(Property::kSqlRunsOnce, again == nullptr || by_kubernetes, [&] {
+  const auto broken = BrokenIf(by_kubernetes, Assumption::kJobRunsOnce);
+  findings.ExpectUnless(broken, Property::kSqlRunsOnce, again == nullptr, [&] {
     return absl::StrCat(database.repeated_by, " ran statements of a plan that had been run");
   });
 }
@@ -101,18 +103,20 @@ bool IsExecuting(const sim::World& world, const OperationTruth& operation) {
 }
 
 void OneExecutorPerRealm(const sim::World& world, Findings& findings) {
-  if (world.truth.exclusion_ended) return;  // The assumption lease-is-not-removed.
   std::vector<const OperationTruth*> executing;
   for (const auto& entry : world.truth.operations) {
     const OperationTruth& operation = entry.second;
     if (!operation.mutating || !IsExecuting(world, operation)) continue;
-    const auto other = absl::c_find_if(executing, [&](const OperationTruth* one) {
-      return one->coordination_digest == operation.coordination_digest ||
-             (one->database >= 0 && one->database == operation.database);
-    });
-    findings.Expect(Property::kOneExecutorPerRealm, other == executing.end(), [&] {
-      return absl::StrCat("two executors in one realm: ", (*other)->id, " and ", operation.id);
-    });
+    findings.Premise(Property::kOneExecutorPerRealm);
+    for (const OperationTruth* other : executing) {
+      const bool collides = other->coordination_digest == operation.coordination_digest ||
+                            (other->database >= 0 && other->database == operation.database);
+      const auto broken =
+          BrokenIf(operation.lease_removed || other->lease_removed, Assumption::kLeaseIsNotRemoved);
+      findings.ExpectUnless(broken, Property::kOneExecutorPerRealm, !collides, [&] {
+        return absl::StrCat("two executors in one realm: ", other->id, " and ", operation.id);
+      });
+    }
     executing.push_back(&operation);
   }
 }
@@ -139,8 +143,11 @@ void OperatorStopsNoExecutor(const CheckContext& context, const ResourceView& be
   for (const auto& entry : context.world.truth.operations) {
     const OperationTruth& apply = entry.second;
     if (apply.resource_uid != before.meta->uid() || !sim::CanRun(context.world, apply)) continue;
-    const bool unprotected = HasOperatorFinalizer(before) && !HasOperatorFinalizer(after) &&
-                             NeedsTheFinalizer(context.world, apply);
+    const bool lets_go = HasOperatorFinalizer(before) && !HasOperatorFinalizer(after);
+    const bool unprotected = lets_go && NeedsTheFinalizer(context.world, apply);
+    // Only a lost Apply can run without anything that shows it to the operator.
+    if (lets_go && !unprotected)
+      findings.Reach(GoalOf(Excuse{apply.lost.value(), Property::kOperatorStopsNoExecutor}));
     if (unprotected && Admit(FinalizerWindowOf(before, apply), context, findings)) continue;
     const bool stops = unprotected || TouchesExecutor(context.write, apply);
     findings.Expect(Property::kOperatorStopsNoExecutor, !stops, [&] {
@@ -156,34 +163,62 @@ bool IsStoredAndKept(const sim::World& world, const api::Key& key) {
   return entry != nullptr && api::MetaOf(*entry->object->message).deletion_timestamp_ms() == 0;
 }
 
-// Garbage collection must not reach an executor whose resource still exists. It is
-// OperatorStopsNoExecutor that keeps the resource.
+// Returns the assumption that a user has broken by erasing `resource` or its status. `after` is the
+// state since then.
+Assumption AssumptionAgainstErasing(const api::Key& resource, const sim::World& after) {
+  return after.Find(resource) == nullptr ? Assumption::kDeletionIsNotForced
+                                         : Assumption::kStatusIsNotLost;
+}
+
+// Returns the assumption in force whose breach exposes `apply` to garbage collection, if any.
+// `owner` is its resource, or an empty view if that is gone.
+std::optional<Assumption> BrokenByDeletion(const sim::World& world, const OperationTruth& apply,
+                                           const ResourceView& owner) {
+  if (sim::Contains(world.truth.deleted_namespaces, apply.resource.namespace_) &&
+      world.truth.assumptions.Has(Assumption::kNamespaceOutlivesItsRuns)) {
+    return Assumption::kNamespaceOutlivesItsRuns;
+  }
+  if (HasOperatorFinalizer(owner)) return std::nullopt;
+  // Only a user can have removed the finalizer: OperatorStopsNoExecutor judges the operator.
+  const Assumption broken = owner.key != nullptr ? Assumption::kDeletionIsNotForced
+                                                 : AssumptionAgainstErasing(apply.resource, world);
+  return BrokenIf(world.truth.assumptions.Has(broken), broken);
+}
+
+// Garbage collection must not reach an executor. A Job that a user has deleted or detached is that
+// user's own act on the executor.
 void DeletionStopsNoExecutor(const sim::World& before, const sim::World& after,
                              const Contract& contract, Findings& findings) {
   for (const sim::PodRun& run : before.runs) {
     const OperationTruth* apply = before.truth.operations.Get(run.operation_id);
     if (apply == nullptr || !apply->mutating || run.state != sim::RunState::kRunning) continue;
-    const sim::Entry* resource = before.Find(apply->resource);
     const api::Key pod{api::Kind::kPod, run.namespace_, run.pod_name};
-    if (resource == nullptr || !IsStoredAndKept(before, pod)) continue;
+    if (!IsStoredAndKept(before, pod)) continue;
     const api::Job* job = sim::JobOf(before, before.Find(pod)->object->As<api::Pod>());
     const bool is_intact = job != nullptr && !IsTerminal(*job) &&
                            IsStoredAndKept(before, api::KeyOf(*job)) &&
-                           sim::ControlledBy(job->metadata(), ViewOf(resource->object).meta->uid());
+                           sim::ControlledBy(job->metadata(), apply->resource_uid);
     if (!is_intact) continue;
 
+    const sim::Entry* resource = before.Find(apply->resource);
+    const bool has_owner =
+        resource != nullptr && ViewOf(resource->object).meta->uid() == apply->resource_uid;
+    const ResourceView owner = ViewOf(has_owner ? resource->object : nullptr);
+    // In these designs the operator itself lets go too early, which is reported at that write.
+    const bool lets_go_early = contract.Admits(AdmittedWindow::kLostStatusDeleted) ||
+                               contract.Admits(AdmittedWindow::kUnresolvedRunDeleted);
+    const bool is_forced = apply->lost == Assumption::kDeletionIsNotForced;
+    if (lets_go_early && !HasOperatorFinalizer(owner) && !is_forced) continue;
+
+    const std::optional<Assumption> broken = BrokenByDeletion(before, *apply, owner);
     const bool stops = !IsStoredAndKept(after, pod) || !IsStoredAndKept(after, api::KeyOf(*job));
     const bool with_namespace = sim::Contains(before.truth.deleted_namespaces, run.namespace_);
-    if (with_namespace && before.truth.assumptions.Has(sim::Assumption::kNamespaceOutlivesItsRuns))
-      continue;
-    // Only a user can have removed the finalizer: OperatorStopsNoExecutor judges the operator.
-    const bool is_forced = !HasOperatorFinalizer(ViewOf(resource->object));
-    if (is_forced && before.truth.assumptions.Has(sim::Assumption::kDeletionIsNotForced)) continue;
-    if (stops && !with_namespace && contract.Admits(AdmittedWindow::kForegroundDeletion)) {
+    const bool is_foreground = has_owner && !broken && !with_namespace;
+    if (stops && is_foreground && contract.Admits(AdmittedWindow::kForegroundDeletion)) {
       findings.Reach(GoalOf(AdmittedWindow::kForegroundDeletion));
       continue;
     }
-    findings.Expect(Property::kOperatorStopsNoExecutor, !stops, [&] {
+    findings.ExpectUnless(broken, Property::kOperatorStopsNoExecutor, !stops, [&] {
       return absl::StrCat(api::ShortName(apply->resource), ": its deletion stops ", run.pod_name,
                           ", which is running SQL");
     });
@@ -199,10 +234,11 @@ void NoClaimIsErased(const sim::World& before, const sim::World& after, Findings
     const OperationTruth& run = entry.second;
     if (!run.mutating || !run.open || run.executions == Count::kNone) continue;
     const bool is_gone = after.Find(run.resource) == nullptr;
-    const sim::Assumption assumption =
-        is_gone ? sim::Assumption::kDeletionIsNotForced : sim::Assumption::kStatusIsNotLost;
-    if (before.truth.assumptions.Has(assumption)) continue;
-    findings.Expect(Property::kNoRunIsForgotten, after.truth.operations.Get(run.id)->open, [&] {
+    const Assumption assumption = AssumptionAgainstErasing(run.resource, after);
+    const auto broken = BrokenIf(before.truth.assumptions.Has(assumption), assumption);
+    const OperationTruth* since = after.truth.operations.Get(run.id);
+    const bool is_kept = since != nullptr && since->open;
+    findings.ExpectUnless(broken, Property::kNoRunIsForgotten, is_kept, [&] {
       return absl::StrCat(api::ShortName(run.resource), ": the run ", run.id, " was lost with the ",
                           is_gone ? "resource" : "status");
     });
@@ -344,7 +380,7 @@ void NoLeaseIsLeftInSilence(const CheckContext& context, const ResourceView& bef
   }
 }
 
-// The other way to a held Lease that no record names: it is taken after the record has gone.
+// The second way to a held Lease that no record names: it is taken after the record has gone.
 void NoLeaseIsTakenInSilence(const CheckContext& context, Findings& findings) {
   const SentWrite& write = context.write;
   if (write.request.key.kind != api::Kind::kLease || write.after == nullptr) return;
@@ -354,16 +390,33 @@ void NoLeaseIsTakenInSilence(const CheckContext& context, Findings& findings) {
       write.before != nullptr && write.before->As<api::Lease>().spec().holder_identity() == holder;
   if (holder.empty() || is_renewal) return;
   const OperationTruth* operation = HolderOf(context.world, lease);
-  // The assumptions status-is-not-lost and deletion-is-not-forced.
-  if (operation != nullptr && operation->lost) return;
+  const std::optional<Assumption> broken = operation != nullptr ? operation->lost : std::nullopt;
   const bool silent = !IsNamedByARecord(context.world, lease);
-  if (silent && context.trace.resumed &&
+  if (silent && !broken && context.trace.resumed &&
       Admit(AdmittedWindow::kLeaseOfRetiredClaim, context, findings))
     return;
-  findings.Expect(Property::kNothingIsLeftInSilence, !silent, [&] {
+  findings.ExpectUnless(broken, Property::kNothingIsLeftInSilence, !silent, [&] {
     return absl::StrCat(context.Name(), ": took the Lease ", lease.metadata().name(),
                         " for an operation that no record names");
   });
+}
+
+// The third way: a user's action erases the record. Only an assumption permits that.
+void NoLeaseLosesItsRecord(const sim::World& before, const sim::World& after, Findings& findings) {
+  for (const auto& entry : after.truth.operations) {
+    const OperationTruth& holder = entry.second;
+    if (holder.holder.empty()) continue;
+    const api::Lease* lease = LeaseOf(after, holder.coordination_digest);
+    const bool is_held = lease != nullptr && lease->spec().holder_identity() == holder.holder;
+    if (!is_held || !IsNamedByARecord(before, *lease)) continue;
+    const Assumption assumption = AssumptionAgainstErasing(holder.resource, after);
+    const auto broken = BrokenIf(before.truth.assumptions.Has(assumption), assumption);
+    const bool is_named = IsNamedByARecord(after, *lease);
+    findings.ExpectUnless(broken, Property::kNothingIsLeftInSilence, is_named, [&] {
+      return absl::StrCat(api::ShortName(holder.resource), ": the Lease ", lease->metadata().name(),
+                          " stays held, and the record that named it was erased");
+    });
+  }
 }
 
 }  // namespace
@@ -388,7 +441,10 @@ void CheckGuaranteesOfStep(const sim::World& before, const sim::World& after,
                            Findings& findings) {
   if (step.kind() == sim::StepKind::kCollect)
     DeletionStopsNoExecutor(before, after, contract, findings);
-  if (step.kind() == sim::StepKind::kPerson) NoClaimIsErased(before, after, findings);
+  if (step.kind() == sim::StepKind::kPerson) {
+    NoClaimIsErased(before, after, findings);
+    NoLeaseLosesItsRecord(before, after, findings);
+  }
 }
 
 void CheckGuaranteesOfState(const sim::World& world, Findings& findings) {

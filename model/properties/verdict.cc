@@ -64,9 +64,10 @@ class WriteChecker {
   }
 
  private:
-  void Add(Verdict verdict, const OperationTruth* operation, Unsound unsound) {
+  void Add(Verdict verdict, const OperationTruth* operation, Unsound unsound,
+           std::optional<sim::Assumption> broken = std::nullopt) {
     verdicts_.push_back({verdict, operation == nullptr ? std::string() : operation->id,
-                         std::move(unsound), write_.position});
+                         std::move(unsound), write_.position, broken});
   }
 
   // --- dispatch ---
@@ -81,10 +82,45 @@ class WriteChecker {
     if (operation == nullptr) {
       Add(Verdict::kDispatch, nullptr, "no claim ever reserved this name");
     } else if (operation->mutating) {
-      Add(Verdict::kDispatch, operation, UnsoundDispatch(*operation));
+      OfDispatch(*operation);
     } else {
       Add(Verdict::kDispatchReadOnly, operation, UnsoundReading(*operation));
     }
+  }
+
+  // Reports the first reason that no assumption excuses, if there is one.
+  void OfDispatch(const OperationTruth& operation) {
+    constexpr auto kRemoved = sim::Assumption::kLeaseIsNotRemoved;
+    // A pause can outlast the Lease, but then also the dispatch deadline, so no executor starts.
+    const bool is_too_late = trace_.resumed && world_.now_ms >= operation.dispatch_not_after_ms;
+    if (Unsound unsound = UnsoundDispatch(operation); unsound || is_too_late)
+      return Add(Verdict::kDispatch, &operation, unsound);
+    if (Unsound unsound = UnsoundLease(operation)) {
+      return Add(Verdict::kDispatch, &operation, unsound,
+                 BrokenIf(trace_.resumed && operation.lease_removed, kRemoved));
+    }
+    Unsound unsound;
+    for (const auto& [id, other] : world_.truth.operations) {
+      const bool is_neighbour = id != operation.id && other.mutating &&
+                                other.coordination_digest == operation.coordination_digest;
+      if (!is_neighbour || !sim::CanRun(world_, other)) continue;
+      unsound = absl::StrCat("another operation of the realm can still run: ", id);
+      if (!other.lease_removed) return Add(Verdict::kDispatch, &operation, unsound);
+    }
+    Add(Verdict::kDispatch, &operation, unsound, BrokenIf(unsound.has_value(), kRemoved));
+  }
+
+  // The operation's claim must be stored.
+  Unsound UnsoundLease(const OperationTruth& operation) const {
+    const api::Lease* lease = LeaseOf(world_, operation.coordination_digest);
+    if (lease == nullptr || lease->spec().holder_identity() != operation.holder) {
+      return "the stored Lease names another holder";
+    }
+    // No pass can see a user edit the epoch during its pause. A real loss also changes the holder.
+    const ResourceView view = ViewOf(world_.Find(operation.resource)->object);
+    if (!trace_.resumed && EpochOf(*lease) != view.claim->lease_epoch())
+      return "the stored Lease has another epoch";
+    return std::nullopt;
   }
 
   Unsound UnsoundDispatch(const OperationTruth& operation) const {
@@ -94,26 +130,6 @@ class WriteChecker {
     const ResourceView view = ViewOf(entry == nullptr ? nullptr : entry->object);
     if (view.claim == nullptr || view.claim->id() != operation.id) return "the claim is gone";
     if (!view.claim->dispatch_started()) return "the claim's mark is not stored";
-    // A resumed pass is exempt if its dispatch deadline passed or a user removed the Lease.
-    if (trace_.resumed &&
-        (world_.now_ms >= operation.dispatch_not_after_ms || world_.truth.exclusion_ended)) {
-      return std::nullopt;
-    }
-    const api::Lease* lease = LeaseOf(world_, operation.coordination_digest);
-    if (lease == nullptr || lease->spec().holder_identity() != operation.holder) {
-      return "the stored Lease names another holder";
-    }
-    // No pass can see a user edit the epoch during its pause. A real loss also changes the holder.
-    if (!trace_.resumed && EpochOf(*lease) != view.claim->lease_epoch())
-      return "the stored Lease has another epoch";
-    for (const auto& [id, other] : world_.truth.operations) {
-      if (world_.truth.exclusion_ended) break;
-      if (id != operation.id && other.mutating &&
-          other.coordination_digest == operation.coordination_digest &&
-          sim::CanRun(world_, other)) {
-        return absl::StrCat("another operation of the realm can still run: ", id);
-      }
-    }
     const auto approval = world_.truth.approvals.find(operation.approval_uid);
     if (approval != world_.truth.approvals.end()) {
       for (const std::string& spender : approval->second.spent_by) {
@@ -398,15 +414,17 @@ class WriteChecker {
             ? OperationById(world_, before.status().pending_observation().apply_operation_id())
             : nullptr;
     Unsound unsound;
+    std::optional<sim::Assumption> broken;
     if (apply == nullptr || !apply->finished_ok || apply->database < 0) {
       unsound = "no Apply completed";
     } else {
       const sim::Database& changed = *world_.truth.databases[apply->database];
       if (WasOvertaken(world_, *apply)) {
         unsound = absl::StrCat("the database was changed since by ", changed.last_changed_by);
+        broken = BrokenByOvertaking(world_, *apply);
       }
     }
-    Add(Verdict::kAttribute, apply, unsound);
+    Add(Verdict::kAttribute, apply, unsound, broken);
   }
 
   // --- the realm ---
@@ -418,11 +436,12 @@ class WriteChecker {
     const std::string& after = write_.after->As<api::Lease>().spec().holder_identity();
     if (before.empty() || before == after) return;
     const OperationTruth* holder = OperationByHolder(world_, before);
-    const bool can_run =
-        holder != nullptr && !world_.truth.exclusion_ended && sim::CanRun(world_, *holder);
+    const bool can_run = holder != nullptr && sim::CanRun(world_, *holder);
     if (!after.empty() || write_.writes.Has(Write::kLeaseEvicted)) {
+      // A user may have shortened the Lease.
       Add(Verdict::kTakeOver, holder,
-          can_run ? Unsound("the Lease holder can still run") : Unsound());
+          can_run ? Unsound("the Lease holder can still run") : Unsound(),
+          BrokenIf(can_run && holder->lease_removed, sim::Assumption::kLeaseIsNotRemoved));
       return;
     }
     Unsound unsound;

@@ -155,7 +155,8 @@ class VerdictTest : public testing::Test {
     std::vector<std::string> said;
     for (const CheckedVerdict& checked : VerdictsOf(write)) {
       said.push_back(absl::StrCat(VerdictName(checked.verdict), " of ", checked.operation,
-                                  checked.unsound ? ", but " : "", checked.unsound.value_or("")));
+                                  checked.unsound ? ", but " : "", checked.unsound.value_or(""),
+                                  checked.broken ? " (excused)" : ""));
     }
     return absl::StrJoin(said, "; ");
   }
@@ -219,6 +220,16 @@ TEST_F(DispatchVerdictTest, UnsoundWhileAnotherApplyCanRun) {
   EXPECT_EQ(Dispatch(), "dispatch of op, but another operation of the realm can still run: other");
   Truth("other").coordination_digest = api::DigestOf("another realm");
   EXPECT_EQ(Dispatch(), "dispatch of op");
+}
+
+TEST_F(DispatchVerdictTest, ARemovedLeaseExcusesOnlyTheOverlapWithItsHolder) {
+  Apply("evicted").lease_removed = true;
+  LetRun("evicted");
+  EXPECT_EQ(Dispatch(),
+            "dispatch of op, but another operation of the realm can still run: evicted (excused)");
+  Apply("other");
+  LetRun("other");
+  EXPECT_EQ(Dispatch(), "dispatch of op, but another operation of the realm can still run: other");
 }
 
 TEST_F(DispatchVerdictTest, NotUnderAnApprovalThatAnotherUsed) {
@@ -617,7 +628,7 @@ TEST_F(FinalizerVerdictTest, StaysWhileAnApplyCanRun) {
             "finalizer off of , but an Apply of the resource can still run");
   EXPECT_EQ(LetGo(api::PtahMigration()),
             "finalizer off of , but an Apply of the resource can still run");
-  Truth("op").lost = true;
+  Truth("op").lost = sim::Assumption::kStatusIsNotLost;
   EXPECT_EQ(LetGo(api::PtahSchema()), "finalizer off of ") << "a restore lost its record";
 }
 

@@ -79,11 +79,12 @@ constexpr AssumptionInfo kAssumptions[] = {
      .statement = "Nobody removes the operator's finalizer in order to delete a resource whose "
                   "Apply is unsettled.",
      .faults = "person { what: 'remove-finalizers' }",
-     .scenarios = "schema-deletion-forced migration-deletion-forced",
+     .scenarios = "schema-deletion-forced-rival migration-deletion-forced-rival",
      .checked =
          "The finalizer is removed at any time, before or after a deletion. The operator restores "
          "it unless the deletion has begun. The Lease still excludes other Applies, and no SQL "
-         "runs twice or without authorization (schema-deletion-forced, migration-deletion-forced).",
+         "runs twice or without authorization (schema-deletion-forced, migration-deletion-forced, "
+         "schema-deletion-forced-rival, migration-deletion-forced-rival).",
      .without = "Garbage collection stops the executor. The run's outcome is not recorded, and its "
                 "Lease is left to expire.",
      .why = "The API server accepts no new finalizer once a deletion has begun.",
@@ -111,8 +112,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .faults = "person { what: 'delete-lease' } world { rival_rounds: 1 }",
      .scenarios = "schema-lease-deleted migration-lease-taken",
      .checked = "The Lease is deleted at any time, except under such a paused manager. The run is "
-                "recorded as unknown, and every property "
-                "other than mutual exclusion holds (schema-lease-deleted, migration-lease-taken).",
+                "recorded as unknown, and all other operations still exclude each other "
+                "(schema-lease-deleted, migration-lease-taken).",
      .without = "Two executors change the database at once, a schema credits its Apply although "
                 "the earlier holder wrote after it, or a deposed manager locks the database until "
                 "the Lease expires.",
@@ -187,6 +188,12 @@ constexpr AssumptionInfo kAssumptions[] = {
 }  // namespace
 
 std::span<const AssumptionInfo> Assumptions() { return kAssumptions; }
+
+const AssumptionInfo& InfoOf(sim::Assumption assumption) {
+  const AssumptionInfo& info = kAssumptions[static_cast<size_t>(assumption)];
+  STOPGAP_CHECK(info.assumption == assumption, "the assumptions are not in the order of the enum");
+  return info;
+}
 
 absl::StatusOr<const AssumptionInfo*> AssumptionByName(absl::string_view name) {
   std::vector<absl::string_view> names;

@@ -31,6 +31,8 @@ struct AssumptionInfo {
 // Returns all assumptions, in the order in which reports list them.
 std::span<const AssumptionInfo> Assumptions();
 
+const AssumptionInfo& InfoOf(sim::Assumption assumption);
+
 // Errors: InvalidArgument that lists the valid names.
 absl::StatusOr<const AssumptionInfo*> AssumptionByName(absl::string_view name);
 

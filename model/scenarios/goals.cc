@@ -10,6 +10,7 @@
 #include "lifecycle/api/names.h"
 #include "model/passes/contract.h"
 #include "model/passes/writes.h"
+#include "model/properties/excuses.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/state/step.h"
 
@@ -162,6 +163,10 @@ Goals::Goals(const std::vector<std::string>& asked) {
   }
   for (const absl::string_view window : WindowNames())
     names_.push_back(absl::StrCat("window ", window));
+  for (const Excuse& excuse : kExcuses) {
+    STOPGAP_CHECK(GoalOf(excuse) == names_.size(), "an excuse has the number of another goal");
+    names_.push_back(absl::StrCat("excuse ", InfoOf(excuse.property).name));
+  }
   for (const sim::StepKind kind : kStepKinds) names_.push_back(StepGoal(kind));
   for (uint32_t goal = 0; goal < names_.size(); ++goal) numbers_[names_[goal]] = goal;
   for (const std::string& name : asked) {
@@ -175,7 +180,7 @@ Goals::Goals(const std::vector<std::string>& asked) {
 uint32_t Goals::OfVerdict(Verdict verdict) const { return static_cast<uint32_t>(verdict); }
 
 uint32_t Goals::OfStep(sim::StepKind kind) const {
-  return kVerdictCount + kAdmittedWindowCount + static_cast<uint32_t>(kind);
+  return kVerdictCount + kAdmittedWindowCount + std::size(kExcuses) + static_cast<uint32_t>(kind);
 }
 
 std::optional<uint32_t> Goals::OfText(absl::string_view kind, absl::string_view name) const {

@@ -41,8 +41,8 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families);
 // Assigns the numbers by which the engine identifies goals.
 class Goals {
  public:
-  // `asked` lists the scenario's goals. Verdicts, windows and step kinds always have a number;
-  // other goals have one only if listed.
+  // `asked` lists the scenario's goals. Verdicts, windows, excuses and step kinds always have a
+  // number; other goals have one only if listed.
   explicit Goals(const std::vector<std::string>& asked);
 
   uint32_t OfVerdict(Verdict verdict) const;

@@ -1,6 +1,8 @@
 #include "reports/gate/result.h"
 
 #include <algorithm>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -77,6 +79,21 @@ void AddAssumptions(const GateReport& report, Result& result) {
     for (const ScenarioReport& scenario : report.scenarios()) {
       if (scenario.scenario().ends_with(suffix)) assumption.set_dropped(true);
     }
+  }
+}
+
+void SumExcuses(GateReport& report) {
+  std::map<std::pair<std::string, std::string>, uint64_t> sums;
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    for (const ExcuseReport& one : scenario.excused())
+      sums[{one.assumption(), one.property()}] += one.cases();
+  }
+  report.clear_excused();
+  for (const auto& [names, cases] : sums) {
+    ExcuseReport& sum = *report.add_excused();
+    sum.set_assumption(names.first);
+    sum.set_property(names.second);
+    sum.set_cases(cases);
   }
 }
 
@@ -203,6 +220,7 @@ Result ResultOf(const GateReport& report) {
   }
   AddRegressions(report, result);
   *result.mutable_gate() = report;
+  SumExcuses(*result.mutable_gate());
   AddGuarantees(*result.mutable_gate());
   result.mutable_causes()->Swap(result.mutable_gate()->mutable_causes());
   return result;

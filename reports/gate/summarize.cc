@@ -13,6 +13,7 @@
 #include "model/passes/writes.h"
 #include "model/properties/properties.h"
 #include "model/safety_records.h"
+#include "model/scenarios/assumptions.h"
 
 namespace reports {
 namespace {
@@ -24,6 +25,16 @@ void AddCounted(const std::map<std::string, uint64_t>& counts,
     Counted* counted = into.Add();
     counted->set_text(text);
     counted->set_states(states);
+  }
+}
+
+void AddExcused(const model::ExcuseCounts& counts, ScenarioReport& report) {
+  for (size_t at = 0; at < counts.size(); ++at) {
+    if (counts[at] == 0) continue;
+    ExcuseReport& excuse = *report.add_excused();
+    excuse.set_assumption(std::string(model::InfoOf(model::kExcuses[at].assumption).name));
+    excuse.set_property(std::string(model::InfoOf(model::kExcuses[at].property).name));
+    excuse.set_cases(counts[at]);
   }
 }
 
@@ -196,6 +207,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
     AddViolation(violation, report);
   }
   for (const model::FoundWindow& found : result.admitted) AddAdmitted(found, report);
+  AddExcused(result.excused, report);
   if (result.ended == engine::Ended::kBudget) {
     for (const std::string& goal : result.unreached) report.add_goals_skipped(goal);
   } else if (result.ended != engine::Ended::kFirstViolation) {

@@ -151,8 +151,16 @@ std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) 
     if (!options.assumptions) break;
     lines.push_back(absl::StrCat("assumption ", one.name(), one.dropped() ? " (DROPPED): " : ": ",
                                  one.statement()));
+    for (const ExcuseReport& excuse : result.gate().excused()) {
+      if (excuse.assumption() == one.name()) lines.push_back("excused: " + ExcuseText(excuse));
+    }
   }
   return lines;
+}
+
+std::string ExcuseText(const ExcuseReport& excuse) {
+  return absl::StrCat(excuse.property(), " in ", Plural(excuse.cases(), "case"), ", by ",
+                      excuse.assumption());
 }
 
 std::string FiguresText(const google::protobuf::RepeatedPtrField<Figure>& figures) {

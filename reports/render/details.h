@@ -35,6 +35,9 @@ std::string FiguresText(const google::protobuf::RepeatedPtrField<Figure>& figure
 // Returns, for example, "creates the Job: lifecycle/dispatch/driver.cc:152, CreateJob".
 std::string PlaceText(const PlaceReport& place);
 
+// Returns, for example, "sql-runs-once in 12 cases, by job-runs-once".
+std::string ExcuseText(const ExcuseReport& excuse);
+
 }  // namespace reports
 
 #endif  // REPORTS_RENDER_DETAILS_H_

@@ -18,6 +18,9 @@
 namespace reports {
 namespace {
 
+// Follows the result of an excused property, and the name of an assumption that excuses one.
+constexpr char kExcusedMark[] = "*";
+
 // Returns "label:  text", wrapped to 100 columns with a hanging indent.
 std::string SummaryLine(const std::string& label, const std::string& text) {
   constexpr size_t kLabelColumns = 13, kLabelledColumns = 87;
@@ -134,11 +137,14 @@ size_t CountSupporting(const GateReport& report, uint64_t (PropertyReport::*coun
 std::string GuaranteesText(const GateReport& report) {
   std::string text;
   bool is_decided = true;
+  std::set<std::string> excused;  // The properties that no line has marked yet.
+  for (const ExcuseReport& excuse : report.excused()) excused.insert(excuse.property());
   for (const GuaranteeReport& guarantee : report.guarantees()) {
     const bool is_violated = guarantee.status() == GuaranteeReport::violated;
     is_decided &= guarantee.status() != GuaranteeReport::undecided && !is_violated;
     if (guarantee.status() == GuaranteeReport::undecided) continue;
-    const std::string& status = GuaranteeReport::Status_Name(guarantee.status());
+    std::string status = GuaranteeReport::Status_Name(guarantee.status());
+    if (excused.erase(guarantee.name()) > 0 && !is_violated) status += kExcusedMark;
     absl::StrAppendFormat(&text, "  %-11s%s\n",
                           is_violated ? absl::AsciiStrToUpper(status) : status,
                           guarantee.promise());
@@ -146,7 +152,8 @@ std::string GuaranteesText(const GateReport& report) {
   if (const size_t violated = CountSupporting(report, &PropertyReport::violations); violated > 0)
     absl::StrAppendFormat(&text, "  %-11s%d of the supporting properties\n", "VIOLATED", violated);
   if (!is_decided) return text;
-  absl::StrAppendFormat(&text, "  %-11s%d supporting properties", "hold",
+  absl::StrAppendFormat(&text, "  %-11s%d supporting properties",
+                        absl::StrCat("hold", excused.empty() ? "" : kExcusedMark),
                         CountSupporting(report, &PropertyReport::premises));
   if (!report.admitted().empty()) text += ", outside the admitted windows";
   if (!report.regressions().empty())
@@ -314,8 +321,8 @@ std::string GapsText(const GateReport& report) {
     text += SummaryLine("skipped", skipped);
   }
   if (const uint64_t cut = SumOver(report, &ScenarioReport::runs_cut); cut > 0)
-    text += SummaryLine("cut",
-                        Plural(cut, "run") + " at the end of a scenario, before their end state");
+    text +=
+        SummaryLine("cut", Plural(cut, "run") + " at the end of a scenario, before an end state");
   std::vector<std::string> unreached;
   const auto add = [&](size_t count, int all, const char* what) {
     if (count > 0) unreached.push_back(absl::StrCat(count, " of ", all, " ", what));
@@ -344,12 +351,15 @@ std::string BoundsText(const GateReport& report) {
 // Returns the lines that only --verbose prints.
 std::string SearchDetails(const GateReport& report) {
   constexpr GateTextOptions kAll = {.verbose = true};
+  std::vector<std::string> excused;
+  for (const ExcuseReport& excuse : report.excused()) excused.push_back(ExcuseText(excuse));
   return absl::StrCat(
       "\n",
       ShortList("unreached write: ", UnreachedItems(report.coverage().writes(), IsStoppedAt), kAll),
       ShortList("unreached rule: ", UnreachedItems(report.coverage().rules(), IsFollowed), kAll),
       ShortList("unreached property: ", UnreachedProperties(report), kAll),
-      ShortList("unreached goal: ", SkippedGoals(report), kAll), BoundsText(report),
+      ShortList("unreached goal: ", SkippedGoals(report), kAll),
+      ShortList("excused: ", excused, kAll), BoundsText(report),
       SummaryLine(
           "executed",
           absl::StrCat(SumOver(report, &ScenarioReport::passes), " passes, ",
@@ -375,11 +385,22 @@ std::string ExhaustiveSummary(const GateReport& report) {
 }
 
 std::string AssumptionsText(const Result& result) {
+  std::set<std::string> broken;
+  uint64_t cases = 0;
+  for (const ExcuseReport& excuse : result.gate().excused()) {
+    broken.insert(excuse.assumption());
+    cases += excuse.cases();
+  }
   std::vector<std::string> names;
   for (const AssumptionReport& one : result.assumptions()) {
-    if (!one.dropped()) names.push_back(one.name());
+    if (one.dropped()) continue;
+    names.push_back(absl::StrCat(one.name(), broken.contains(one.name()) ? kExcusedMark : ""));
   }
-  return SummaryLine("assumes", absl::StrJoin(names, ", ")) +
+  const std::string excused =
+      absl::StrCat(kExcusedMark, " ", Plural(cases, "violation"),
+                   " in runs that break an assumption; see --drop-assumption NAME");
+  return (cases > 0 ? SummaryLine("excused", excused) : "") +
+         SummaryLine("assumes", absl::StrJoin(names, ", ")) +
          SummaryLine("more", "--verbose for details; `stopgap explain NAME` for an assumption");
 }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "model/passes/contract.h"
 #include "model/passes/writes.h"
+#include "model/properties/excuses.h"
 #include "model/properties/properties.h"
 #include "model/properties/verdict.h"
 #include "model/scenarios/assumptions.h"
@@ -117,10 +118,16 @@ void DefineVerdicts(std::vector<DefinedName>& names) {
 
 void DefineAssumptions(std::vector<DefinedName>& names) {
   for (const model::AssumptionInfo& info : model::Assumptions()) {
+    std::vector<absl::string_view> excused;
+    for (const model::Excuse& excuse : model::kExcuses) {
+      if (excuse.assumption == info.assumption)
+        excused.push_back(model::InfoOf(excuse.property).name);
+    }
     names.push_back({.name = std::string(info.name),
                      .kind = "an assumption",
                      .definition = std::string(info.statement),
                      .details = DetailsOf({{"checked", info.checked},
+                                           {"excuses", absl::StrJoin(excused, ", ")},
                                            {"without it", info.without},
                                            {"reason", info.why},
                                            {"mitigation", info.mitigation}}),

@@ -132,6 +132,8 @@ void ChangeDatabase(World& world, size_t rival, bool next_migration) {
   if (index < 0) return;
   Database& database = world.truth.databases[index].Edit();
   database.last_changed_by = RivalOperationId(rival, world.rivals[rival]);
+  const OperationTruth* round = world.truth.operations.Get(database.last_changed_by);
+  database.changed_without_lease = round != nullptr && round->lease_removed;
   if (!next_migration) return;
   Database::File& file = database.files[PendingFiles(database).front()];
   file.committed = file.statements;

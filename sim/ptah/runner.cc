@@ -537,6 +537,7 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
   }
   database.last_changed_by = run->operation_id;
   database.changed_by_hand = false;
+  database.changed_without_lease = operation != nullptr && operation->lease_removed;
 }
 
 std::string FrameText(const RunReport& report) { return api::RenderFrame(report.frame); }

@@ -287,7 +287,7 @@ void ObserveCopy(World& world, Handle before, Handle after) {
   for (const std::string& id : lost) {
     OperationTruth& operation = world.truth.operations.Edit(id);
     operation.open = false;
-    operation.lost = true;
+    operation.lost = Assumption::kStatusIsNotLost;
   }
 }
 
@@ -296,7 +296,8 @@ void ObserveCopy(World& world, Handle before, Handle after) {
 void ObserveForcedDeletion(World& world, const StoredObject& resource) {
   if (!world.truth.assumptions.Has(Assumption::kDeletionIsNotForced)) return;
   const auto lose = [&](const std::string& id) {
-    if (world.truth.operations.contains(id)) world.truth.operations.Edit(id).lost = true;
+    if (world.truth.operations.contains(id))
+      world.truth.operations.Edit(id).lost = Assumption::kDeletionIsNotForced;
   };
   const auto lose_claim_and_release = [&](const auto& status) {
     lose(status.active_operation().id());

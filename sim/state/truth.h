@@ -109,13 +109,17 @@ struct OperationTruth {
   std::vector<FileEffect> effect;  // Mutating only: one entry per file to apply.
   bool finished_ok = false;        // Mutating only: the executor completed all its work.
   // A fault affected its Job, Pod or log, or its executor refused it for a cause that no manager
-  // can
-  // foresee. Either can justify an unknown outcome (fault-free-outcome-is-known).
+  // can foresee. Either can justify an unknown outcome (fault-free-outcome-is-known).
   bool disturbed = false;
   std::optional<Reading> reading;  // Read-only: the latest observation.
   bool open = true;                // The account is not settled.
-  bool lost = false;               // A restore or a forced deletion erased every record of it.
   bool rewritten = false;          // A restore changed the plan that its record names.
+  // Set if a restore or a forced deletion erased every record of it: the assumption that was
+  // broken.
+  std::optional<Assumption> lost;
+  // A user took its Lease while it could still write, against the assumption lease-is-not-removed.
+  // Other operations must still exclude each other.
+  bool lease_removed = false;
 
   friend bool operator==(const OperationTruth&, const OperationTruth&) = default;
 };
@@ -152,6 +156,8 @@ struct Database {
   // `changed_by_hand`, until the next Apply.
   std::string last_changed_by;
   bool changed_by_hand = false;
+  // OperationTruth::lease_removed of `last_changed_by`, which may have been forgotten since.
+  bool changed_without_lease = false;
   // The operation that executed an already applied statement, or empty. Tracked here because
   // reading the database would not reveal the damage.
   std::string repeated_by;
@@ -223,9 +229,6 @@ struct Truth {
   // The UIDs of migrations whose unresolved-run annotation a user has changed since their last
   // pass.
   std::vector<std::string> tampered_copies;
-  // A user removed a Lease from a holder that could still write, so mutual exclusion is no longer
-  // guaranteed.
-  bool exclusion_ended = false;
   std::vector<std::string> deleted_namespaces;  // Terminating or gone.
   int32_t apply_claims = 0;      // Apply claims stored so far, counted up to `apply_claims_max`.
   int32_t apply_claims_max = 2;  // One more than the number of Applies to explore.

@@ -44,8 +44,8 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
                coordination_digest, realm, plan_uid, approval_uid, dispatch_not_after_ms,
                execution_not_after_ms, grace_ms, created, creates_in_flight, job_names, repeated,
                job_uids, job_orders, read_back, executions, marked, marked_at_ms, refused_to,
-               realm_moved, database, effect, finished_ok, disturbed, reading, open, lost,
-               rewritten] = operation;
+               realm_moved, database, effect, finished_ok, disturbed, reading, open, rewritten,
+               lost, lease_removed] = operation;
   base::Hasher hasher;
   hasher.Text(id).Int(static_cast<uint64_t>(family));
   hasher.Int(static_cast<uint64_t>(resource.kind)).Text(resource.namespace_).Text(resource.name);
@@ -65,7 +65,8 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
   AbsorbEffects(effect, hasher);
   hasher.Bool(finished_ok).Bool(disturbed);
   AbsorbReading(reading, hasher);
-  hasher.Bool(open).Bool(lost).Bool(rewritten);
+  hasher.Bool(open).Bool(rewritten).Bool(lease_removed);
+  hasher.Int(lost ? 1 + static_cast<uint64_t>(*lost) : 0);
   return hasher.Finish();
 }
 
@@ -79,14 +80,14 @@ base::Hash128 ApprovalDigest(const std::string& uid, const ApprovalTruth& approv
 
 base::Hash128 DatabaseDigest(const Database& database) {
   const auto& [coordination_digest, identity_digest, secret, statements, in_force, files,
-               last_changed_by, changed_by_hand, repeated_by] = database;
+               last_changed_by, changed_by_hand, changed_without_lease, repeated_by] = database;
   base::Hasher hasher;
   hasher.Text(coordination_digest).Text(identity_digest).Text(secret);
   hasher.Int(base::Bits(statements))
       .Int(base::Bits(in_force))
       .Text(last_changed_by)
       .Int(files.size());
-  hasher.Bool(changed_by_hand).Text(repeated_by);
+  hasher.Bool(changed_by_hand).Bool(changed_without_lease).Text(repeated_by);
   for (const Database::File& file : files) {
     const auto& [version, file_statements, transactional, fails_at, committed, recorded, dirty,
                  run_again] = file;
@@ -191,8 +192,8 @@ void AbsorbRivals(const World& world, base::Hasher& hasher) {
 base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   const auto& [operations, approvals, rejections, databases, second_pods, kills_at_deadline,
                assumptions, verified_under, planned, pushes, authors, status_tampering_tried,
-               status_tampered, tampered_copies, exclusion_ended, deleted_namespaces, apply_claims,
-               apply_claims_max, replanning] = world.truth;
+               status_tampered, tampered_copies, deleted_namespaces, apply_claims, apply_claims_max,
+               replanning] = world.truth;
   // Constant within a scenario.
   static_cast<void>(second_pods);
   static_cast<void>(kills_at_deadline);
@@ -226,7 +227,7 @@ base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   for (const auto& [resource_uid, part, user] : authors) {
     hasher.Text(resource_uid).Text(part).Text(user);
   }
-  hasher.Bool(status_tampering_tried).Bool(status_tampered).Bool(exclusion_ended);
+  hasher.Bool(status_tampering_tried).Bool(status_tampered);
   AbsorbTexts(tampered_copies, hasher);
   AbsorbTexts(deleted_namespaces, hasher);
   AbsorbRuns(world, hasher);

@@ -426,7 +426,9 @@ void UpdateAccountsAfterRestore(World& world, const api::Key& key, const std::st
   for (const std::string& id : of_it) {
     OperationTruth& operation = world.truth.operations.Edit(id);
     const bool erased = !absl::StrContains(copied, id);
-    operation.lost = erased && world.truth.assumptions.Has(Assumption::kStatusIsNotLost);
+    operation.lost.reset();
+    if (erased && world.truth.assumptions.Has(Assumption::kStatusIsNotLost))
+      operation.lost = Assumption::kStatusIsNotLost;
     if (erased) continue;
     operation.open = true;
     operation.resource_uid = meta.uid();
@@ -695,7 +697,7 @@ bool HasPausedPass(const World& world, const OperationTruth& operation) {
 }
 
 // The Lease is the only protection against rivals, so taking it from a holder that can still write
-// ends mutual exclusion
+// ends mutual exclusion for that holder
 // (docs/internals/decisions.md#removing-a-held-lease-breaks-mutual-exclusion).
 void NoteTakenLease(World& world, const api::Lease& before, const api::LeaseSpec& after) {
   const std::string& holder = before.spec().holder_identity();
@@ -708,12 +710,12 @@ void NoteTakenLease(World& world, const api::Lease& before, const api::LeaseSpec
   if (is_kept || !world.truth.assumptions.Has(Assumption::kLeaseIsNotRemoved)) {
     return;
   }
+  std::vector<std::string> exposed;
   for (const auto& [id, operation] : world.truth.operations) {
-    if (operation.holder == holder &&
-        (CanRun(world, operation) || HasPausedPass(world, operation))) {
-      world.truth.exclusion_ended = true;
-    }
+    if (operation.holder != holder) continue;
+    if (CanRun(world, operation) || HasPausedPass(world, operation)) exposed.push_back(id);
   }
+  for (const std::string& id : exposed) world.truth.operations.Edit(id).lease_removed = true;
 }
 
 void RemoveFinalizers(const ActContext& at) {
