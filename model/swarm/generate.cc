@@ -11,6 +11,7 @@
 namespace model {
 namespace {
 
+using lifecycle::api::Kind;
 using sim::Act;
 
 // Actions that remove an obstacle, and are offered only while it exists. Every scenario has them,
@@ -127,7 +128,7 @@ class ScenarioDraw {
   void DrawWorld() {
     Maybe(75, {"preemptions: 8"});
     std::set<std::string> enabled = {"pauses_anywhere"};
-    if (random_.Percent(60)) enabled.insert("slow_runs");
+    if (random_.Percent(80)) enabled.insert("slow_runs");
     if (random_.Percent(30)) enabled.insert("late_clock");
     if (random_.Percent(30)) enabled.insert("long_pauses");
     if (acts_.contains(Act::kEditUrl) || acts_.contains(Act::kRepoint))
@@ -147,7 +148,11 @@ class ScenarioDraw {
   void DrawFieldMutations() {
     if (!random_.Percent(10)) return;
     const auto& kinds = lifecycle::api::kAllKinds;
-    Add("person { what: '", sim::AlterActName(kinds[random_.Below(std::size(kinds))]), "' }");
+    // Half of the edits go to the objects that hold the operator's records.
+    const Kind kind = random_.Percent(50)
+                          ? random_.OneOf({Kind::kPtahSchema, Kind::kPtahMigration, Kind::kLease})
+                          : kinds[random_.Below(std::size(kinds))];
+    Add("person { what: '", sim::AlterActName(kind), "' }");
     Add("mutation_seed: ", random_.Between(1, 1'000'000));
   }
 

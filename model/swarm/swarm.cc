@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/random.h"
 #include "base/status_macros.h"
@@ -22,14 +23,23 @@ constexpr uint64_t kWalksPerInstallation = 25;
 // The enabled steps, in the groups that a walk weighs against each other.
 struct StepGroups {
   std::vector<Step> due_passes;
-  std::vector<Step> early_passes;    // Not due, as after a resync.
-  std::vector<Step> ends_of_faults;  // They resume a pass, or end an overlap or a rejection.
+  std::vector<Step> early_passes;  // Not due, as after a resync.
+  // They resume a pass or a slow executor, or end an overlap or a rejection.
+  std::vector<Step> ends_of_faults;
+  std::vector<Step> slow_starts;  // An executor begins its SQL and does not finish it yet.
   std::vector<Step> ordinary;
   std::vector<Step> help;   // By people, other than an approval.
   std::vector<Step> clock;  // Unless it is a fault.
   std::vector<Step> faults;
   bool has_paused_pass = false;
 };
+
+bool IsRunningSql(const sim::World& world, const lifecycle::api::Key& pod) {
+  return absl::c_any_of(world.runs, [&](const auto& run) {
+    return run->state == sim::RunState::kRunning && run->pod_name == pod.name &&
+           run->namespace_ == pod.namespace_;
+  });
+}
 
 StepGroups GroupSteps(const sim::World& world, std::vector<Step> steps) {
   StepGroups groups;
@@ -39,6 +49,10 @@ StepGroups GroupSteps(const sim::World& world, std::vector<Step> steps) {
       return groups.ends_of_faults;
     }
     if (step.pass) return step.traits.recovers ? groups.due_passes : groups.early_passes;
+    const bool runs_sql =
+        step.world->Is(sim::RunStep::kPause) || step.world->Is(sim::RunStep::kFinish);
+    if (runs_sql && IsRunningSql(world, step.world->target)) return groups.ends_of_faults;
+    if (runs_sql && step.traits.faults > 0) return groups.slow_starts;
     if (step.traits.faults > 0) return groups.faults;
     if (step.world->kind() == sim::StepKind::kAdvanceClock) return groups.clock;
     const bool ends_a_fault = step.world->Is(sim::Act::kRetire) ||
@@ -60,33 +74,61 @@ class FaultPhase {
   FaultPhase(Walk& walk, base::Random& random) : walk_(walk), random_(random) {}
 
   void Run() {
-    // Without a calm start, the user's few actions would be used up before the first Job.
-    const int calm_steps = random_.Between(0, random_.OneOf({5, 15, 15, 60}));
-    const int steps = calm_steps + random_.Between(10, random_.OneOf({25, 40, 40, 100}));
-    for (int at = 0; at < steps && !walk_.failure(); ++at) {
-      is_calm_ = at < calm_steps;
-      // For a while, either the managers or the cluster are much faster.
-      if (random_.Percent(10)) pass_weight_ = random_.OneOf({10, 100, 1000});
-      const std::optional<Step> step = DrawStep();
-      if (!step) continue;
+    // Without a calm start, the user's few actions would be used up before the first Job. An Apply
+    // takes only a few steps, which a calm start of random length would rarely hit.
+    const Calm calm = random_.OneOf({Calm::kAnyLength, Calm::kAnyLength, Calm::kAnyLength,
+                                     Calm::kUntilDispatch, Calm::kUntilSql});
+    const int calm_steps = calm == Calm::kAnyLength
+                               ? random_.Between(0, random_.OneOf({5, 15, 15, kCalmStepsMax}))
+                               : kCalmStepsMax;
+    for (int at = 0; at < calm_steps && !walk_.failure() && !HasEnded(calm); ++at) TakeStep();
 
-      STOPGAP_CHECK(walk_.Take(DrawFaults(*step)), "a step no longer offers its faults");
-    }
+    is_calm_ = false;
+    const int steps = random_.Between(10, random_.OneOf({25, 40, 40, 100}));
+    for (int at = 0; at < steps && !walk_.failure(); ++at) TakeStep();
   }
 
  private:
+  // The start of a walk, which has no faults other than slow SQL.
+  enum class Calm { kAnyLength, kUntilDispatch, kUntilSql };
+  static constexpr int kCalmStepsMax = 60;
+
+  bool HasEnded(Calm calm) const {
+    if (calm == Calm::kAnyLength) return false;
+    return absl::c_any_of(walk_.state().truth.operations, [&](const auto& entry) {
+      const sim::OperationTruth& apply = entry.second;
+      const sim::Count done = calm == Calm::kUntilSql ? apply.executions : apply.created;
+      return apply.marked && done != sim::Count::kNone;
+    });
+  }
+
+  void TakeStep() {
+    // For a while, either the managers or the cluster are much faster.
+    if (random_.Percent(10)) pass_weight_ = random_.OneOf({10, 100, 1000});
+    const std::optional<Step> step = DrawStep();
+    if (!step) return;
+    STOPGAP_CHECK(walk_.Take(DrawFaults(*step)), "a step no longer offers its faults");
+  }
+
+  // Faults are more frequent where they can do more harm.
+  int WeightOfFaults(const StepGroups& groups) const {
+    if (is_calm_) return 0;
+    const sim::World& world = walk_.state();
+    const bool has_live_apply = absl::c_any_of(world.truth.operations, [&](const auto& entry) {
+      return entry.second.marked && sim::CanRun(world, entry.second);
+    });
+    if (has_live_apply) return 8 * fault_weight_;
+    return groups.has_paused_pass || AccountOpen(world) ? 3 * fault_weight_ : fault_weight_;
+  }
+
   std::optional<Step> DrawStep() {
     const StepGroups groups = GroupSteps(walk_.state(), walk_.Steps());
-    const bool is_critical = groups.has_paused_pass || AccountOpen(walk_.state());
     const bool is_idle = groups.due_passes.empty() && groups.ordinary.empty();
     const std::pair<const std::vector<Step>*, int> weights[] = {
-        {&groups.due_passes, pass_weight_},
-        {&groups.ordinary, 100},
-        {&groups.help, help_weight_},
-        {&groups.clock, is_idle ? 50 : 5},
-        {&groups.ends_of_faults, ending_weight_},
-        {&groups.early_passes, is_calm_ ? 0 : 4},
-        {&groups.faults, is_calm_ ? 0 : fault_weight_ * (is_critical ? 3 : 1)}};
+        {&groups.due_passes, pass_weight_},       {&groups.ordinary, 100},
+        {&groups.slow_starts, slow_weight_},      {&groups.help, help_weight_},
+        {&groups.clock, is_idle ? 50 : 5},        {&groups.ends_of_faults, ending_weight_},
+        {&groups.early_passes, is_calm_ ? 0 : 4}, {&groups.faults, WeightOfFaults(groups)}};
     int total = 0;
     for (const auto& [steps, weight] : weights) total += steps->empty() ? 0 : weight;
     if (total == 0) return std::nullopt;
@@ -120,6 +162,8 @@ class FaultPhase {
   base::Random& random_;
   // Weights are relative to 100 for an ordinary step of the environment.
   const int fault_weight_ = random_.OneOf({2, 6, 16});
+  // The exhaustive search counts slow SQL as a fault, but in a cluster it is the usual case.
+  const int slow_weight_ = random_.OneOf({30, 300, 1000});
   const int help_weight_ = random_.OneOf({1, 20, 100});
   const int ending_weight_ = random_.OneOf({4, 12, 40});
   const int faulty_pass_percent_ = random_.OneOf({8, 25, 50});

@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -68,6 +69,30 @@ TEST(RunWalkTest, WalksPauseBeforeAnyCallAndCanBeReplayed) {
   }
 }
 
+TEST(RunWalkTest, ManyWalksInjectAFaultWhileSqlIsRunning) {
+  constexpr int kWalks = 150;
+  CheckOptions options = OptionsOfWalks({});
+  options.caches = MakeCaches();
+  int struck = 0;
+  for (int seed = 0; seed < kWalks; ++seed) {
+    WalkCounts counts;
+    const Walked walked = RunWalk(SeedOfWalk(1, 5 * seed), options, counts).value();
+    Walk walk(walked.bench->system(), walked.bench->initial(), counts);
+    for (const Move& move : walked.moves) {
+      const bool is_slow_run = !move.step.pass && move.step.world->Is(sim::RunStep::kPause);
+      const bool is_fault = (move.step.traits.faults > 0 && !is_slow_run) ||
+                            move.crash_point != 0 || !move.picks.empty();
+      const auto is_running = [](const auto& run) { return run->state == sim::RunState::kRunning; };
+      if (is_fault && absl::c_any_of(walk.state().runs, is_running)) {
+        ++struck;
+        break;
+      }
+      walk.Take(move);
+    }
+  }
+  EXPECT_GE(struck, kWalks / 10);
+}
+
 TEST(RunWalkTest, TheQuietPhaseFindsAHangAndItsScheduleReplays) {
   // Without acknowledgments, nothing settles a run that reached another database.
   CheckOptions options = OptionsOfWalks({});
@@ -96,7 +121,7 @@ TEST(RunWalkTest, TheQuietPhaseFindsAHangAndItsScheduleReplays) {
   EXPECT_EQ(shrunk.property, Property::kUnresolvedRunIsReadAgain);
   const engine::Cycle& hang = shrunk.timeline.cycle();
   ASSERT_FALSE(hang.stem().empty() || hang.loop().empty());
-  EXPECT_TRUE(hang.stem(0).step().ends_with("steps: not shown)"));
+  EXPECT_GT(hang.steps_skipped(), 0);
   EXPECT_GT(hang.loop(0).at_ms(), 3'600'000) << "the loop is from the end of the quiet phase";
   const auto file = engine::ParseSchedule(engine::FormatSchedule(shrunk.schedule), "s").value();
   const auto scenario = ScenarioFromLines("walk", file.schedule.scenario_lines).value();
