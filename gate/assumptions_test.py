@@ -22,6 +22,7 @@ VIOLATES = {
     "status-is-not-lost": {"no-run-is-forgotten"},
     "lease-is-not-removed": {"one-executor-per-realm"},
     "job-runs-once": {"sql-runs-once"},
+    "job-is-stored-once": {"nothing-is-left-in-silence"},
     "one-realm-per-database": {"one-executor-per-realm"},
     "clocks-agree": {"proof-waits-for-the-executor"},
     "rejections-end": {"every-claim-ends", "recovery-ends"},
@@ -35,6 +36,7 @@ BROKEN_IN = {
     "status-is-not-lost": "migration-status-lost-deleted",
     "lease-is-not-removed": "migration-lease-taken",
     "job-runs-once": "schema-second-pod",
+    "job-is-stored-once": "schema-create-late",
     "rejections-end": "migration-forbidden",
 }
 

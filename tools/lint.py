@@ -287,7 +287,7 @@ def properties_are_checked_in_one_file(files):
     for file in files:
         if not file.path.startswith("model/properties/") or not file.is_cpp or file.is_test:
             continue
-        if file.name in ("properties.h", "properties.cc"):
+        if file.name in ("properties.h", "properties.cc", "excuses.h"):  # Tables, not checks.
             continue
         for index, line in enumerate(file.code):
             for name in re.findall(r"\bProperty::k\w+", line):

@@ -11,6 +11,7 @@
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/rules/names_rule.h"
 #include "model/passes/check_context.h"
 #include "model/properties/checks.h"
@@ -139,6 +140,16 @@ Obstacles LostPods(const sim::World& world) {
       pods.push_back(run.pod_name);
   }
   return pods;
+}
+
+// Whether only a proof and the cleanup of its retired Job remain, and a Pod is lost. A suspended
+// schema then has two obstacles, and its status may name either one first.
+bool RetirementWaitsWithItsProof(const sim::World& world, const ResourceView& view) {
+  if (view.proof == nullptr || view.claim != nullptr || view.release != nullptr) return false;
+  const api::PendingBindingRetirement retirement = api::RetirementOf(view.schema->status());
+  const bool is_only_its_job =
+      !retirement.has_plan() && retirement.job().name() == view.proof->apply_job_name();
+  return is_only_its_job && !IsDeleting(view) && !LostPods(world).empty();
 }
 
 // Obstacles that make every pass fail before it may write a status. Only an Event can name them.
@@ -348,7 +359,8 @@ bool EndState::AsksForAPerson(const ResourceView& view) const {
   if (WaitsBehindAnotherResource(world_, view) || StatusNamesAny(view, LostPods(world_)))
     return true;
   if (NamespaceWaitsForAPod(world_, view) || DeletionWaitsForItsUser(view)) return true;
-  if (IsIdle(view) && IdleResourceAsks(view)) return true;
+  const bool has_no_work = IsIdle(view) || RetirementWaitsWithItsProof(world_, view);
+  if (has_no_work && IdleResourceAsks(view)) return true;
   if (!IsDeleting(view) && StatusNamesAny(view, ObstaclesToAnAttempt(world_, view))) return true;
   return absl::c_any_of(ObstaclesToAPass(world_, view), [&](const std::string& obstacle) {
     return NextPassWarnsOf(view, obstacle);

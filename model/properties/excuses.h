@@ -41,6 +41,7 @@ inline constexpr Excuse kExcuses[] = {
     {sim::Assumption::kLeaseIsNotRemoved, Property::kRealmHeldThroughTheProof},
     {sim::Assumption::kLeaseIsNotRemoved, Property::kEveryVerdictIsSound},
     {sim::Assumption::kJobRunsOnce, Property::kSqlRunsOnce},
+    {sim::Assumption::kJobIsStoredOnce, Property::kNothingIsLeftInSilence},
     {sim::Assumption::kRejectionsEnd, Property::kRecoveryEnds},
 };
 

@@ -345,10 +345,23 @@ void NoJobIsLeftInSilence(const CheckContext& context, const ResourceView& befor
     const bool may_arrive = absl::c_any_of(context.world.in_flight, [&](const sim::InFlight& one) {
       return IsJobCreate(one.request) && one.request.key.name == name;
     });
-    if (job == nullptr && !may_arrive) continue;
-    const bool has_ttl = job != nullptr && job->spec().has_ttl_seconds_after_finished();
-    findings.Expect(Property::kNothingIsLeftInSilence, has_ttl || WasWarnedOf(context, name), [&] {
-      return absl::StrCat(context.Name(), ": ", name, " was left without a TTL or a Warning");
+    const bool is_announced = WasWarnedOf(context, name);
+    if (job != nullptr) {
+      const bool has_ttl = job->spec().has_ttl_seconds_after_finished();
+      findings.Expect(Property::kNothingIsLeftInSilence, has_ttl || is_announced, [&] {
+        return absl::StrCat(context.Name(), ": ", name, " was left without a TTL or a Warning");
+      });
+    }
+    if (!may_arrive) continue;
+
+    const bool was_stored = before.claim != nullptr && !IsApply(*before.claim) &&
+                            (job != nullptr || !before.claim->job_uid().empty());
+    const auto broken =
+        BrokenIf(was_stored && context.world.truth.assumptions.Has(Assumption::kJobIsStoredOnce),
+                 Assumption::kJobIsStoredOnce);
+    findings.ExpectUnless(broken, Property::kNothingIsLeftInSilence, is_announced, [&] {
+      return absl::StrCat(context.Name(), ": a create of ", name,
+                          " can still be stored, and would be left without a TTL or a Warning");
     });
   }
 }

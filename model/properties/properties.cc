@@ -80,8 +80,10 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .check = "At the write that removes the last record through which a pass could release the "
               "Lease or give the Job its TTL, and at each write that takes a Lease. The Jobs of a "
               "deleted resource are garbage "
-              "collected. A pass that finds no record and goes idle leaves no finalizer. It "
-              "depends on the assumptions deletion-is-not-forced and status-is-not-lost."},
+              "collected. A pass that finds no record and goes idle leaves no finalizer. No user's "
+              "action erases the record of a held Lease. It "
+              "depends on the assumptions deletion-is-not-forced, status-is-not-lost and "
+              "job-is-stored-once."},
     {.name = "claim-or-record",
      .kind = kWrite,
      .promise = "status has a run's claim or its outcome: never both, never neither",
@@ -615,7 +617,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .promise = "a rotation finishes",
      .risk = kStuck,
      .definition = "The plan and Job retired by a rotation are eventually cleared, or a condition "
-                   "names the Pod on a lost node that the Job waits for.",
+                   "names the Pod on a lost node that the Job waits for. A suspended proof names "
+                   "it once resumed.",
      .check = "A pass that meets no fault or pause clears each as soon as it can, even under "
               "suspension."},
     {.name = "deletion-finishes",

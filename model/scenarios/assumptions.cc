@@ -134,6 +134,20 @@ constexpr AssumptionInfo kAssumptions[] = {
      .why = "The Job controller can start a second Pod without involving a manager.",
      .mitigation = "Use an executor that holds a database lock from the verification on, as the "
                    "runner in `operator/` does."},
+    {.assumption = sim::Assumption::kJobIsStoredOnce,
+     .name = "job-is-stored-once",
+     .statement = "A reading's Job create that has timed out is not stored after the Job of its "
+                  "retry has ended and been removed.",
+     .faults = "world { late_creates: true }",
+     .scenarios = "schema-create-late",
+     .checked = "A create is stored at any time after its timeout (schema-create-late, "
+                "migration-create-late). An Apply does not need the assumption, because its create "
+                "is not retried.",
+     .without = "A read-only Job is left without a TTL until its resource is deleted.",
+     .why = "The request has passed admission, a create has no precondition, and a restarted "
+            "manager does not know that it was sent.",
+     .mitigation = "Leave finished Jobs to their TTL of five minutes. The API server ends a "
+                   "request after 34 seconds."},
     {.assumption = sim::Assumption::kOneRealmPerDatabase,
      .name = "one-realm-per-database",
      .statement = "All who change a database name the same realm.",

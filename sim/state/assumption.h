@@ -20,6 +20,7 @@ enum class Assumption : uint8_t {
   kStatusIsNotLost,
   kLeaseIsNotRemoved,
   kJobRunsOnce,
+  kJobIsStoredOnce,
   kOneRealmPerDatabase,
   kClocksAgree,
   kRejectionsEnd,
