@@ -33,8 +33,7 @@ std::optional<std::string> ChoicesDiffer(const std::vector<Choice>& recorded,
   for (size_t i = 0; i < recorded.size(); ++i) {
     const Choice& before = recorded[i];
     if (before.point >= options.size()) {
-      return PointDiffers(before,
-                          absl::StrCat("the number of choice points is ", options.size(), " now"));
+      return PointDiffers(before, "but the step now ends before it");
     }
     if (i >= made.size()) {
       return PointDiffers(before, absl::StrCat("it has ", options[before.point], " now"));

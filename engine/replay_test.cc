@@ -120,7 +120,7 @@ TEST(ReplayTest, DescribesDivergences) {
             "1: choice point 0 was \"create job\" with 3 options when recorded, it has 2 now");
   EXPECT_EQ(DivergenceOn(Draw({.options = 1})),
             "1: choice point 0 was \"create job\" with 3 options when recorded, "
-            "the number of choice points is 0 now");
+            "but the step now ends before it");
   EXPECT_EQ(DivergenceOn(Draw({.meaning = "conflict"})),
             "1: option 2 of \"create job\" meant \"lost!!\" when recorded, it means \"conflict!!\" "
             "now");

@@ -98,12 +98,26 @@ class AssumptionsTest(unittest.TestCase):
         self.assertIn('"excused":', (self.directory / "html").read_text())
 
     def test_a_replay_names_what_is_excused(self):
-        name = "namespace-outlives-its-runs"
-        self.stopgap(1, "gate", "--drop-assumption", name, "--json=json")
-        schedule = self.directory / self.result()["causes"][0]["schedule_file"]
-        schedule.write_text(schedule.read_text().replace("~" + name, ""))
-        self.assertIn(f"EXCUSED  operator-stops-no-executor, by the assumption {name}",
-                      self.stopgap(0, "replay", str(schedule)))
+        printed = self.stopgap(0, "replay",
+                               str(TREE / "scenarios/regressions/held-lease-is-shortened.schedule"))
+        self.assertRegex(printed, r"EXCUSED  every-verdict-is-sound at step \d+, by the assumption")
+        self.assertIn("excused: the run breaks the assumption lease-is-not-removed", printed)
+
+    def test_a_witness_shows_an_excused_harm(self):
+        self.stopgap(0, "witness", "schema-second-pod", "excuse sql-runs-once by job-runs-once")
+
+    def test_a_restore_and_a_deletion_do_not_count_as_a_forced_deletion(self):
+        (self.directory / "own.textproto").write_text("""
+            about: "A replaced migration is deleted (operator-stops-no-executor)."
+            family: MIGRATION
+            policy: "Always"
+            files { version: 1 }
+            world { slow_runs: true }
+            person { what: "restore-without-status" }
+            person { what: "delete" }
+            dropped_assumptions: "deletion-is-not-forced"
+            faults_max: 3""")
+        self.assertRegex(self.stopgap(0, "gate", "own.textproto"), "dropped: +deletion-is-not")
 
     def test_each_has_a_replayable_counterexample(self):
         for name, properties in VIOLATES.items():
@@ -122,8 +136,8 @@ class AssumptionsTest(unittest.TestCase):
         original = TREE / "scenarios/migration/migration-deletion-forced.textproto"
         own.write_text(original.read_text())
         self.stopgap(1, "gate", own.name, "--drop-assumption=deletion-is-not-forced", "--json=json")
-        cause = self.result()["causes"][0]
-        self.assertIn(cause["property"], self.stopgap(1, "replay", cause["schedule_file"]))
+        schedule = self.result()["causes"][0]["schedule_file"]
+        self.assertIn("no-run-is-forgotten", self.stopgap(1, "replay", schedule))
 
     def test_endless_rejections_violate_no_guarantee(self):
         self.stopgap(1, "gate", "--drop-assumption=rejections-end", "--faults-max=1", "--json=json")

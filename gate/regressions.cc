@@ -12,6 +12,7 @@
 #include "base/files.h"
 #include "gate/explore.h"
 #include "model/properties/properties.h"
+#include "model/scenarios/assumptions.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
 #include "reports/result.h"
@@ -78,6 +79,11 @@ std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResu
                         " design: ", absl::StrJoin(names, ", "));
   }
   if (result.outcome == model::ReplayResult::Outcome::kHolds) {
+    for (const auto& [excuse, step] : result.excused) {
+      if (result.claimed && excuse.property != *result.claimed) continue;
+      return absl::StrCat("excused: the run breaks the assumption ",
+                          model::InfoOf(excuse.assumption).name);
+    }
     return absl::StrCat("holds now: ", claimed,
                         result.claimed ? ", which this schedule was saved for" : "");
   }

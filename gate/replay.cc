@@ -44,8 +44,8 @@ void PrintEndState(const model::ReplayResult& result) {
       std::puts(line.c_str());
   }
   if (!result.excused.empty()) std::puts("");
-  for (const model::Excuse& excuse : result.excused) {
-    reports::Print(absl::StrCat("EXCUSED  ", model::InfoOf(excuse.property).name,
+  for (const auto& [excuse, step] : result.excused) {
+    reports::Print(absl::StrCat("EXCUSED  ", model::InfoOf(excuse.property).name, " at step ", step,
                                 ", by the assumption ", model::InfoOf(excuse.assumption).name,
                                 "\n"));
   }

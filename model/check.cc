@@ -513,6 +513,8 @@ class Collector {
     result_.path = scenario_.path;
     result_.family = scenario_.scenario->family() == Scenario::SCHEMA ? "schema" : "migration";
     result_.design = options_.design.name;
+    for (const std::string& name : scenario_.scenario->dropped_assumptions())
+      result_.dropped_assumptions.push_back(name);
     result_.exact = options_.exact;
     result_.ended = exploration.ended;
     result_.statistics = exploration.statistics;
@@ -829,7 +831,9 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
     const auto has_it = [&](const auto& step) {
       return absl::c_linear_search(step.goals, GoalOf(excuse));
     };
-    if (absl::c_any_of(replayed.steps, has_it)) result.excused.push_back(excuse);
+    const auto first = absl::c_find_if(replayed.steps, has_it);
+    if (first != replayed.steps.end())
+      result.excused.emplace_back(excuse, first - replayed.steps.begin());
   }
   result.claimed = ViolatedBy(schedule.violates);
   result.divergence = followed.divergence;

@@ -120,6 +120,7 @@ struct CheckResult {
   std::string path;
   std::string family;  // "schema" or "migration".
   std::string design;
+  std::vector<std::string> dropped_assumptions;
   bool exact = false;
   engine::Ended ended = engine::Ended::kExhaustive;
   std::optional<uint32_t> faults_max;
@@ -209,10 +210,11 @@ struct ReplayResult {
   std::optional<Property> claimed;               // The property in the schedule's `violates` field.
   std::vector<Property> violated;                // In order of first occurrence.
   std::vector<AdmittedWindow> admitted;          // The admitted windows that the run opens.
-  std::vector<Excuse> excused;                   // In the order of kExcuses.
-  std::vector<engine::Fact> end_state;           // See EndFacts().
-  std::vector<std::string> view;  // The final objects, if ReplayRequest::step is set.
-  engine::Schedule recorded;      // The schedule re-recorded, without mismatched entries.
+  // Each with the first step that has it, in the order of kExcuses.
+  std::vector<std::pair<Excuse, size_t>> excused;
+  std::vector<engine::Fact> end_state;  // See EndFacts().
+  std::vector<std::string> view;        // The final objects, if ReplayRequest::step is set.
+  engine::Schedule recorded;            // The schedule re-recorded, without mismatched entries.
 };
 struct ReplayRequest {
   std::optional<size_t> step;  // Stop after this many entries and dump the objects.

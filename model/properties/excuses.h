@@ -30,6 +30,8 @@ struct Excuse {
 // Everything that a check may excuse.
 inline constexpr Excuse kExcuses[] = {
     {sim::Assumption::kNamespaceOutlivesItsRuns, Property::kOperatorStopsNoExecutor},
+    {sim::Assumption::kNamespaceOutlivesItsRuns, Property::kNoRunIsForgotten},
+    {sim::Assumption::kNamespaceOutlivesItsRuns, Property::kNothingIsLeftInSilence},
     {sim::Assumption::kDeletionIsNotForced, Property::kOperatorStopsNoExecutor},
     {sim::Assumption::kDeletionIsNotForced, Property::kNoRunIsForgotten},
     {sim::Assumption::kDeletionIsNotForced, Property::kNothingIsLeftInSilence},
@@ -45,7 +47,7 @@ inline constexpr Excuse kExcuses[] = {
     {sim::Assumption::kRejectionsEnd, Property::kRecoveryEnds},
 };
 
-// The number of excused steps and states, by index in kExcuses.
+// The number of excused checks, by index in kExcuses.
 using ExcuseCounts = std::array<uint64_t, std::size(kExcuses)>;
 
 // Returns the number of the goal that counts `excuse`, which must be in kExcuses.

@@ -15,6 +15,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
@@ -96,8 +97,10 @@ bool IsExecuting(const sim::World& world, const OperationTruth& operation) {
   for (const auto& run : world.runs) {
     if (run->operation_id == operation.id && run->state == sim::RunState::kRunning) return true;
   }
+  // All rounds of a rival have one holder, and only its latest round is open.
   for (const sim::Rival& rival : world.rivals) {
-    if (operation.holder == rival.holder) return rival.state == sim::Rival::State::kRunning;
+    if (operation.holder == rival.holder)
+      return operation.open && rival.state == sim::Rival::State::kRunning;
   }
   return false;
 }
@@ -163,11 +166,26 @@ bool IsStoredAndKept(const sim::World& world, const api::Key& key) {
   return entry != nullptr && api::MetaOf(*entry->object->message).deletion_timestamp_ms() == 0;
 }
 
-// Returns the assumption that a user has broken by erasing `resource` or its status. `after` is the
-// state since then.
-Assumption AssumptionAgainstErasing(const api::Key& resource, const sim::World& after) {
-  return after.Find(resource) == nullptr ? Assumption::kDeletionIsNotForced
-                                         : Assumption::kStatusIsNotLost;
+std::optional<Assumption> IfInForce(const sim::World& world, Assumption assumption) {
+  return BrokenIf(world.truth.assumptions.Has(assumption), assumption);
+}
+
+// Returns the assumption in force that a user has broken by erasing the records of `operation` or
+// the finalizer of its resource, if any.
+std::optional<Assumption> BrokenByErasing(const sim::World& world,
+                                          const OperationTruth& operation) {
+  if (operation.lost) return operation.lost;
+  const sim::Entry* entry = world.Find(operation.resource);
+  if (entry != nullptr) {
+    const ResourceView resource = ViewOf(entry->object);
+    // An operation whose copy survives the status is not lost, but its pending release is.
+    const bool has_lost_its_status = resource.phase->empty();
+    if (has_lost_its_status) return IfInForce(world, Assumption::kStatusIsNotLost);
+    // Only a user can have removed the finalizer: OperatorStopsNoExecutor judges the operator.
+    const bool is_forced = IsDeleting(resource) && !HasOperatorFinalizer(resource);
+    if (!is_forced) return std::nullopt;
+  }
+  return IfInForce(world, Assumption::kDeletionIsNotForced);
 }
 
 // Returns the assumption in force whose breach exposes `apply` to garbage collection, if any.
@@ -178,11 +196,7 @@ std::optional<Assumption> BrokenByDeletion(const sim::World& world, const Operat
       world.truth.assumptions.Has(Assumption::kNamespaceOutlivesItsRuns)) {
     return Assumption::kNamespaceOutlivesItsRuns;
   }
-  if (HasOperatorFinalizer(owner)) return std::nullopt;
-  // Only a user can have removed the finalizer: OperatorStopsNoExecutor judges the operator.
-  const Assumption broken = owner.key != nullptr ? Assumption::kDeletionIsNotForced
-                                                 : AssumptionAgainstErasing(apply.resource, world);
-  return BrokenIf(world.truth.assumptions.Has(broken), broken);
+  return HasOperatorFinalizer(owner) ? std::nullopt : BrokenByErasing(world, apply);
 }
 
 // Garbage collection must not reach an executor. A Job that a user has deleted or detached is that
@@ -227,27 +241,52 @@ void DeletionStopsNoExecutor(const sim::World& before, const sim::World& after,
 
 // --- no-run-is-forgotten ---
 
-// A user's action erases the claim of a run, or the whole resource. Only an assumption permits
-// that.
+// Whether the deletion of the resource of `run` is past the operator's finalizer with no claim or
+// proof. NoRunIsForgotten has then judged the run, if it was the operator that let go.
+bool WasLetGo(const sim::World& world, const OperationTruth& run) {
+  const sim::Entry* entry = world.Find(run.resource);
+  if (entry == nullptr) return false;
+  const ResourceView view = ViewOf(entry->object);
+  return IsDeleting(view) && !HasOperatorFinalizer(view) && view.claim == nullptr &&
+         view.proof == nullptr;
+}
+
+// A user or the garbage collector erases the claim of a run, or the whole resource. Only an
+// assumption permits that.
 void NoClaimIsErased(const sim::World& before, const sim::World& after, Findings& findings) {
   for (const auto& entry : before.truth.operations) {
     const OperationTruth& run = entry.second;
     if (!run.mutating || !run.open || run.executions == Count::kNone) continue;
+    if (WasLetGo(before, run)) continue;
     const bool is_gone = after.Find(run.resource) == nullptr;
-    const Assumption assumption = AssumptionAgainstErasing(run.resource, after);
-    const auto broken = BrokenIf(before.truth.assumptions.Has(assumption), assumption);
     const OperationTruth* since = after.truth.operations.Get(run.id);
-    const bool is_kept = since != nullptr && since->open;
-    findings.ExpectUnless(broken, Property::kNoRunIsForgotten, is_kept, [&] {
-      return absl::StrCat(api::ShortName(run.resource), ": the run ", run.id, " was lost with the ",
-                          is_gone ? "resource" : "status");
-    });
+    STOPGAP_CHECK(since != nullptr, "an operation was forgotten before the end of the step");
+    findings.ExpectUnless(
+        BrokenByErasing(after, *since), Property::kNoRunIsForgotten, since->open, [&] {
+          return absl::StrCat(api::ShortName(run.resource), ": the run ", run.id,
+                              " was lost with the ", is_gone ? "resource" : "status");
+        });
   }
 }
 
 bool WasWarnedOf(const CheckContext& context, const std::string& name) {
   return absl::c_any_of(context.trace.warnings, [&](const std::string& warning) {
     return absl::StrContains(warning, name);
+  });
+}
+
+// Expects that the pass has announced `name`. The API server stores no Event in a namespace that is
+// being deleted.
+void ExpectAnnounced(const CheckContext& context, const std::string& name, Property property,
+                     engine::TextFn text, Findings& findings) {
+  constexpr Assumption kOutlives = Assumption::kNamespaceOutlivesItsRuns;
+  const bool is_sent = WasWarnedOf(context, name);
+  const bool is_refused =
+      sim::Contains(context.world.truth.deleted_namespaces, context.trace.resource.namespace_);
+  const auto broken =
+      BrokenIf(is_sent && context.world.truth.assumptions.Has(kOutlives), kOutlives);
+  findings.ExpectUnless(broken, property, is_sent && !is_refused, [&] {
+    return absl::StrCat(text(), is_sent ? "; its namespace accepts no more Events" : "");
   });
 }
 
@@ -316,11 +355,13 @@ void NoRunIsForgotten(const CheckContext& context, const ResourceView& before,
   if (dropped.empty()) return;
   if (const std::optional<std::string> id = CopiedRun(after)) dropped.erase(*id);
   for (const std::string& id : dropped) {
-    const bool known = IsAccountedFor(context, before, after, id) || WasWarnedOf(context, id);
-    findings.Expect(Property::kNoRunIsForgotten, known, [&] {
+    findings.Premise(Property::kNoRunIsForgotten);
+    if (IsAccountedFor(context, before, after, id)) continue;
+    const auto describe = [&] {
       return absl::StrCat(context.Name(), ": the run ", id,
                           " was forgotten without an outcome, a settlement or a Warning");
-    });
+    };
+    ExpectAnnounced(context, id, Property::kNoRunIsForgotten, describe, findings);
   }
 }
 
@@ -338,6 +379,10 @@ std::set<std::string> TrackedJobs(const ResourceView& view) {
 void NoJobIsLeftInSilence(const CheckContext& context, const ResourceView& before,
                           const ResourceView& after, Findings& findings) {
   if (IsDeleting(before)) return;  // Garbage collection removes its Jobs.
+  constexpr Assumption kStoredOnce = Assumption::kJobIsStoredOnce;
+  const bool is_reading = before.claim != nullptr && !IsApply(*before.claim);
+  const bool may_repeat = is_reading && context.world.truth.assumptions.Has(kStoredOnce);
+  const bool has_uid = is_reading && !before.claim->job_uid().empty();
   const std::set<std::string> kept = TrackedJobs(after);
   for (const std::string& name : TrackedJobs(before)) {
     if (kept.contains(name)) continue;
@@ -348,17 +393,18 @@ void NoJobIsLeftInSilence(const CheckContext& context, const ResourceView& befor
     const bool is_announced = WasWarnedOf(context, name);
     if (job != nullptr) {
       const bool has_ttl = job->spec().has_ttl_seconds_after_finished();
-      findings.Expect(Property::kNothingIsLeftInSilence, has_ttl || is_announced, [&] {
-        return absl::StrCat(context.Name(), ": ", name, " was left without a TTL or a Warning");
-      });
+      // The pass has cleaned up the recorded Job, and the late create was stored during its pause.
+      const bool came_again = may_repeat && has_uid && context.trace.resumed &&
+                              job->metadata().uid() != before.claim->job_uid();
+      findings.ExpectUnless(BrokenIf(came_again, kStoredOnce), Property::kNothingIsLeftInSilence,
+                            has_ttl || is_announced, [&] {
+                              return absl::StrCat(context.Name(), ": ", name,
+                                                  " was left without a TTL or a Warning");
+                            });
     }
     if (!may_arrive) continue;
 
-    const bool was_stored = before.claim != nullptr && !IsApply(*before.claim) &&
-                            (job != nullptr || !before.claim->job_uid().empty());
-    const auto broken =
-        BrokenIf(was_stored && context.world.truth.assumptions.Has(Assumption::kJobIsStoredOnce),
-                 Assumption::kJobIsStoredOnce);
+    const auto broken = BrokenIf(may_repeat && (job != nullptr || has_uid), kStoredOnce);
     findings.ExpectUnless(broken, Property::kNothingIsLeftInSilence, is_announced, [&] {
       return absl::StrCat(context.Name(), ": a create of ", name,
                           " can still be stored, and would be left without a TTL or a Warning");
@@ -384,12 +430,14 @@ void NoLeaseIsLeftInSilence(const CheckContext& context, const ResourceView& bef
     const api::Lease* lease = LeaseOf(context.world, holder->coordination_digest);
     if (lease == nullptr) continue;
     const std::string& name = lease->metadata().name();
-    const bool silent =
-        lease->spec().holder_identity() == holder->holder && !WasWarnedOf(context, name);
-    if (silent && Admit(ReleaseWindowOf(before, after), context, findings)) continue;
-    findings.Expect(Property::kNothingIsLeftInSilence, !silent, [&] {
+    findings.Premise(Property::kNothingIsLeftInSilence);
+    if (lease->spec().holder_identity() != holder->holder) continue;
+    if (!WasWarnedOf(context, name) && Admit(ReleaseWindowOf(before, after), context, findings))
+      continue;
+    const auto describe = [&] {
       return absl::StrCat(context.Name(), ": the Lease ", name, " was left held without a Warning");
-    });
+    };
+    ExpectAnnounced(context, name, Property::kNothingIsLeftInSilence, describe, findings);
   }
 }
 
@@ -414,7 +462,8 @@ void NoLeaseIsTakenInSilence(const CheckContext& context, Findings& findings) {
   });
 }
 
-// The third way: a user's action erases the record. Only an assumption permits that.
+// The third way: a user or the garbage collector erases the record. Only an assumption permits
+// that.
 void NoLeaseLosesItsRecord(const sim::World& before, const sim::World& after, Findings& findings) {
   for (const auto& entry : after.truth.operations) {
     const OperationTruth& holder = entry.second;
@@ -422,8 +471,7 @@ void NoLeaseLosesItsRecord(const sim::World& before, const sim::World& after, Fi
     const api::Lease* lease = LeaseOf(after, holder.coordination_digest);
     const bool is_held = lease != nullptr && lease->spec().holder_identity() == holder.holder;
     if (!is_held || !IsNamedByARecord(before, *lease)) continue;
-    const Assumption assumption = AssumptionAgainstErasing(holder.resource, after);
-    const auto broken = BrokenIf(before.truth.assumptions.Has(assumption), assumption);
+    const auto broken = BrokenByErasing(after, holder);
     const bool is_named = IsNamedByARecord(after, *lease);
     findings.ExpectUnless(broken, Property::kNothingIsLeftInSilence, is_named, [&] {
       return absl::StrCat(api::ShortName(holder.resource), ": the Lease ", lease->metadata().name(),
@@ -454,7 +502,7 @@ void CheckGuaranteesOfStep(const sim::World& before, const sim::World& after,
                            Findings& findings) {
   if (step.kind() == sim::StepKind::kCollect)
     DeletionStopsNoExecutor(before, after, contract, findings);
-  if (step.kind() == sim::StepKind::kPerson) {
+  if (step.kind() == sim::StepKind::kPerson || step.kind() == sim::StepKind::kCollect) {
     NoClaimIsErased(before, after, findings);
     NoLeaseLosesItsRecord(before, after, findings);
   }

@@ -70,7 +70,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .check = "At the write that removes the last claim, record or copy that names the run. Its "
               "outcome is stored, a reading or a user has settled it, or a Warning Event has named "
               "its operation. A dispatched claim of an unknown type counts as such a run. It "
-              "depends on the assumptions deletion-is-not-forced and status-is-not-lost."},
+              "depends on the assumptions deletion-is-not-forced, status-is-not-lost and "
+              "namespace-outlives-its-runs."},
     {.name = "nothing-is-left-in-silence",
      .kind = kWrite,
      .promise = "no Job, Lease or finalizer is left behind in silence",
@@ -82,8 +83,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "deleted resource are garbage "
               "collected. A pass that finds no record and goes idle leaves no finalizer. No user's "
               "action erases the record of a held Lease. It "
-              "depends on the assumptions deletion-is-not-forced, status-is-not-lost and "
-              "job-is-stored-once."},
+              "depends on the assumptions deletion-is-not-forced, status-is-not-lost, "
+              "namespace-outlives-its-runs and job-is-stored-once."},
     {.name = "claim-or-record",
      .kind = kWrite,
      .promise = "status has a run's claim or its outcome: never both, never neither",

@@ -88,7 +88,7 @@ class WriteChecker {
     }
   }
 
-  // Reports the first reason that no assumption excuses, if there is one.
+  // Without its own Lease, an operation has no neighbour that it excludes.
   void OfDispatch(const OperationTruth& operation) {
     constexpr auto kRemoved = sim::Assumption::kLeaseIsNotRemoved;
     // A pause can outlast the Lease, but then also the dispatch deadline, so no executor starts.

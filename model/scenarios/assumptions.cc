@@ -62,14 +62,14 @@ constexpr AssumptionInfo kAssumptions[] = {
      .why = "The executor's report is the only source of a run's outcome."},
     {.assumption = sim::Assumption::kNamespaceOutlivesItsRuns,
      .name = "namespace-outlives-its-runs",
-     .statement = "A namespace is not deleted while an Apply in it runs SQL.",
+     .statement = "A namespace is not deleted while an operation in it is unsettled.",
      .faults = "world { slow_runs: true } faults_max: 2",
      .scenarios = "schema-namespace-deleted migration-namespace-deleted",
-     .checked = "The namespace is deleted at any time. The resources go, the Lease is released, "
-                "and every property other than the survival of the executor holds "
+     .checked = "The namespace is deleted at any time. The resources go, the Lease is released or "
+                "left to expire, and no SQL runs twice or without authorization "
                 "(schema-namespace-deleted, migration-namespace-deleted).",
      .without = "The executor is stopped, possibly halfway through a file. The Warning Event about "
-                "the run cannot be stored in a terminating namespace.",
+                "the run or its Lease cannot be stored in a terminating namespace.",
      .why = "The namespace controller deletes Pods directly, and no finalizer keeps the kubelet "
             "from stopping a deleted Pod.",
      .mitigation =

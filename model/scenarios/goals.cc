@@ -11,6 +11,7 @@
 #include "model/passes/contract.h"
 #include "model/passes/writes.h"
 #include "model/properties/excuses.h"
+#include "model/scenarios/assumptions.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/state/step.h"
 
@@ -60,6 +61,10 @@ Names VerdictNames() {
     names.push_back(VerdictName(static_cast<Verdict>(verdict)));
   }
   return names;
+}
+
+std::string ExcuseName(const Excuse& excuse) {
+  return absl::StrCat(InfoOf(excuse.property).name, " by ", InfoOf(excuse.assumption).name);
 }
 
 Names WindowNames() {
@@ -143,6 +148,11 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
   }
   if (absl::ConsumePrefix(&name, "verdict ")) return OneOf("a verdict", VerdictNames(), name);
   if (absl::ConsumePrefix(&name, "window ")) return OneOf("a window", WindowNames(), name);
+  if (absl::ConsumePrefix(&name, "excuse ")) {
+    std::vector<std::string> excuses;
+    for (const Excuse& excuse : kExcuses) excuses.push_back(ExcuseName(excuse));
+    return OneOf("an excuse", Names(excuses.begin(), excuses.end()), name);
+  }
   if (absl::ConsumePrefix(&name, "step ")) return OneOf("a step", StepNames(), name);
   if (absl::ConsumePrefix(&name, "act ")) {
     return sim::IsStepName(name.substr(0, name.find(" by ")))
@@ -151,7 +161,7 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
   }
   return absl::StrCat(
       "\"verdict NAME\", \"write NAME\", \"step NAME\", \"act NAME\", \"phase NAME\", "
-      "\"outcome NAME\", "
+      "\"outcome NAME\", \"excuse PROPERTY by ASSUMPTION\", "
       "\"",
       kLastOperation, "\", \"", kLogLostSummarized, "\" or \"", kLogLostUnsummarized,
       "\" to reach, got \"", name, "\"");
@@ -165,7 +175,7 @@ Goals::Goals(const std::vector<std::string>& asked) {
     names_.push_back(absl::StrCat("window ", window));
   for (const Excuse& excuse : kExcuses) {
     STOPGAP_CHECK(GoalOf(excuse) == names_.size(), "an excuse has the number of another goal");
-    names_.push_back(absl::StrCat("excuse ", InfoOf(excuse.property).name));
+    names_.push_back("excuse " + ExcuseName(excuse));
   }
   for (const sim::StepKind kind : kStepKinds) names_.push_back(StepGoal(kind));
   for (uint32_t goal = 0; goal < names_.size(); ++goal) numbers_[names_[goal]] = goal;

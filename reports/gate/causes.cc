@@ -217,15 +217,18 @@ class Gatherer {
   }
 
   // Sort key: violations that endanger data first and comparisons last, then specific properties
-  // before general ones, then fewest faults, then fewest steps.
-  std::tuple<bool, bool, bool, uint32_t, uint32_t, size_t> Rank(size_t at) const {
+  // before general ones, then those that risk more than a leftover or a hang, then fewest faults,
+  // then fewest steps.
+  std::tuple<bool, bool, bool, bool, uint32_t, uint32_t, size_t> Rank(size_t at) const {
     const ViolationReport& violation = Of(at);
     const auto property = model::PropertyByName(violation.property());
     const bool lesser = !property || !model::EndangersData(*property);
     const bool comparison =
         property && model::InfoOf(*property).kind == model::PropertyKind::kComparison;
     const bool general = !property || *property >= model::Property::kEveryVerdictIsSound;
-    return {lesser, comparison, general, violation.faults(), violation.steps(), at};
+    const bool is_mild =
+        !property || !model::IsGraver(*property, model::Property::kNothingIsLeftInSilence);
+    return {lesser, comparison, general, is_mild, violation.faults(), violation.steps(), at};
   }
 
   // Reports the most severe risk in the group, which may not be that of the simplest trace.

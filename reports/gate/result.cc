@@ -75,9 +75,9 @@ void AddAssumptions(const GateReport& report, Result& result) {
     AssumptionReport& assumption = *result.add_assumptions();
     assumption.set_name(std::string(info.name));
     assumption.set_statement(std::string(info.statement));
-    const std::string suffix = absl::StrCat(model::kDropSeparator, info.name);
     for (const ScenarioReport& scenario : report.scenarios()) {
-      if (scenario.scenario().ends_with(suffix)) assumption.set_dropped(true);
+      if (absl::c_linear_search(scenario.dropped_assumptions(), info.name))
+        assumption.set_dropped(true);
     }
   }
 }

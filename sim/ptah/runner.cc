@@ -186,8 +186,9 @@ void RunMigrationStatement(Database& database, PodRun& run, const Instructions& 
   file.recorded = recording;
   file.dirty = !recording;
   if (effect != nullptr) {
-    effect->committed = file.committed;
-    effect->recorded = recording;
+    // A second executor of the operation, on another database, does not undo the first one's work.
+    effect->committed = std::max(effect->committed, file.committed);
+    effect->recorded = effect->recorded || recording;
   }
   if (!recording) return;
   run.file = FileAfter(SequenceFiles(instructions, database), run.file, database);

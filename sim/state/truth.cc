@@ -287,7 +287,8 @@ void ObserveCopy(World& world, Handle before, Handle after) {
   for (const std::string& id : lost) {
     OperationTruth& operation = world.truth.operations.Edit(id);
     operation.open = false;
-    operation.lost = Assumption::kStatusIsNotLost;
+    if (world.truth.assumptions.Has(Assumption::kStatusIsNotLost))
+      operation.lost = Assumption::kStatusIsNotLost;
   }
 }
 
