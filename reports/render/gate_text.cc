@@ -334,7 +334,7 @@ std::string GapsText(const GateReport& report) {
   if (const size_t goals = SkippedGoals(report).size(); goals > 0)
     unreached.push_back(Plural(goals, "scenario goal"));
   if (unreached.empty()) return text;
-  return text + SummaryLine("not reached", absl::StrJoin(unreached, ", "));
+  return text + SummaryLine("not reached", absl::StrJoin(unreached, ", ") + "; see --verbose");
 }
 
 // Counts the scenarios by the number of faults that they cover.
@@ -400,8 +400,7 @@ std::string AssumptionsText(const Result& result) {
       absl::StrCat(kExcusedMark, " ", Plural(cases, "violation"),
                    " in runs that break an assumption; see --drop-assumption NAME");
   return (cases > 0 ? SummaryLine("excused", excused) : "") +
-         SummaryLine("assumes", absl::StrJoin(names, ", ")) +
-         SummaryLine("more", "--verbose for details; `stopgap explain NAME` for an assumption");
+         SummaryLine("assumes", absl::StrJoin(names, ", ") + "; see `stopgap explain NAME`");
 }
 
 std::string DroppedText(const Result& result) {
