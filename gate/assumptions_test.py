@@ -103,6 +103,11 @@ class AssumptionsTest(unittest.TestCase):
         self.assertRegex(printed, r"EXCUSED  every-verdict-is-sound at step \d+, by the assumption")
         self.assertIn("excused: the run breaks the assumption lease-is-not-removed", printed)
 
+    def test_a_removed_lease_can_repeat_sql(self):
+        for name in ("removed-lease-repeats-a-statement", "removed-lease-repeats-a-file"):
+            printed = self.stopgap(0, "replay", f"{TREE}/scenarios/regressions/{name}.schedule")
+            self.assertRegex(printed, "EXCUSED  sql-runs-once at .* lease-is-not-removed")
+
     def test_a_witness_shows_an_excused_harm(self):
         self.stopgap(0, "witness", "schema-second-pod", "excuse sql-runs-once by job-runs-once")
 

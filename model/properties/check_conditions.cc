@@ -165,12 +165,12 @@ void CheckConditionsEnded(const PassContext& context, Findings& findings) {
       std::any_of(conditions.begin(), conditions.end(), [&](const api::Condition& condition) {
         return absl::StrContains(condition.message(), awaited->metadata().name());
       });
-  // A Lease without a duration is an error and no wait, so an Event reports it.
+  // A Lease that never expires is an error and no wait, so an Event reports it.
   const auto names_it = [&](const std::string& warning) {
     return absl::StrContains(warning, awaited->metadata().name());
   };
   const bool is_reported_as_invalid =
-      awaited->spec().lease_duration_seconds() == 0 &&
+      NeverExpires(*awaited) &&
       std::any_of(context.trace.warnings.begin(), context.trace.warnings.end(), names_it);
   findings.Expect(Property::kWaitingSaysWhy, named || is_reported_as_invalid, [&] {
     return absl::StrCat(context.Name(), ": waits for a Lease that no condition names");

@@ -478,6 +478,11 @@ bool HasWatchedLapse(const PassTrace& trace, const api::Lease& lease, int64_t no
   return is_unchanged && watched_ms >= lease.spec().lease_duration_seconds() * 1000;
 }
 
+bool NeverExpires(const api::Lease& lease) {
+  const bool has_time = lease.spec().renew_time_ms() != 0 || lease.spec().acquire_time_ms() != 0;
+  return !has_time || lease.spec().lease_duration_seconds() <= 0;
+}
+
 const OperationTruth* HolderOf(const sim::World& world, const api::Lease& lease) {
   for (const auto& [id, operation] : world.truth.operations) {
     if (operation.holder == lease.spec().holder_identity()) return &operation;

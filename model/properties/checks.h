@@ -86,6 +86,8 @@ void CheckLeaseConfirmed(const PassRecord& record, Findings& findings);
 // Checks that a completed pass performed or recorded each release that its design does not stage.
 void CheckUnstagedReleases(const PassRecord& record, Findings& findings);
 void CheckLeaseEnded(const PassContext& context, Findings& findings);
+// Whether `lease` lacks the duration or the time from which a claimant could tell its expiry.
+bool NeverExpires(const lifecycle::api::Lease& lease);
 // Returns the operation that holds `lease`, or null.
 const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::api::Lease& lease);
 // Whether another operation was the last to change the database that a schema's `apply` opened, so

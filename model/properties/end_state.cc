@@ -48,16 +48,15 @@ bool StatusNamesAny(const ResourceView& view, const Obstacles& obstacles) {
   return absl::c_any_of(obstacles, [&](const std::string& one) { return StatusNames(view, one); });
 }
 
-// Returns the database to which a Pod with `secret` and this realm would connect, or the first one
-// if it could not connect.
-const sim::Database& DatabaseBehind(const sim::World& world, const std::string& secret,
+// Returns the database to which a Pod with `secret` and this realm would connect, or null.
+const sim::Database* DatabaseBehind(const sim::World& world, const std::string& secret,
                                     const std::string& coordination_digest) {
   const int32_t index = sim::DatabaseBehind(
       world, [&](const std::string& one) { return one == secret; }, coordination_digest);
-  return *world.truth.databases[std::max(index, 0)];
+  return index < 0 ? nullptr : &*world.truth.databases[index];
 }
 
-const sim::Database& DatabaseOfSpec(const sim::World& world, const ResourceView& view) {
+const sim::Database* DatabaseOfSpec(const sim::World& world, const ResourceView& view) {
   const api::TargetSpec& target = TargetOf(view);
   const std::string coordination_digest =
       lifecycle::rules::CoordinationDigest({.engine = target.engine(),
@@ -75,8 +74,9 @@ bool IsInSync(const sim::World& world, const ResourceView& view) {
   const bool has_record = view.proof != nullptr || view.unresolved != nullptr;
   if (*view.phase != api::phase::kInSync || !IsIdle(view) || has_record) return false;
   if (ObservedGenerationOf(view) != view.meta->generation()) return false;
-  const sim::Database& database = DatabaseOfSpec(world, view);
-  return view.schema != nullptr ? sim::IsDeclared(database) : sim::PendingFiles(database).empty();
+  const sim::Database* database = DatabaseOfSpec(world, view);
+  if (database == nullptr) return false;
+  return view.schema != nullptr ? sim::IsDeclared(*database) : sim::PendingFiles(*database).empty();
 }
 
 // Returns the Lease that the resource's claim or proof needs, if another operation holds it.
@@ -161,8 +161,7 @@ Obstacles ObstaclesToAPass(const sim::World& world, const ResourceView& view) {
     obstacles.push_back("version");
   }
   const api::Lease* lease = ForeignLeaseOf(world, view);
-  const bool never_expires = lease != nullptr && lease->spec().lease_duration_seconds() == 0;
-  if (never_expires) obstacles.push_back(lease->metadata().name());
+  if (lease != nullptr && NeverExpires(*lease)) obstacles.push_back(lease->metadata().name());
   return obstacles;
 }
 
@@ -182,6 +181,7 @@ Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view
   const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
   if (policy == nullptr || !policy->data().contains(selector.key()))
     obstacles.push_back("verification policy");
+  if (DatabaseOfSpec(world, view) == nullptr) obstacles.push_back(sim::kNoDatabaseMessage);
   if (world.person.Left(sim::Act::kStopInjection) > 0) obstacles.push_back("has no Pod");
   const auto is_default_class = [](const sim::Entry& entry) {
     return entry.object->key.kind == api::Kind::kPriorityClass &&
@@ -210,9 +210,6 @@ Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view
 void AddObstaclesOfSchema(const sim::Database& database, const api::PtahSchema& schema,
                           Obstacles& obstacles) {
   const api::SchemaPolicy& policy = schema.spec().policy();
-  for (const std::string& pattern : policy.exclude()) {
-    if (absl::c_count(pattern, '[') > absl::c_count(pattern, ']')) obstacles.push_back(pattern);
-  }
   const sim::SchemaPlan plan = sim::PlanToDeclared(database, schema.spec().target().engine());
   if (sim::ChangesAudit(database, plan) &&
       absl::c_linear_search(policy.protected_tables(), sim::kAuditTable)) {
@@ -240,9 +237,16 @@ Obstacles ObstaclesToAPlan(const sim::World& world, const ResourceView& view) {
   if (world.person.Left(sim::Act::kSign) > 0)
     obstacles.push_back(api::error_code::kVerificationRefused);
   if (view.schema != nullptr) {
-    AddObstaclesOfSchema(DatabaseOfSpec(world, view), *view.schema, obstacles);
+    for (const std::string& pattern : view.schema->spec().policy().exclude()) {
+      if (absl::c_count(pattern, '[') > absl::c_count(pattern, ']')) obstacles.push_back(pattern);
+    }
+  }
+  const sim::Database* database = DatabaseOfSpec(world, view);
+  if (database == nullptr) return obstacles;
+  if (view.schema != nullptr) {
+    AddObstaclesOfSchema(*database, *view.schema, obstacles);
   } else {
-    AddObstaclesOfMigration(DatabaseOfSpec(world, view), *view.migration, obstacles);
+    AddObstaclesOfMigration(*database, *view.migration, obstacles);
   }
   return obstacles;
 }
@@ -252,9 +256,10 @@ bool ShowsFailingFile(const sim::World& world, const ResourceView& view) {
   if (view.migration == nullptr ||
       view.migration->status().last_run().outcome() != api::run_outcome::kFailed)
     return false;
-  const sim::Database& database = DatabaseOfSpec(world, view);
-  const std::vector<int32_t> pending = sim::PendingFiles(database);
-  return !pending.empty() && database.files[pending.front()].fails_at >= 0;
+  const sim::Database* database = DatabaseOfSpec(world, view);
+  if (database == nullptr) return false;
+  const std::vector<int32_t> pending = sim::PendingFiles(*database);
+  return !pending.empty() && database->files[pending.front()].fails_at >= 0;
 }
 
 // Whether no reading can complete the proof, and no user has settled it.
@@ -263,9 +268,10 @@ bool ProofCannotComplete(const sim::World& world, const ResourceView& view,
   const api::PendingObservation& proof = *view.proof;
   const bool lacks_artifact =
       !contract.ends_proof_without_artifact && IsWithoutItsArtifact(world, proof);
-  const sim::Database& database =
+  const sim::Database* database =
       DatabaseBehind(world, proof.target().url_from().name(), proof.coordination_digest());
-  const bool is_pointed_away = database.identity_digest != proof.plan().target_identity_digest();
+  const bool is_pointed_away =
+      database == nullptr || database->identity_digest != proof.plan().target_identity_digest();
   const bool is_settled = contract.has_proof_settlement && IsSettledByUser(view);
   return (lacks_artifact || is_pointed_away) && !is_settled;
 }
@@ -327,10 +333,11 @@ bool EndState::NextPassWarnsOf(const ResourceView& view, const std::string& subj
 
 bool EndState::UnresolvedRunAsks(const ResourceView& view) const {
   if (!StatusNames(view, api::reason::kApplyOutcomeUnknown)) return false;
-  const sim::Database& database = DatabaseOfSpec(world_, view);
+  const sim::Database* database = DatabaseOfSpec(world_, view);
+  if (database == nullptr) return false;
   const std::string& opened = view.unresolved->target_identity_digest();
-  const bool can_be_read = opened.empty() || opened == database.identity_digest;
-  const bool reading_settles_it = can_be_read && sim::PendingFiles(database).empty();
+  const bool can_be_read = opened.empty() || opened == database->identity_digest;
+  const bool reading_settles_it = can_be_read && sim::PendingFiles(*database).empty();
   if (reading_settles_it) return false;
   // Without acknowledgments, a person can only complete the run by hand.
   if (!runner_.contract().has_acknowledgment) return can_be_read;

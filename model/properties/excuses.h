@@ -38,6 +38,7 @@ inline constexpr Excuse kExcuses[] = {
     {sim::Assumption::kStatusIsNotLost, Property::kOperatorStopsNoExecutor},
     {sim::Assumption::kStatusIsNotLost, Property::kNoRunIsForgotten},
     {sim::Assumption::kStatusIsNotLost, Property::kNothingIsLeftInSilence},
+    {sim::Assumption::kLeaseIsNotRemoved, Property::kSqlRunsOnce},
     {sim::Assumption::kLeaseIsNotRemoved, Property::kOneExecutorPerRealm},
     {sim::Assumption::kLeaseIsNotRemoved, Property::kAllBeforeTheMark},
     {sim::Assumption::kLeaseIsNotRemoved, Property::kRealmHeldThroughTheProof},

@@ -48,6 +48,8 @@ void PlanRunsOnce(const sim::World& world, const sim::Database& database, Findin
 void SqlRunsOnce(const sim::World& world, Findings& findings) {
   for (const sim::Database& database : world.truth.databases) {
     PlanRunsOnce(world, database, findings);
+    if (database.repeated_without_lease)
+      findings.Reach(GoalOf(Excuse{Assumption::kLeaseIsNotRemoved, Property::kSqlRunsOnce}));
     for (const sim::Database::File& file : database.files) {
       if (file.committed == 0 && !file.recorded) continue;
       findings.Expect(Property::kSqlRunsOnce, !file.run_again,

@@ -33,7 +33,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .risk = kSqlTwice,
      .definition = "No statement of a schema's plan or of a migration file is applied twice.",
      .check = "In every state, using the ground truth, since no later reading would reveal a "
-              "repeat. For a schema it depends on the assumption job-runs-once."},
+              "repeat. It depends on the assumption lease-is-not-removed, and for a schema on "
+              "job-runs-once."},
     {.name = "sql-is-authorized",
      .kind = kWrite,
      .promise = "no SQL runs without authorization",

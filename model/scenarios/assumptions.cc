@@ -114,12 +114,13 @@ constexpr AssumptionInfo kAssumptions[] = {
      .checked = "The Lease is deleted at any time, except under such a paused manager. The run is "
                 "recorded as unknown, and all other operations still exclude each other "
                 "(schema-lease-deleted, migration-lease-taken).",
-     .without = "Two executors change the database at once, a schema credits its Apply although "
-                "the earlier holder wrote after it, or a deposed manager locks the database until "
-                "the Lease expires.",
+     .without = "Two executors change the database at once, and can apply the same SQL twice. A "
+                "schema may credit its Apply although the earlier holder wrote after it, and a "
+                "deposed manager may lock the database until the Lease expires.",
      .why = "Claimants coordinate only through the Lease, and a create has no precondition.",
-     .mitigation =
-         "Protect Leases with RBAC, and stop all executors before restoring the cluster."},
+     .mitigation = "Protect Leases with RBAC, and stop all executors before restoring the cluster. "
+                   "An executor that holds a database lock from its verification on, as the runner "
+                   "in `operator/` does, repeats no SQL."},
     {.assumption = sim::Assumption::kJobRunsOnce,
      .name = "job-runs-once",
      .statement = "Kubernetes does not run two executors of a schema's Job at the same time.",

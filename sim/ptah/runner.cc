@@ -159,10 +159,12 @@ std::optional<int32_t> FirstStatementOf(const RunView& view) {
 }
 
 void RunSchemaStatement(Database& database, PodRun& run, OperationTruth* operation) {
-  if (run.statement < database.in_force) {
-    database.repeated_by = run.operation_id;
-  } else {
+  if (run.statement >= database.in_force) {
     ++database.in_force;
+  } else if (operation != nullptr && operation->overtaken) {
+    database.repeated_without_lease = true;
+  } else {
+    database.repeated_by = run.operation_id;
   }
   ++run.statement;
   if (FileEffect* effect = EffectOn(operation, "")) {
@@ -177,7 +179,11 @@ void RunMigrationStatement(Database& database, PodRun& run, const Instructions& 
                            OperationTruth* operation) {
   Database::File& file = database.files[run.file];
   const bool is_applied = file.recorded || run.statement < file.committed;
-  file.run_again = file.run_again || is_applied;
+  if (is_applied && operation != nullptr && operation->overtaken) {
+    database.repeated_without_lease = true;
+  } else if (is_applied) {
+    file.run_again = true;
+  }
   const bool recording = run.statement == file.statements;
   ++run.statement;
   if (!recording && file.transactional) return;
@@ -282,7 +288,7 @@ void ReportReading(const RunView& view, RunReport& report) {
   if (FindsNoArtifact(view)) return ReportNoArtifact(report);
   if (Is(operation, api::runner_operation::kVerify)) return ReportVerification(view, report);
   if (view.database < 0) {
-    return ReportNotStarted("DatabaseUnreachable", "there is no database to open", report);
+    return ReportNotStarted("DatabaseUnreachable", kNoDatabaseMessage, report);
   }
   const Database& database = DatabaseIn(view);
   if (Is(operation, api::runner_operation::kObserve)) return ReportDrift(database, report);
@@ -380,7 +386,7 @@ void ReportRefusal(Refusal refusal, const RunView& view, RunReport& report) {
     case Refusal::kTooLate:
       return ReportNotStarted("DispatchDeadlineExceeded", "dispatchNotAfter is past", report);
     case Refusal::kNoDatabase:
-      return ReportNotStarted("DatabaseUnreachable", "there is no database to open", report);
+      return ReportNotStarted("DatabaseUnreachable", kNoDatabaseMessage, report);
     case Refusal::kNoArtifact:
       return ReportNoArtifact(report);
     case Refusal::kWrongPlan:
@@ -519,7 +525,8 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
   const int32_t left = StatementsLeft(view);
   STOPGAP_CHECK(statements <= left, "more statements requested than remain");
   const bool migration = Is(view.instructions.operation, api::runner_operation::kMigrationApply);
-  if (run->state == RunState::kWaiting) {
+  const bool starts = run->state == RunState::kWaiting;
+  if (starts) {
     run->statement = migration ? 0 : FirstStatementOf(view).value();
     run->file =
         migration ? SequenceFiles(view.instructions, *world.truth.databases[view.database]).front()
@@ -529,6 +536,9 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
   if (statements == 0 && left > 0) return;
   Database& database = world.truth.databases[view.database].Edit();
   OperationTruth* operation = EditOperation(world, run->operation_id);
+  const bool is_interleaved = !starts && database.last_changed_by != run->operation_id;
+  if (is_interleaved && operation != nullptr)
+    operation->overtaken |= operation->lease_removed || database.changed_without_lease;
   for (int32_t done = 0; done < statements; ++done) {
     if (migration) {
       RunMigrationStatement(database, *run, view.instructions, operation);

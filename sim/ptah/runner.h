@@ -52,6 +52,9 @@ Instructions InstructionsOf(const lifecycle::api::Pod& pod);
 // thirds of the grace period.
 int64_t KillTimeOf(const Instructions& instructions);
 
+// What an executor reports if its URL leads to no database.
+inline constexpr char kNoDatabaseMessage[] = "there is no database to open";
+
 // Returns the index in Truth::databases of the database that a client would connect to, or -1.
 // Matches by Secret, then by coordination digest, then falls back to the only database.
 int32_t DatabaseBehind(const World& world, absl::FunctionRef<bool(const std::string&)> uses_secret,

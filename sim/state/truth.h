@@ -120,6 +120,8 @@ struct OperationTruth {
   // A user took its Lease while it could still write, against the assumption lease-is-not-removed.
   // Other operations must still exclude each other.
   bool lease_removed = false;
+  // Another operation wrote while it ran, and one of the two has `lease_removed`.
+  bool overtaken = false;
 
   friend bool operator==(const OperationTruth&, const OperationTruth&) = default;
 };
@@ -161,6 +163,8 @@ struct Database {
   // The operation that executed an already applied statement, or empty. Tracked here because
   // reading the database would not reveal the damage.
   std::string repeated_by;
+  // Set instead of `repeated_by` or File::run_again, if that operation was `overtaken`.
+  bool repeated_without_lease = false;
   friend bool operator==(const Database&, const Database&) = default;
 };
 

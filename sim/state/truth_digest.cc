@@ -45,7 +45,7 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
                execution_not_after_ms, grace_ms, created, creates_in_flight, job_names, repeated,
                job_uids, job_orders, read_back, executions, marked, marked_at_ms, refused_to,
                realm_moved, database, effect, finished_ok, disturbed, reading, open, rewritten,
-               lost, lease_removed] = operation;
+               lost, lease_removed, overtaken] = operation;
   base::Hasher hasher;
   hasher.Text(id).Int(static_cast<uint64_t>(family));
   hasher.Int(static_cast<uint64_t>(resource.kind)).Text(resource.namespace_).Text(resource.name);
@@ -65,7 +65,7 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
   AbsorbEffects(effect, hasher);
   hasher.Bool(finished_ok).Bool(disturbed);
   AbsorbReading(reading, hasher);
-  hasher.Bool(open).Bool(rewritten).Bool(lease_removed);
+  hasher.Bool(open).Bool(rewritten).Bool(lease_removed).Bool(overtaken);
   hasher.Int(lost ? 1 + static_cast<uint64_t>(*lost) : 0);
   return hasher.Finish();
 }
@@ -80,7 +80,8 @@ base::Hash128 ApprovalDigest(const std::string& uid, const ApprovalTruth& approv
 
 base::Hash128 DatabaseDigest(const Database& database) {
   const auto& [coordination_digest, identity_digest, secret, statements, in_force, files,
-               last_changed_by, changed_by_hand, changed_without_lease, repeated_by] = database;
+               last_changed_by, changed_by_hand, changed_without_lease, repeated_by,
+               repeated_without_lease] = database;
   base::Hasher hasher;
   hasher.Text(coordination_digest).Text(identity_digest).Text(secret);
   hasher.Int(base::Bits(statements))
@@ -88,6 +89,7 @@ base::Hash128 DatabaseDigest(const Database& database) {
       .Text(last_changed_by)
       .Int(files.size());
   hasher.Bool(changed_by_hand).Bool(changed_without_lease).Text(repeated_by);
+  hasher.Bool(repeated_without_lease);
   for (const Database::File& file : files) {
     const auto& [version, file_statements, transactional, fails_at, committed, recorded, dirty,
                  run_again] = file;
