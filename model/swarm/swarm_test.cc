@@ -50,7 +50,7 @@ TEST(SeedOfWalkTest, NearbySwarmsHaveNoWalkInCommon) {
 TEST(RunWalkTest, WalksPauseBeforeAnyCallAndCanBeReplayed) {
   const CheckOptions options = OptionsOfWalks({});
   std::set<std::string> pauses;
-  for (uint64_t index = 0; index < 40; ++index) {
+  for (uint64_t index = 0; index < 120; ++index) {
     WalkCounts counts;
     const absl::StatusOr<Walked> walked = RunWalk(SeedOfWalk(1, index), options, counts);
     ASSERT_TRUE(walked.ok()) << walked.status();
