@@ -99,12 +99,8 @@ std::vector<const api::Pod*> PodsOf(const sim::World& world, const std::string& 
 
 bool IsOverdue(const sim::World& world, const OperationTruth& operation) {
   if (world.now_ms < operation.execution_not_after_ms + operation.grace_ms) return false;
-  return std::none_of(operation.job_uids.begin(), operation.job_uids.end(),
-                      [&](const std::string& uid) {
-                        const auto pods = PodsOf(world, uid);
-                        return std::any_of(pods.begin(), pods.end(),
-                                           [](const api::Pod* pod) { return HasStopped(*pod); });
-                      });
+  return operation.job_names.empty() ||
+         !EndIsSeen(world, operation.resource.namespace_, operation.job_names.back(), "");
 }
 
 bool WasSeenToEnd(const api::ContainerStatus& container) {

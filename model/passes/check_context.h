@@ -82,8 +82,8 @@ const sim::OperationTruth* OperationOfJob(const sim::World& world, const std::st
 std::vector<const lifecycle::api::Pod*> PodsOf(const sim::World& world, const std::string& job_uid);
 // Whether the Pod's phase is Succeeded or Failed.
 bool HasStopped(const lifecycle::api::Pod& pod);
-// Whether the operation's deadline and grace period have passed without any of its Pods reaching a
-// terminal phase, for example because the node is unreachable.
+// Whether the operation's deadline and grace period have passed, and its executor was not seen to
+// end. On an unreachable node it is not, even if the control plane fails the Pod.
 bool IsOverdue(const sim::World& world, const sim::OperationTruth& operation);
 // Whether the kubelet observed the container terminate. ContainerStatusUnknown does not count.
 bool WasSeenToEnd(const lifecycle::api::ContainerStatus& container);
