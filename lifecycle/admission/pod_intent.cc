@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "base/status_macros.h"
 #include "lifecycle/admission/reading.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/migration.pb.h"
@@ -10,6 +11,7 @@
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/dispatch/envelope.h"
+#include "lifecycle/dispatch/evidence.h"
 
 namespace lifecycle::admission {
 namespace {
@@ -63,15 +65,29 @@ absl::Status CheckPod(const AdmissionSnapshot* snapshot, const Job& job, const a
   return Refused("the Pod does not match its Job's template");
 }
 
+// Suspending a Job or scaling it down deletes its Pod, whose executor can outlive the Pod object. A
+// second executor would verify the same plan and repeat its SQL. A migration's takes a lock
+// instead.
+absl::Status CheckPodOfSchema(const api::PtahSchemaStatus& status, const Job& job,
+                              const api::Pod& pod, const api::DirectReader& reader) {
+  const AdmissionSnapshot* snapshot = SnapshotOfClaim(status, job);
+  const bool is_reading =
+      snapshot != nullptr && status.active_operation().type() != api::operation::kApply;
+  if (snapshot == nullptr) snapshot = SnapshotOfProof(status, job);
+  RETURN_IF_ERROR(CheckPod(snapshot, job, pod, reader));
+  if (is_reading || !dispatch::MayHaveUncountedPods(job)) return absl::OkStatus();
+  return Refused("the spec of the Apply's Job has changed, so it may already have had a Pod");
+}
+
 // An orphan deletion or a user can remove a Job's owner. The Job must still have a record.
 absl::Status CheckPodOfUnownedJob(const Job& job, const api::Pod& pod,
                                   const api::DirectReader& reader) {
   const std::string& space = job.metadata().namespace_();
   for (const api::AnyStored& schema : reader.List(api::Kind::kPtahSchema, space)) {
     const api::PtahSchemaStatus& status = As<api::PtahSchema>(schema.object).status();
-    for (const auto* snapshot : {SnapshotOfClaim(status, job), SnapshotOfProof(status, job)}) {
-      if (snapshot != nullptr) return CheckPod(snapshot, job, pod, reader);
-    }
+    const bool names_it =
+        SnapshotOfClaim(status, job) != nullptr || SnapshotOfProof(status, job) != nullptr;
+    if (names_it) return CheckPodOfSchema(status, job, pod, reader);
   }
   for (const api::AnyStored& migration : reader.List(api::Kind::kPtahMigration, space)) {
     const auto* snapshot = SnapshotOfClaim(As<api::PtahMigration>(migration.object).status(), job);
@@ -105,9 +121,7 @@ absl::Status ReviewPod(const api::Pod& pod, const api::DirectReader& reader) {
     if (IsOfKind(owner, api::Kind::kPtahSchema)) {
       const auto schema = ReadOwner<api::PtahSchema>(*job, owner, reader);
       if (schema == nullptr) return Refused(kOwnerIsGone);
-      const AdmissionSnapshot* snapshot = SnapshotOfClaim(schema->status(), *job);
-      if (snapshot == nullptr) snapshot = SnapshotOfProof(schema->status(), *job);
-      return CheckPod(snapshot, *job, pod, reader);
+      return CheckPodOfSchema(schema->status(), *job, pod, reader);
     }
     if (IsOfKind(owner, api::Kind::kPtahMigration)) {
       const auto migration = ReadOwner<api::PtahMigration>(*job, owner, reader);
