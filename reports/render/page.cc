@@ -32,6 +32,8 @@ Result Slim(const Result& result) {
   Result slim = result;
   *slim.mutable_matrix() = MatrixOf(result);
   if (!slim.has_campaign()) slim.clear_details();
+  if (!result.gate().excused().empty())
+    *slim.mutable_gate()->mutable_excused() = result.gate().excused();
   for (auto* findings : {slim.mutable_causes(), slim.mutable_warnings()}) {
     for (CauseReport& finding : *findings) {
       finding.clear_files();
