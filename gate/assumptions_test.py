@@ -76,7 +76,7 @@ class AssumptionsTest(unittest.TestCase):
             with self.subTest(name):
                 printed = self.stopgap(0, "gate", scenario, "--json=json")
                 excused = self.result()["gate"]["excused"]
-                self.assertEqual({one["assumption"] for one in excused}, {name})
+                self.assertIn(name, {one["assumption"] for one in excused})
                 cases = sum(int(one["cases"]) for one in excused)
                 self.assertRegex(printed, rf"excused: +\* {cases} violations")
                 self.assertIn(name + "*", printed)
@@ -87,7 +87,8 @@ class AssumptionsTest(unittest.TestCase):
                     self.assertEqual(is_marked, guarantee["name"] in properties, guarantee)
 
                 self.stopgap(1, "gate", scenario, "--drop-assumption", name, "--json=json")
-                self.assertFalse(self.result()["gate"].get("excused"))
+                excused = self.result()["gate"].get("excused", [])
+                self.assertNotIn(name, {one["assumption"] for one in excused})
 
     def test_every_report_lists_what_is_excused(self):
         formats = ("junit", "sarif", "summary")

@@ -50,7 +50,10 @@ class DesignFlagTest(unittest.TestCase):
                              ("lease-for-a-retired-claim", "lease-is-taken-for-a-retired-claim")]:
             schedule = f"{TREE}/scenarios/regressions/{name}.schedule"
             self.assertIn(window, self.stopgap(["replay", "--design", "newer", schedule]))
-            self.assertIn("holds now", self.stopgap(["replay", schedule]))
+            printed = self.stopgap(["replay", schedule])
+            self.assertNotIn("EXCUSED  operator-stops-no-executor", printed)
+            # A lost status still loses the run's outcome.
+            self.assertIn("excused: " if "status-lost" in name else "holds now", printed)
 
     def test_each_design_shows_exactly_its_windows(self):
         for design, windows in [("newer", NEWER), ("guarantees", GUARANTEES), ("older", OLDER)]:
