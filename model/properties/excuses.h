@@ -1,6 +1,6 @@
 // The properties that an assumption excuses.
 //
-// The simulator keeps most assumptions by not offering a fault. For the others it does offer the
+// The simulator keeps some assumptions by not offering a fault. For the others it does offer the
 // fault, such as a forced deletion, so that all remaining properties are checked after it. The harm
 // that no operator can prevent is then counted as a reached goal instead of a violation, and the
 // search continues.
