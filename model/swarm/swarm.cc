@@ -98,7 +98,7 @@ class FaultPhase {
     return absl::c_any_of(walk_.state().truth.operations, [&](const auto& entry) {
       const sim::OperationTruth& apply = entry.second;
       const sim::Count done = calm == Calm::kUntilSql ? apply.executions : apply.created;
-      return apply.marked && done != sim::Count::kNone;
+      return apply.mutating && apply.marked && done != sim::Count::kNone;
     });
   }
 
@@ -115,7 +115,7 @@ class FaultPhase {
     if (is_calm_) return 0;
     const sim::World& world = walk_.state();
     const bool has_live_apply = absl::c_any_of(world.truth.operations, [&](const auto& entry) {
-      return entry.second.marked && sim::CanRun(world, entry.second);
+      return entry.second.mutating && entry.second.marked && sim::CanRun(world, entry.second);
     });
     if (has_live_apply) return 8 * fault_weight_;
     return groups.has_paused_pass || AccountOpen(world) ? 3 * fault_weight_ : fault_weight_;
