@@ -161,7 +161,7 @@ std::optional<int32_t> FirstStatementOf(const RunView& view) {
 void RunSchemaStatement(Database& database, PodRun& run, OperationTruth* operation) {
   if (run.statement >= database.in_force) {
     ++database.in_force;
-  } else if (operation != nullptr && operation->overtaken) {
+  } else if (operation != nullptr && operation->interleaved_without_lease) {
     database.repeated_without_lease = true;
   } else {
     database.repeated_by = run.operation_id;
@@ -179,7 +179,7 @@ void RunMigrationStatement(Database& database, PodRun& run, const Instructions& 
                            OperationTruth* operation) {
   Database::File& file = database.files[run.file];
   const bool is_applied = file.recorded || run.statement < file.committed;
-  if (is_applied && operation != nullptr && operation->overtaken) {
+  if (is_applied && operation != nullptr && operation->interleaved_without_lease) {
     database.repeated_without_lease = true;
   } else if (is_applied) {
     file.run_again = true;
@@ -538,7 +538,8 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
   OperationTruth* operation = EditOperation(world, run->operation_id);
   const bool is_interleaved = !starts && database.last_changed_by != run->operation_id;
   if (is_interleaved && operation != nullptr)
-    operation->overtaken |= operation->lease_removed || database.changed_without_lease;
+    operation->interleaved_without_lease |=
+        operation->lease_removed || database.changed_without_lease;
   for (int32_t done = 0; done < statements; ++done) {
     if (migration) {
       RunMigrationStatement(database, *run, view.instructions, operation);

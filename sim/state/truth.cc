@@ -388,7 +388,26 @@ void ObserveApproval(World& world, Handle before, Handle after) {
   }
 }
 
+// An operation that has taken its Lease again is owed mutual exclusion again. It can still repeat
+// the SQL that another operation ran in the meantime.
+void ObserveRetakenLease(World& world, Handle before, const api::Lease& after) {
+  const std::string& holder = after.spec().holder_identity();
+  if (before != nullptr && before->As<api::Lease>().spec().holder_identity() == holder) return;
+  for (const auto& [id, operation] : world.truth.operations) {
+    // All rounds of a rival have one holder, and a round never takes the Lease again.
+    if (!operation.lease_removed || operation.type == kRivalType) continue;
+    if (operation.holder != holder) continue;
+    const bool another_has_written =
+        operation.database >= 0 && world.truth.databases[operation.database]->last_changed_by != id;
+    OperationTruth& retaken = world.truth.operations.Edit(id);
+    retaken.lease_removed = false;
+    retaken.interleaved_without_lease |= another_has_written;
+    return;
+  }
+}
+
 void ObserveLease(World& world, Handle before, Handle after) {
+  if (after != nullptr) ObserveRetakenLease(world, before, after->As<api::Lease>());
   if (before == nullptr) return;
   const api::Lease& was = before->As<api::Lease>();
   const std::string& holder = was.spec().holder_identity();

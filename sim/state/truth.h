@@ -118,10 +118,10 @@ struct OperationTruth {
   // broken.
   std::optional<Assumption> lost;
   // A user took its Lease while it could still write, against the assumption lease-is-not-removed.
-  // Other operations must still exclude each other.
+  // Other operations must still exclude each other. Cleared when it holds the Lease again.
   bool lease_removed = false;
   // Another operation wrote while it ran, and one of the two has `lease_removed`.
-  bool overtaken = false;
+  bool interleaved_without_lease = false;
 
   friend bool operator==(const OperationTruth&, const OperationTruth&) = default;
 };
@@ -163,7 +163,8 @@ struct Database {
   // The operation that executed an already applied statement, or empty. Tracked here because
   // reading the database would not reveal the damage.
   std::string repeated_by;
-  // Set instead of `repeated_by` or File::run_again, if that operation was `overtaken`.
+  // Set instead of `repeated_by` or File::run_again, if that operation was
+  // `interleaved_without_lease`.
   bool repeated_without_lease = false;
   friend bool operator==(const Database&, const Database&) = default;
 };
@@ -251,6 +252,7 @@ void ForgetRefusals(World& world, const std::string& process,
 // - A Job under a reserved name counts as created by that operation and spends its approval.
 // - An approval that becomes Consumed is attributed to the claim that refers to it.
 // - Deleting a Lease, or changing its holder or epoch, sets the holder's `realm_moved`.
+// - Acquiring a Lease clears the holder's `lease_removed`.
 // - A new plan in a status is recorded with the current spec.
 // - An account is settled when the status has neither a claim nor a record for it.
 void ObserveStore(World& world, Handle before, Handle after);

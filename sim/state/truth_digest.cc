@@ -45,7 +45,7 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
                execution_not_after_ms, grace_ms, created, creates_in_flight, job_names, repeated,
                job_uids, job_orders, read_back, executions, marked, marked_at_ms, refused_to,
                realm_moved, database, effect, finished_ok, disturbed, reading, open, rewritten,
-               lost, lease_removed, overtaken] = operation;
+               lost, lease_removed, interleaved_without_lease] = operation;
   base::Hasher hasher;
   hasher.Text(id).Int(static_cast<uint64_t>(family));
   hasher.Int(static_cast<uint64_t>(resource.kind)).Text(resource.namespace_).Text(resource.name);
@@ -65,7 +65,7 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
   AbsorbEffects(effect, hasher);
   hasher.Bool(finished_ok).Bool(disturbed);
   AbsorbReading(reading, hasher);
-  hasher.Bool(open).Bool(rewritten).Bool(lease_removed).Bool(overtaken);
+  hasher.Bool(open).Bool(rewritten).Bool(lease_removed).Bool(interleaved_without_lease);
   hasher.Int(lost ? 1 + static_cast<uint64_t>(*lost) : 0);
   return hasher.Finish();
 }

@@ -369,6 +369,20 @@ TEST_F(TruthTest, RecordsLeaseLossAfterJobCreation) {
   EXPECT_TRUE(Of(id).realm_moved);
 }
 
+TEST_F(TruthTest, RemovedLeaseIsForgottenOnceItIsRetaken) {
+  const std::string id = Claim("Apply");
+  store_.world.truth.operations.Edit(id).lease_removed = true;
+  api::Lease lease = Named<api::Lease>("l");
+  lease.mutable_spec()->set_holder_identity("another");
+  lease = store_.Create(lease);
+  EXPECT_TRUE(Of(id).lease_removed);
+
+  lease.mutable_spec()->set_holder_identity(Of(id).holder);
+  store_.Patch(lease);
+  EXPECT_FALSE(Of(id).lease_removed);
+  EXPECT_FALSE(Of(id).interleaved_without_lease) << "its executor has not started";
+}
+
 TEST_F(TruthTest, OperationThatSpentAnApprovalRetainsOnlyItsIdentity) {
   const api::PtahMigrationApproval approval = store_.Create(Named<api::PtahMigrationApproval>("a"));
   const std::string id = Claim("Apply", approval.metadata().uid());
