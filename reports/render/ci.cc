@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "base/version.h"
 #include "reports/render/details.h"
+#include "reports/render/gate_text.h"
 #include "reports/render/sarif.pb.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
@@ -274,6 +275,8 @@ std::string RenderMarkdown(const Result& result) {
   std::string text =
       absl::StrCat("## ", result.command(), ": ", result.verdict(), "\n\n",
                    MarkdownText(result.headline()), "\n\n", FiguresText(result.figures()), "\n");
+  const std::string guarantees = result.has_gate() ? GuaranteesText(result.gate()) : "";
+  if (!guarantees.empty()) absl::StrAppend(&text, "\n```\n", guarantees, "```\n");
   for (const CauseReport& cause : result.causes()) AddCause(cause, text);
   if (!result.causes().empty()) {
     text += "\nTo replay a CI failure, download the schedule from the job's artifacts.\n";

@@ -133,34 +133,6 @@ size_t CountSupporting(const GateReport& report, uint64_t (PropertyReport::*coun
   });
 }
 
-// Returns one line for each guarantee about which the search says something.
-std::string GuaranteesText(const GateReport& report) {
-  std::string text;
-  bool is_decided = true;
-  std::set<std::string> excused;  // The properties that no line has marked yet.
-  for (const ExcuseReport& excuse : report.excused()) excused.insert(excuse.property());
-  for (const GuaranteeReport& guarantee : report.guarantees()) {
-    const bool is_violated = guarantee.status() == GuaranteeReport::violated;
-    is_decided &= guarantee.status() != GuaranteeReport::undecided && !is_violated;
-    if (guarantee.status() == GuaranteeReport::undecided) continue;
-    std::string status = GuaranteeReport::Status_Name(guarantee.status());
-    if (excused.erase(guarantee.name()) > 0 && !is_violated) status += kExcusedMark;
-    absl::StrAppendFormat(&text, "  %-11s%s\n",
-                          is_violated ? absl::AsciiStrToUpper(status) : status,
-                          guarantee.promise());
-  }
-  if (const size_t violated = CountSupporting(report, &PropertyReport::violations); violated > 0)
-    absl::StrAppendFormat(&text, "  %-11s%d of the supporting properties\n", "VIOLATED", violated);
-  if (!is_decided) return text;
-  absl::StrAppendFormat(&text, "  %-11s%d supporting properties",
-                        absl::StrCat("hold", excused.empty() ? "" : kExcusedMark),
-                        CountSupporting(report, &PropertyReport::premises));
-  if (!report.admitted().empty()) text += ", outside the admitted windows";
-  if (!report.regressions().empty())
-    absl::StrAppend(&text, " and ", Plural(CountRegressions(report, kHolds), "saved regression"));
-  return text + "\n";
-}
-
 // Lists the causes whose trace is not shown, in a few lines each.
 std::string OtherViolations(const Result& result, GateTextOptions options) {
   if (options.verbose) return "";
@@ -428,6 +400,33 @@ std::string ScenarioLine(const ScenarioReport& scenario) {
                          scenario.scenario(), scenario.durable_writes(), scenario.stops(),
                          scenario.states(), scenario.passes(), scenario.longest_recovery_steps(),
                          scenario.verdict(), scenario.covers());
+}
+
+std::string GuaranteesText(const GateReport& report) {
+  std::string text;
+  bool is_decided = true;
+  std::set<std::string> excused;  // The properties that no line has marked yet.
+  for (const ExcuseReport& excuse : report.excused()) excused.insert(excuse.property());
+  for (const GuaranteeReport& guarantee : report.guarantees()) {
+    const bool is_violated = guarantee.status() == GuaranteeReport::violated;
+    is_decided &= guarantee.status() != GuaranteeReport::undecided && !is_violated;
+    if (guarantee.status() == GuaranteeReport::undecided) continue;
+    std::string status = GuaranteeReport::Status_Name(guarantee.status());
+    if (excused.erase(guarantee.name()) > 0 && !is_violated) status += kExcusedMark;
+    absl::StrAppendFormat(&text, "  %-11s%s\n",
+                          is_violated ? absl::AsciiStrToUpper(status) : status,
+                          guarantee.promise());
+  }
+  if (const size_t violated = CountSupporting(report, &PropertyReport::violations); violated > 0)
+    absl::StrAppendFormat(&text, "  %-11s%d of the supporting properties\n", "VIOLATED", violated);
+  if (!is_decided) return text;
+  absl::StrAppendFormat(&text, "  %-11s%d supporting properties",
+                        absl::StrCat("hold", excused.empty() ? "" : kExcusedMark),
+                        CountSupporting(report, &PropertyReport::premises));
+  if (!report.admitted().empty()) text += ", outside the admitted windows";
+  if (!report.regressions().empty())
+    absl::StrAppend(&text, " and ", Plural(CountRegressions(report, kHolds), "saved regression"));
+  return text + "\n";
 }
 
 std::string GateText(const Result& result, GateTextOptions options) {

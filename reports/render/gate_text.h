@@ -16,6 +16,9 @@ namespace reports {
 std::string ScenarioHeading();
 std::string ScenarioLine(const ScenarioReport& scenario);
 
+// Returns one line for each guarantee about which the search says something.
+std::string GuaranteesText(const GateReport& report);
+
 struct GateTextOptions {
   // Show every violation's trace, shorten no list, and add the details of the search.
   bool verbose = false;
