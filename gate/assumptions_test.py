@@ -96,6 +96,8 @@ class AssumptionsTest(unittest.TestCase):
                                *(f"--{name}={name}" for name in formats))
         for text in (printed, *((self.directory / name).read_text() for name in formats)):
             self.assertRegex(text, r"operator-stops-no-executor in \d+ cases, by namespace-out")
+        self.assertIn("holds*     neither the operator nor a deletion stops running SQL",
+                      (self.directory / "summary").read_text())
         self.assertIn('"excused":', (self.directory / "html").read_text())
 
     def test_a_replay_names_what_is_excused(self):
@@ -111,6 +113,11 @@ class AssumptionsTest(unittest.TestCase):
 
     def test_a_witness_shows_an_excused_harm(self):
         self.stopgap(0, "witness", "schema-second-pod", "excuse sql-runs-once by job-runs-once")
+
+    def test_a_forced_deletion_counts_although_another_finalizer_delays_it(self):
+        self.stopgap(0, "witness", "migration-deletion-forced", "act remove-finalizers",
+                     "act delete-foreground", "outcome Unknown",
+                     "excuse no-run-is-forgotten by deletion-is-not-forced")
 
     def test_a_restore_and_a_deletion_do_not_count_as_a_forced_deletion(self):
         (self.directory / "own.textproto").write_text("""

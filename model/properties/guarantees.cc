@@ -244,7 +244,7 @@ void DeletionStopsNoExecutor(const sim::World& before, const sim::World& after,
 // --- no-run-is-forgotten ---
 
 // Whether the deletion of the resource of `run` is past the operator's finalizer with no claim or
-// proof. NoRunIsForgotten has then judged the run, if it was the operator that let go.
+// proof. Another finalizer may keep the resource, but nothing will settle the run any more.
 bool WasLetGo(const sim::World& world, const OperationTruth& run) {
   const sim::Entry* entry = world.Find(run.resource);
   if (entry == nullptr) return false;
@@ -253,18 +253,19 @@ bool WasLetGo(const sim::World& world, const OperationTruth& run) {
          view.proof == nullptr;
 }
 
-// A user or the garbage collector erases the claim of a run, or the whole resource. Only an
-// assumption permits that.
+// A user or the garbage collector erases the claim of a run, or takes its resource past the
+// operator's finalizer. Only an assumption permits that.
 void NoClaimIsErased(const sim::World& before, const sim::World& after, Findings& findings) {
   for (const auto& entry : before.truth.operations) {
     const OperationTruth& run = entry.second;
     if (!run.mutating || !run.open || run.executions == Count::kNone) continue;
     if (WasLetGo(before, run)) continue;
-    const bool is_gone = after.Find(run.resource) == nullptr;
+    const bool is_gone = after.Find(run.resource) == nullptr || WasLetGo(after, run);
     const OperationTruth* since = after.truth.operations.Get(run.id);
     STOPGAP_CHECK(since != nullptr, "an operation was forgotten before the end of the step");
+    const bool is_kept = since->open && !WasLetGo(after, run);
     findings.ExpectUnless(
-        BrokenByErasing(after, *since), Property::kNoRunIsForgotten, since->open, [&] {
+        BrokenByErasing(after, *since), Property::kNoRunIsForgotten, is_kept, [&] {
           return absl::StrCat(api::ShortName(run.resource), ": the run ", run.id,
                               " was lost with the ", is_gone ? "resource" : "status");
         });
@@ -342,6 +343,20 @@ bool IsAccountedFor(const CheckContext& context, const ResourceView& before,
                         !IsUnknownOutcome(last.outcome()) &&
                         last.outcome() != api::run_outcome::kPartial;
   return is_known || status.resolved_run().operation_id() == id;
+}
+
+// After a forced deletion that another finalizer delays, the operator can still replace a claim by
+// an unresolved run. That record then goes with the resource.
+void NoRunIsRecordedInVain(const CheckContext& context, const ResourceView& after,
+                           Findings& findings) {
+  if (after.unresolved == nullptr) return;
+  const OperationTruth* run = context.OperationOf(after.unresolved->operation_id());
+  if (run == nullptr || WasLetGo(context.world, *run)) return;
+  if (!WasLetGo(context.after_world, *run)) return;
+  findings.ExpectUnless(
+      BrokenByErasing(context.after_world, *run), Property::kNoRunIsForgotten, false, [&] {
+        return absl::StrCat(context.Name(), ": the run ", run->id, " is lost with the resource");
+      });
 }
 
 void NoRunIsForgotten(const CheckContext& context, const ResourceView& before,
@@ -529,6 +544,7 @@ void CheckGuaranteesStored(const CheckContext& context, Findings& findings) {
   OperatorStopsNoExecutor(context, before, after, findings);
   if (context.write.request.key != context.trace.resource) return;
   NoRunIsForgotten(context, before, after, findings);
+  NoRunIsRecordedInVain(context, after, findings);
   NoJobIsLeftInSilence(context, before, after, findings);
   NoLeaseIsLeftInSilence(context, before, after, findings);
 }
