@@ -188,5 +188,19 @@ TEST(SchemaPodTest, ChecksPodAgainstClaimAndThenProof) {
   EXPECT_TRUE(absl::StrContains(unnamed.message(), "no claim or proof")) << unnamed;
 }
 
+TEST(SchemaPodTest, RejectsPodOfAnApplyThatWasSuspendedAndResumed) {
+  schema::SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunToRecordedApply());
+  const std::string name = fixture.status().active_operation().job_name();
+  const api::Pod pod = PodOf(fixture.env.At<api::Job>(schema::SchemaFixture::kNamespace, name));
+  EXPECT_TRUE(ReviewPod(pod, fixture.env).ok());
+
+  // Each of the two edits raises the generation, and nothing else shows them.
+  fixture.env.Edit<api::Job>(schema::SchemaFixture::kNamespace, name,
+                             [](api::Job& job) { job.mutable_metadata()->set_generation(3); });
+  const absl::Status second = ReviewPod(pod, fixture.env);
+  EXPECT_TRUE(absl::StrContains(second.message(), "may already have had a Pod")) << second;
+}
+
 }  // namespace
 }  // namespace lifecycle::admission
