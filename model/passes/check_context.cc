@@ -99,8 +99,17 @@ std::vector<const api::Pod*> PodsOf(const sim::World& world, const std::string& 
 
 bool IsOverdue(const sim::World& world, const OperationTruth& operation) {
   if (world.now_ms < operation.execution_not_after_ms + operation.grace_ms) return false;
-  return operation.job_names.empty() ||
-         !EndIsSeen(world, operation.resource.namespace_, operation.job_names.back(), "");
+  if (operation.job_names.empty()) return true;
+  const std::string& space = operation.resource.namespace_;
+  const std::string& name = operation.job_names.back();
+  if (!EndIsSeen(world, space, name, "")) return true;
+  // A Pod shows only the end of its container's last execution.
+  for (const api::Pod* pod : PodsOf(world, world.Get<api::Job>(space, name)->metadata().uid())) {
+    for (const api::ContainerStatus& container : pod->status().container_statuses()) {
+      if (container.restart_count() > 0) return true;
+    }
+  }
+  return false;
 }
 
 bool WasSeenToEnd(const api::ContainerStatus& container) {
