@@ -142,9 +142,12 @@ class Lock {
     return client_.Update(stored, std::move(next), api::Subresource::kMain);
   }
 
-  // Leaves a free or missing Lease as if the acquisition with this epoch had been released.
-  absl::Status WriteFence(const StoredLease& stored, const std::string& epoch) {
+  // Gives a free or missing Lease a new epoch, so that the write always changes it. A Lease that
+  // looks released needs that too, because a user may have emptied it before the claim was retired.
+  absl::Status WriteFence(const StoredLease& stored, absl::string_view resource_uid) {
     client_.Journal("fence-the-lease");
+    const std::string epoch =
+        rules::EpochFromRandom(client_.Random16(resource_uid, api::kLeaseEpochPurpose));
     if (!stored) return client_.Create(NewLease(epoch)).status();
     api::Lease next = **stored;
     (*next.mutable_metadata()->mutable_annotations())[api::annotation::kLeaseEpoch] = epoch;
@@ -338,14 +341,13 @@ absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,
       return absl::InvalidArgumentError("the release has no Lease epoch");
     }
     const bool is_free = !stored || (*stored)->spec().holder_identity().empty();
-    const bool has_epoch = stored && EpochOf(**stored) == release.lease_epoch();
-    const bool needs_fence = fence == Fence::kYes && is_free && !has_epoch;
+    const bool needs_fence = fence == Fence::kYes && is_free;
     if (step == rules::ReleaseStep::kNothingToDo && !needs_fence) {
       const bool holds = stored && (*stored)->spec().holder_identity() == holder;
       return holds ? Released::kLeftToExpire : Released::kNotHeld;
     }
     const absl::Status written =
-        needs_fence ? lock.WriteFence(stored, release.lease_epoch()) : lock.Empty(*stored);
+        needs_fence ? lock.WriteFence(stored, resource_uid) : lock.Empty(*stored);
     switch (rules::AfterLeaseWrite(Outcome(written), attempt)) {
       case rules::AttemptResult::kDone:
         return Released::kNotHeld;

@@ -57,7 +57,7 @@ absl::StatusOr<Acquisition> Acquire(api::Client& client, api::Memory& memory,
                                     absl::string_view coordination_namespace,
                                     const Request& request);
 
-// Whether a release also writes a free or missing Lease that the operation has not taken.
+// Whether a release also writes a free or missing Lease.
 //
 // A deposed manager may be about to take the Lease for that operation. It has called
 // Request::confirm before the operation was retired, and so has read the Lease before the release.
@@ -70,7 +70,7 @@ enum class Released {
 };
 
 // Clears the Lease's holder if holder and epoch match `release`. Also succeeds if the Lease is
-// missing or has a different holder or epoch, so the call is idempotent.
+// missing or has a different holder or epoch, so the call can be repeated.
 // Errors: InvalidArgument if `release` is incomplete; Aborted after five conflicts; any other API
 // error.
 absl::StatusOr<Released> Release(api::Client& client, api::Memory& memory,

@@ -64,8 +64,8 @@ class TargetLockTest : public ::testing::Test {
 
 // Another manager retires the operation just after this one has confirmed it.
 TEST_F(TargetLockTest, AFencingReleaseDefeatsAnAcquisitionThatIsUnderWay) {
-  for (const std::string state : {"missing", "free", "lapsed"}) {
-    if (state != "missing") StoreForeign(state == "free" ? "" : "another");
+  for (const std::string state : {"missing", "free", "emptied", "lapsed"}) {
+    if (state != "missing") StoreForeign(state == "lapsed" ? "another" : "");
     if (state == "lapsed") {
       ASSERT_FALSE(Take("op")->acquired);
       memory_.leases.begin()->second.first_seen_ms -= kDurationSeconds * 1000;
@@ -77,7 +77,8 @@ TEST_F(TargetLockTest, AFencingReleaseDefeatsAnAcquisitionThatIsUnderWay) {
       api::PendingLockRelease release;
       release.set_coordination_digest(digest_);
       release.set_operation_id("op");
-      release.set_lease_epoch(api::EpochOf(std::string(16, 'r')));
+      // A Lease that a user has emptied still has the operation's epoch.
+      release.set_lease_epoch(api::EpochOf(std::string(16, state == "emptied" ? 'f' : 'r')));
       return Release(client_, memory_, kNamespace, "uid-schema", release, Fence::kYes).status();
     };
     EXPECT_TRUE(absl::IsCancelled(Acquire(client_, memory_, kNamespace, request).status()))

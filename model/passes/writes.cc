@@ -159,7 +159,7 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
      .title = "Lease fenced",
      .does = "fences the Lease",
      .fields = "metadata.annotations[operator.ptah.run/lease-epoch]",
-     .definition = "Writes a free Lease that a retired claim never took, so that no paused pass "
+     .definition = "Writes the Lease that a retired claim finds free, so that no paused pass "
                    "can still take it for that claim."},
     {.name = "lease-evicted",
      .title = "lapsed Lease freed",

@@ -1047,12 +1047,13 @@ constexpr Named kReleaseRules[] = {
      .definition = "Clear the Lease's holder, then remove the pending release from status. Do this "
                    "immediately after staging, or else at the start of the next pass."},
     {.name = "fence-the-lease",
-     .definition = "The release for a claim that never took the Lease writes that Lease all the "
-                   "same, if it is free or missing.",
-     .notes = "A deposed manager may be about to take the Lease for the claim. Every manager reads "
-              "the resource again between reading a free Lease and taking it, so it either sees "
-              "that the claim is retired, or its write conflicts with this one. A takeover frees "
-              "the lapsed Lease first, for the same reason."},
+     .definition = "A release that finds the Lease free or missing writes a new epoch to it.",
+     .notes =
+         "A deposed manager may be about to take the Lease for the claim. Every manager reads "
+         "the resource again between reading a free Lease and taking it, so it either sees "
+         "that the claim is retired, or its write conflicts with this one. A takeover frees "
+         "the lapsed Lease first, for the same reason. A repeated release also writes, because it "
+         "cannot tell its own earlier write from that of a user who emptied the Lease."},
     {.name = "report-a-lease-left-to-expire",
      .definition = "Before the last record of a Lease is removed without a release, emit the "
                    "Warning Event `LeaseLeftToExpire`.",
