@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>  // NOLINT: used only for the timeout and progress messages.
 #include <cstdio>
 #include <filesystem>
 #include <iterator>
@@ -16,11 +15,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/nearest.h"
 #include "base/status_macros.h"
 #include "gate/order.h"
+#include "gate/progress.h"
 #include "gate/workers.h"
 #include "model/passes/prepare.h"
 #include "model/scenarios/pairs.h"
@@ -28,13 +29,12 @@
 #include "model/table/table.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
+#include "reports/result.h"
 
 namespace gate {
 namespace {
 
-using Instant = std::chrono::steady_clock::time_point;
-
-constexpr std::chrono::seconds kShowEvery(1);
+constexpr absl::Duration kShowEvery = absl::Seconds(1);
 
 constexpr char kNotExplored[] = "not explored: the run was interrupted";
 
@@ -63,19 +63,18 @@ void AnnounceViolations(const reports::ScenarioReport& report, std::set<std::str
 
 // Runs in the child: explores and returns the report's bytes.
 std::string ExploreOne(const ExploreRequest& request, const model::LoadedScenario& scenario,
-                       Position position, std::optional<Instant> deadline,
-                       const std::shared_ptr<model::Caches>& caches) {
+                       Position position, const std::shared_ptr<model::Caches>& caches) {
+  if (absl::Now() >= request.deadline)
+    return Failed(scenario, reports::kNotStartedInTime).SerializeAsString();
   model::CheckOptions options = request.options;
-  const bool starts_too_late = deadline && std::chrono::steady_clock::now() >= *deadline;
-  if (starts_too_late) options.ask_every_states = 1;
-  Instant shown;
+  absl::Time shown = absl::InfinitePast();
   options.keep_going = [&](const engine::Statistics& statistics) {
-    const Instant now = std::chrono::steady_clock::now();
+    const absl::Time now = absl::Now();
     if (now - shown >= kShowEvery) {
       shown = now;
       ShowProgress(request, Progress(scenario.name, position, statistics));
     }
-    return !deadline || now < *deadline;
+    return now < request.deadline;
   };
   options.caches = caches;
   model::TableObservations observations;
@@ -173,10 +172,6 @@ std::string Progress(const std::string& scenario, Position position,
 }
 
 std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
-  std::optional<Instant> deadline;
-  if (request.timeout != absl::InfiniteDuration()) {
-    deadline = std::chrono::steady_clock::now() + absl::ToChronoMilliseconds(request.timeout);
-  }
   model::PrepareTypes();                                              // Once, before forking.
   const std::shared_ptr<model::Caches> caches = model::MakeCaches();  // Each worker fills its copy.
   const std::vector<model::LoadedScenario>& scenarios = request.scenarios;
@@ -188,9 +183,8 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   std::vector<Task> tasks;
   for (const size_t index : by_start) {
     const Position position = {.number = tasks.size() + 1, .count = scenarios.size()};
-    tasks.push_back([&, index, position] {
-      return ExploreOne(request, scenarios[index], position, deadline, caches);
-    });
+    tasks.push_back(
+        [&, index, position] { return ExploreOne(request, scenarios[index], position, caches); });
   }
 
   // Reports are accepted in the order of size, which depends on neither timing nor earlier runs.
@@ -199,7 +193,7 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   bool stopped = false;
   const auto take = [&](size_t task, const std::optional<std::string>& bytes) {
     // A signal to the process group also ends the workers.
-    if (request.interrupted != nullptr && *request.interrupted != 0) return false;
+    if (request.IsInterrupted()) return false;
     reports::ScenarioReport& report = waiting[by_start[task]];
     if (!bytes || !report.ParseFromString(*bytes)) {
       report = Failed(scenarios[by_start[task]], "the worker process exited unexpectedly");
@@ -214,7 +208,12 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
     }
     return !stopped;
   };
-  RunTasks(tasks, request.parallel, take, request.interrupted, kWorkerBytes);
+  ProgressLog log(tasks.size(), "scenarios", absl::Now());
+  const auto keep_going = [&] {
+    if (!request.quiet) log.Print(waiting.size() + accepted.size());
+    return !request.IsInterrupted();
+  };
+  RunTasks(tasks, request.parallel, take, keep_going, kWorkerBytes);
   ShowProgress(request, "");
 
   if (!stopped) {

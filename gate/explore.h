@@ -24,7 +24,7 @@ struct ExploreRequest {
   std::vector<model::LoadedScenario> scenarios;
   model::CheckOptions options;
   int parallel = 2;
-  absl::Duration timeout = absl::InfiniteDuration();        // For all scenarios together.
+  absl::Time deadline = absl::InfiniteFuture();             // For all work together.
   bool quiet = false;                                       // No progress on standard error.
   const volatile std::sig_atomic_t* interrupted = nullptr;  // If set, nonzero cancels the search.
   // The names of scenarios to start before all others. This affects only the progress messages.
@@ -34,6 +34,8 @@ struct ExploreRequest {
   // Called after `on_report`. Returns true to omit all larger scenarios.
   std::function<bool(const reports::ScenarioReport&)> stops_after;
   bool observe_table = false;  // Fill ScenarioReport::table_observations.
+
+  bool IsInterrupted() const { return interrupted != nullptr && *interrupted != 0; }
 };
 
 // A worker keeps its caches for its next task until it has used this much memory.
@@ -53,7 +55,8 @@ std::string Progress(const std::string& scenario, Position position,
                      const engine::Statistics& statistics);
 
 // Explores the scenarios in worker processes, smallest first, and returns the reports in the order
-// of the request. A scenario that crashed or was cancelled has `error` set.
+// of the request. A scenario that crashed, was cancelled or did not start before the deadline has
+// `error` set.
 std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request);
 
 // Returns the names of the scenarios whose schedules were last saved in `schedule_dir`.

@@ -14,6 +14,7 @@
 #include "base/command.h"
 #include "base/files.h"
 #include "gate/order.h"
+#include "gate/progress.h"
 #include "gate/workers.h"
 
 namespace gate {
@@ -118,6 +119,26 @@ TEST(ExploringTest, FormatsProgress) {
             "schema-x (41 of 174): 20000 states, 153 waiting, 2 faults");
 }
 
+TEST(ExploringTest, ALogGetsALineEveryTenSeconds) {
+  ProgressLog log(399, "scenarios", absl::FromUnixSeconds(0));
+  EXPECT_EQ(log.TakeLine(5, absl::FromUnixSeconds(9)), "");
+  EXPECT_EQ(log.TakeLine(6, absl::FromUnixSeconds(10)), "6 of 399 scenarios done (0:10)");
+  EXPECT_EQ(log.TakeLine(7, absl::FromUnixSeconds(19)), "");
+  EXPECT_EQ(log.TakeLine(7, absl::FromUnixSeconds(65)), "7 of 399 scenarios done (1:05)");
+}
+
+TEST(WorkersTest, CancelsATaskThatNeverEnds) {
+  int questions = 0;
+  int ended = 0;
+  const auto count = [&](size_t, const std::optional<std::string>&) {
+    ++ended;
+    return true;
+  };
+  RunTasks({[] { return absl::StrCat(pause()); }}, 1, count, [&] { return ++questions < 2; });
+  EXPECT_EQ(questions, 2);
+  EXPECT_EQ(ended, 0);
+}
+
 TEST(WorkersTest, DeliversEveryOutputAndIsolatesCrashes) {
   const std::vector<Task> tasks = {[] { return std::string("a"); },
                                    []() -> std::string { _exit(7); },
@@ -151,7 +172,7 @@ TEST(WorkersTest, ReusesAChildUntilItFailsOrExceedsItsMemory) {
       all += one.value_or("-");
       return true;
     };
-    RunTasks(tasks, 1, add, /*interrupted=*/nullptr, reuse_below_bytes);
+    RunTasks(tasks, 1, add, /*keep_going=*/nullptr, reuse_below_bytes);
     return all;
   };
   EXPECT_EQ(outputs(SIZE_MAX), "12-1");

@@ -88,9 +88,6 @@ reports::Result WithHtmlDetails(reports::Result result) {
 }  // namespace
 
 int FinishGate(const FinishOptions& options, reports::GateReport report) {
-  // `gate` has replayed them before its search, but `merge` has not.
-  const bool needs_regressions = !options.shard && !report.filtered() && !report.interrupted();
-  if (needs_regressions && report.regressions().empty()) ReplayRegressions(report);
   reports::Total(report);
   if (report.whole()) {
     CheckFullRun(report);
@@ -126,6 +123,7 @@ absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, reports::
   if (!reports::HasThisBuildsProperties(merged))
     return base::UsageError("the shards were written by a build that checks different properties");
   if (merged.whole()) RETURN_IF_ERROR(CheckHasEveryScenario(merged));
+  if (!merged.filtered() && !merged.quick()) RETURN_IF_ERROR(AddMissingRegressions(merged));
   merged.clear_coverage();
   return FinishGate({.schedule_dir = options.schedule_dir, .outputs = options.outputs},
                     std::move(merged));

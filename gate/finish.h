@@ -19,7 +19,7 @@ struct FinishOptions {
   bool verbose = false;
 };
 
-// Runs the gate-wide checks (coverage, documents, regressions), groups violations by cause, saves
+// Runs the gate-wide checks (coverage and documents), groups violations by cause, saves
 // their schedules, prints the report and writes the output files. Returns the exit code.
 int FinishGate(const FinishOptions& options, reports::GateReport report);
 

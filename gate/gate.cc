@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/interruption.h"
@@ -45,14 +46,19 @@ constexpr uint64_t kExhaustiveStates = 40'000;
 constexpr uint32_t kMergeChecks = 2;
 constexpr uint32_t kExhaustiveMergeChecks = 16;
 
-// Records the selection in `shard`, and removes the scenarios of the other shards. Assignment is
-// round-robin because scenarios with similar names tend to have similar costs.
+// Returns whether the shard takes the scenario or regression with the index `at`. Assignment is
+// round-robin because those with similar names tend to have similar costs.
+bool ShardTakes(const reports::Shard& shard, size_t at) {
+  return at % shard.count() + 1 == shard.number();
+}
+
+// Records the selection in `shard`, and removes the scenarios of the other shards.
 void SelectShard(std::vector<model::LoadedScenario>& scenarios, reports::Shard& shard) {
   std::vector<model::LoadedScenario> selected;
   for (size_t at = 0; at < scenarios.size(); ++at) {
     reports::AddInput("scenario " + scenarios[at].name, scenarios[at].sha256, shard);
     shard.add_planned(scenarios[at].name);
-    if (at % shard.count() + 1 != shard.number()) continue;
+    if (!ShardTakes(shard, at)) continue;
     shard.add_taken(scenarios[at].name);
     selected.push_back(std::move(scenarios[at]));
   }
@@ -149,7 +155,7 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   ASSIGN_OR_RETURN(request.options, CheckOptionsFor(options));
   request.parallel = options.explore.parallel;
   request.quiet = options.explore.quiet;
-  request.timeout = options.timeout;
+  request.deadline = absl::Now() + options.timeout;
   request.first = LastFailedScenarios(options.schedule_dir);
 
   const std::string flags = SearchFlags(options);
@@ -175,6 +181,21 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   return request;
 }
 
+// Lists the regressions of this run in `report`, and records those of all shards in `shard`.
+absl::Status PlanRegressions(reports::GateReport& report, std::optional<reports::Shard>& shard) {
+  if (report.filtered()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::vector<reports::RegressionReport> all, ListRegressions());
+  if (report.quick()) {
+    report.set_regressions_skipped(static_cast<uint32_t>(all.size()));
+    return absl::OkStatus();
+  }
+  for (size_t at = 0; at < all.size(); ++at) {
+    if (shard) reports::AddInput(all[at].file(), all[at].sha256(), *shard);
+    if (!shard || ShardTakes(*shard, at)) *report.add_regressions() = all[at];
+  }
+  return absl::OkStatus();
+}
+
 // Returns the walks of this run, and records the parts of all shards in `shard`.
 SwarmPart PlanSwarm(const GateOptions& options, std::optional<reports::Shard>& shard) {
   SwarmPart part{.walks = options.swarm.value(), .seed = options.seed};
@@ -194,21 +215,6 @@ absl::Status CheckGateFiles(const GateOptions& options) {
   // The gate must still work in a read-only checkout.
   base::Warn(absl::StrCat(writable.message(), "; use --schedule-dir to save schedules elsewhere"));
   return absl::OkStatus();
-}
-
-// Replays the regression schedules, which takes seconds, and names each violated one at once.
-void ReplayRegressionsFirst(reports::GateReport& report, const ExploreRequest& request) {
-  ReplayRegressions(report);
-  for (const reports::RegressionReport& regression : report.regressions()) {
-    if (request.quiet || regression.verdict() != reports::kViolated) continue;
-    base::Warn(absl::StrCat(regression.file(), ": ", regression.text()));
-  }
-}
-
-bool HasViolatedRegression(const reports::GateReport& report) {
-  return absl::c_any_of(report.regressions(), [](const reports::RegressionReport& one) {
-    return one.verdict() == reports::kViolated;
-  });
 }
 
 // Explores the canary scenario with the deliberate bug and reports whether it was detected.
@@ -247,11 +253,11 @@ void ExploreScenarios(const GateOptions& options, ExploreRequest& request,
       std::fflush(stdout);
     };
   }
-  if (!options.fail_fast || !HasViolatedRegression(report)) {
+  if (!options.fail_fast || reports::CountRegressions(report, reports::kViolated) == 0) {
     for (reports::ScenarioReport& scenario : ExploreAll(request))
       *report.add_scenarios() = std::move(scenario);
   }
-  if (options.fail_fast && *request.interrupted == 0) SearchForEndangeredData(request, report);
+  if (options.fail_fast && !request.IsInterrupted()) SearchForEndangeredData(request, report);
   report.set_skipped(static_cast<uint32_t>(request.scenarios.size()) - report.scenarios_size());
   if (report.skipped() > 0) report.set_whole(false);
 }
@@ -262,15 +268,16 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   reports::GateReport report;
   std::optional<reports::Shard> shard;
   ASSIGN_OR_RETURN(ExploreRequest request, PlanSearch(options, report, shard));
+  RETURN_IF_ERROR(PlanRegressions(report, shard));
   RETURN_IF_ERROR(CheckGateFiles(options));
   request.interrupted = base::InstallInterruptHandler();
-  if (!shard && !report.filtered()) ReplayRegressionsFirst(report, request);
+  ReplayRegressions(request, report);
   if (options.swarm) {
     *report.add_scenarios() = RunSwarm(PlanSwarm(options, shard), request);
   } else {
     ExploreScenarios(options, request, report);
   }
-  report.set_interrupted(*request.interrupted != 0);
+  report.set_interrupted(request.IsInterrupted());
   if (report.interrupted()) {
     report.set_whole(false);
   } else {

@@ -45,7 +45,7 @@ class OutputTest(unittest.TestCase):
         self.assertLessEqual(len(printed.splitlines()), 20, printed)
         self.assertLessEqual(max(map(len, printed.splitlines())), 100, printed)
         for line in (r"searched: +\d+ scenarios",
-                     r"skipped: +the faults at [1-9]\d* steps; the table's [1-9]\d sentences",
+                     r"skipped: +the faults at [1-9]\d* steps; \d+ regressions; [1-9]\d table sent",
                      r"cut: +\d+ runs", r"not reached: \d+ of \d+ rules",
                      "assumes: +executor-stops-on-time"):
             self.assertRegex(printed, line)
@@ -78,10 +78,43 @@ class OutputTest(unittest.TestCase):
         self.assertLessEqual({"claim-written", "dispatch-mark", "job-created", "lease-released"},
                              stopped_at)
 
-    def test_a_failed_regression_is_reported_like_any_violation(self):
+    def plant_regression(self):
         self.stopgap(1, "gate --quick schema-always --exchange mark,create")
         shutil.copy(self.root / "schedules/latest/1.schedule",
                     self.root / "scenarios/regressions/planted.schedule")
+
+    def run_shard(self, number, code):
+        """Returns the names of the regressions that one of two shards replays."""
+        self.stopgap(code, f"gate --faults-max 2 --shard {number}/2 --json {number}", self.root)
+        report = json.loads((self.root / str(number)).read_text())["gate"]
+        return [pathlib.Path(one["file"]).stem for one in report["regressions"]]
+
+    def test_shards_divide_the_regressions(self):
+        self.plant_regression()
+        self.assertEqual(self.run_shard(1, code=0), ["lease-for-a-retired-claim"])
+        self.assertEqual(self.run_shard(2, code=1), ["planted"])
+        self.assertIn("unreadable in 1 of 2 regressions", self.stopgap(1, "merge 1 2", self.root))
+
+    def test_a_merge_that_lacks_a_regression_is_incomplete(self):
+        self.run_shard(1, code=0)
+        self.run_shard(2, code=0)
+        self.assertIn("and 1 saved regression", self.stopgap(0, "merge 1 2", self.root))
+        self.plant_regression()
+        self.assertIn("planted.schedule: no shard has replayed",
+                      self.stopgap(3, "merge 1 2", self.root))
+        self.run_shard(2, code=1)
+        self.stopgap(2, "merge 1 2", self.root)  # The shards now had different regressions.
+
+    def test_no_work_starts_after_the_time_limit(self):
+        self.assertIn("verdict: undecided; 2 of 2 scenarios not started within the time limit; "
+                      "1 regression not replayed", self.stopgap(3, "gate --timeout 0s", self.root))
+
+    def test_quick_counts_the_regressions_that_it_leaves_out(self):
+        self.plant_regression()
+        self.assertRegex(self.stopgap(0, "gate --quick", self.root), "skipped: .*; 2 regressions;")
+
+    def test_a_failed_regression_is_reported_like_any_violation(self):
+        self.plant_regression()
         printed = self.stopgap(1, "gate --fail-fast --sarif r.sarif --junit r.xml", self.root)
         message = "a Job exists for a claim without the dispatch mark"
         for part in (f"VIOLATION 1  schema/a: {message}", "regressions/planted.schedule",

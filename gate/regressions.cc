@@ -6,11 +6,17 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "base/command.h"
 #include "base/files.h"
-#include "gate/explore.h"
+#include "base/sha256.h"
+#include "base/status_macros.h"
+#include "gate/progress.h"
+#include "gate/workers.h"
+#include "model/passes/prepare.h"
 #include "model/properties/properties.h"
 #include "model/scenarios/assumptions.h"
 #include "reports/gate/causes.h"
@@ -42,9 +48,13 @@ reports::ScenarioReport FailureOf(const std::string& path, const model::ReplayRe
   return failure;
 }
 
-reports::RegressionReport ReplayRegression(const std::string& name) {
-  reports::RegressionReport regression;
-  regression.set_file(absl::StrCat(kRegressionDirectory, "/", name));
+bool HasEarlierFile(const reports::RegressionReport& a, const reports::RegressionReport& b) {
+  return a.file() < b.file();
+}
+
+// Runs in a worker. `caches` serve the schedules of the current design without options.
+reports::RegressionReport ReplayRegression(reports::RegressionReport regression,
+                                           const std::shared_ptr<model::Caches>& caches) {
   regression.set_verdict(VerdictName(model::ReplayResult::Outcome::kDiverged));
   const absl::StatusOr<engine::ScheduleFile> file =
       engine::LoadSchedule(absl::StrCat(base::Root(), "/", regression.file()));
@@ -52,9 +62,13 @@ reports::RegressionReport ReplayRegression(const std::string& name) {
     regression.set_text(std::string(file.status().message()));
     return regression;
   }
+  model::ReplayRequest request;
+  const bool fits_the_caches =
+      file->schedule.design == reports::kCurrentDesign && file->schedule.options.empty();
+  if (fits_the_caches) request.caches = caches;
   const absl::StatusOr<model::LoadedScenario> scenario = ScenarioOf(*file);
   const absl::StatusOr<model::ReplayResult> result =
-      scenario.ok() ? model::ReplaySchedule(*scenario, *file, {}) : scenario.status();
+      scenario.ok() ? model::ReplaySchedule(*scenario, *file, request) : scenario.status();
   if (!result.ok()) {
     regression.set_text(std::string(result.status().message()));
     return regression;
@@ -145,17 +159,78 @@ absl::Status SaveRegression(const std::string& name, const std::string& from,
   return base::WriteFile(file, engine::FormatSchedule(result.recorded));
 }
 
-void ReplayRegressions(reports::GateReport& report) {
+absl::StatusOr<std::vector<reports::RegressionReport>> ListRegressions() {
+  const std::string directory = absl::StrCat(base::Root(), "/", kRegressionDirectory);
+  std::vector<reports::RegressionReport> regressions;
   std::error_code error;
-  std::vector<std::string> names;
-  for (std::filesystem::directory_iterator
-           at(absl::StrCat(base::Root(), "/", kRegressionDirectory), error),
-       end;
-       !error && at != end; at.increment(error)) {
-    if (at->path().extension() == kExtension) names.push_back(at->path().filename().string());
+  for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->path().extension() != kExtension) continue;
+    reports::RegressionReport& regression = regressions.emplace_back();
+    regression.set_file(absl::StrCat(kRegressionDirectory, "/", at->path().filename().string()));
+    // The replay reports a file that cannot be read.
+    regression.set_sha256(base::Sha256Hex(base::ReadFile(at->path()).value_or("")));
+    regression.set_verdict(reports::kUndecided);
   }
-  std::sort(names.begin(), names.end());
-  for (const std::string& name : names) *report.add_regressions() = ReplayRegression(name);
+  if (error && error != std::errc::no_such_file_or_directory)
+    return absl::FailedPreconditionError(absl::StrCat(directory, ": ", error.message()));
+  absl::c_sort(regressions, HasEarlierFile);
+  return regressions;
+}
+
+void ReplayRegressions(const ExploreRequest& request, reports::GateReport& report) {
+  model::PrepareTypes();                                              // Once, before forking.
+  const std::shared_ptr<model::Caches> caches = model::MakeCaches();  // Each worker fills its copy.
+  std::vector<Task> tasks;
+  for (const reports::RegressionReport& regression : report.regressions()) {
+    tasks.push_back(
+        [regression, &caches] { return ReplayRegression(regression, caches).SerializeAsString(); });
+  }
+  size_t done = 0;
+  const auto take = [&](size_t task, const std::optional<std::string>& bytes) {
+    // A signal to the process group also ends the workers.
+    if (request.IsInterrupted()) return false;
+    reports::RegressionReport& regression = *report.mutable_regressions(static_cast<int>(task));
+    if (reports::RegressionReport replayed; bytes && replayed.ParseFromString(*bytes)) {
+      regression = std::move(replayed);
+    } else {
+      regression.set_text("the worker process exited unexpectedly");
+    }
+    if (!request.quiet && regression.verdict() == reports::kViolated) {
+      ShowProgress(request, "");
+      base::Warn(absl::StrCat(regression.file(), ": ", regression.text()));
+    }
+    ++done;
+    ShowProgress(request, absl::StrCat(done, " of ", tasks.size(), " regressions"));
+    return true;
+  };
+  ProgressLog log(tasks.size(), "regressions", absl::Now());
+  const auto keep_going = [&] {
+    if (!request.quiet) log.Print(done);
+    return !request.IsInterrupted() && absl::Now() < request.deadline;
+  };
+  RunTasks(tasks, request.parallel, take, keep_going, kWorkerBytes);
+  ShowProgress(request, "");
+
+  for (reports::RegressionReport& regression : *report.mutable_regressions()) {
+    if (!regression.text().empty()) continue;
+    regression.set_text(request.IsInterrupted() ? "not replayed: the run was interrupted"
+                                                : "not replayed within the time limit");
+  }
+}
+
+absl::Status AddMissingRegressions(reports::GateReport& merged) {
+  ASSIGN_OR_RETURN(std::vector<reports::RegressionReport> expected, ListRegressions());
+  for (reports::RegressionReport& regression : expected) {
+    const auto is_its_result = [&](const reports::RegressionReport& result) {
+      return result.file() == regression.file() && result.sha256() == regression.sha256();
+    };
+    if (absl::c_any_of(merged.regressions(), is_its_result)) continue;
+    regression.set_text("no shard has replayed this version of the file");
+    *merged.add_regressions() = std::move(regression);
+  }
+  absl::c_stable_sort(*merged.mutable_regressions(), HasEarlierFile);
+  return absl::OkStatus();
 }
 
 }  // namespace gate

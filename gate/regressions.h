@@ -1,12 +1,15 @@
-// Regression schedules: traces of fixed bugs, stored in scenarios/regressions/. The gate replays
-// each one, even if it exceeds its scenario's fault bound.
+// Regression schedules: traces of fixed bugs, stored in scenarios/regressions/. The full gate
+// replays each one, even if it exceeds its scenario's fault bound.
 
 #ifndef GATE_REGRESSIONS_H_
 #define GATE_REGRESSIONS_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "gate/explore.h"
 #include "model/check.h"
 #include "reports/report.pb.h"
 
@@ -28,8 +31,18 @@ const char* VerdictName(model::ReplayResult::Outcome outcome);
 absl::Status SaveRegression(const std::string& name, const std::string& from,
                             const model::ReplayResult& result);
 
-// Replays every regression schedule and appends the results to `report.regressions`.
-void ReplayRegressions(reports::GateReport& report);
+// Returns a report for each regression of the checkout, sorted by file. Each report has the file's
+// path and SHA-256, and is undecided. Errors: FailedPrecondition if the directory exists but cannot
+// be listed.
+absl::StatusOr<std::vector<reports::RegressionReport>> ListRegressions();
+
+// Replays the files of `report.regressions` in the workers of `request`, and fills in the results.
+// A regression stays undecided if its worker fails, the deadline passes or the run is interrupted.
+void ReplayRegressions(const ExploreRequest& request, reports::GateReport& report);
+
+// Adds an undecided result for each regression of the checkout that no shard has replayed in its
+// present form, and sorts the results by file. Errors: as ListRegressions.
+absl::Status AddMissingRegressions(reports::GateReport& merged);
 
 }  // namespace gate
 

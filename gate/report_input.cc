@@ -93,6 +93,8 @@ absl::StatusOr<GateInput> LoadGateInput(const ReportOptions& options) {
     input.complete &= scenario.verdict() != reports::kUndecided && scenario.error().empty();
     input.violated |= scenario.violations_size() > 0;
   }
+  input.complete &= reports::CountRegressions(input.report, reports::kUndecided) == 0;
+  input.violated |= reports::CountRegressions(input.report, reports::kViolated) > 0;
   if (options.write && !(input.whole && input.complete)) {
     return base::UsageError(
         "--write needs a complete run of all current scenarios; rerun `gate --json`");

@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "base/check.h"
 #include "base/command.h"
+#include "gate/progress.h"
 #include "gate/workers.h"
 #include "model/passes/prepare.h"
 #include "model/swarm/swarm.h"
@@ -36,7 +37,7 @@ class Swarm {
     reports::ScenarioReport report = Summary();
     ShrinkFailures(report);
     ShowProgress(request_, "");
-    if (IsInterrupted()) error_ = "the run was interrupted";
+    if (request_.IsInterrupted()) error_ = "the run was interrupted";
     if (error_.empty() && totals_.walks() == 0 && totals_.planned() > 0)
       error_ = "no walk ended within the time limit";
     if (!report.violations().empty()) {
@@ -51,10 +52,6 @@ class Swarm {
   }
 
  private:
-  bool IsInterrupted() const {
-    return request_.interrupted != nullptr && *request_.interrupted != 0;
-  }
-
   uint64_t EndOfShard(uint32_t shard) const { return part_.walks * shard / part_.shards; }
 
   uint64_t SeedAt(uint64_t at) const {
@@ -118,8 +115,13 @@ class Swarm {
       }
       return true;
     };
-    RunTasks(tasks, request_.parallel, take, request_.interrupted, kWorkerBytes);
-    if (crashed && !IsInterrupted()) FindCrash(*crashed * kWalksPerTask);
+    ProgressLog log(totals_.planned(), "walks", absl::Now());
+    const auto keep_going = [&] {
+      if (!request_.quiet) log.Print(totals_.walks());
+      return !request_.IsInterrupted();
+    };
+    RunTasks(tasks, request_.parallel, take, keep_going, kWorkerBytes);
+    if (crashed && !request_.IsInterrupted()) FindCrash(*crashed * kWalksPerTask);
   }
 
   void Add(const reports::WalksReport& some) {
@@ -147,7 +149,7 @@ class Swarm {
       if (!bytes) FailAt(SeedAt(first + task), kCrashed);
       return bytes.has_value();
     };
-    RunTasks(tasks, 1, take, request_.interrupted, kWorkerBytes);
+    RunTasks(tasks, 1, take, [this] { return !request_.IsInterrupted(); }, kWorkerBytes);
     if (error_.empty()) error_ = kCrashed;
   }
 
@@ -198,7 +200,7 @@ class Swarm {
         FailAt(seeds[task], "a failed walk could not be shrunk");
       return true;
     };
-    RunTasks(tasks, request_.parallel, take, request_.interrupted);
+    RunTasks(tasks, request_.parallel, take, [this] { return !request_.IsInterrupted(); });
     for (const reports::ScenarioReport& one : shrunk)
       report.mutable_violations()->MergeFrom(one.violations());
   }
@@ -206,7 +208,7 @@ class Swarm {
   const SwarmPart& part_;
   const ExploreRequest& request_;
   model::CheckOptions options_;
-  absl::Time deadline_ = absl::Now() + request_.timeout;
+  absl::Time deadline_ = request_.deadline;
   reports::WalksReport totals_;
   std::map<std::string, reports::WalksReport::Failure> shortest_;  // By property.
   std::string error_;

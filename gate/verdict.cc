@@ -15,6 +15,7 @@ int Conclude(reports::GateReport& report) {
   for (const reports::RegressionReport& regression : report.regressions()) {
     unreadable |= regression.verdict() == reports::kViolated;
     stale |= regression.verdict() == reports::kDiverged;
+    undecided |= regression.verdict() == reports::kUndecided;
   }
   bool unreached = false;
   for (const reports::ScenarioReport& scenario : report.scenarios()) {

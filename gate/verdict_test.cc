@@ -1,5 +1,6 @@
 #include "gate/verdict.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -46,6 +47,15 @@ int CodeWith(const std::function<void(reports::GateReport&)>& change,
 
 TEST(GateVerdictTest, IsReadableWhenNothingIsWrong) {
   EXPECT_EQ(CodeOf(Good(), reports::kReadable), base::kExitOk);
+}
+
+TEST(GateVerdictTest, ARegressionWithoutAResultIsIncomplete) {
+  reports::GateReport report = Good();
+  report.add_regressions()->set_verdict(reports::kUndecided);
+  EXPECT_EQ(Conclude(report), base::kExitIncomplete);
+  const std::string text = reports::GateText(reports::ResultOf(report));
+  EXPECT_THAT(text, testing::StartsWith("verdict: undecided; 1 regression not replayed\n"));
+  EXPECT_THAT(text, testing::Not(testing::HasSubstr("holds")));
 }
 
 TEST(GateVerdictTest, MissedCanaryFails) {

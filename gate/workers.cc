@@ -129,11 +129,11 @@ std::vector<Worker*> AwaitWorkers(std::vector<Worker>& workers) {
 
 void RunTasks(const std::vector<Task>& tasks, int parallel,
               const std::function<bool(size_t, const std::optional<std::string>&)>& done,
-              const volatile std::sig_atomic_t* interrupted, size_t reuse_below_bytes) {
+              const std::function<bool()>& keep_going, size_t reuse_below_bytes) {
   std::vector<Worker> workers(static_cast<size_t>(parallel));
   size_t next = 0;
   size_t ended = 0;
-  while (ended < tasks.size() && (interrupted == nullptr || *interrupted == 0)) {
+  while (ended < tasks.size() && (!keep_going || keep_going())) {
     for (Worker& worker : workers) {
       for (; !worker.task() && next < tasks.size(); ++next) {
         if (worker.Begin(tasks, next)) continue;

@@ -5,7 +5,6 @@
 #ifndef GATE_WORKERS_H_
 #define GATE_WORKERS_H_
 
-#include <csignal>
 #include <cstddef>
 #include <functional>
 #include <optional>
@@ -17,15 +16,15 @@ namespace gate {
 using Task = std::function<std::string()>;
 
 // Starts the tasks in order, at most `parallel` at once, and calls `done(index, output)` as each
-// ends. `output` is nullopt if the child failed. If `done` returns false, or `interrupted` is not
-// null and becomes nonzero, kills the children and reports no further task.
+// ends. `output` is nullopt if the child failed. Calls `keep_going`, if it is set, before it starts
+// tasks and at least twice a second. If either returns false, kills the children and reports no
+// further task.
 //
 // A child whose peak resident memory is below `reuse_below_bytes` runs further tasks, which see the
 // memory of its earlier ones. By default each task has a new child.
 void RunTasks(const std::vector<Task>& tasks, int parallel,
               const std::function<bool(size_t, const std::optional<std::string>&)>& done,
-              const volatile std::sig_atomic_t* interrupted = nullptr,
-              size_t reuse_below_bytes = 0);
+              const std::function<bool()>& keep_going = nullptr, size_t reuse_below_bytes = 0);
 
 }  // namespace gate
 

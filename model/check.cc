@@ -456,7 +456,6 @@ engine::ExploreOptions BoundsOf(const LoadedScenario& loaded, const CheckOptions
     bounds.picks_per_step_max = scenario.write_faults_per_pass();
   bounds.states_max = options.states_max.value_or(
       scenario.states_max() > 0 ? static_cast<uint64_t>(scenario.states_max()) : kDefaultStatesMax);
-  bounds.ask_every_states = options.ask_every_states;
   bounds.keep_going = options.keep_going;
   if (options.observer != nullptr)
     bounds.on_edge = std::bind_front(&SearchObserver::OnEdge, options.observer);
@@ -805,7 +804,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
                                             const ReplayRequest& request) {
   const engine::Schedule& schedule = file.schedule;
   ASSIGN_OR_RETURN(CheckOptions options, OptionsOf(file));
-  options.caches = MakeCaches();
+  options.caches = request.caches != nullptr ? request.caches : MakeCaches();
   options.caches->setup_passes.VerifyEveryPass();
   options.caches->passes.VerifyEveryPass();
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, options));

@@ -81,8 +81,7 @@ struct CheckOptions {
   SetupObserver* setup_observer = nullptr;
   std::vector<sim::LoggedWrite>* write_log = nullptr;
   SearchObserver* observer = nullptr;  // Receives the state graph. Optional; not owned.
-  uint64_t ask_every_states = 100;
-  // Called every `ask_every_states` states. Returning false interrupts the search.
+  // Called every hundred states. Returning false interrupts the search.
   std::function<bool(const engine::Statistics&)> keep_going;
 };
 
@@ -222,6 +221,8 @@ struct ReplayRequest {
   // or at each of its writes.
   bool detailed = false;
   bool compares_states = true;  // Warn of the first state that differs from the recorded one.
+  // Shared with other replays of the same design and options. If null, the replay has its own.
+  std::shared_ptr<Caches> caches = nullptr;
 };
 // Replays `file` on `scenario`, the current version of the scenario that it names. Errors:
 // InvalidArgument, "file:line: expected ...", for an unknown design, option, property or initial

@@ -3,6 +3,7 @@
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -137,6 +138,11 @@ void AddWalks(const WalksReport& part, WalksReport& sum) {
   };
   add_each(part.premises(), *sum.mutable_premises());
   add_each(part.excused(), *sum.mutable_excused());
+}
+
+size_t CountRegressions(const GateReport& report, const char* verdict) {
+  return absl::c_count_if(report.regressions(),
+                          [&](const RegressionReport& one) { return one.verdict() == verdict; });
 }
 
 }  // namespace reports

@@ -29,6 +29,9 @@ inline constexpr char kHolds[] = "holds";
 inline constexpr char kViolated[] = "violated";
 inline constexpr char kDiverged[] = "diverged";  // The code no longer offers the recorded steps.
 
+// The ScenarioReport.error of a scenario that --timeout left out.
+inline constexpr char kNotStartedInTime[] = "not started within the time limit";
+
 // Values of Result.command.
 inline constexpr char kGateCommand[] = "stopgap gate";
 inline constexpr char kTryCommand[] = "stopgap try";
@@ -80,6 +83,9 @@ void AddWalks(const WalksReport& part, WalksReport& sum);
 
 // ScenarioReport.covers of a search that needed no fault bound.
 inline constexpr char kAnyNumberOfFaults[] = "any number of faults";
+
+// Returns the number of regressions with the given verdict, such as kHolds.
+size_t CountRegressions(const GateReport& report, const char* verdict);
 
 }  // namespace reports
 

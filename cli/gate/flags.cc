@@ -28,9 +28,9 @@ void AddGate(const Parser& parser, Invocation& parsed) {
                   "durable writes. It is readable if, after a stop there, the next pass (one "
                   "Reconcile call) draws the right conclusion from the stored state.",
                   "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
-                  "incomplete (a limit was reached or a scenario could not run); 4 a checked-in "
-                  "document or regression schedule is out of date. With --exhaustive or "
-                  "--swarm, reaching a limit is not an error."});
+                  "incomplete (a limit was reached or a scenario or regression did not run); 4 a "
+                  "checked-in document or regression schedule is out of date. With --exhaustive or "
+                  "--swarm, a limit that ends a started search is not an error."});
   auto& options = command.Bind<gate::GateOptions>(parsed);
   command.AddOptionalArguments("SCENARIO", options.explore.scenarios,
                                "Names or globs of scenarios in scenarios/ (default: all)");
@@ -51,15 +51,15 @@ void AddGate(const Parser& parser, Invocation& parsed) {
                     "whose state space keeps growing");
   AddFaultsMax(command, options.faults_max).Excludes("--exhaustive");
   command
-      .AddSwitch(
-          "--quick", options.quick,
-          "Stop before and after every kind of write, but inject only a sample of the other faults")
+      .AddSwitch("--quick", options.quick,
+                 "Stop before and after every kind of write, but inject only a sample of the other "
+                 "faults, and replay no regressions")
       .Excludes("--exhaustive")
       .Excludes("--faults-max");
   command.AddNumber("--states-max", options.states_max, 0, 1'000'000'000,
                     "Explore at most N states per scenario (default: set by the scenario)");
   command.AddDuration("--timeout", options.timeout, absl::ZeroDuration(), absl::Hours(300),
-                      "Time limit for the whole search, such as 10m");
+                      "Time limit for the regressions and the search together, such as 10m");
   command
       .AddNumber("--swarm", options.swarm, 1, 100'000'000,
                  "Instead of the scenarios, make N random walks with many faults, each through its "

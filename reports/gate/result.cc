@@ -104,8 +104,10 @@ GuaranteeReport::Status StatusOf(const PropertyReport& guarantee, const GateRepo
   }
   const bool is_incomplete = absl::c_any_of(
       report.scenarios(), [&](const ScenarioReport& one) { return IsIncomplete(one, report); });
+  const bool lacks_a_regression = CountRegressions(report, kUndecided) > 0;
   // A violation can end a search, and an uncaught canary discredits it.
-  if (is_incomplete || report.verdict() == kUnreadable) return GuaranteeReport::undecided;
+  if (is_incomplete || lacks_a_regression || report.verdict() == kUnreadable)
+    return GuaranteeReport::undecided;
   return guarantee.premises() > 0 ? GuaranteeReport::holds : GuaranteeReport::untested;
 }
 
@@ -139,8 +141,13 @@ void AddRegressions(const GateReport& report, Result& result) {
   std::vector<std::string> messages;
   for (const RegressionReport& one : report.regressions()) {
     if (one.verdict() == kHolds) continue;
-    check.set_status(Check::failed);
     messages.push_back(absl::StrCat(one.file(), ": ", one.text()));
+    if (one.verdict() == kUndecided) {
+      if (check.status() == Check::passed) check.set_status(Check::incomplete);
+      result.add_incomplete(messages.back());
+      continue;
+    }
+    check.set_status(Check::failed);
     if (!one.has_failure()) result.add_problems(messages.back());
     for (const ViolationReport& violation : one.failure().violations()) {
       if (!absl::c_linear_search(check.cause(), violation.cause()))
@@ -176,7 +183,8 @@ std::string HeadlineOf(const GateReport& report) {
 Result ResultOf(const GateReport& report) {
   Result result = NewResult(kGateCommand);
   result.set_verdict(report.verdict());
-  constexpr char kQuick[] = "This was a quick search, with only a sample of the faults.";
+  constexpr char kQuick[] =
+      "This was a quick search, with only a sample of the faults and no regressions.";
   result.set_headline(report.quick() ? absl::StrCat(HeadlineOf(report), " ", kQuick)
                                      : HeadlineOf(report));
   if (report.quick()) result.add_notes(kQuick);

@@ -51,11 +51,6 @@ uint64_t SumOver(const GateReport& report, uint64_t (ScenarioReport::*count)() c
   return sum;
 }
 
-size_t CountRegressions(const GateReport& report, const char* verdict) {
-  return absl::c_count_if(report.regressions(),
-                          [&](const RegressionReport& one) { return one.verdict() == verdict; });
-}
-
 bool IsFollowed(const CoverageItem& rule) { return rule.reached() > 0; }
 bool IsStoppedAt(const CoverageItem& write) {
   return write.stops_before() > 0 && write.stops_after() > 0;
@@ -87,9 +82,11 @@ std::string SwarmVerdict(const GateReport& report) {
 // Returns the verdict and everything it does not cover, because many users read only this line.
 std::string GateVerdict(const GateReport& report) {
   if (IsSwarm(report)) return SwarmVerdict(report);
-  int unreadable = 0, unreached = 0, failed = 0, limited = 0;
+  int unreadable = 0, unreached = 0, failed = 0, limited = 0, not_started = 0;
   for (const ScenarioReport& scenario : report.scenarios()) {
-    if (!scenario.error().empty()) {
+    if (scenario.error() == kNotStartedInTime) {
+      ++not_started;
+    } else if (!scenario.error().empty()) {
       ++failed;
     } else {
       unreadable += scenario.verdict() == kUnreadable ? 1 : 0;
@@ -119,6 +116,9 @@ std::string GateVerdict(const GateReport& report) {
   if (limited > 0) {
     absl::StrAppend(&line, "; ", limited, of_all, " only partly checked because of a limit");
   }
+  if (not_started > 0) absl::StrAppend(&line, "; ", not_started, of_all, " ", kNotStartedInTime);
+  if (const size_t missing = CountRegressions(report, kUndecided); missing > 0)
+    absl::StrAppend(&line, "; ", Plural(missing, "regression"), " not replayed");
   if (report.skipped() > 0)
     absl::StrAppend(&line, "; --fail-fast skipped ", Plural(report.skipped(), "scenario"));
   if (report.quick()) line += " (quick: only a sample of the faults; run `gate` for all)";
@@ -288,8 +288,8 @@ std::string GapsText(const GateReport& report) {
     std::string skipped = absl::StrCat(
         "the faults at ", Plural(SumOver(report, &ScenarioReport::steps_skipped), "step"));
     if (!report.filtered())
-      absl::StrAppend(&skipped, "; the table's ", report.sentences_skipped(),
-                      " sentences and the other generated pages");
+      absl::StrAppend(&skipped, "; ", Plural(report.regressions_skipped(), "regression"), "; ",
+                      report.sentences_skipped(), " table sentences; generated pages");
     text += SummaryLine("skipped", skipped);
   }
   if (const uint64_t cut = SumOver(report, &ScenarioReport::runs_cut); cut > 0)
