@@ -325,7 +325,8 @@ void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t b
   std::optional<engine::Lasso<sim::World>> lasso;
   if (system.IsEndless() && !spin) {  // Its future is too large to search.
     WalkCounts counts;
-    Walk walk(system, last, counts, /*faults=*/1);
+    OperatorSystem as_walked = system.ForWalks();
+    Walk walk(as_walked, last, counts, /*faults=*/1);
     walk.RunQuietPhase();
     if (!walk.failure()) return;
     if (!walk.failure()->is_hang) {

@@ -97,6 +97,14 @@ OperatorSystem::OperatorSystem(sim::World initial, PassRunner& runner, const sim
   };
 }
 
+OperatorSystem OperatorSystem::ForWalks() const {
+  OperatorSystem copy = *this;
+  copy.options_.probe = false;
+  copy.options_.comparer = nullptr;
+  copy.options_.contracts = nullptr;
+  return copy;
+}
+
 engine::Key128 OperatorSystem::Key(const State& state) {
   const base::Hash128 hash = sim::StateKey(state, options_.digest);
   return {hash.hi, hash.lo};

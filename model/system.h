@@ -104,6 +104,10 @@ class OperatorSystem {
   OperatorSystem(sim::World initial, PassRunner& runner, const sim::Actors& actors,
                  const Goals& goals, Options options);
 
+  // Returns a copy that checks only what a random walk checks: it runs no probes, comparisons or
+  // contracts. This system must outlive the copy.
+  OperatorSystem ForWalks() const;
+
   std::vector<State> Initial() { return {initial_}; }
   engine::Key128 Key(const State& state);
   // Hashes the stored objects and their exact relative times. For this and the related members,
@@ -168,7 +172,7 @@ class OperatorSystem {
   PassRunner& runner_;
   const sim::Actors& actors_;
   const Goals& goals_;
-  const Options options_;
+  Options options_;
   Observations observations_;
   SearchObserver* observer_ = nullptr;
   bool skip_repeated_probes_ = false;
