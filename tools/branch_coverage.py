@@ -35,8 +35,8 @@ def run(*command, **options):
 
 
 def build():
-    run("tools/run_bazel", "build", "--config=branches", "//model:explore_alone")
-    return pathlib.Path(run("tools/run_bazel", "info", "--config=branches", "bazel-bin").strip(),
+    run("tools/bazel", "build", "--config=branches", "//model:explore_alone")
+    return pathlib.Path(run("tools/bazel", "info", "--config=branches", "bazel-bin").strip(),
                         "model", "explore_alone")
 
 

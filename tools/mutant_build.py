@@ -15,9 +15,9 @@ import shutil
 import subprocess
 
 SWITCHES = pathlib.Path(__file__).resolve().parent.parent / "model/mutation/switches.h"
-# Hot code is compiled like cold code, which takes less time (tools/bazel/units.bzl).
-HEADERS = ("//tools/bazel:common_cold", "//tools/bazel:lifecycle_cold")
-HOT_HEADER = re.compile(r"^(tools/bazel/(?:common|lifecycle))_hot")
+# Hot code is compiled like cold code, which takes less time (tools/build_defs/units.bzl).
+HEADERS = ("//tools/build_defs:common_cold", "//tools/build_defs:lifecycle_cold")
+HOT_HEADER = re.compile(r"^(tools/build_defs/(?:common|lifecycle))_hot")
 # A line that the compiler rejects, or through which it reached an error.
 REJECTED_LINE = re.compile(
     r"^(\S+):(\d+):\d+: +(?:error|required from here|in .constexpr. expansion"
@@ -39,7 +39,7 @@ def bazel(root, command, *arguments):
     """Runs Bazel in the configuration of ./stopgap. Returns its output or raises BuildError."""
     configs = ["release", *os.environ.get("STOPGAP_CONFIG", "").split()]
     flags = [f"--config={one}" for one in configs]
-    return run(["tools/run_bazel", command, *flags, *arguments], root)
+    return run(["tools/bazel", command, *flags, *arguments], root)
 
 
 def value_of(command, option):

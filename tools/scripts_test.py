@@ -110,7 +110,7 @@ class ScriptTestCase(unittest.TestCase):
         self.clone = os.path.join(self.tmp, "a clone")
         for name in ("stopgap", "tools/install", "tools/test", "tools/progress", "tools/component",
                      "tools/build", "tools/count_tests.py", "tools/api_recording",
-                     "tools/install_kubernetes.py", "tools/run_bazel", "tools/prefetch"):
+                     "tools/install_kubernetes.py", "tools/bazel", "tools/prefetch"):
             os.makedirs(os.path.dirname(os.path.join(self.clone, name)), exist_ok=True)
             shutil.copy(os.path.join(TREE, name), os.path.join(self.clone, name))
         for name in ("bin", "elsewhere"):
@@ -290,7 +290,7 @@ class StopgapTest(ScriptTestCase):
 
     def test_rebuilds_after_a_change_to_the_build_rules_but_not_to_a_script(self):
         self.run_script("stopgap")
-        for name, builds in (("lint.py", 1), ("bazel/units.bzl", 2)):
+        for name, builds in (("lint.py", 1), ("build_defs/units.bzl", 2)):
             self.write(f"a clone/tools/{name}", "")
             self.run_script("stopgap")
             self.assertEqual(len(self.calls("bazel")), builds)

@@ -50,7 +50,7 @@ struct Site {
   const char* function = "";
   static constexpr Site Here(const char* file = __builtin_FILE(), int line = __builtin_LINE(),
                              const char* function = __builtin_FUNCTION()) {
-    // Files included in a unity build (tools/bazel/units.bzl) have a "./" prefix.
+    // Files included in a unity build (tools/build_defs/units.bzl) have a "./" prefix.
     return Site{file[0] == '.' && file[1] == '/' ? file + 2 : file, line, function};
   }
 };

@@ -49,8 +49,8 @@ def _compile(rule, name, srcs, deps, is_test, **kwargs):
 
     header = ("lifecycle_" if _package_is_in(_LIFECYCLE_USERS) else "common_") + kind
     for suffix in (".h", "_contents.h"):
-        copts += ["-include", "tools/bazel/" + header + suffix]
-    deps = deps + ["//tools/bazel:" + header]
+        copts += ["-include", "tools/build_defs/" + header + suffix]
+    deps = deps + ["//tools/build_defs:" + header]
 
     # Generated protos define the same static names, so they cannot share a unit.
     joined = [src for src in srcs if src.endswith(".cc") and not src.endswith(".pb.cc")]
