@@ -1,6 +1,6 @@
 // Benchmarks a controller pass, copying and hashing a World, and a complete search.
 //
-//   tools/bazel run --config=release //model:model_benchmark
+//   tools/bazel run //model:model_benchmark
 
 #include <benchmark/benchmark.h>
 

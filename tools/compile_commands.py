@@ -22,7 +22,7 @@ Unit = collections.namedtuple("Unit", "file sources options")
 
 
 def bazel(command, *arguments):
-    run = subprocess.run(["tools/bazel", command, "--config=release", *arguments], cwd=TREE,
+    run = subprocess.run(["tools/bazel", command, *arguments], cwd=TREE,
                          text=True, capture_output=True, check=False)
     if run.returncode != 0:
         sys.stderr.write(run.stderr)

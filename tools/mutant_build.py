@@ -37,7 +37,7 @@ def run(command, directory):
 
 def bazel(root, command, *arguments):
     """Runs Bazel in the configuration of ./stopgap. Returns its output or raises BuildError."""
-    configs = ["release", *os.environ.get("STOPGAP_CONFIG", "").split()]
+    configs = os.environ.get("STOPGAP_CONFIG", "").split()
     flags = [f"--config={one}" for one in configs]
     return run(["tools/bazel", command, *flags, *arguments], root)
 

@@ -125,7 +125,7 @@ def build(state, *programs):
     config = os.environ.get("STOPGAP_CONFIG")
     subprocess.run(
         ["bash", "-o", "pipefail", "-c", '"$@" 2>&1 | tools/progress "stopgap: building"', "-",
-         "tools/bazel", "build", "--config=release", "--curses=no", "--color=no",
+         "tools/bazel", "build", "--curses=no", "--color=no",
          *([f"--config={config}"] if config else []), f"--symlink_prefix={state}/bazel-",
          *("//operator/" + program.replace("/", ":") for program in programs)],
         cwd=TREE, check=True)
