@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Runs the README's examples of both programs through the `stopgap` command.
+"""Runs the README's examples of one program through the `stopgap` command.
 
-    end_to_end_test.py STOPGAP GATE TRY TRACER
+    end_to_end_test.py STOPGAP GATE
+    end_to_end_test.py STOPGAP TRY TRACER
 
 `try` uses the real API server.
 """
@@ -21,7 +22,8 @@ sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
 import try_setup  # noqa: E402
 
-STOPGAP, GATE, TRY, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(4)]
+STOPGAP, PROGRAM = map(os.path.abspath, sys.argv[1:3])
+IS_TRY = PROGRAM.endswith("stopgap-try")
 
 
 def quoted_output(command):
@@ -37,7 +39,8 @@ class EndToEndTestCase(unittest.TestCase):
 
     def stopgap(self, command, code):
         """Returns the standard output of a command that must exit with `code`."""
-        environment = dict(os.environ, STOPGAP_ROOT=str(TREE), STOPGAP_GATE=GATE, STOPGAP_TRY=TRY)
+        environment = dict(os.environ, STOPGAP_ROOT=str(TREE))
+        environment["STOPGAP_TRY" if IS_TRY else "STOPGAP_GATE"] = PROGRAM
         run = subprocess.run([STOPGAP, *shlex.split(command)], cwd=self.directory, env=environment,
                              text=True, check=False, capture_output=True)
         self.assertEqual(run.returncode, code, run.stdout + run.stderr)
@@ -60,6 +63,16 @@ class GateTest(EndToEndTestCase):
         self.assertRegex(self.stopgap(f"replay {TREE}/docs/gate/killed-migration.schedule", 0),
                          r"(?s)half done.*removes its finalizer.*collect garbage, stop.*admitted")
 
+    def test_the_table_is_the_checked_in_one(self):
+        self.assertEqual(self.stopgap("table", 0),
+                         (TREE / "docs/gate/durable-writes.md").read_text("utf-8"))
+
+    def test_bazel_runs_the_gate_in_the_callers_directory(self):
+        subprocess.run(["cli/gate/bazel_run.sh", "schema-always", "--quick", "--json=result"],
+                       env={"BUILD_WORKSPACE_DIRECTORY": TREE,
+                            "BUILD_WORKING_DIRECTORY": self.directory}, check=True)
+        self.assertIn("result", os.listdir(self.directory))
+
     def test_the_lifecycle_passes_in_shards(self):
         for shard in (1, 2):
             self.stopgap(f"gate schema-always migration-always --exhaustive --shard {shard}/2 "
@@ -71,7 +84,7 @@ class GateTest(EndToEndTestCase):
 class TryTest(EndToEndTestCase):
     @classmethod
     def setUpClass(cls):
-        try_setup.prepare(TRACER, "example-controllers")
+        try_setup.prepare(sys.argv[3], "example-controllers")
 
     def test_the_buggy_example_fails_and_is_replayed(self):
         self.assertLessEqual(self.assert_as_in_readme("try --example", 1).count("\n"), 20)
@@ -82,7 +95,7 @@ class TryTest(EndToEndTestCase):
 
     def test_denied_namespaces_are_reported_with_the_remedies(self):
         # A user without a mapped ID can create no further namespaces.
-        run = subprocess.run(["unshare", "--user", TRY, "try", "--example"], cwd=self.directory,
+        run = subprocess.run(["unshare", "--user", PROGRAM, "try", "--example"], cwd=self.directory,
                              env=dict(os.environ, STOPGAP_ROOT=str(TREE)), text=True, check=False,
                              capture_output=True)
         self.assertEqual(run.returncode, 2, run.stdout + run.stderr)
@@ -91,6 +104,10 @@ class TryTest(EndToEndTestCase):
     def test_the_fixed_example_passes_as_a_shard(self):
         self.stopgap("try --example fixed --shard 1/1 --json 1.json", 3)  # No verdict yet.
         self.assertIn("verdict: no bugs", self.stopgap("merge 1.json", 0))
+
+
+def load_tests(loader, *_):
+    return loader.loadTestsFromTestCase(TryTest if IS_TRY else GateTest)
 
 
 if __name__ == "__main__":

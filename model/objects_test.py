@@ -42,8 +42,6 @@ def run(command, lines=(), **options):
 
 def store_in_real_server(objects, *flags):
     """Returns each object as stored, or the Status of its rejection."""
-    # Concurrent Go commands would each compile the packages that they share.
-    subprocess.run([os.path.join(TREE, "tools/build_go"), "sandbox"], check=True)
     return run([os.path.join(TREE, "tools/go"), "run", "./cmd/roundtrip", *flags],
                map(json.dumps, objects), cwd=os.path.join(TREE, "try/sandbox"))
 
@@ -177,4 +175,5 @@ class ObjectsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    cases.skip_script_without_namespaces()  # tools/test then sets up no Go modules.
     cases.main()

@@ -3,7 +3,8 @@
 
     tools/go_test.py TRACER
 
-TRACER is the path of //try/tracer.
+TRACER is the path of //try/tracer. With STOPGAP_SHORT, the slow tests that need a server are
+counted as skipped.
 """
 
 import json
@@ -40,8 +41,6 @@ def run_tagged(tag, flags, *, suite):
     """Tests the package TAGtest, which has a build tag because it needs programs from Bazel.
     Reports the results as `suite`, and returns the exit code."""
     cases.skip_script_without_namespaces()
-    # Concurrent Go commands would each compile the packages that they share.
-    subprocess.run([os.path.join(TREE, "tools/build_go"), "sandbox"], check=True)
     test = subprocess.run(
         [os.path.join(TREE, "tools/go"), "test", "-json", "-count=1", "-vet=off", f"-tags={tag}",
          f"./{tag}test", *flags],
@@ -60,8 +59,9 @@ def main():
     where = {"cwd": os.path.join(TREE, MODULE), "text": True, "check": False}
     vet = subprocess.run(go + ["vet", f"-toolexec='{TREE}/tools/go_vet_filter'", "./..."],
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **where)
+    short = ["-short"] if os.environ.get("STOPGAP_SHORT") else []
     # `go test` would analyze every dependency again, for a subset of the same checks.
-    test = subprocess.run(go + ["test", "-json", "-vet=off", "-timeout=30m", "./..."],
+    test = subprocess.run(go + ["test", "-json", "-vet=off", "-timeout=30m", *short, "./..."],
                           stdout=subprocess.PIPE, **where)
     layout = subprocess.run([FORMATTER, "-d", "."], stdout=subprocess.PIPE, **where)
     results = [("vet", None if vet.returncode == 0 else vet.stdout),
@@ -69,14 +69,17 @@ def main():
     generated = subprocess.run([os.path.join(TREE, "tools/generate"), "--check"],
                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **where)
     results.append(("generated", None if generated.returncode == 0 else generated.stdout))
-    results += outcomes(json.loads(line) for line in test.stdout.splitlines() if line[:1] == "{")
+    events = [json.loads(line) for line in test.stdout.splitlines() if line[:1] == "{"]
+    results += outcomes(events)
+    skipped = [f"{event['Package']}.{event['Test']}" for event in events
+               if event["Action"] == "skip" and "Test" in event]
     if test.returncode != 0 and all(failure is None for _, failure in results):
         results.append(("test", f"go test exited with {test.returncode}"))
     for name, failure in results:
         print(f"{'passed' if failure is None else 'FAILED'} {name}")
         if failure is not None:
             print(failure)
-    cases.write_xml(MODULE, results)
+    cases.write_xml(MODULE, results, skipped)
     return 0 if all(failure is None for _, failure in results) else 1
 
 

@@ -3,6 +3,7 @@
 ShellCheck and Ruff.
 
     tools/lint.py           prints each finding as `file:line: message`; exits with 1 if any
+    --no-ruff, --only-ruff  divide the checks, because only Ruff needs a package from PyPI
 
 Most rules protect determinism: a scenario and schedule must produce identical output on every run,
 build mode and machine. To allow a forbidden API, give the reason in a comment ending in
@@ -410,7 +411,7 @@ def _findings_of(command, paths, root):
                              env=dict(os.environ, PATH=search_path),
                              stderr=subprocess.STDOUT, text=True, check=False)
     except FileNotFoundError:
-        return [Finding(command[0], 1, "missing; run tools/install test")]
+        return [Finding(command[0], 1, "missing; run tools/install test and tools/install ruff")]
     if run.returncode == 0:
         return []
     found = re.findall(r"^(\S+?):(\d+):\d+: (.*)", run.stdout, re.MULTILINE)
@@ -434,7 +435,7 @@ def ruff(files, root):
                         [file.path for file in files if file.name.endswith(".py")], root)
 
 
-PROGRAMS = (formatting, shellcheck, ruff)
+PROGRAMS = (formatting, shellcheck)
 LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string_pointer_members,
           include_direction, api_server_is_generic, checks_are_independent, tests_are_built,
           unique_test_names, enumerators_are_names, names_exist,
@@ -476,7 +477,10 @@ def _is_checked(path):
 
 
 def main():
-    results = check(read_tree(TREE), TREE)
+    files = read_tree(TREE)
+    results = [] if "--only-ruff" in sys.argv else check(files, TREE)
+    if "--no-ruff" not in sys.argv:
+        results.append(("ruff", ruff(files, TREE)))
     for _, findings in results:
         for finding in findings:
             print(f"{finding.path}:{finding.line}: {finding.message}")

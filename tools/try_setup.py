@@ -16,11 +16,13 @@ NOBODY = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0
 def prepare(tracer, *programs):
     """Installs Kubernetes, builds the sandbox and other Go `programs`, and updates os.environ.
 
+    Under Bazel, tools/test has done the set-up, and this only checks that it is current.
     `tracer` is the path of //try/tracer. Raises CalledProcessError if a step fails. Skips the whole
     script if the system denies namespaces.
     """
     cases.skip_script_without_namespaces()
-    subprocess.run([TREE / "tools/install", "kubernetes"], check=True)
+    if not os.environ.get("KUBEBUILDER_ASSETS"):
+        subprocess.run([TREE / "tools/install", "kubernetes"], check=True)
     for program in ("sandbox", *programs):
         subprocess.run([TREE / "tools/build_go", program], check=True)
     os.environ.update(STOPGAP_TRACER=os.path.abspath(tracer),

@@ -47,7 +47,7 @@ TEST(SeedOfWalkTest, NearbySwarmsHaveNoWalkInCommon) {
   EXPECT_LT(*seeds.rbegin(), uint64_t{1} << 63);
 }
 
-TEST(RunWalkTest, WalksPauseBeforeAnyCallAndCanBeReplayed) {
+TEST(SlowRunWalkTest, WalksPauseBeforeAnyCallAndCanBeReplayed) {
   const CheckOptions options = OptionsOfWalks({});
   std::set<std::string> pauses;
   for (uint64_t index = 0; index < 120; ++index) {
@@ -69,7 +69,7 @@ TEST(RunWalkTest, WalksPauseBeforeAnyCallAndCanBeReplayed) {
   }
 }
 
-TEST(RunWalkTest, ManyWalksInjectAFaultWhileSqlIsRunning) {
+TEST(SlowRunWalkTest, ManyWalksInjectAFaultWhileSqlIsRunning) {
   constexpr int kWalks = 150;
   CheckOptions options = OptionsOfWalks({});
   options.caches = MakeCaches();

@@ -28,7 +28,7 @@ std::map<std::string, std::string> CellsWith(const CheckOptions& options) {
   return cells;
 }
 
-TEST(DeriveTableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {
+TEST(SlowDeriveTableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {
   CheckOptions options;
   options.design.policy.waits_for_create = false;
   options.faults_max = 1;
@@ -41,7 +41,7 @@ TEST(DeriveTableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {
                   HasSubstr("row mark says \"if no Job exists, recovery waits for a late create")));
 }
 
-TEST(DeriveTableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {
+TEST(SlowDeriveTableTest, ACreateBeforeTheMarkMovesToTheEarlierRow) {
   CheckOptions options;
   options.design = *DesignWithExchange("mark,create");
   const auto cells = CellsWith(options);

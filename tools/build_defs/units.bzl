@@ -79,7 +79,7 @@ def cc_binary(name, srcs = [], deps = [], **kwargs):
 
 def cc_test(name, srcs, deps = [], **kwargs):
     """Prefer one per directory, because each parses GoogleTest's templates and is linked."""
-    _compile(_cc_test, name, srcs, deps, is_test = True, **kwargs)
+    _compile(_cc_test, name, srcs, deps, is_test = True, visibility = ["//:__pkg__"], **kwargs)
 
 def cc_static_binary(name, **kwargs):
     """A program for `tools/package`, which needs no library. Sanitizers cannot be linked so."""

@@ -12,6 +12,7 @@ var spare *client
 
 // reused returns that sandbox, with an empty directory for snapshots.
 func reused(t *testing.T) *client {
+	skipIfShort(t)
 	if spare == nil {
 		spare = launch(t)
 	}

@@ -205,9 +205,18 @@ func writing(path string) []*protocol.Process {
 	return []*protocol.Process{{Files: []string{path + ":rw"}}}
 }
 
+// skipIfShort leaves a test that runs a campaign on a real API server to `tools/test --full`.
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("runs a campaign")
+	}
+}
+
 // given returns the sandbox that most tests share. Each run restores its own snapshot.
 func given(t *testing.T) *client {
 	t.Helper()
+	skipIfShort(t)
 	if shared == nil {
 		c := launch(t)
 		wanted := write(t, "wanted.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted}}\n---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted-too}}")

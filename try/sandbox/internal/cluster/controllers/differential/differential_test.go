@@ -105,6 +105,9 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T) *cluster {
+	if testing.Short() {
+		t.Skip("runs kube-controller-manager")
+	}
 	server := apiservertest.Start(t)
 	c := &cluster{T: t, server: server, kinds: must(apiserver.NewKinds(server.Config)), store: must(snapshot.NewStore(t.TempDir(), server))}
 	must(0, c.store.HideExisting())
