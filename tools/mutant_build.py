@@ -15,9 +15,6 @@ import shutil
 import subprocess
 
 SWITCHES = pathlib.Path(__file__).resolve().parent.parent / "model/mutation/switches.h"
-# Hot code is compiled like cold code, which takes less time (tools/build_defs/units.bzl).
-HEADERS = ("//tools/build_defs:common_cold", "//tools/build_defs:lifecycle_cold")
-HOT_HEADER = re.compile(r"^(tools/build_defs/(?:common|lifecycle))_hot")
 # A line that the compiler rejects, or through which it reached an error.
 REJECTED_LINE = re.compile(
     r"^(\S+):(\d+):\d+: +(?:error|required from here|in .constexpr. expansion"
@@ -97,8 +94,6 @@ class Builder:
             compiler, *options = with_values(self.commands[object_file], {
                 "-c": self.overlay / source if source in texts else source,
                 "-o": output, "-MF": output.with_suffix(".d")})
-            if any(map(HOT_HEADER.match, options)):
-                options = [*(HOT_HEADER.sub(r"\1_cold", option) for option in options), "-O1"]
             # Traces name source files, which must not appear to be in the overlay.
             run([compiler, "-iquote", self.overlay, *options, "-w", "-Wno-narrowing",
                  f"-fmacro-prefix-map={self.overlay}=."], self.root)
@@ -146,7 +141,7 @@ class Builder:
 
 def builder_of(root, targets, scratch, jobs):
     """Builds `targets` with Bazel, and returns a Builder of their variants."""
-    bazel(root, "build", *HEADERS, *targets)
+    bazel(root, "build", *targets)
     query = f'mnemonic("CppCompile|CppLink", deps({" + ".join(targets)}))'
     graph = json.loads(bazel(root, "aquery", "--output=jsonproto", "--include_param_files", query))
     # The command of a link lists the contents of its parameter file, and then that file.

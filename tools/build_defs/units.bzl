@@ -26,28 +26,33 @@ _LIFECYCLE_USERS = [
     "sim",
 ]
 
-# The gate spends its time in these packages.
-_HOT = ["base", "engine", "lifecycle", "model", "sim"]
-
-# The options for each kind of code. Each kind has its own precompiled headers, because GCC 14
-# ignores a header that was compiled at another optimization level.
+# The options of the code that uses each precompiled header. GCC ignores a header that was compiled
+# with other options.
 OPTIONS = {
-    "hot": [],
-    "cold": ["-O1"],
+    "common": [],
+    # This code catches no exception, and compiles faster without the cleanups.
+    "lifecycle": ["-fno-exceptions"],
+    # Its libraries for flags and YAML throw.
+    "lifecycle_operator": [],
     # Compiles as fast as -O0, and a third faster than -O1.
-    "test": ["-Og"],
+    "common_test": ["-Og"],
+    "lifecycle_test": ["-Og"],
 }
 
 def _package_is_in(directories):
     return any([(native.package_name() + "/").startswith(name + "/") for name in directories])
 
+def _precompiled_header(is_test):
+    header = "lifecycle" if _package_is_in(_LIFECYCLE_USERS) else "common"
+    if is_test:
+        return header + "_test"
+    return "lifecycle_operator" if _package_is_in(["operator"]) else header
+
 def _compile(rule, name, srcs, deps, is_test, **kwargs):
-    kind = "test" if is_test else "hot" if _package_is_in(_HOT) else "cold"
+    header = _precompiled_header(is_test)
 
     # GCC treats included sources as headers and warns about their unnamed-namespace types.
-    copts = ["-Wno-subobject-linkage"] + OPTIONS[kind]
-
-    header = ("lifecycle_" if _package_is_in(_LIFECYCLE_USERS) else "common_") + kind
+    copts = ["-Wno-subobject-linkage"] + OPTIONS[header]
     for suffix in (".h", "_contents.h"):
         copts += ["-include", "tools/build_defs/" + header + suffix]
     deps = deps + ["//tools/build_defs:" + header]
