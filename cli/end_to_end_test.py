@@ -55,6 +55,8 @@ class EndToEndTestCase(unittest.TestCase):
 
 
 class GateTest(EndToEndTestCase):
+    maxDiff = None
+
     def test_a_planted_bug_is_found_and_replayed(self):
         self.assert_as_in_readme("gate schema-always --exchange mark,create --html report.html", 1)
         self.assert_as_in_readme("replay schedules/latest/1.schedule", 1)
@@ -65,12 +67,14 @@ class GateTest(EndToEndTestCase):
 
     def test_the_table_is_the_checked_in_one(self):
         self.assertEqual(self.stopgap("table", 0),
-                         (TREE / "docs/gate/durable-writes.md").read_text("utf-8"))
+                         (TREE / "docs/gate/durable-writes.md").read_text("utf-8"),
+                         "if the change is intended, run ./stopgap table --write")
 
     def test_bazel_runs_the_gate_in_the_callers_directory(self):
         subprocess.run(["cli/gate/bazel_run.sh", "schema-always", "--quick", "--json=result"],
                        env={"BUILD_WORKSPACE_DIRECTORY": TREE,
-                            "BUILD_WORKING_DIRECTORY": self.directory}, check=True)
+                            "BUILD_WORKING_DIRECTORY": self.directory},
+                       stdout=subprocess.DEVNULL, check=True)
         self.assertIn("result", os.listdir(self.directory))
 
     def test_the_lifecycle_passes_in_shards(self):
