@@ -175,5 +175,4 @@ class ObjectsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    cases.skip_script_without_namespaces()  # tools/test then sets up no Go modules.
     cases.main()

@@ -312,7 +312,7 @@ def is_caught_by_quick(variant, entry):
 def measure_quick(variants, entries, jobs):
     """Prints the mutants that `gate --quick` misses in their scenarios, and the share it catches.
 
-    This is a lower bound, since a whole quick gate also has other scenarios and the regressions.
+    This is a lower bound, since a whole quick gate also has other scenarios.
     """
     searched = [one for one in entries if "scenarios" in one and one["name"] in variants[GATE]]
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:

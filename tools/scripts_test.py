@@ -642,6 +642,11 @@ class TestScriptTest(ScriptTestCase):
         self.run_tests("//try/...")
         self.assertEqual(self.calls("build_go"), ["sandbox", "example-controllers"])
 
+    def test_full_builds_the_go_programs_even_without_namespaces(self):
+        self.add_fake("unshare", "false")
+        self.run_tests("--full")
+        self.assertEqual(self.calls("build_go"), ["sandbox", "example-controllers"])
+
     def test_wrong_arguments_run_nothing(self):
         for arguments in (["tyr"], ["try", "--full"], ["try", "//sim/..."]):
             run = self.run_tests(*arguments)
