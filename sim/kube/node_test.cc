@@ -69,7 +69,10 @@ TEST(NodeTest, UnreachableNodeServesNoLog) {
 TEST(NodeTest, ReconnectedNodeReportsAgain) {
   ActorWorld at(kLosesNodes);
   LoseNode(at, NodeStep::kPartition);
+  const std::string uid = at.ThePod()->metadata().uid();
+  EXPECT_TRUE(at.world.logs.Get(uid)->unreadable);
   at.Take(NodeStep::kReconnect);
+  EXPECT_FALSE(at.world.logs.Get(uid)->unreadable);
   at.Take(RunStep::kFinish);
   EXPECT_EQ(at.ThePod()->status().phase(), api::pod_phase::kSucceeded);
   EXPECT_TRUE(at.Frame().has_value());
