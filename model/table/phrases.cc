@@ -124,16 +124,16 @@ bool HasRetirement(const ResourceView& view) {
   return view.schema != nullptr && api::HasRetirement(view.schema->status());
 }
 
-// The table's scenarios have one Apply, so any last run is its outcome.
+// Whether the status has the outcome of any run, which may be that of an earlier release.
 bool HasOutcome(const ResourceView& view) {
   return view.proof != nullptr || view.unresolved != nullptr ||
          (view.migration != nullptr && view.migration->status().has_last_run());
 }
 
-// Unlike HasOutcome, ignores the restored record of an earlier run.
+// Unlike HasOutcome, ignores the outcome and the restored record of an earlier run.
 bool HasOutcomeOf(const api::ActiveOperation& apply, const ResourceView& view) {
   if (view.migration == nullptr) return view.proof != nullptr;
-  return view.migration->status().has_last_run() ||
+  return view.migration->status().last_run().job_name() == apply.job_name() ||
          (view.unresolved != nullptr && view.unresolved->operation_id() == apply.id());
 }
 
