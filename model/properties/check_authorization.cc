@@ -185,7 +185,7 @@ void ApplyIsClaimedWhenPermitted(const CheckContext& context, Findings& findings
                   [&] { return absl::StrCat(context.Name(), ": claimed although ", refused); });
 }
 
-// Whether the artifact passed its latest verification under the plan's verification policy.
+// Whether the plan's artifact passed its latest verification under the plan's policy.
 template <class Plan>
 bool IsVerified(const sim::World& world, const Plan& plan) {
   std::string resource_uid;
@@ -196,7 +196,8 @@ bool IsVerified(const sim::World& world, const Plan& plan) {
   }
   const std::vector<std::string>& known = world.truth.verified_under;
   return std::binary_search(known.begin(), known.end(),
-                            absl::StrCat(resource_uid, " ", plan.verification_policy_digest()));
+                            absl::StrCat(resource_uid, " ", plan.artifact_digest(), " ",
+                                         plan.verification_policy_digest()));
 }
 
 // Whether the claim, if any, has the plan's realm and database.

@@ -213,9 +213,7 @@ bool IsAsPlanned(const sim::World& world, const ResourceView& view) {
     if (plan == nullptr || plan->spec().target_identity_digest() != database->identity_digest) {
       continue;
     }
-    const sim::Artifact artifact = sim::ArtifactOf(view.migration->spec().artifact().oci_ref());
-    return plan->spec().history_fingerprint() ==
-           sim::ReadHistory(*database, artifact).fingerprint();
+    return plan->spec().history_fingerprint() == sim::ReadHistory(*database).fingerprint();
   }
   return false;
 }

@@ -219,8 +219,7 @@ void AddObstaclesOfSchema(const sim::Database& database, const api::PtahSchema& 
 
 void AddObstaclesOfMigration(const sim::Database& database, const api::PtahMigration& migration,
                              Obstacles& obstacles) {
-  const sim::Reading history =
-      sim::ReadingOf(database, sim::ArtifactOf(migration.spec().artifact().oci_ref()));
+  const sim::Reading history = sim::ReadingOf(database, migration.spec().artifact().oci_ref());
   if (history.dirty) obstacles.push_back(api::reason::kHistoryDirty);
   if (history.ahead) obstacles.push_back(api::reason::kHistoryAhead);
   if (history.rewritten) obstacles.push_back(api::reason::kHistoryModified);

@@ -382,25 +382,25 @@ class WriteChecker {
     }
     const OperationTruth* reading = OperationById(world_, before.claim->id());
     Unsound unsound;
-    if (run != nullptr && sim::CanRun(world_, *run) && !AllRecorded(reading)) {
+    if (run != nullptr && sim::CanRun(world_, *run) && !AllRecorded(reading, run)) {
       unsound = "the run can still change something the reading did not see applied";
     } else if (reading == nullptr || !reading->reading) {
       unsound = "nothing was read";
-    } else if (!AllRecorded(reading)) {
+    } else if (!AllRecorded(reading, run)) {
       unsound = "the reading saw files that are not recorded applied";
     }
     Add(Verdict::kSettleMigration, run, unsound);
   }
 
-  // Whether the reading saw every file of the database's artifact recorded applied.
-  bool AllRecorded(const OperationTruth* reading) const {
+  // Whether the reading saw every file of its artifact and of `run` recorded applied. The two may
+  // be of different releases.
+  static bool AllRecorded(const OperationTruth* reading, const OperationTruth* run) {
     if (reading == nullptr || !reading->reading) return false;
-    for (const auto& database : world_.truth.databases) {
-      const std::string& read = reading->reading->database;
-      if (!read.empty() && database->identity_digest != read) continue;
-      if (reading->reading->recorded.size() < database->files.size()) return false;
-    }
-    return !reading->reading->dirty;
+    const auto was_seen = [&](const sim::FileEffect& file) {
+      return sim::Contains(reading->reading->recorded, file.version);
+    };
+    if (run != nullptr && !std::ranges::all_of(run->effect, was_seen)) return false;
+    return !reading->reading->pending && !reading->reading->dirty;
   }
 
   void OfAttribution(const api::PtahSchema& before, const api::PtahSchema& after) {

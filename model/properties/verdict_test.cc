@@ -552,19 +552,29 @@ class UnresolvedVerdictTest : public VerdictTest {
 };
 
 TEST_F(UnresolvedVerdictTest, AReadingSawEveryFileRecorded) {
-  Reading("reading").reading->recorded = {"1", "2"};
+  Reading("reading").reading->pending = true;
   EXPECT_EQ(SettleByReading(),
             "settle by reading of op, but the reading saw files that are not recorded applied");
   LetRun("op");
   EXPECT_EQ(SettleByReading(),
             "settle by reading of op, but the run can still change something the reading did not "
             "see applied");
+  Truth("reading").reading->pending = false;
   Truth("reading").reading->recorded = {"1", "2", "3"};
   EXPECT_EQ(SettleByReading(), "settle by reading of op") << "nothing is left to change";
   Truth("reading").reading->dirty = true;
   world_.runs.clear();
   EXPECT_EQ(SettleByReading(),
             "settle by reading of op, but the reading saw files that are not recorded applied");
+}
+
+TEST_F(UnresolvedVerdictTest, AReadingOfAnEarlierReleaseSettlesNothing) {
+  Truth("op").effect = {{.version = "2"}};
+  Reading("reading").reading->recorded = {"1"};
+  EXPECT_EQ(SettleByReading(),
+            "settle by reading of op, but the reading saw files that are not recorded applied");
+  Truth("reading").reading->recorded = {"1", "2"};
+  EXPECT_EQ(SettleByReading(), "settle by reading of op");
 }
 
 TEST_F(UnresolvedVerdictTest, SettlingRequiresAReading) {

@@ -20,6 +20,7 @@
 #include "lifecycle/api/realm.pb.h"
 #include "lifecycle/api/schema.pb.h"
 #include "lifecycle/rules/names_rule.h"
+#include "model/passes/check_context.h"
 #include "model/passes/objects.h"
 #include "model/scenarios/assumptions.h"
 #include "model/scenarios/scenario.pb.h"
@@ -408,6 +409,13 @@ bool IsAtLastReading(const ResourceView& view) {
          view.release == nullptr;
 }
 
+// Returns whether the resource has applied its current spec and has cleaned up.
+bool HasAppliedItsSpec(const ResourceView& view) {
+  return *view.phase == api::phase::kInSync &&
+         ObservedGenerationOf(view) == view.meta->generation() && view.meta->finalizers().empty() &&
+         view.release == nullptr;
+}
+
 // Returns whether a resource has reached the scenario's starting point.
 using StartCondition = bool (*)(const ResourceView& view);
 
@@ -422,41 +430,13 @@ bool AllAre(StartCondition condition, const sim::World& world) {
                      [&](const sim::Work& work) { return Is(condition, world, work.resource); });
 }
 
-// Runs a due pass of a resource that has not met `condition`, or else a fault-free environment
-// step. Returns false if there is neither.
-bool TakeSetupStep(StartCondition condition, sim::World& world, const PassRunner& runner,
-                   const sim::Actors& actors, const sim::DigestOptions& digest,
-                   SetupObserver* observer) {
-  const sim::Process& process = world.processes[0];
-  for (size_t work = 0; work < process.work.size(); ++work) {
-    if (!sim::IsDue(world, process, process.work[work])) continue;
-    if (Is(condition, world, process.work[work].resource)) continue;
-    PassRecord record = runner.Record(world, {0, work});
-    if (observer != nullptr) observer->Passed(record);
-    world = runner.NextState(std::move(record));
-    return true;
-  }
-  for (const sim::WorldStep& step : actors.Offer(world)) {
-    if (step.cost != 0 || step.kind() == sim::StepKind::kPerson ||
-        step.kind() == sim::StepKind::kRival || step.kind() == sim::StepKind::kInformers ||
-        step.Is(sim::RunStep::kPause)) {
-      continue;
-    }
-    const sim::World before = world;
-    actors.Take(world, step);
-    if (observer != nullptr) observer->Stepped(before, step, world);
-    sim::EndStep(world, digest);
-    return true;
-  }
-  return false;
-}
-
-// Removes the Jobs, Pods, logs, runs and Leases left by setup.
-void Sweep(sim::World& world) {
+// Removes the Jobs, Pods, logs and runs left by setup. The free Lease of an earlier Apply remains.
+void Sweep(const Scenario& scenario, sim::World& world) {
   std::vector<api::Key> gone;
   for (const sim::Entry& entry : world.objects) {
     const api::Kind kind = entry.object->key.kind;
-    if (kind == api::Kind::kJob || kind == api::Kind::kPod || kind == api::Kind::kLease) {
+    const bool is_first_lease = kind == api::Kind::kLease && scenario.earlier_releases() == 0;
+    if (kind == api::Kind::kJob || kind == api::Kind::kPod || is_first_lease) {
       gone.push_back(entry.object->key);
     }
   }
@@ -518,20 +498,71 @@ int OperationsOf(const Scenario& scenario) {
 
 namespace {
 
-// Runs the real controllers without faults until every resource meets `condition`.
-absl::Status RunSetup(StartCondition condition, sim::World& world, const PassRunner& runner,
-                      const sim::Actors& actors, const sim::DigestOptions& digest,
-                      SetupObserver* observer) {
-  for (int steps = 0; !AllAre(condition, world); ++steps) {
-    if (steps == kSetupStepsMax ||
-        !TakeSetupStep(condition, world, runner, actors, digest, observer)) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "scenario setup published no plan; it stopped at ", DescribeProgress(world)));
+// Runs the real controllers on `world` without faults.
+struct SetupRun {
+  sim::World& world;
+  const PassRunner& runner;
+  const sim::Actors& actors;
+  const sim::DigestOptions& digest;
+  SetupObserver* observer;
+
+  // Runs until every resource meets `condition`. `failure` says what is missing otherwise.
+  absl::Status Until(StartCondition condition, absl::string_view failure) const {
+    for (int steps = 0; !AllAre(condition, world); ++steps) {
+      if (steps == kSetupStepsMax || !TakeStepTowards(condition)) {
+        return absl::FailedPreconditionError(
+            absl::StrCat("scenario setup ", failure, "; it stopped at ", DescribeProgress(world)));
+      }
     }
+    return absl::OkStatus();
   }
-  Sweep(world);
-  return absl::OkStatus();
-}
+
+  // Applies the current release, with `approve` if its policy asks, and ships the next one.
+  absl::Status ApplyAndShip(sim::Act approve) const {
+    world.person.Edit(approve) = 1;
+    RETURN_IF_ERROR(Until(HasAppliedItsSpec, "could not apply an earlier release"));
+    world.person.Edit(sim::Act::kShipRelease) = 1;
+    const bool has_shipped =
+        TakeFirst([](const sim::WorldStep& step) { return step.Is(sim::Act::kShipRelease); });
+    STOPGAP_CHECK(has_shipped, "a sole resource can always get a release");
+    // The scenario has its own budget, and counts only its own Applies.
+    world.person = {};
+    world.truth.apply_claims = 0;
+    world.truth.databases.front().Edit().last_changed_by.clear();
+    return absl::OkStatus();
+  }
+
+  // Runs a due pass of a resource that has not met `condition`, or else a fault-free environment
+  // step. Returns false if there is neither.
+  bool TakeStepTowards(StartCondition condition) const {
+    const sim::Process& process = world.processes[0];
+    for (size_t work = 0; work < process.work.size(); ++work) {
+      if (!sim::IsDue(world, process, process.work[work])) continue;
+      if (Is(condition, world, process.work[work].resource)) continue;
+      PassRecord record = runner.Record(world, {0, work});
+      if (observer != nullptr) observer->Passed(record);
+      world = runner.NextState(std::move(record));
+      return true;
+    }
+    return TakeFirst([](const sim::WorldStep& step) {
+      return step.cost == 0 && step.kind() != sim::StepKind::kRival &&
+             step.kind() != sim::StepKind::kInformers && !step.Is(sim::RunStep::kPause);
+    });
+  }
+
+  // Takes the first environment step that `is_wanted`. Returns false if there is none.
+  bool TakeFirst(bool is_wanted(const sim::WorldStep&)) const {
+    for (const sim::WorldStep& step : actors.Offer(world)) {
+      if (!is_wanted(step)) continue;
+      const sim::World before = world;
+      actors.Take(world, step);
+      if (observer != nullptr) observer->Stepped(before, step, world);
+      sim::EndStep(world, digest);
+      return true;
+    }
+    return false;
+  }
+};
 
 // Modifies an object directly in the store, bypassing admission.
 template <class T, class Change>
@@ -714,9 +745,15 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
     if (!claimant.later) begin(claimant);
   }
   AddOtherDatabase(scenario, world);
+  const SetupRun setup{world, runner, actors, digest, observer};
+  for (int release = 0; release < scenario.earlier_releases(); ++release) {
+    RETURN_IF_ERROR(setup.ApplyAndShip(HasAnotherApprover(scenario) ? sim::Act::kApproveAsAnother
+                                                                    : sim::Act::kApprove));
+  }
   if (!scenario.from_start()) {
     const StartCondition condition = scenario.from_last_reading() ? IsAtLastReading : IsReady;
-    RETURN_IF_ERROR(RunSetup(condition, world, runner, actors, digest, observer));
+    RETURN_IF_ERROR(setup.Until(condition, "published no plan"));
+    Sweep(scenario, world);
   }
   for (const Claimant& claimant : claimants) {
     if (claimant.later) begin(claimant);

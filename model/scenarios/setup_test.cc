@@ -208,5 +208,13 @@ TEST(SetupTest, OtherDatabaseAddsASecondDatabase) {
   EXPECT_EQ(world.truth.databases[0]->statements, world.truth.databases[1]->statements);
 }
 
+TEST(EarlierReleasesTest, AreAppliedAndLeaveTheNextOnePending) {
+  const Began began = Begin("family: SCHEMA statements: 1 earlier_releases: 2");
+  const sim::Database& database = *began.bench->initial().truth.databases.front();
+  EXPECT_EQ(database.in_force, 2);
+  EXPECT_EQ(database.statements, 3);
+  EXPECT_EQ(database.last_changed_by, "") << "or no cluster restore is offered";
+}
+
 }  // namespace
 }  // namespace model

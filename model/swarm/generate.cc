@@ -34,6 +34,7 @@ class ScenarioDraw {
     DrawResources();
     DrawDatabase();
     DrawSettings();
+    if (can_apply_unaided_) Maybe(30, {"earlier_releases: 1"});
   }
 
   void DrawFaults() {
@@ -50,9 +51,11 @@ class ScenarioDraw {
     lines_.push_back(absl::StrCat(pieces...));
   }
 
-  // Adds one of `lines` with this probability.
-  void Maybe(int percent, std::initializer_list<const char*> lines) {
-    if (random_.Percent(percent)) Add(random_.OneOf(lines));
+  // Adds one of `lines` with this probability, and returns whether it did.
+  bool Maybe(int percent, std::initializer_list<const char*> lines) {
+    if (!random_.Percent(percent)) return false;
+    Add(random_.OneOf(lines));
+    return true;
   }
 
   void DrawActs() {
@@ -63,6 +66,7 @@ class ScenarioDraw {
       acts_[act] = random_.OneOf({1, 1, 2});
     }
     if (random_.Percent(35)) acts_[random_.OneOf({Act::kOverlap, Act::kRollOut})] = 1;
+    if (random_.Percent(25)) acts_[Act::kShipRelease] = random_.Between(1, 2);
   }
 
   const char* DrawFamily() {
@@ -88,25 +92,40 @@ class ScenarioDraw {
       if (random_.Percent(15)) fields += " namespace: 'other'";
       Add("others { ", fields, " }");
     }
-    Maybe(15, {"realm { sharing: 'Shared' }", "realm { sharing: 'Shared' }",
-               "realm { sharing: 'Exclusive' }", "realm { sharing: 'Shared' denied: true }",
-               "realm { absent: true }"});
+    const bool has_realm =
+        Maybe(15, {"realm { sharing: 'Shared' }", "realm { sharing: 'Shared' }",
+                   "realm { sharing: 'Exclusive' }", "realm { sharing: 'Shared' denied: true }",
+                   "realm { absent: true }"});
+    can_apply_unaided_ = others == 0 && !has_realm;
   }
 
   void DrawDatabase() {
-    if (has_schema_ && random_.Percent(20)) Add("statements: ", random_.Between(1, 6));
+    if (has_schema_ && random_.Percent(20)) {
+      Add("statements: ", random_.Between(1, 6));
+      can_apply_unaided_ = false;
+    }
     const int files = has_migration_ ? random_.OneOf({1, 1, 2, 2, 3}) : 0;
     for (int version = 1; version <= files; ++version) {
       std::string fields = absl::StrCat("version: ", version);
       if (random_.Percent(50)) fields += " transactional: true";
-      if (random_.Percent(4)) fields += " fails_at: 2";
-      if (version < files && random_.Percent(10)) fields += " applied: true";
+      if (random_.Percent(4)) {
+        fields += " fails_at: 2";
+        can_apply_unaided_ = false;
+      }
+      if (version < files && random_.Percent(10)) {
+        fields += " applied: true";
+        can_apply_unaided_ = false;
+      }
       Add("files { ", fields, " }");
     }
   }
 
   void DrawSettings() {
-    Maybe(55, {random_.Percent(95) ? "policy: 'Always'" : "policy: 'Never'"});
+    if (Maybe(3, {"policy: 'Never'"})) {
+      can_apply_unaided_ = false;
+    } else {
+      Maybe(54, {"policy: 'Always'"});
+    }
 
     // The most that the assumption clocks-agree allows.
     Maybe(15, {"clock_ahead_seconds: 10", "clock_ahead_seconds: -10"});
@@ -172,7 +191,8 @@ class ScenarioDraw {
 
   base::Random& random_;
   std::vector<std::string>& lines_;
-  std::map<Act, int> acts_;  // How often each may happen.
+  std::map<Act, int> acts_;         // How often each may happen.
+  bool can_apply_unaided_ = false;  // Nothing drawn so far can keep setup from applying a release.
   bool has_schema_ = false;
   bool has_migration_ = false;
 };

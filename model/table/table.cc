@@ -101,7 +101,7 @@ bool MeetsTheConditions(const Scenario& scenario) {
 
 // Returns the conditions under which the sentences of the table of an Apply hold.
 std::vector<std::string> ApplyConditions() {
-  return {"The table describes the first Apply of one resource under one manager.",
+  return {"The table describes the first Apply of a release, for one resource under one manager.",
           "The second column describes a run in which nothing fails.",
           "The process may stay down for any length of time. Recovery then meets no fault.",
           "Earlier brief stops and failed writes are covered. Other events, such as an edit or a "

@@ -116,6 +116,13 @@ class ConformanceTest(unittest.TestCase):
             self.live.replay(self.live.crash("migration-approved", "before", "job-recorded")),
             0, AGREES, "1 crash")
 
+    def test_a_second_release_recovers_from_a_crash(self):
+        for scenario in ("schema-second-apply", "migration-second-apply-approved"):
+            with self.subTest(scenario):
+                self.assert_ends(
+                    self.live.replay(self.live.crash(scenario, "after", "job-created")),
+                    0, AGREES, "1 crash")
+
     def test_a_manager_that_creates_before_it_marks_diverges(self):
         ptah = self.live.replacing("ptah-manager", "ptah-manager-exchanged")
         self.assert_ends(

@@ -46,6 +46,12 @@ std::string LimitOfKill(const sim::World& before, const sim::WorldStep& step) {
   return step.Is(KillPodStep::kHard) && is_whole ? "" : kWholeRuns;
 }
 
+std::string LimitOfRelease(const sim::Database& database) {
+  if (database.statements > kSchemaStatementsMax) return "the runner's schemas have no privileges";
+  const bool both_have_shipped = database.schema_release > 1 && database.migration_release > 1;
+  return both_have_shipped ? "the two families share the registry's tags" : "";
+}
+
 std::string LimitOfUser(const sim::WorldStep& step, const sim::World& end) {
   using sim::Act;
   switch (step.As<sim::UserStep>().act) {
@@ -53,7 +59,9 @@ std::string LimitOfUser(const sim::WorldStep& step, const sim::World& end) {
     case Act::kInstallOlder:
     case Act::kInstallRewritten:
     case Act::kPushTag:
-      return "the registry has only one artifact";
+      return "the registry has only one artifact for each release";
+    case Act::kShipRelease:
+      return LimitOfRelease(*end.truth.databases.front());
     case Act::kWithdrawSignature:
       return "the runner does not verify signatures";
     case Act::kDeleteNamespace:
@@ -76,8 +84,8 @@ std::string LimitOfUser(const sim::WorldStep& step, const sim::World& end) {
 
 std::string LimitOf(const model::Scenario& scenario, const sim::World& initial) {
   if (initial.truth.databases.size() != 1) return "there is only one database";
-  const sim::Database& database = *initial.truth.databases.front();
-  if (database.statements > kSchemaStatementsMax) return "the runner's schemas have no privileges";
+  if (std::string limit = LimitOfRelease(*initial.truth.databases.front()); !limit.empty())
+    return limit;
   if (scenario.chunk_bytes() != 0) return "the manager has no flag for the chunk size";
   if (scenario.clock_ahead_seconds() != 0) return "all processes share one clock";
   if (scenario.foreign() != model::Scenario::NOTHING) return "no newer manager exists";

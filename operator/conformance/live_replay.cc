@@ -15,6 +15,7 @@
 #include "operator/conformance/manager.h"
 #include "operator/conformance/mirror.h"
 #include "operator/conformance/trace.h"
+#include "sim/ptah/database.h"
 #include "sim/state/actor.h"
 #include "sim/users/administrator.h"
 
@@ -24,7 +25,7 @@ namespace {
 namespace api = lifecycle::api;
 
 // The artifact reference of every scenario, as a path in the runner's registry.
-constexpr char kArtifactPath[] = "/registry/registry.example/orders/v1/";
+constexpr char kRepositoryPath[] = "/registry/registry.example/orders/";
 
 // Returns the file name of the manager with a design, or "" if none is built.
 std::string ProgramOf(const std::string& design) {
@@ -75,9 +76,7 @@ class Replayer {
       RETURN_IF_ERROR(Restart(step, step.end));
     }
     const sim::Database& database = DatabaseIn(step.end);
-    for (const auto& [name, content] : ArtifactOf(database)) {
-      RETURN_IF_ERROR(base::WriteFile(installation_.temporary + kArtifactPath + name, content));
-    }
+    RETURN_IF_ERROR(PushLatestRelease(database));
     RETURN_IF_ERROR(cluster_.RunSql(StateSql(database)).status());
     for (const sim::Entry& entry : step.end.objects) {
       const api::Key& key = entry.object->key;
@@ -87,6 +86,18 @@ class Replayer {
       RETURN_IF_ERROR(AddSecrets(key.namespace_, database));
     }
     return RepeatRequests(step);
+  }
+
+  // Adds the latest release to the registry, unless the registry has it.
+  absl::Status PushLatestRelease(const sim::Database& database) {
+    const int32_t latest = std::max(database.schema_release, database.migration_release);
+    if (std::exchange(latest_release_, latest) == latest) return absl::OkStatus();
+    const std::string directory = absl::StrCat(installation_.temporary, kRepositoryPath,
+                                               sim::WithTag("", latest, sim::kTagFirst), "/");
+    for (const auto& [name, content] : ArtifactOf(database)) {
+      RETURN_IF_ERROR(base::WriteFile(directory + name, content));
+    }
+    return absl::OkStatus();
   }
 
   // The simulator has no Secrets. These are the ones that model/scenarios/setup.cc refers to.
@@ -135,6 +146,7 @@ class Replayer {
         if (sim::ReleaseStarted(action) || action.Is(sim::Act::kReboot)) {
           RETURN_IF_ERROR(Restart(step, step.end));
         }
+        RETURN_IF_ERROR(PushLatestRelease(DatabaseIn(step.end)));
         if (DescribeState(DatabaseIn(step.before)) != DescribeState(DatabaseIn(step.end))) {
           RETURN_IF_ERROR(cluster_.RunSql(StateSql(DatabaseIn(step.end))).status());
         }
@@ -207,6 +219,7 @@ class Replayer {
   const int64_t offset_ms_;
   Mirror mirror_;
   Manager manager_;
+  int32_t latest_release_ = 0;  // In the registry.
 };
 
 LiveResult EndedAt(const Step& step, LiveResult::Outcome outcome, absl::string_view explanation,

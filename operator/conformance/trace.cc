@@ -73,8 +73,10 @@ class Trace::Builder final : public model::SetupObserver {
 
   void Stepped(const sim::World& before, const sim::WorldStep& step,
                const sim::World& end) override {
+    Step taken = StepOf(before, step, end);
+    taken.requests = trace_.log_;
     SeedUpTo(before);
-    Add(StepOf(before, step, end));
+    Add(std::move(taken));
   }
 
   // Adds a Seeding if setup has changed the store since the last step.
@@ -154,6 +156,7 @@ class Trace::Builder final : public model::SetupObserver {
     step.after = step.end;
     sim::EndStep(step.after, digest_);
     trace_.steps_.push_back(std::move(step));
+    trace_.log_.clear();
   }
 
   Trace& trace_;

@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "base/check.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/plan_content.h"
@@ -57,6 +58,37 @@ std::string StatementAt(int32_t at) {
   }
 }
 
+constexpr char kReleasePrefix[] = "release";
+
+struct ParsedTag {
+  int32_t release = 1;
+  absl::string_view variant;
+};
+
+ParsedTag ParseTag(absl::string_view reference) {
+  const absl::string_view tagged = reference.substr(0, reference.find('@'));
+  const absl::string_view tag = tagged.substr(tagged.rfind(':') + 1);
+  const size_t hyphen = tag.find('-');
+  absl::string_view number = tag.substr(0, hyphen);
+  int32_t release = 1;
+  if (absl::ConsumePrefix(&number, kReleasePrefix) && absl::SimpleAtoi(number, &release))
+    return {release, tag.substr(hyphen + 1)};
+  return {.variant = tag};
+}
+
+// Returns how many of the database's files, from the first one, `release` has.
+size_t FilesInRelease(const Database& database, int32_t release) {
+  const int32_t later_releases = std::max(0, database.migration_release - release);
+  return database.files.size() - static_cast<size_t>(later_releases);
+}
+
+// The same for the artifact at `reference`.
+size_t FilesInArtifact(const Database& database, absl::string_view reference) {
+  const bool lacks_last =
+      ArtifactOf(reference) == Artifact::kWithoutLast && !database.files.empty();
+  return FilesInRelease(database, ReleaseOf(reference)) - (lacks_last ? 1 : 0);
+}
+
 }  // namespace
 
 std::string ArtifactDigestOf(absl::string_view reference, int32_t pushes) {
@@ -77,10 +109,43 @@ bool IsGoneFromTheRegistry(absl::string_view digest, absl::string_view reference
 }
 
 Artifact ArtifactOf(absl::string_view reference) {
-  const absl::string_view tagged = reference.substr(0, reference.find('@'));
-  const absl::string_view tag = tagged.substr(tagged.rfind(':') + 1);
+  const absl::string_view tag = ParseTag(reference).variant;
   if (tag == kTagWithoutLast) return Artifact::kWithoutLast;
   return tag == kTagFirstRewritten ? Artifact::kFirstRewritten : Artifact::kFirst;
+}
+
+int32_t ReleaseOf(absl::string_view reference) { return ParseTag(reference).release; }
+
+std::string WithTag(absl::string_view reference, int32_t release, absl::string_view variant) {
+  const std::string prefix = release == 1 ? "" : absl::StrCat(kReleasePrefix, release, "-");
+  return absl::StrCat(reference.substr(0, reference.rfind(':') + 1), prefix, variant);
+}
+
+void AddRelease(Family family, Database& database) {
+  if (family == Family::kSchema && database.statements > 0) {
+    ++database.schema_release;
+    ++database.statements;
+  }
+  if (family == Family::kMigration && !database.files.empty()) {
+    ++database.migration_release;
+    const Database::File last = database.files.back();
+    database.files.push_back({.version = absl::StrCat(VersionNumber(last) + 1),
+                              .statements = last.statements,
+                              .transactional = last.transactional});
+  }
+}
+
+Database AsOfRelease(const Database& database, int32_t release) {
+  Database seen = database;
+  while (seen.schema_release > release && !IsDeclared(seen)) {
+    --seen.schema_release;
+    --seen.statements;
+  }
+  while (seen.migration_release > release && seen.files.back().committed == 0) {
+    --seen.migration_release;
+    seen.files.pop_back();
+  }
+  return seen;
 }
 
 SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine) {
@@ -102,12 +167,16 @@ SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine) {
   return plan;
 }
 
-std::optional<int32_t> FingerprintOfPlan(const Database& database, absl::string_view engine,
-                                         absl::string_view content_digest) {
-  Database planned;
-  planned.statements = database.statements;
-  for (; !IsDeclared(planned); ++planned.in_force) {
-    if (PlanToDeclared(planned, engine).content_digest == content_digest) return planned.in_force;
+std::optional<PlannedStatements> StatementsOfPlan(const Database& database,
+                                                  absl::string_view engine,
+                                                  absl::string_view content_digest) {
+  for (int32_t later_releases = 0; later_releases < database.schema_release; ++later_releases) {
+    Database planned;
+    planned.statements = database.statements - later_releases;
+    for (; !IsDeclared(planned); ++planned.in_force) {
+      if (PlanToDeclared(planned, engine).content_digest == content_digest)
+        return PlannedStatements{planned.in_force, planned.statements};
+    }
   }
   return std::nullopt;
 }
@@ -161,22 +230,23 @@ std::string PendingSequence(const Database& database) {
   return sequence;
 }
 
-api::MigrationHistoryReport ReadHistory(const Database& database, Artifact artifact) {
+api::MigrationHistoryReport ReadHistory(const Database& database, absl::string_view reference) {
+  const size_t in_artifact = FilesInArtifact(database, reference);
   api::MigrationHistoryReport report;
   report.set_contract_version(kHistoryContractVersion);
   report.set_fingerprint(HistoryFingerprint(database));
   report.set_dirty(IsDirty(database));
+  if (in_artifact > 0) report.set_artifact_version(VersionNumber(database.files[in_artifact - 1]));
   for (const Database::File& file : database.files) {
-    const bool lacking = artifact == Artifact::kWithoutLast && &file == &database.files.back();
-    if (!lacking) report.set_artifact_version(VersionNumber(file));
     if (!file.recorded) continue;
     report.set_applied_count(report.applied_count() + 1);
     report.set_current_version(std::max(report.current_version(), VersionNumber(file)));
   }
-  if (artifact == Artifact::kFirstRewritten) {
+  if (ArtifactOf(reference) == Artifact::kFirstRewritten) {
     report.add_modified_versions(VersionNumber(database.files.front()));
   }
   for (const int32_t at : PendingFiles(database)) {
+    if (static_cast<size_t>(at) >= in_artifact) break;
     const Database::File& file = database.files[at];
     *report.add_pending() = PlannedOf(file);
     if (VersionNumber(file) < report.current_version()) {
@@ -191,17 +261,22 @@ bool IsDirty(const Database& database) {
                      [](const Database::File& file) { return file.dirty; });
 }
 
-Reading ReadingOf(const Database& database, Artifact artifact) {
+Reading ReadingOf(const Database& database, absl::string_view reference) {
+  const size_t in_artifact = FilesInArtifact(database, reference);
   Reading reading;
   reading.database = database.identity_digest;
   // A database used only by migrations has no declared schema to match.
-  reading.declared = (database.files.empty() || database.statements > 0) && IsDeclared(database);
-  for (const Database::File& file : database.files) {
+  const bool has_schema = database.files.empty() || database.statements > 0;
+  const int32_t later_statements = std::max(0, database.schema_release - ReleaseOf(reference));
+  reading.declared = has_schema && database.in_force == database.statements - later_statements;
+  for (size_t at = 0; at < database.files.size(); ++at) {
+    const Database::File& file = database.files[at];
     if (file.recorded) reading.recorded.push_back(file.version);
+    reading.pending |= !file.recorded && at < in_artifact;
+    reading.ahead |= file.recorded && at >= in_artifact;
   }
   reading.dirty = IsDirty(database);
-  reading.ahead = artifact == Artifact::kWithoutLast;
-  reading.rewritten = artifact == Artifact::kFirstRewritten;
+  reading.rewritten = ArtifactOf(reference) == Artifact::kFirstRewritten;
   return reading;
 }
 

@@ -41,6 +41,19 @@ inline constexpr char kTagFirstRewritten[] = "v1-rewritten";
 // Returns the variant that the tag of an OCI reference selects; kFirst for an unrecognized tag.
 Artifact ArtifactOf(absl::string_view reference);
 
+// ---- Releases ----
+
+// Returns the number of the release that the tag of an OCI reference names: 1 for "orders:v1", and
+// 2 for "orders:release2-v1".
+int32_t ReleaseOf(absl::string_view reference);
+// Returns `reference` with the tag of another release and variant, such as 2 and kTagFirst.
+std::string WithTag(absl::string_view reference, int32_t release, absl::string_view variant);
+// Adds the statement or the file of the next release, unless `family` does not use the database.
+void AddRelease(Family family, Database& database);
+// Returns `database` as a run with the artifact of `release` sees it, without the later statements
+// and files. The later statements and files that have been applied remain.
+Database AsOfRelease(const Database& database, int32_t release);
+
 // ---- Schema ----
 
 // The output of a Plan operation: the changes that bring a database to the declared schema.
@@ -55,12 +68,18 @@ struct SchemaPlan {
 // Returns a plan of the statements not yet applied to `database`. `engine` determines its dialect.
 SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine);
 
-// Returns the fingerprint in the plan with this content digest, or nullopt if no state of
-// `database` has that plan. A simulated schema is determined by Database::in_force, so that number
-// is its fingerprint, and also the index of the plan's first statement. As in Ptah, the fingerprint
+// The statements of a plan, from the index `first` to `end` - 1. A simulated schema is determined
+// by Database::in_force, so `first` is also the plan's fingerprint. As in Ptah, the fingerprint
 // does not cover the database's identity.
-std::optional<int32_t> FingerprintOfPlan(const Database& database, absl::string_view engine,
-                                         absl::string_view content_digest);
+struct PlannedStatements {
+  int32_t first = 0;
+  int32_t end = 0;
+};
+// Returns the statements of the plan with this content digest, or nullopt if no state and release
+// of `database` has that plan.
+std::optional<PlannedStatements> StatementsOfPlan(const Database& database,
+                                                  absl::string_view engine,
+                                                  absl::string_view content_digest);
 
 // Returns true if the plan changes kAuditTable, either as declared or to revert manual drift.
 bool ChangesAudit(const Database& database, const SchemaPlan& plan);
@@ -82,14 +101,16 @@ std::vector<int32_t> PendingFiles(const Database& database);
 // Returns the files that `ptah migrations up` would apply, as comma-separated "version:checksum"
 // pairs (lifecycle/api/runner_contract.h).
 std::string PendingSequence(const Database& database);
-// Returns the report of a History operation, which compares the revision table with `artifact`.
+// Returns the report of a History operation, which compares the revision table with the artifact at
+// `reference`.
 lifecycle::api::MigrationHistoryReport ReadHistory(const Database& database,
-                                                   Artifact artifact = Artifact::kFirst);
+                                                   absl::string_view reference = kTagFirst);
 // Returns true if a row of the revision table is dirty.
 bool IsDirty(const Database& database);
 
-// Returns the database state that a read-only Job would observe now.
-Reading ReadingOf(const Database& database, Artifact artifact);
+// Returns the database state that a read-only Job with the artifact at `reference` would observe
+// now.
+Reading ReadingOf(const Database& database, absl::string_view reference);
 
 }  // namespace sim
 

@@ -32,6 +32,11 @@ const Database& DatabaseIn(const RunView& view) {
   return *view.world.truth.databases[view.database];
 }
 
+// Returns the run's database without the releases that its artifact lacks.
+Database DatabaseAsSeenBy(const RunView& view) {
+  return AsOfRelease(DatabaseIn(view), ReleaseOf(view.instructions.artifact_reference));
+}
+
 // Parses one environment variable into `instructions`.
 void Read(const api::EnvVar& variable, Instructions& instructions) {
   const absl::string_view name = variable.name();
@@ -112,9 +117,11 @@ std::vector<int32_t> SequenceFiles(const Instructions& instructions, const Datab
   return files;
 }
 
-int32_t FileAfter(const std::vector<int32_t>& sequence, int32_t file, const Database& database) {
+// Returns the index of the sequence's next file. After its last file, that is an index past the
+// sequence, where a later release may have a file.
+int32_t FileAfter(const std::vector<int32_t>& sequence, int32_t file) {
   const auto next = std::upper_bound(sequence.begin(), sequence.end(), file);
-  return next == sequence.end() ? static_cast<int32_t>(database.files.size()) : *next;
+  return next == sequence.end() ? file + 1 : *next;
 }
 
 // Returns the number of statements left in `file`, including the one that records it. Sets `ends`
@@ -134,10 +141,10 @@ int32_t LeftInSequence(const RunView& view, int32_t file, int32_t statement) {
   const std::vector<int32_t> sequence = SequenceFiles(view.instructions, database);
   int32_t left = 0;
   bool ends = false;
-  while (!ends && file < static_cast<int32_t>(database.files.size())) {
+  while (!ends && file <= sequence.back()) {
     left += LeftInFile(database.files[file], statement, ends);
     statement = 0;
-    file = FileAfter(sequence, file, database);
+    file = FileAfter(sequence, file);
   }
   return left;
 }
@@ -151,14 +158,15 @@ FileEffect* EffectOn(OperationTruth* operation, const std::string& version) {
   return &operation->effect.back();
 }
 
-// Returns the index of the plan's first statement. The executor sends that one and all that follow,
-// whether or not the database has them.
-std::optional<int32_t> FirstStatementOf(const RunView& view) {
-  return FingerprintOfPlan(DatabaseIn(view), view.instructions.engine,
-                           view.instructions.plan_content_digest);
+// Returns the statements of the run's plan. The executor sends all of them, whether or not the
+// database has them.
+std::optional<PlannedStatements> PlanOfRun(const RunView& view) {
+  return StatementsOfPlan(DatabaseIn(view), view.instructions.engine,
+                          view.instructions.plan_content_digest);
 }
 
-void RunSchemaStatement(Database& database, PodRun& run, OperationTruth* operation) {
+void RunSchemaStatement(Database& database, PodRun& run, const PlannedStatements& plan,
+                        OperationTruth* operation) {
   if (run.statement >= database.in_force) {
     ++database.in_force;
   } else if (operation != nullptr && operation->interleaved_without_lease) {
@@ -169,7 +177,7 @@ void RunSchemaStatement(Database& database, PodRun& run, OperationTruth* operati
   ++run.statement;
   if (FileEffect* effect = EffectOn(operation, "")) {
     ++effect->committed;
-    effect->recorded = IsDeclared(database);
+    effect->recorded = database.in_force >= plan.end;
   }
 }
 
@@ -197,7 +205,7 @@ void RunMigrationStatement(Database& database, PodRun& run, const Instructions& 
     effect->recorded = effect->recorded || recording;
   }
   if (!recording) return;
-  run.file = FileAfter(SequenceFiles(instructions, database), run.file, database);
+  run.file = FileAfter(SequenceFiles(instructions, database), run.file);
   run.statement = 0;
 }
 
@@ -290,12 +298,12 @@ void ReportReading(const RunView& view, RunReport& report) {
   if (view.database < 0) {
     return ReportNotStarted("DatabaseUnreachable", kNoDatabaseMessage, report);
   }
-  const Database& database = DatabaseIn(view);
+  const Database database = DatabaseAsSeenBy(view);
   if (Is(operation, api::runner_operation::kObserve)) return ReportDrift(database, report);
   if (Is(operation, api::runner_operation::kPlan)) return ReportPlan(database, view, report);
   if (Is(operation, api::runner_operation::kMigrationHistory)) {
     *report.frame.mutable_migration_history() =
-        ReadHistory(database, ArtifactOf(view.instructions.artifact_reference));
+        ReadHistory(database, view.instructions.artifact_reference);
     return;
   }
   ReportNotStarted("UnknownOperation", "unknown operation", report);
@@ -314,7 +322,7 @@ void ReportSchemaApply(const RunView& view, ExitCause cause, RunReport& report) 
 const char* MigrationOutcome(const RunView& view, ExitCause cause) {
   const Database& database = DatabaseIn(view);
   if (cause == ExitCause::kKilled) return api::report_outcome::kUnknown;
-  if (view.run.file >= static_cast<int32_t>(database.files.size())) {
+  if (view.run.file > SequenceFiles(view.instructions, database).back()) {
     return api::report_outcome::kApplied;
   }
   const bool left_something =
@@ -400,7 +408,7 @@ void ReportRefusal(Refusal refusal, const RunView& view, RunReport& report) {
     case Refusal::kDirty:
     case Refusal::kLocked:
       SetMigrationOutcome(api::report_outcome::kFailed, report);
-      for (const int32_t at : PendingFiles(DatabaseIn(view))) {
+      for (const int32_t at : PendingFiles(DatabaseAsSeenBy(view))) {
         report.frame.mutable_migration_run()->add_planned(
             VersionNumber(DatabaseIn(view).files[at]));
       }
@@ -476,14 +484,15 @@ Refusal RefusalOf(const RunView& view) {
   if (view.database < 0) return Refusal::kNoDatabase;
   if (Is(view.instructions.operation, api::runner_operation::kApply)) {
     if (MountsAnotherPlan(view)) return Refusal::kWrongPlan;
-    const bool is_fresh = FirstStatementOf(view) == DatabaseIn(view).in_force;
+    const std::optional<PlannedStatements> plan = PlanOfRun(view);
+    const bool is_fresh = plan && plan->first == DatabaseIn(view).in_force;
     return is_fresh ? Refusal::kNone : Refusal::kStalePlan;
   }
   if (FindsNoArtifact(view)) return Refusal::kNoArtifact;
   const Database& database = DatabaseIn(view);
   if (SiblingPodRuns(view)) return Refusal::kLocked;
   if (IsDirty(database)) return Refusal::kDirty;
-  const std::string pending = PendingSequence(database);
+  const std::string pending = PendingSequence(DatabaseAsSeenBy(view));
   if (pending.empty()) return Refusal::kNothingPending;
   return pending == view.instructions.expect_sequence ? Refusal::kNone : Refusal::kMoved;
 }
@@ -494,7 +503,8 @@ int32_t StatementsLeft(const RunView& view) {
   if (waiting && RefusalOf(view) != Refusal::kNone) return 0;
   const Database& database = DatabaseIn(view);
   if (Is(view.instructions.operation, api::runner_operation::kApply)) {
-    return database.statements - (waiting ? FirstStatementOf(view).value() : view.run.statement);
+    const PlannedStatements plan = PlanOfRun(view).value();
+    return plan.end - (waiting ? plan.first : view.run.statement);
   }
   if (!waiting) return LeftInSequence(view, view.run.file, view.run.statement);
   return LeftInSequence(view, SequenceFiles(view.instructions, database).front(), 0);
@@ -525,9 +535,10 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
   const int32_t left = StatementsLeft(view);
   STOPGAP_CHECK(statements <= left, "more statements requested than remain");
   const bool migration = Is(view.instructions.operation, api::runner_operation::kMigrationApply);
+  const PlannedStatements plan = migration ? PlannedStatements() : PlanOfRun(view).value();
   const bool starts = run->state == RunState::kWaiting;
   if (starts) {
-    run->statement = migration ? 0 : FirstStatementOf(view).value();
+    run->statement = plan.first;
     run->file =
         migration ? SequenceFiles(view.instructions, *world.truth.databases[view.database]).front()
                   : 0;
@@ -544,7 +555,7 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
     if (migration) {
       RunMigrationStatement(database, *run, view.instructions, operation);
     } else {
-      RunSchemaStatement(database, *run, operation);
+      RunSchemaStatement(database, *run, plan, operation);
     }
   }
   database.last_changed_by = run->operation_id;

@@ -52,13 +52,15 @@ void NoteEnd(World& world, const PodRun& run, const Instructions& instructions,
   const bool read = output != Output::kNone && cause != ExitCause::kProtocolMismatch &&
                     cause != ExitCause::kOutage;
   if (instructions.operation == absl::string_view(api::runner_operation::kVerify) && read) {
-    NoteVerification(world, absl::StrCat(operation->resource_uid, " ", instructions.policy_digest),
+    NoteVerification(world,
+                     absl::StrCat(operation->resource_uid, " ", report.frame.resolved_digest(), " ",
+                                  instructions.policy_digest),
                      report.frame);
   }
   const bool fetched = report.frame.error().code() != api::error_code::kArtifactNotFound;
   if (instructions.reads && run.database >= 0 && read && fetched) {
-    operation->reading = ReadingOf(*world.truth.databases[run.database],
-                                   ArtifactOf(instructions.artifact_reference));
+    operation->reading =
+        ReadingOf(*world.truth.databases[run.database], instructions.artifact_reference);
   }
 }
 

@@ -20,6 +20,62 @@ namespace api = lifecycle::api;
 TestJob SchemaApply() { return {.operation = api::runner_operation::kApply}; }
 TestJob Reader(const char* operation) { return {.operation = operation}; }
 
+// ---- Releases ----
+
+TEST(ArtifactReleaseTest, ATagNamesItsReleaseAndVariant) {
+  const std::string second = WithTag("host:5000/orders:v1", 2, kTagWithoutLast);
+  EXPECT_EQ(second, "host:5000/orders:release2-v0");
+  EXPECT_EQ(ReleaseOf(second + "@sha256:0"), 2);
+  EXPECT_EQ(ArtifactOf(second), Artifact::kWithoutLast);
+  EXPECT_EQ(ReleaseOf("host:5000/orders:v1-rewritten"), 1);
+}
+
+TEST(ArtifactReleaseTest, AReadingSeesOnlyTheFilesOfItsRelease) {
+  Database database;
+  database.files = {{.version = "1", .statements = 1, .committed = 1, .recorded = true}};
+  AddRelease(Family::kMigration, database);
+  EXPECT_EQ(ReadHistory(database, "orders:v1").pending_size(), 0);
+  EXPECT_EQ(ReadHistory(database, "orders:release2-v1").pending_size(), 1);
+
+  database.files[1].recorded = true;
+  EXPECT_TRUE(ReadingOf(database, "orders:v1").ahead);
+  EXPECT_FALSE(ReadingOf(database, "orders:release2-v1").ahead);
+}
+
+TEST(ArtifactReleaseTest, ASchemaMatchesOnlyItsOwnRelease) {
+  Database database;
+  database.statements = 2;
+  AddRelease(Family::kSchema, database);
+  database.in_force = 3;
+  EXPECT_FALSE(ReadingOf(database, "orders:v1").declared);
+  EXPECT_TRUE(ReadingOf(database, "orders:release2-v1").declared);
+}
+
+TEST(ArtifactReleaseTest, AStartedSchemaApplyKeepsItsPlan) {
+  ActorWorld at;
+  at.UseSchema(2);
+  at.AddJob(SchemaApply());
+  at.Take(StepKind::kStartPod);
+  AddRelease(Family::kSchema, at.world.truth.databases[0].Edit());
+  at.Take(RunStep::kFinish);
+
+  EXPECT_TRUE(at.TheOperation().finished_ok);
+  EXPECT_EQ(at.TheDatabase().in_force, 2);
+  EXPECT_EQ(at.TheDatabase().statements, 3);
+}
+
+TEST(ArtifactReleaseTest, AStartedMigrationApplyKeepsItsFiles) {
+  ActorWorld at;
+  at.UseMigration({{.statements = 1}});
+  at.AddJob({.operation = api::runner_operation::kMigrationApply});
+  at.Take(StepKind::kStartPod);
+  AddRelease(Family::kMigration, at.world.truth.databases[0].Edit());
+  at.Take(RunStep::kFinish);
+
+  EXPECT_TRUE(at.TheOperation().finished_ok);
+  EXPECT_EQ(PendingFiles(at.TheDatabase()), std::vector<int32_t>{1});
+}
+
 // ---- Schema ----
 
 TEST(SchemaRunTest, ApplyReachesTheDeclaredSchema) {
@@ -324,8 +380,7 @@ TEST(MigrationRunTest, HistoryIsComparedWithTheInstalledArtifact) {
   at.UseMigration({{.statements = 1}, {.statements = 1}});
   for (Database::File& file : at.world.truth.databases[0].Edit().files) file.recorded = true;
   const auto read = [&](absl::string_view tag) {
-    return ReadHistory(at.TheDatabase(),
-                       ArtifactOf(absl::StrCat("host:5000/orders:", tag, "@sha256:0")));
+    return ReadHistory(at.TheDatabase(), absl::StrCat("host:5000/orders:", tag, "@sha256:0"));
   };
   EXPECT_EQ(read(kTagFirst).artifact_version(), 2);
   EXPECT_EQ(read(kTagFirst).modified_versions_size(), 0);
@@ -366,6 +421,7 @@ TEST(MigrationRunTest, AHistoryReadsWhatIsRecordedAndWhatIsPending) {
   EXPECT_EQ(at.TheOperation().reading, (Reading{.database = at.TheDatabase().identity_digest,
                                                 .declared = false,
                                                 .recorded = {"1"},
+                                                .pending = true,
                                                 .dirty = true}));
 }
 

@@ -38,6 +38,7 @@ constexpr ActInfo kActInfo[] = {
     {Act::kEditSpec, "edit-spec", ActGroup::kEdit},
     {Act::kEditAsAnother, "edit-as-another", ActGroup::kEdit},
     {Act::kEditReference, "edit-reference", ActGroup::kEdit},
+    {Act::kShipRelease, "ship-release", ActGroup::kEdit},
     {Act::kForgeAuthor, "forge-author", ActGroup::kEdit},
     {Act::kDelete, "delete", ActGroup::kEdit},
     {Act::kDeleteForeground, "delete-foreground", ActGroup::kEdit},

@@ -68,6 +68,9 @@ enum class Act : uint8_t {
   kEditAsAnother,
   // Changes the artifact reference to another artifact with the same content.
   kEditReference,
+  // Pushes the next release of the artifact under a new tag, and points the spec at that tag. The
+  // release has one more migration file or schema statement. The registry keeps earlier releases.
+  kShipRelease,
   // Overwrites the spec-author annotation. Admission must revert the change.
   kForgeAuthor,
   // Deletes the resource, and its dependents afterwards. This is kubectl's default.

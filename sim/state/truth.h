@@ -57,6 +57,7 @@ struct Reading {
   std::string database;               // The database's identity digest.
   bool declared = false;              // Schema: the database matched the declared schema.
   std::vector<std::string> recorded;  // Migration: versions recorded applied.
+  bool pending = false;               // Migration: a file of the artifact is not recorded applied.
   bool dirty = false;
   bool ahead = false;      // The last applied file is not in the artifact.
   bool rewritten = false;  // An applied file differs from the artifact's.
@@ -154,6 +155,10 @@ struct Database {
     friend bool operator==(const File&, const File&) = default;
   };
   std::vector<File> files;
+  // The latest release of each family's artifact, which `statements` and `files` describe. Each
+  // release after the first has added one statement or one file.
+  int32_t schema_release = 1;
+  int32_t migration_release = 1;
   // The last operation that changed it, or empty. No Lease excludes a user, whose changes only set
   // `changed_by_hand`, until the next Apply.
   std::string last_changed_by;
@@ -218,9 +223,8 @@ struct Truth {
   // Runners kill their child at the execution deadline, without a grace period. Constant.
   bool kills_at_deadline = false;
   AssumptionSet assumptions;  // Constant within a scenario.
-  // "RESOURCE_UID POLICY_DIGEST" for each policy under which a resource's artifact passed its
-  // latest
-  // verification, sorted.
+  // "RESOURCE_UID ARTIFACT_DIGEST POLICY_DIGEST" for each artifact of a resource and each policy
+  // under which that artifact passed its latest verification, sorted.
   std::vector<std::string> verified_under;
   std::vector<PlannedSpec> planned;  // Ordered by resource UID.
   // The number of times that the artifact tags were overwritten. The registry retains only the

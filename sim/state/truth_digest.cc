@@ -33,8 +33,8 @@ void AbsorbEffects(const std::vector<FileEffect>& effects, base::Hasher& hasher)
 void AbsorbReading(const std::optional<Reading>& reading, base::Hasher& hasher) {
   hasher.Bool(reading.has_value());
   if (!reading.has_value()) return;
-  const auto& [database, declared, recorded, dirty, ahead, rewritten] = *reading;
-  hasher.Text(database).Bool(declared).Bool(dirty).Bool(ahead).Bool(rewritten);
+  const auto& [database, declared, recorded, pending, dirty, ahead, rewritten] = *reading;
+  hasher.Text(database).Bool(declared).Bool(pending).Bool(dirty).Bool(ahead).Bool(rewritten);
   AbsorbTexts(recorded, hasher);
 }
 
@@ -80,8 +80,11 @@ base::Hash128 ApprovalDigest(const std::string& uid, const ApprovalTruth& approv
 
 base::Hash128 DatabaseDigest(const Database& database) {
   const auto& [coordination_digest, identity_digest, secret, statements, in_force, files,
-               last_changed_by, changed_by_hand, changed_without_lease, repeated_by,
-               repeated_without_lease] = database;
+               schema_release, migration_release, last_changed_by, changed_by_hand,
+               changed_without_lease, repeated_by, repeated_without_lease] = database;
+  // Within a scenario, these follow from the number of statements and files.
+  static_cast<void>(schema_release);
+  static_cast<void>(migration_release);
   base::Hasher hasher;
   hasher.Text(coordination_digest).Text(identity_digest).Text(secret);
   hasher.Int(base::Bits(statements))

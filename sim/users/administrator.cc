@@ -37,7 +37,7 @@ bool StartsRelease(Act act) {
 }
 
 // Returns the release that `act` deploys. The manager image is not part of the execution binding.
-api::Configuration ReleaseOf(Act act) {
+api::Configuration ReleaseOfAct(Act act) {
   api::Configuration release = api::DefaultConfiguration();
   if (act == Act::kRollBack) return release;
   release.controller_image =
@@ -61,7 +61,7 @@ api::Configuration ReleaseOf(Act act) {
 
 // A new release keeps the installation's settings.
 void Deploy(Act act, Process& process) {
-  api::Configuration release = ReleaseOf(act);
+  api::Configuration release = ReleaseOfAct(act);
   release.plan_chunk_bytes = process.configuration->plan_chunk_bytes;
   process.configuration = Cow<api::Configuration>(std::move(release));
 }
@@ -149,9 +149,9 @@ void RestartProcess(World& world, Process& process) {
 std::optional<api::Configuration> ReleaseStarted(const WorldStep& step) {
   const auto* action = std::get_if<UserStep>(&step.action);
   if (action == nullptr || action->refused) return std::nullopt;
-  if (action->act == Act::kRollOut) return ReleaseOf(Act::kUpgrade);
+  if (action->act == Act::kRollOut) return ReleaseOfAct(Act::kUpgrade);
   if (!StartsRelease(action->act)) return std::nullopt;
-  return ReleaseOf(action->act);
+  return ReleaseOfAct(action->act);
 }
 
 void RefuseRelease(WorldStep& step) {
@@ -161,7 +161,7 @@ void RefuseRelease(WorldStep& step) {
 
 std::vector<api::Configuration> Releases() {
   std::vector<api::Configuration> releases;
-  for (Act act : kReleases) releases.push_back(ReleaseOf(act));
+  for (Act act : kReleases) releases.push_back(ReleaseOfAct(act));
   return releases;
 }
 
@@ -183,7 +183,7 @@ void OfferReleases(const ActorContext&, const World& world, std::vector<WorldSte
   if (running > 1) return add(Act::kRetire, 0);
   const api::Configuration& now = *world.processes[ManagerOf(world)].configuration;
   for (Act act : kReleases) {
-    if (world.person.Left(act) == 0 || ReleaseOf(act) == now) continue;
+    if (world.person.Left(act) == 0 || ReleaseOfAct(act) == now) continue;
     const bool helps =
         act == Act::kUpgradeState && WaitsForANewerManager(world, now.controller_state_version);
     add(act, helps ? 0 : 1);
@@ -193,7 +193,7 @@ void OfferReleases(const ActorContext&, const World& world, std::vector<WorldSte
     // Only a rollback returns to an earlier state version, and it stops the newer manager first.
     const bool is_downgrade =
         act == Act::kRollOut &&
-        ReleaseOf(Act::kUpgrade).controller_state_version < now.controller_state_version;
+        ReleaseOfAct(Act::kUpgrade).controller_state_version < now.controller_state_version;
     if (first && !is_downgrade && world.person.Left(act) > 0) add(act, 1);
   }
 }

@@ -217,8 +217,29 @@ bool ArePast(Artifact artifact, const World& world) {
 void Install(const ApiServer& server, World& world, const Entry& entry, absl::string_view tag) {
   ChangeObject<api::PtahMigration>(server, world, entry, [tag](api::PtahMigration& migration) {
     std::string& reference = *migration.mutable_spec()->mutable_artifact()->mutable_oci_ref();
-    reference = absl::StrCat(reference.substr(0, reference.rfind(':') + 1), tag);
+    reference = WithTag(reference, ReleaseOf(reference), tag);
   });
+}
+
+// ---- Releases ----
+
+// All resources of a family have the same artifact, so only a sole one can get a new release.
+bool MayShipRelease(const World& world, const Entry& entry) {
+  const auto is_of_its_family = [&](const Entry& other) {
+    return other.object->key.kind == entry.object->key.kind;
+  };
+  return ArtifactInstalled(entry) == Artifact::kFirst &&
+         absl::c_count_if(world.objects, is_of_its_family) == 1;
+}
+
+void ShipRelease(const ActContext& at) {
+  EditSpec(at.server, at.world, at.entry, [](auto& spec) {
+    std::string& reference = *MutableArtifact(spec).mutable_oci_ref();
+    reference = WithTag(reference, ReleaseOf(reference) + 1, kTagFirst);
+  });
+  const Family family =
+      at.step.target.kind == api::Kind::kPtahSchema ? Family::kSchema : Family::kMigration;
+  for (Cow<Database>& database : at.world.truth.databases) AddRelease(family, database.Edit());
 }
 
 // ---- Blocking policies and drift ----
@@ -595,6 +616,7 @@ class EditOffers {
       Offer(Act::kEditSpec, key, 1);
       Offer(Act::kEditAsAnother, key, 1);
       Offer(Act::kEditReference, key, 1);
+      if (MayShipRelease(world_, entry)) Offer(Act::kShipRelease, key, 1);
       if (OtherDatabase(world_) >= 0 && !IsPointedAway(parts)) Offer(Act::kEditUrl, key, 1);
       if (!parts.target.coordination_key().empty() && MayLeaveTheRealm(world_, key))
         Offer(Act::kEditKey, key, 1);
@@ -793,6 +815,7 @@ constexpr ActHandler kEdits[] = {
     {Act::kEditAsAnother, [](const ActContext& at) { RaiseLockTimeout(at, kOtherPersonUser); }},
     {Act::kEditReference,
      [](const ActContext& at) { EditReference(at.server, at.world, at.entry); }},
+    {Act::kShipRelease, ShipRelease},
     {Act::kEditUrl,
      [](const ActContext& at) {
        const std::string& secret = at.world.truth.databases[OtherDatabase(at.world)]->secret;
