@@ -200,9 +200,6 @@ class Validator {
       return Expected(whole_.LineOf("statements"),
                       "no top-level statements: a migration sets them per file");
     }
-    if (scenario_.earlier_releases() > 0 && !scenario_.others().empty()) {
-      return Expected(whole_.LineOf("earlier_releases"), "no earlier_releases with `others`");
-    }
     if (scenario_.foreign() == Scenario::STRAY_RETIREMENT &&
         scenario_.family() != Scenario::SCHEMA) {
       return Expected(whole_.LineOf("foreign"), "family SCHEMA with STRAY_RETIREMENT");
@@ -214,7 +211,7 @@ class Validator {
     const Part world = whole_.Inside("world", scenario_.world());
     for (const absl::Status& status :
          {InRange(whole_, "operations", scenario_.operations(), 8),
-          InRange(whole_, "earlier_releases", scenario_.earlier_releases(), 2),
+          InRange(whole_, "earlier_releases", scenario_.earlier_releases(), 8),
           InRange(whole_, "statements", scenario_.statements(), 64),
           InRange(whole_, "faults_max", scenario_.faults_max(), 1000),
           InRange(whole_, "states_max", scenario_.states_max(), 100'000'000),

@@ -745,6 +745,9 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
     if (!claimant.later) begin(claimant);
   }
   AddOtherDatabase(scenario, world);
+  if (scenario.earlier_releases() > 0 && !scenario.others().empty())
+    return absl::FailedPreconditionError(
+        "scenario setup applies no earlier_releases with `others`");
   const SetupRun setup{world, runner, actors, digest, observer};
   for (int release = 0; release < scenario.earlier_releases(); ++release) {
     RETURN_IF_ERROR(setup.ApplyAndShip(HasAnotherApprover(scenario) ? sim::Act::kApproveAsAnother
