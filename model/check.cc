@@ -326,9 +326,13 @@ void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t b
   if (system.IsEndless() && !spin) {  // Its future is too large to search.
     WalkCounts counts;
     OperatorSystem as_walked = system.ForWalks();
-    Walk walk(as_walked, last, counts, /*faults=*/1);
-    walk.RunQuietPhase();
-    if (!walk.failure()) return;
+    Walk plain(as_walked, last, counts, /*faults=*/1);
+    plain.RunQuietPhase();
+    if (!plain.failure()) return;
+    // A failure is worth the slow checks, which may find its cause at an earlier step.
+    Walk checked(system, last, counts, /*faults=*/1);
+    checked.RunQuietPhase();
+    const Walk& walk = checked.failure() ? checked : plain;
     if (!walk.failure()->is_hang) {
       const engine::Path path = PathOf(system, last, walk.moves());
       return AddFailedRecovery(ContinuationOf(system, last, path, began_ms), *walk.failure(),
