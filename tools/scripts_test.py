@@ -772,6 +772,8 @@ class NightlyTest(ScriptTestCase):
     def setUp(self):
         super().setUp()
         shutil.copy(os.path.join(TREE, "tools/nightly"), os.path.join(self.clone, "tools"))
+        # The stage `stacks` would download six releases of Go, into the last argument but one.
+        self.add_fake("python3", 'mkdir -p "${@: -2:1}"/go/{bin,pkg/tool}\n')
         for name in ("stopgap", "tools/build", "tools/test", "tools/go", "tools/mutants.py",
                      "tools/mutation_score.py", "tools/same_bytes", "try/cases/cases_test.py",
                      "tools/job_test.py", "try/project_test.py", "tools/tidy.py",
