@@ -90,9 +90,9 @@ async def download_and_extract(client, url, into):
     with open(log / "conda", "a") as calls:
         print(url, file=calls)
     for name in ("bin/kube-apiserver", "bin/kube-controller-manager", "bin/kubectl",
-                 "info/licenses"):
+                 "bin/helm", "bin/kustomize", "info/licenses"):
         (into / name).mkdir(parents=True)
-    name = "client-checksum" if "client" in url else "checksum"
+    name = "".join(f"{one}-" for one in ("client", "helm", "kustomize") if one in url) + "checksum"
     return bytes.fromhex((log / name).read_text()), b""
 """
 # Installing empties $LOG/missing.
@@ -128,7 +128,8 @@ class ScriptTestCase(unittest.TestCase):
             text = script.read()
         self.checksums = dict(re.findall(r"'(1\.\d+)\.\S+ (\w{64})'", text))
         self.write("checksum", self.checksums[max(self.checksums)])
-        self.write("client-checksum", text.split("KUBECTL_SHA256=")[1][:64])
+        for package, pin in (("client", "KUBECTL"), ("helm", "HELM"), ("kustomize", "KUSTOMIZE")):
+            self.write(f"{package}-checksum", text.split(f"{pin}_SHA256=")[1][:64])
         self.variables = {"KUBEBUILDER_ASSETS": "", "STOPGAP_NO_SETUP": ""}
         self.write("needs_setup", "")
         for name in ("go", "build_go"):
@@ -641,6 +642,11 @@ class TestScriptTest(ScriptTestCase):
         self.write("needs_setup", "//try:try_test\n")
         self.run_tests("//try/...")
         self.assertEqual(self.calls("build_go"), ["sandbox", "example-controllers"])
+
+    def test_full_installs_the_tools_that_render_bundles(self):
+        self.run_script("tools/test", "--full")
+        for tool in ("helm", "kustomize"):
+            self.assertIn(tool, " ".join(self.calls("conda")))
 
     def test_full_builds_the_go_programs_even_without_namespaces(self):
         self.add_fake("unshare", "false")
