@@ -35,6 +35,10 @@ var incidental = [][]string{
 	{"ReplicaSet", "status", "observedGeneration"},
 }
 
+// placement lists the fields that show a Pod's node. They are incidental for a Deployment: the node
+// of a new Pod depends on which of several equal old Pods the rollout has removed by then.
+var placement = [][]string{{"spec", "nodeName"}, {"status", "hostIP"}, {"status", "hostIPs"}}
+
 // random matches times, IP addresses, token volumes and container IDs.
 var random = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]+Z|\b10(\.\d+){3}|kube-api-access-\w+|containerd://\w+`)
 
@@ -46,6 +50,11 @@ func normalize(objects []*unstructured.Unstructured) map[string]string {
 		for _, path := range slices.Concat(deliberate, incidental) {
 			if path[0] == o.GetKind() {
 				unstructured.RemoveNestedField(o.Object, path[1:]...)
+			}
+		}
+		if o.GetKind() == "Pod" && o.GetLabels()["pod-template-hash"] != "" {
+			for _, path := range placement {
+				unstructured.RemoveNestedField(o.Object, path...)
 			}
 		}
 		if len(o.GetAnnotations()) == 0 {
