@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Tests `stopgap table`: the checked-in pages, the examples and the other designs.
 
-    table_test.py STOPGAP
+    table_test.py STOPGAP [--nightly]
+
+Each derivation takes about a minute, so the tables of the other designs need --nightly.
 """
 
 import json
@@ -30,7 +32,7 @@ def cell(row):
     return " ".join(sentence["text"] for sentence in row["if_stopped"])
 
 
-class TableTest(unittest.TestCase):
+class TableTestCase(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
@@ -45,6 +47,8 @@ class TableTest(unittest.TestCase):
         table = json.loads(self.stopgap("table", "--format", "json", *flags, code=code))
         return {row["id"]: row for row in table["sections"][0]["rows"]}
 
+
+class TableTest(TableTestCase):
     def test_check_names_only_the_row_that_was_edited(self):
         (self.directory / "scenarios").symlink_to(TREE / "scenarios")
         pages = self.directory / "docs/gate"
@@ -80,6 +84,9 @@ class TableTest(unittest.TestCase):
         self.assertRegex(adopts, r"(?s)stops right after it creates.*adopts")
         self.assertRegex(gives_up, r"(?s)stops right after it marks.*55s.*unknown")
 
+
+@unittest.skipUnless(sys.argv[1:] == ["--nightly"], "runs in tools/nightly")
+class OtherDesignsTest(TableTestCase):
     def test_an_admitted_window_has_its_own_row(self):
         rows = self.rows("--design", "guarantees")
         self.assertEqual([name for name in rows if name not in ROWS],

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Runs `stopgap try` on the example controllers, with and without their bugs.
 
-    try_test.py STOPGAP TRACER
+    try_test.py STOPGAP TRACER [--nightly]
 
 With the bug, the report must have the title below and list the expected fault among its triggers.
-Without the bug, the controller must pass with all faults.
+Without the bug, the controller must pass with all faults. An interpreted controller takes seconds
+to start, so unless --nightly is set, it gets only the kind of fault that exposes its bug.
 """
 
 import json
@@ -26,6 +27,7 @@ import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 
 STOPGAP, TRACER = [os.path.abspath(sys.argv.pop(1)) for _ in range(2)]
+NIGHTLY = sys.argv[1:] == ["--nightly"]
 
 CHANGED = {"steps": [{"apply": "task-changed.yaml"}]}
 DELETED = {"steps": [{"delete": "Task/default/backup"}]}
@@ -57,12 +59,12 @@ IN_GO = (
     ("noted-too-early", {}, "sh -c save --all", CRASH),
     ("left-to-others", {}, "Missing ConfigMap default/backup", "; then "),
 )
-# The same, plus the command and the environment variable that enables the bug.
+# The same, plus the command, the variable that enables the bug and the kind of that fault.
 OTHERS = (
     ("left-behind", {**DELETED, **KOPF_BUG, **NO_CERTIFICATES}, "Extra ConfigMap scripts/backup",
-     CRASH, ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER"),
+     CRASH, ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER", "crash"),
     ("missed-events", {}, "Task default/backup: ", "watch on Job is disconnected",
-     ["/usr/bin/node", "missed_events.js"], "LISTS_ONCE"),
+     ["/usr/bin/node", "missed_events.js"], "LISTS_ONCE", "disconnected-watch"),
 )
 
 
@@ -166,8 +168,9 @@ def add_tests():
     for name, workload, title, trigger in IN_GO:
         command = [CONTROLLERS, name]
         add(name, workload, command, command + ["--with-bug"], title, trigger)
-    for name, workload, title, trigger, command, bug in OTHERS:
-        add(name, workload, command, command, title, trigger, **{bug: "1"})
+    for name, workload, title, trigger, command, bug, fault in OTHERS:
+        settings = workload if NIGHTLY else {**workload, "faults": [fault]}
+        add(name, settings, command, command, title, trigger, **{bug: "1"})
 
 
 def add(name, workload, fixed, buggy, title, trigger, **variables):
