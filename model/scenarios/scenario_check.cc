@@ -263,6 +263,14 @@ class Validator {
   }
 
   absl::Status CheckPeople() const {
+    for (int i = 0; i < scenario_.earlier_acts_size(); ++i) {
+      const std::string& name = scenario_.earlier_acts(i);
+      const auto line = whole_.LineOf("earlier_acts", i);
+      if (!sim::ParseAct(name))
+        return Expected(line, absl::StrCat("an action such as delete-job, got \"", name, "\""));
+      if (scenario_.earlier_releases() == 0)
+        return Expected(line, "earlier_releases with earlier_acts");
+    }
     for (int i = 0; i < scenario_.person_size(); ++i) {
       const Scenario::Act& act = scenario_.person(i);
       const Part part = whole_.Inside("person", act, i);

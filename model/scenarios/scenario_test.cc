@@ -407,6 +407,7 @@ class Filler {
         {"about", {"", "one idea", "\"quoted\\\"\n\t\x01 t\xc3\xa4xt # no comment"}},
         {"policy", {"", "OnApproval", "Always"}},
         {"what", {"approve", "delete-job", "suspend"}},
+        {"earlier_acts", {"delete-job", "repair"}},
         {"resource", {"", "a"}},
         {"by", {"", "bob"}},
         {"field", {""}},  // Only install-crds uses this field.
@@ -448,6 +449,7 @@ class Filler {
       scenario.set_foreign(Scenario::NEWER_VERSION);
     }
     if (scenario.window_seconds() != 0) scenario.set_window_seconds(30);
+    if (scenario.earlier_releases() == 0) scenario.clear_earlier_acts();
     if (!schema) scenario.clear_statements();
     if (!migration) scenario.clear_files();
     if (migration && scenario.files_size() == 0) scenario.add_files();

@@ -517,9 +517,28 @@ struct SetupRun {
     return absl::OkStatus();
   }
 
-  // Applies the current release, with `approve` if its policy asks, and ships the next one.
-  absl::Status ApplyAndShip(sim::Act approve) const {
-    world.person.Edit(approve) = 1;
+  // Works towards applying the release until the named action is possible, and takes it.
+  absl::Status TakeWhenPossible(const std::string& name) const {
+    const sim::Act act = sim::ParseAct(name).value().act;
+    ++world.person.Edit(act);
+    for (int steps = 0; steps < kSetupStepsMax; ++steps) {
+      if (TakeFirst([&](const sim::WorldStep& step) { return step.Is(act); }))
+        return absl::OkStatus();
+      if (!TakeStepTowards(HasAppliedItsSpec)) break;
+    }
+    return absl::FailedPreconditionError(
+        absl::StrCat("scenario setup could not take the earlier act ", name, "; it stopped at ",
+                     DescribeProgress(world)));
+  }
+
+  // Applies the current release, with approvals if its policy asks, and ships the next one.
+  absl::Status ApplyAndShip(const Scenario& scenario) const {
+    if (!scenario.earlier_acts().empty()) RETURN_IF_ERROR(Until(IsReady, "published no plan"));
+    // Each action may cost the plan its approval.
+    world.person.Edit(HasAnotherApprover(scenario) ? sim::Act::kApproveAsAnother
+                                                   : sim::Act::kApprove) =
+        1 + scenario.earlier_acts_size();
+    for (const std::string& name : scenario.earlier_acts()) RETURN_IF_ERROR(TakeWhenPossible(name));
     RETURN_IF_ERROR(Until(HasAppliedItsSpec, "could not apply an earlier release"));
     world.person.Edit(sim::Act::kShipRelease) = 1;
     const bool has_shipped =
@@ -551,7 +570,7 @@ struct SetupRun {
   }
 
   // Takes the first environment step that `is_wanted`. Returns false if there is none.
-  bool TakeFirst(bool is_wanted(const sim::WorldStep&)) const {
+  bool TakeFirst(absl::FunctionRef<bool(const sim::WorldStep&)> is_wanted) const {
     for (const sim::WorldStep& step : actors.Offer(world)) {
       if (!is_wanted(step)) continue;
       const sim::World before = world;
@@ -750,8 +769,7 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
         "scenario setup applies no earlier_releases with `others`");
   const SetupRun setup{world, runner, actors, digest, observer};
   for (int release = 0; release < scenario.earlier_releases(); ++release) {
-    RETURN_IF_ERROR(setup.ApplyAndShip(HasAnotherApprover(scenario) ? sim::Act::kApproveAsAnother
-                                                                    : sim::Act::kApprove));
+    RETURN_IF_ERROR(setup.ApplyAndShip(scenario));
   }
   if (!scenario.from_start()) {
     const StartCondition condition = scenario.from_last_reading() ? IsAtLastReading : IsReady;

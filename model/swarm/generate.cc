@@ -25,6 +25,8 @@ constexpr Act kEveryday[] = {Act::kDelete,  Act::kDeleteForeground, Act::kSuspen
                              Act::kUpgrade, Act::kReboot,           Act::kDeleteJob, Act::kDrift,
                              Act::kRepair};
 
+constexpr char kEarlierRelease[] = "earlier_releases: 1";
+
 class ScenarioDraw {
  public:
   ScenarioDraw(base::Random& random, std::vector<std::string>& lines)
@@ -34,7 +36,14 @@ class ScenarioDraw {
     DrawResources();
     DrawDatabase();
     DrawSettings();
-    if (can_apply_unaided_) Maybe(30, {"earlier_releases: 1"});
+    if (!can_apply_unaided_ || !random_.Percent(30)) return;
+    Add(kEarlierRelease);
+    if (has_schema_) {
+      Maybe(40, {"earlier_acts: 'delete-job'", "earlier_acts: 'settle-proof'"});
+    } else {
+      Maybe(40, {"earlier_acts: ['delete-job', 'repair']",
+                 "earlier_acts: ['delete-job', 'acknowledge']"});
+    }
   }
 
   void DrawFaults() {
@@ -66,7 +75,9 @@ class ScenarioDraw {
       acts_[act] = random_.OneOf({1, 1, 2});
     }
     if (random_.Percent(35)) acts_[random_.OneOf({Act::kOverlap, Act::kRollOut})] = 1;
-    if (random_.Percent(25)) acts_[Act::kShipRelease] = random_.Between(1, 2);
+    // A walk has up to three releases.
+    const int later_releases_max = absl::c_linear_search(lines_, kEarlierRelease) ? 1 : 2;
+    if (random_.Percent(25)) acts_[Act::kShipRelease] = random_.Between(1, later_releases_max);
   }
 
   const char* DrawFamily() {

@@ -124,17 +124,18 @@ bool HasRetirement(const ResourceView& view) {
   return view.schema != nullptr && api::HasRetirement(view.schema->status());
 }
 
-// Whether the status has the outcome of any run, which may be that of an earlier release.
-bool HasOutcome(const ResourceView& view) {
-  return view.proof != nullptr || view.unresolved != nullptr ||
-         (view.migration != nullptr && view.migration->status().has_last_run());
-}
-
-// Unlike HasOutcome, ignores the outcome and the restored record of an earlier run.
+// Ignores the outcome and the restored record of an earlier run.
 bool HasOutcomeOf(const api::ActiveOperation& apply, const ResourceView& view) {
   if (view.migration == nullptr) return view.proof != nullptr;
   return view.migration->status().last_run().job_name() == apply.job_name() ||
          (view.unresolved != nullptr && view.unresolved->operation_id() == apply.id());
+}
+
+// Whether the status has the outcome of the latest Apply.
+bool HasOutcome(const ResourceView& view) {
+  if (view.claim != nullptr && IsApply(*view.claim)) return HasOutcomeOf(*view.claim, view);
+  return view.proof != nullptr || view.unresolved != nullptr ||
+         (view.migration != nullptr && view.migration->status().has_last_run());
 }
 
 bool HasUnknownOutcome(const ResourceView& view) {

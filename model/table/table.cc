@@ -102,6 +102,8 @@ bool MeetsTheConditions(const Scenario& scenario) {
 // Returns the conditions under which the sentences of the table of an Apply hold.
 std::vector<std::string> ApplyConditions() {
   return {"The table describes the first Apply of a release, for one resource under one manager.",
+          "The Lease is free at first. If an earlier run has left it to expire, a claim waits for "
+          "that, and may expire itself.",
           "The second column describes a run in which nothing fails.",
           "The process may stay down for any length of time. Recovery then meets no fault.",
           "Earlier brief stops and failed writes are covered. Other events, such as an edit or a "
@@ -316,6 +318,8 @@ absl::StatusOr<CheckResult> CheckAndObserve(const LoadedScenario& scenario, Chec
   ASSIGN_OR_RETURN(CheckResult result, Check(scenario, options));
   if (!engine::IsComplete(result.ended)) return result;
   const table::Graph graph = std::move(recorder).Finish();
+  // Only the initial state shows this one of the ApplyConditions().
+  if (graph.nodes.front().facts.Has({table::Fact::kLeaseHeld})) return result;
   table::Recoveries recoveries(graph);
   observations.set_scenario(scenario.name);
   observations.set_schema(scenario.scenario->family() == Scenario::SCHEMA);

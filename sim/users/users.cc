@@ -91,11 +91,12 @@ bool AsksForApproval(const Status& status) {
 
 // Returns the approval that the resource is waiting for, or null.
 std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world,
-                                                       const api::PtahSchema& schema) {
+                                                       const api::PtahSchema& schema,
+                                                       bool may_be_spare) {
   const api::PlanRecord& plan = schema.status().plan();
   const std::string& namespace_ = schema.metadata().namespace_();
   if (!AsksForApproval(schema.status()) || !schema.status().has_plan() ||
-      IsApproved<api::PtahSchemaApproval>(world, namespace_, plan.uid())) {
+      (!may_be_spare && IsApproved<api::PtahSchemaApproval>(world, namespace_, plan.uid()))) {
     return nullptr;
   }
   auto approval = Named<api::PtahSchemaApproval>(world, schema.metadata(), "approval");
@@ -108,13 +109,15 @@ std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world,
 }
 
 std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world,
-                                                       const api::PtahMigration& migration) {
+                                                       const api::PtahMigration& migration,
+                                                       bool may_be_spare) {
   const std::string& namespace_ = migration.metadata().namespace_();
   const auto* plan =
       world.Get<api::PtahMigrationPlan>(namespace_, migration.status().plan().name());
   if (!AsksForApproval(migration.status()) || plan == nullptr ||
       plan->metadata().uid() != migration.status().plan().uid() ||
-      IsApproved<api::PtahMigrationApproval>(world, namespace_, plan->metadata().uid())) {
+      (!may_be_spare &&
+       IsApproved<api::PtahMigrationApproval>(world, namespace_, plan->metadata().uid()))) {
     return nullptr;
   }
   auto approval = Named<api::PtahMigrationApproval>(world, migration.metadata(), "approval");
@@ -134,10 +137,12 @@ std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world,
   return approval;
 }
 
-std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world, const Entry& entry) {
+// With `may_be_spare`, the plan may have an approval that no pass has seen yet.
+std::shared_ptr<google::protobuf::Message> ApprovalFor(const World& world, const Entry& entry,
+                                                       bool may_be_spare = false) {
   return entry.object->key.kind == api::Kind::kPtahSchema
-             ? ApprovalFor(world, entry.object->As<api::PtahSchema>())
-             : ApprovalFor(world, entry.object->As<api::PtahMigration>());
+             ? ApprovalFor(world, entry.object->As<api::PtahSchema>(), may_be_spare)
+             : ApprovalFor(world, entry.object->As<api::PtahMigration>(), may_be_spare);
 }
 
 // Returns an acknowledgment of the unresolved run, or null if none is needed.
@@ -429,6 +434,11 @@ class DecisionOffers {
     for (const Act approve : {Act::kApprove, Act::kApproveAsAnother}) {
       if (Has(approve)) OfferCreate(approve, entry, ApprovalFor(world_, entry));
     }
+    // A second user may approve the same plan. Nobody needs that, so it counts as a fault.
+    if (Has(Act::kApproveAsAnother) && ApprovalFor(world_, entry) == nullptr) {
+      OfferCreate(Act::kApproveAsAnother, entry, ApprovalFor(world_, entry, /*may_be_spare=*/true),
+                  /*cost=*/1);
+    }
     if (Has(Act::kRestoreSpentApproval) && WaitsForApproval(world_, entry)) {
       Add(Act::kRestoreSpentApproval, entry, 1);
     }
@@ -451,9 +461,10 @@ class DecisionOffers {
     if (Has(Act::kSettleOtherProof)) Add(Act::kSettleOtherProof, entry, 1);
   }
 
-  void OfferCreate(Act act, const Entry& entry, std::shared_ptr<google::protobuf::Message> object) {
+  void OfferCreate(Act act, const Entry& entry, std::shared_ptr<google::protobuf::Message> object,
+                   int32_t cost = 0) {
     if (object != nullptr && MayCreate(context_.server, world_, UserOf(act), std::move(object))) {
-      Add(act, entry, 0);
+      Add(act, entry, cost);
     }
   }
 
@@ -507,7 +518,8 @@ class DecisionOffers {
 };
 
 void Approve(const ActContext& at) {
-  Create(at.server, at.world, UserOf(at.step.As<UserStep>().act), ApprovalFor(at.world, at.entry));
+  Create(at.server, at.world, UserOf(at.step.As<UserStep>().act),
+         ApprovalFor(at.world, at.entry, /*may_be_spare=*/true));
 }
 
 void DeleteIt(const ActContext& at) { Delete(at.server, at.world, kPersonUser, at.step.target); }
