@@ -9,6 +9,10 @@ import sys
 import tempfile
 import unittest
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path.cwd() / "tools"))
+import cases  # noqa: E402
+
 STOPGAP = os.path.abspath(sys.argv.pop(1))
 TREE = pathlib.Path.cwd()
 
@@ -27,6 +31,7 @@ VIOLATES = {
     "clocks-agree": {"proof-waits-for-the-executor"},
     "rejections-end": {"every-claim-ends", "recovery-ends"},
     "crds-keep-the-records": {"claim-or-record"},
+    "warnings-are-delivered": {"no-run-is-forgotten"},
 }
 
 # A scenario that breaks the assumption on purpose. The simulator keeps the other assumptions.
@@ -86,7 +91,8 @@ class AssumptionsTest(unittest.TestCase):
                     is_marked = "holds*     " + guarantee["promise"] in printed
                     self.assertEqual(is_marked, guarantee["name"] in properties, guarantee)
 
-                self.stopgap(1, "gate", scenario, "--drop-assumption", name, "--json=json")
+                self.stopgap(1, "gate", scenario, "--drop-assumption", name, "--json=json",
+                             "--stop-at", min(properties & VIOLATES[name]))
                 excused = self.result()["gate"].get("excused", [])
                 self.assertNotIn(name, {one["assumption"] for one in excused})
 
@@ -114,10 +120,21 @@ class AssumptionsTest(unittest.TestCase):
     def test_a_witness_shows_an_excused_harm(self):
         self.stopgap(0, "witness", "schema-second-pod", "excuse sql-runs-once by job-runs-once")
 
+    def test_a_lost_status_excuses_neither_claim_nor_record(self):
+        self.stopgap(0, "witness", "migration-restored", "step start",
+                     "excuse claim-or-record by status-is-not-lost")
+
+    def test_a_terminating_namespace_hides_a_request_for_help(self):
+        original = TREE / "scenarios/migration/migration-unknown-claim-dispatched.textproto"
+        (self.directory / "own.textproto").write_text(
+            original.read_text() + 'person { what: "delete-namespace" }')
+        self.stopgap(0, "witness", "own.textproto",
+                     "excuse recovery-ends by namespace-outlives-its-runs")
+
     def test_a_forced_deletion_counts_although_another_finalizer_delays_it(self):
         self.stopgap(0, "witness", "migration-deletion-forced", "act remove-finalizers",
-                     "act delete-foreground", "outcome Unknown",
-                     "excuse no-run-is-forgotten by deletion-is-not-forced")
+                     "act delete-foreground",
+                     "excuse no-run-is-forgotten by deletion-is-not-forced", "outcome Unknown")
 
     def test_a_restore_and_a_deletion_do_not_count_as_a_forced_deletion(self):
         (self.directory / "own.textproto").write_text("""
@@ -135,7 +152,8 @@ class AssumptionsTest(unittest.TestCase):
     def test_each_has_a_replayable_counterexample(self):
         for name, properties in VIOLATES.items():
             with self.subTest(name):
-                printed = self.stopgap(1, "gate", "--drop-assumption", name, "--json=json")
+                printed = self.stopgap(1, "gate", "--drop-assumption", name, "--json=json",
+                                       "--stop-at", min(properties))
                 self.assertRegex(printed, f"dropped: +{name}")
                 result = self.result()
                 for scenario in result["gate"]["scenarios"]:
@@ -148,7 +166,8 @@ class AssumptionsTest(unittest.TestCase):
         own = self.directory / "own.textproto"
         original = TREE / "scenarios/migration/migration-deletion-forced.textproto"
         own.write_text(original.read_text())
-        self.stopgap(1, "gate", own.name, "--drop-assumption=deletion-is-not-forced", "--json=json")
+        self.stopgap(1, "gate", own.name, "--drop-assumption=deletion-is-not-forced", "--json=json",
+                     "--stop-at=no-run-is-forgotten")
         schedule = self.result()["causes"][0]["schedule_file"]
         self.assertIn("no-run-is-forgotten", self.stopgap(1, "replay", schedule))
 
@@ -159,7 +178,7 @@ class AssumptionsTest(unittest.TestCase):
         self.assertLessEqual(violated, VIOLATES["rejections-end"])
 
     def test_a_migration_also_needs_its_status(self):
-        self.assertIn("was lost with the status", self.stopgap(
+        self.assertIn("was forgotten", self.stopgap(
             1, "gate", "migration-always", "--drop-assumption=status-is-not-lost",
             "--faults-max=1"))
 
@@ -173,4 +192,4 @@ class AssumptionsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

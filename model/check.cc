@@ -21,7 +21,7 @@
 #include "model/passes/facts.h"
 #include "model/passes/polls.h"
 #include "model/passes/releases.h"
-#include "model/properties/admitted.h"
+#include "model/properties/excuses.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/relevant_mutations.h"
 #include "model/scenarios/rules.h"
@@ -529,7 +529,7 @@ class Collector {
     AddTable();
     AddAdmittedWindows(explorer, exploration);
     for (size_t at = 0; at < result_.excused.size(); ++at)
-      result_.excused[at] = exploration.goals[GoalOf(kExcuses[at])].times;
+      result_.excused[at] = exploration.goals[GoalOf(Excuses()[at])].times;
     if (options_.watch_growth && !engine::IsComplete(result_.ended)) {
       result_.grows = bench_.growth().Describe();
     }
@@ -831,7 +831,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   result.timeline = std::move(description.timeline);
   result.violated = std::move(description.violated);
   result.admitted = WindowsOpenedBy(replayed);
-  for (const Excuse& excuse : kExcuses) {
+  for (const Excuse& excuse : Excuses()) {
     const auto has_it = [&](const auto& step) {
       return absl::c_linear_search(step.goals, GoalOf(excuse));
     };

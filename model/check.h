@@ -133,7 +133,7 @@ struct CheckResult {
   std::vector<PropertyResult> properties;    // By Property.
   std::vector<Violation> violations;         // The shortest one for each violated property.
   std::vector<FoundWindow> admitted;         // They do not fail the scenario.
-  ExcuseCounts excused = {};                 // Nor do these.
+  ExcuseCounts excused = ExcuseCounts(Excuses().size());                 // Nor do these.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
   std::map<WriteOfFamily, WriteRow> writes;  // Durable writes that were reached.
   std::map<WindowKey, WindowRow> windows;    // Crash windows that were reached.
@@ -209,7 +209,7 @@ struct ReplayResult {
   std::optional<Property> claimed;               // The property in the schedule's `violates` field.
   std::vector<Property> violated;                // In order of first occurrence.
   std::vector<AdmittedWindow> admitted;          // The admitted windows that the run opens.
-  // Each with the first step that has it, in the order of kExcuses.
+  // Each with the first step that has it, in the order of Excuses().
   std::vector<std::pair<Excuse, size_t>> excused;
   std::vector<engine::Fact> end_state;  // See EndFacts().
   std::vector<std::string> view;        // The final objects, if ReplayRequest::step is set.

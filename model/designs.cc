@@ -3,7 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "base/check.h"
 #include "engine/retake.h"
-#include "model/properties/admitted.h"
+#include "model/properties/excuses.h"
 
 namespace model {
 namespace {

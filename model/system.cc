@@ -305,7 +305,7 @@ sim::World OperatorSystem::TakeWorldStep(const State& state, const Step& step,
   sim::World next = state;
   actors_.Take(next, *step.world);
   Findings findings(run);
-  CheckGuaranteesOfStep(state, next, *step.world, runner_.contract(), findings);
+  Judge(spec::TransitionOf(state, *step.world, next, runner_.contract()), findings);
   if (step.world->kind() == sim::StepKind::kStartPod) CheckPods(state, next, findings);
   if (step.world->kind() == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
   if (next.now_ms != state.now_ms) CheckSkippedPolls(runner_, state, next.now_ms, findings);
@@ -393,11 +393,10 @@ engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& vis
   }
   CheckDeterminism(findings);
   if (observer_ != nullptr) observer_->OnState(state, visit);
-  const engine::StateStatus status = EndStateOf(state).Status();
+  const spec::Exemption* exemption = nullptr;
+  const engine::StateStatus status = EndStateOf(state).Status(&exemption);
   // A walk lifts every rejection before its end state is judged.
-  const bool ends_waiting = status == engine::StateStatus::kWaiting && !IsEndless();
-  if (ends_waiting && EndStateOf(state).WaitsForARejectionToEnd())
-    visit.Reach(GoalOf(Excuse{sim::Assumption::kRejectionsEnd, Property::kRecoveryEnds}));
+  if (exemption != nullptr && !IsEndless()) visit.Reach(GoalOf(*exemption));
   return ended && status == engine::StateStatus::kOpen ? engine::StateStatus::kCut : status;
 }
 

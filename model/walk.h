@@ -30,7 +30,7 @@ struct WalkCounts {
   uint64_t crashes = 0;
   uint64_t faults = 0;                                                     // Of all kinds.
   std::vector<uint64_t> premises = std::vector<uint64_t>(kPropertyCount);  // By Property.
-  ExcuseCounts excused = {};
+  ExcuseCounts excused = ExcuseCounts(Excuses().size());
 };
 
 class Walk {

@@ -272,7 +272,8 @@ def checks_are_independent(files):
     """A check that calls the code under test inherits its bugs, so checks include only the API.
     Differential checks (model/properties/compare.h) are exempt."""
     checks = re.compile(
-        r"model/(?:properties/(?:check\w*|verdict|findings|whole_writes)"
+        r"model/(?:properties/(?:check\w*|judge|verdict|findings|whole_writes)"
+        r"|spec/\w+"
         r"|passes/(?:objects|check_context))\.(?:cc|h)")
     for file in files:
         for index, line in enumerate(file.lines if checks.fullmatch(file.path) else ()):
@@ -288,7 +289,7 @@ def properties_are_checked_in_one_file(files):
     for file in files:
         if not file.path.startswith("model/properties/") or not file.is_cpp or file.is_test:
             continue
-        if file.name in ("properties.h", "properties.cc", "excuses.h"):  # Tables, not checks.
+        if file.name in ("properties.h", "properties.cc"):  # Tables, not checks.
             continue
         for index, line in enumerate(file.code):
             for name in re.findall(r"\bProperty::k\w+", line):
@@ -353,8 +354,9 @@ def names_exist(files):
     if not ours:
         return
     known = ours.union(PLAIN_WORDS, (os.path.splitext(file.name)[0] for file in files))
-    # The names of user actions.
-    known.update(re.findall(r'"([a-z-]+)"', _reader(files)("sim/state/act.cc")))
+    # The names of user actions and of admitted windows.
+    for table in ("sim/state/act.cc", "model/passes/contract.cc"):
+        known.update(re.findall(r'"([a-z-]+)"', _reader(files)(table)))
     token = re.compile(r"(?<![\w./#-])[a-z]+(?:-[a-z]+){2,}(?![\w/-]|\.\w)")
     for file in files:
         for index, line in enumerate(_prose_lines(file)):

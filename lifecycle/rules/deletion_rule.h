@@ -4,7 +4,7 @@
 // blocks deletion until the executor has stopped. Deletion does not wait for a claim that holds no
 // realm, because garbage collection removes its Job.
 //
-// See: delete-a-schema, dispatched-is-never-discarded, deletion-waits-for-executors.
+// See: delete-a-schema, claim-or-record, deletion-waits-for-executors.
 
 #ifndef LIFECYCLE_RULES_DELETION_RULE_H_
 #define LIFECYCLE_RULES_DELETION_RULE_H_

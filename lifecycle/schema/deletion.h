@@ -2,7 +2,7 @@
 // and the finalizer is removed only after its executor can no longer write.
 //
 // See: delete-before-working, delete-a-schema, apply-unknown, proof-abandoned,
-// schema-claim-ended-by-deletion, finalizer-removed, dispatched-is-never-discarded,
+// schema-claim-ended-by-deletion, finalizer-removed, claim-or-record,
 // deletion-waits-for-executors.
 
 #ifndef LIFECYCLE_SCHEMA_DELETION_H_

@@ -84,7 +84,7 @@ class Pass {
   // (retire-claims-in-one-place).
   //
   // Returns FailedPrecondition if asked to discard an Apply that may have dispatched
-  // (dispatched-is-never-discarded), or if another release is pending (account-before-cleanup).
+  // (claim-or-record), or if another release is pending (account-before-cleanup).
   absl::Status RetireClaim(rules::Disposition disposition, StatusEdit edit,
                            api::Site site = api::Site::Here());
 

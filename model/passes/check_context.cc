@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "lifecycle/api/frame.h"
+#include "lifecycle/api/identity.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
@@ -233,14 +234,27 @@ bool BuildsDifferentJob(const api::Configuration& configuration, const api::Job&
   return false;
 }
 
-bool NeedsTheFinalizer(const sim::World& world, const OperationTruth& apply) {
-  if (!sim::CanRun(world, apply)) return false;
-  if (!apply.lost) return true;
-  const sim::Entry* resource = world.Find(apply.resource);
-  if (resource == nullptr || apply.job_names.empty()) return false;
-  const auto* job = world.Get<api::Job>(apply.resource.namespace_, apply.job_names.back());
-  return job != nullptr && !IsTerminal(*job) &&
-         sim::ControlledBy(job->metadata(), ViewOf(resource->object).meta->uid());
+bool HasOperatorFinalizer(const ResourceView& view) {
+  if (view.key == nullptr) return false;
+  const absl::string_view name =
+      view.schema != nullptr ? api::kSchemaFinalizer : api::kMigrationFinalizer;
+  const auto& names = view.meta->finalizers();
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+bool IsSettledByUser(const ResourceView& view) {
+  if (view.proof == nullptr) return false;
+  const auto named = view.meta->annotations().find(api::annotation::kSettleProof);
+  return named != view.meta->annotations().end() &&
+         named->second == view.proof->apply_operation_id();
+}
+
+bool HoldsProofsRealm(const sim::World& world, const ResourceView& schema) {
+  const api::PendingObservation& proof = *schema.proof;
+  const api::Lease* lease = LeaseOf(world, proof.coordination_digest());
+  return lease != nullptr && EpochOf(*lease) == proof.lease_epoch() &&
+         lease->spec().holder_identity() ==
+             api::HolderIdentity(schema.meta->uid(), proof.apply_operation_id());
 }
 
 bool TakesOver(const SentWrite& write) {

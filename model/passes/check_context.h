@@ -112,10 +112,12 @@ bool BuildsDifferentJob(const lifecycle::api::Configuration& configuration,
 // Whether the approval that a schema has reserved, or that a migration's claim holds, is gone, was
 // replaced, is stale, or was spent by an earlier claim.
 bool HoldsInvalidApproval(const sim::World& world, const ResourceView& view);
-// Whether removing its resource's finalizer would endanger `apply`: it can still run. If its
-// records are lost, only an unfinished Job that the stored resource owns can show that
-// (status-is-not-lost).
-bool NeedsTheFinalizer(const sim::World& world, const sim::OperationTruth& apply);
+// Whether the resource exists and has the finalizer of its family.
+bool HasOperatorFinalizer(const ResourceView& view);
+// Whether the resource has a proof, and an annotation that names its Apply.
+bool IsSettledByUser(const ResourceView& view);
+// Whether the realm is held for the schema's proof, under the epoch that its record names.
+bool HoldsProofsRealm(const sim::World& world, const ResourceView& schema);
 
 // Whether the stored write removes another holder from a Lease.
 bool TakesOver(const SentWrite& write);

@@ -13,8 +13,6 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window) {
       "Every other change to the database waits until the Lease expires, and nothing says why.";
   static constexpr char kKilled[] =
       "Running SQL is killed, which can leave a migration file or a plan half applied.";
-  static constexpr char kStopsNoExecutor[] = "operator-stops-no-executor";
-  static constexpr char kNoSilence[] = "nothing-is-left-in-silence";
   // In the order of enum AdmittedWindow.
   static constexpr AdmittedWindowInfo kWindows[kAdmittedWindowCount] = {
       {"missing-job-is-unknown",
@@ -33,14 +31,12 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window) {
        "A stop just after a migration's run is retired as uncertain leaves its Lease to expire.",
        {"migration-pod-killed"},
        kLocked,
-       kNoSilence,
        true},
       {"ordinary-release-is-unrecorded",
        "A stop just after a migration's Apply is accounted or discarded leaves its Lease to "
        "expire.",
        {"migration-always"},
        kLocked,
-       kNoSilence,
        true},
       {"rewritten-reason-loses-the-job",
        "If a condition's reason is rewritten, the Job of an Apply from before a rotation is not "
@@ -51,26 +47,22 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window) {
        "A foreground deletion makes the garbage collector delete a running Apply's Job despite the "
        "finalizer, which stops its SQL.",
        {"migration-deleted-foreground", "schema-deleted-foreground"},
-       kKilled,
-       kStopsNoExecutor},
+       kKilled},
       {"lost-status-does-not-hold-deletion",
        "A resource without its status loses its finalizer while its Job runs SQL, so a deletion "
        "kills the executor.",
        {"migration-status-lost-deleted", "schema-status-lost-deleted"},
-       kKilled,
-       kStopsNoExecutor},
+       kKilled},
       {"lease-is-taken-for-a-retired-claim",
        "A deposed manager takes the Lease for a claim that its successor has retired, which locks "
        "the database until the Lease expires.",
        {},
-       kLocked,
-       kNoSilence},
+       kLocked},
       {"unresolved-run-does-not-hold-deletion",
        "A migration whose run was recorded as unknown loses its finalizer while the executor can "
        "still write, so a deletion kills the executor.",
        {"migration-unknown-then-deleted"},
-       kKilled,
-       kStopsNoExecutor},
+       kKilled},
   };
   return kWindows[static_cast<size_t>(window)];
 }

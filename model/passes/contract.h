@@ -37,8 +37,7 @@ struct AdmittedWindowInfo {
   absl::string_view text;  // The cause and its consequence, in one sentence.
   // The scenarios that must show the window. Unused entries are empty.
   std::array<absl::string_view, 2> scenarios;
-  absl::string_view harm;            // What users suffer, in one sentence.
-  absl::string_view guarantee = {};  // The name of the guarantee that it violates, if any.
+  absl::string_view harm;   // What users suffer, in one sentence.
   bool needs_stop = false;  // The consequence requires a stop after the write that opens it.
 };
 

@@ -15,7 +15,6 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
-#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 #include "sim/ptah/database.h"
 #include "sim/state/actor.h"
@@ -41,53 +40,6 @@ void OneDecisionOneDispatch(const CheckContext& context, Findings& findings) {
                         approval->second.consumed_by, " spent");
   });
 }
-
-// The effects of a plan, derived from its SQL text.
-struct PlanKind {
-  bool destructive = false;
-  bool privileges = false;
-  bool audit = false;
-};
-
-PlanKind KindOf(const sim::World& world, const api::PtahSchema& schema) {
-  const std::string& space = schema.metadata().namespace_();
-  PlanKind kind;
-  const auto* plan = world.Get<api::PtahSchemaPlan>(space, schema.status().plan().name());
-  if (plan == nullptr) return kind;
-  for (const auto& chunk : plan->spec().chunks()) {
-    const auto* stored = world.Get<api::PtahSchemaPlanChunk>(space, chunk.name());
-    if (stored == nullptr) continue;
-    const std::string& text = stored->spec().data();
-    kind.destructive |= absl::StrContains(text, " DROP ");
-    kind.privileges |= absl::StrContains(text, "GRANT ");
-    kind.audit |= absl::StrContains(text, sim::kAuditTable);
-  }
-  return kind;
-}
-
-}  // namespace
-
-std::string NotPermitted(const sim::World& world, const ResourceView& resource, bool approved) {
-  const std::string& policy = resource.schema != nullptr
-                                  ? resource.schema->spec().policy().apply()
-                                  : resource.migration->spec().policy().apply();
-  if (policy == api::apply_policy::kNever) return "its policy is Never";
-  bool needs_approval = policy != api::apply_policy::kAlways;
-  if (resource.schema != nullptr) {
-    const api::SchemaPolicy& spec = resource.schema->spec().policy();
-    const PlanKind kind = KindOf(world, *resource.schema);
-    if (kind.destructive && !spec.allow_destructive())
-      return "its plan is destructive and allowDestructive is not set";
-    const auto& tables = spec.protected_tables();
-    if (kind.audit && std::find(tables.begin(), tables.end(), sim::kAuditTable) != tables.end()) {
-      return "its plan changes a protected table";
-    }
-    needs_approval |= kind.destructive || kind.privileges;
-  }
-  return needs_approval && !approved ? "it needs an approval, and names none" : "";
-}
-
-namespace {
 
 // Returns why the applied files are not a prefix of the plan, or an empty string.
 std::string OutOfSequence(const sim::OperationTruth& operation,
@@ -177,27 +129,12 @@ void ApplyIsClaimedWhenPermitted(const CheckContext& context, Findings& findings
   const bool approved = context.after.schema != nullptr
                             ? context.after.schema->status().plan().has_approval()
                             : context.after.claim->has_approval_ref();
-  std::string refused = NotPermitted(context.world, context.after, approved);
+  std::string refused = spec::NotPermitted(context.world, context.after, approved);
   // An approval can be withdrawn during a pause. The Job is then rejected, which is checked too.
   if (refused.empty() && !context.trace.resumed)
     refused = Unauthorized(context.world, context.after);
   findings.Expect(Property::kOnlyTheAuthorizedPlan, refused.empty(),
                   [&] { return absl::StrCat(context.Name(), ": claimed although ", refused); });
-}
-
-// Whether the plan's artifact passed its latest verification under the plan's policy.
-template <class Plan>
-bool IsVerified(const sim::World& world, const Plan& plan) {
-  std::string resource_uid;
-  if constexpr (requires { plan.schema_ref(); }) {
-    resource_uid = plan.schema_ref().uid();
-  } else {
-    resource_uid = plan.migration_ref().uid();
-  }
-  const std::vector<std::string>& known = world.truth.verified_under;
-  return std::binary_search(known.begin(), known.end(),
-                            absl::StrCat(resource_uid, " ", plan.artifact_digest(), " ",
-                                         plan.verification_policy_digest()));
 }
 
 // Whether the claim, if any, has the plan's realm and database.
@@ -245,7 +182,7 @@ std::string SchemaPlanMoved(const sim::World& world, const ResourceView& view) {
       ArtifactChanged(world, schema.spec().desired(), plan)) {
     return "its artifact changed";
   }
-  if (!IsVerified(world, plan)) return "its artifact was not verified under its policy";
+  if (!spec::IsVerified(world, plan)) return "its artifact was not verified under its policy";
   if (plan.target_identity_digest() != status.target().identity_digest() ||
       !IsOfItsDatabase(view.claim, plan)) {
     return "its target database changed";
@@ -274,7 +211,7 @@ std::string MigrationPlanMoved(const sim::World& world, const ResourceView& view
       ArtifactChanged(world, migration.spec().artifact(), plan)) {
     return "its artifact changed";
   }
-  if (!IsVerified(world, plan)) return "its artifact was not verified under its policy";
+  if (!spec::IsVerified(world, plan)) return "its artifact was not verified under its policy";
   if (plan.target_identity_digest() != status.history().target_identity_digest() ||
       !IsOfItsDatabase(view.claim, plan)) {
     return "its target database changed";
@@ -332,14 +269,6 @@ std::string OfAnotherPlan(const CheckContext& context, const std::string& approv
   return holds ? "" : "its approval names another plan";
 }
 
-// Whether a distinct approver is required and the approver is one of the migration's authors.
-bool IsSelfApproved(const sim::World& world, const api::PtahMigration& migration,
-                    const api::PtahMigrationApproval& approval) {
-  if (!migration.spec().policy().require_distinct_approver()) return false;
-  const std::vector<std::string> authors = sim::AuthorsOf(world, migration.metadata().uid());
-  return std::binary_search(authors.begin(), authors.end(), approval.spec().approver().username());
-}
-
 std::string ApprovalNotCurrent(const CheckContext& context) {
   if (context.operation->approval_uid.empty()) return "";
   if (context.after.schema != nullptr) {
@@ -353,7 +282,7 @@ std::string ApprovalNotCurrent(const CheckContext& context) {
   if (!another.empty()) return another;
   const auto* approval = context.world.Get<api::PtahMigrationApproval>(
       context.trace.resource.namespace_, claim.approval_ref().name());
-  return IsSelfApproved(context.world, *context.after.migration, *approval)
+  return spec::IsSelfApproved(context.world, *context.after.migration, *approval)
              ? "its approver is also an author"
              : "";
 }
@@ -365,7 +294,7 @@ std::string NotCurrent(const CheckContext& context) {
   }
 
   const std::string refused =
-      NotPermitted(context.world, context.after, !context.operation->approval_uid.empty());
+      spec::NotPermitted(context.world, context.after, !context.operation->approval_uid.empty());
   if (!refused.empty()) return refused;
   const std::string moved = PlanMoved(context.world, context.after);
   return moved.empty() ? ApprovalNotCurrent(context) : moved;
@@ -692,8 +621,9 @@ void NewApprovalIsRequested(const PassContext& context, Findings& findings) {
 void RefusedCreateIsNotLost(const CheckContext& context, Findings& findings) {
   if (!context.trace.create_refused || context.trace.create_ambiguous) return;
   const bool doubted = RetiresApply(context) && IsUnknownOutcome(OutcomeOf(context));
-  if (doubted && Admit(AdmittedWindow::kRefusedCreate, context, findings)) return;
-  findings.Expect(Property::kRefusedCreateIsNotLost, !doubted, [&] {
+  const Clause clause{Property::kRefusedCreateIsNotLost, "not unknown", context.write,
+                      context.operation};
+  findings.Expect(clause, !doubted, [&] {
     return absl::StrCat(context.Name(),
                         ": a create refused before storage was recorded as unknown");
   });

@@ -239,9 +239,9 @@ bool WaitsForADecisionAlone(const CheckContext& context, const ResourceView& vie
   const sim::World& world = context.world;
   return view.key != nullptr && !PlanUidOf(view).empty() && !IsDeleting(view) &&
          SameComponents(BindingOf(view), *context.process().configuration) && !IsSuspended(view) &&
-         !NotPermitted(world, view, false).empty() && NotPermitted(world, view, true).empty() &&
-         PlanMoved(world, view).empty() && IsAsPlanned(world, view) && HasAllChunks(world, view) &&
-         CanBeProjected(world, view);
+         !spec::NotPermitted(world, view, false).empty() &&
+         spec::NotPermitted(world, view, true).empty() && PlanMoved(world, view).empty() &&
+         IsAsPlanned(world, view) && HasAllChunks(world, view) && CanBeProjected(world, view);
 }
 
 // Whether an Apply may have run since the approval was given, which requires a new approval.

@@ -107,13 +107,10 @@ std::string MissingAtMark(const CheckContext& context) {
 void AllBeforeTheMark(const CheckContext& context, Findings& findings) {
   if (!IsMark(context)) return;
   std::string missing = MissingAtMark(context);
-  std::optional<sim::Assumption> broken;
-  if (missing.empty()) {
-    missing = MissingLease(context);
-    broken = BrokenIf(context.trace.resumed && context.operation->lease_removed,
-                      sim::Assumption::kLeaseIsNotRemoved);
-  }
-  findings.ExpectUnless(broken, Property::kAllBeforeTheMark, missing.empty(), [&] {
+  const Clause clause{Property::kAllBeforeTheMark, missing.empty() ? "lease" : "", context.write,
+                      context.operation};
+  if (missing.empty()) missing = MissingLease(context);
+  findings.Expect(clause, missing.empty(), [&] {
     return absl::StrCat(context.Name(), ": set the dispatch mark although ", missing);
   });
 }

@@ -13,7 +13,6 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
-#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 #include "model/properties/compare.h"
 #include "sim/apiserver/interner.h"
@@ -96,7 +95,7 @@ void ReleaseOnlyWhenOwed(const CheckContext& context, Findings& findings) {
   if (!context.write.writes.Has(Write::kLeaseReleased)) return;
   const api::Lease& lease = context.write.before->As<api::Lease>();
   const std::string epoch = EpochOf(lease);
-  bool owed = IsAdmittedRelease(context.write);
+  bool owed = false;
   const OperationTruth* holder = HolderOf(context.world, lease);
   for (const sim::Entry& entry : context.world.objects) {
     const ResourceView view = ViewOf(entry.object);
@@ -105,10 +104,12 @@ void ReleaseOnlyWhenOwed(const CheckContext& context, Findings& findings) {
             (holder == nullptr || view.release->operation_id() == holder->id);
   }
   const bool can_run = holder != nullptr && sim::CanRun(context.world, *holder);
-  findings.Expect(Property::kReleaseOnlyWhenOwed, owed && !can_run, [&] {
+  const Clause clause{Property::kReleaseOnlyWhenOwed, can_run ? "" : "staged", context.write,
+                      holder};
+  findings.Expect(clause, owed && !can_run, [&] {
     return absl::StrCat(
         context.Name(), ": released the Lease ",
-        owed ? "while its executor can still write" : "without a matching pendingLockRelease");
+        can_run ? "while its executor can still write" : "without a matching pendingLockRelease");
   });
 }
 
@@ -207,12 +208,9 @@ void NoOwedReleaseForgotten(const CheckContext& context, Findings& findings) {
   const std::optional<OwedRelease> owed = ReleaseOwedBy(context);
   if (!owed) return;
   const api::PendingLockRelease* release = context.after.release;
-  // CheckUnstagedReleases checks the rest of such a pass.
-  if (release == nullptr &&
-      Admit(ReleaseWindowOf(context.before, context.after), context, findings))
-    return;
   const bool staged = release != nullptr && owed->IsNamedBy(*release);
-  findings.Expect(Property::kNoOwedReleaseForgotten, staged, [&] {
+  const Clause clause{Property::kNoOwedReleaseForgotten, "staged", context.write, owed->operation};
+  findings.Expect(clause, staged, [&] {
     return absl::StrCat(context.Name(),
                         ": removed the last record of a held Lease without staging its release");
   });
@@ -341,8 +339,8 @@ void ProofAttributesOnlyWhatItHeld(const CheckContext& context, Findings& findin
   const sim::World& world = *context.write.world_before;
   const bool has_run = apply != nullptr && apply->database >= 0;
   const bool ours = has_run && !WasOvertaken(world, *apply);
-  const auto broken = has_run ? BrokenByOvertaking(world, *apply) : std::nullopt;
-  findings.ExpectUnless(broken, Property::kRealmHeldThroughTheProof, !attributed || ours, [&] {
+  const Clause clause{Property::kRealmHeldThroughTheProof, "last writer", context.write, apply};
+  findings.Expect(clause, !attributed || ours, [&] {
     return absl::StrCat(
         context.Name(),
         ": attributed convergence to an Apply although the database changed afterwards");
@@ -450,17 +448,6 @@ void Comparer::Takeover(const SentWrite& write, Findings& findings) {
 
 bool WasOvertaken(const sim::World& world, const OperationTruth& apply) {
   return world.truth.databases[apply.database]->last_changed_by != apply.id;
-}
-
-std::optional<sim::Assumption> BrokenByOvertaking(const sim::World& world,
-                                                  const OperationTruth& apply) {
-  const sim::Entry* entry = world.Find(apply.resource);
-  const ResourceView resource = ViewOf(entry == nullptr ? nullptr : entry->object);
-  const bool has_kept_its_lease =
-      !apply.realm_moved && resource.proof != nullptr && HoldsProofsRealm(world, resource);
-  const bool is_unseen =
-      has_kept_its_lease && world.truth.databases[apply.database]->changed_without_lease;
-  return BrokenIf(is_unseen, sim::Assumption::kLeaseIsNotRemoved);
 }
 
 bool HasWatchedLapse(const PassTrace& trace, const api::Lease& lease, int64_t now_ms) {

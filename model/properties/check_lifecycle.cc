@@ -12,7 +12,6 @@
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
-#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 
 namespace model {
@@ -43,22 +42,16 @@ bool HeldRun(const ResourceView& view, api::UnresolvedRun& run) {
 }
 
 // Why the resource still needs its finalizer; empty when it does not.
-std::string StillNeeded(const CheckContext& context, const ResourceView& view, Findings& findings) {
+std::string StillNeeded(const ResourceView& view) {
   if (view.claim != nullptr) return "a claim is stored";
   if (view.proof != nullptr) return "a proof is open";
   if (view.release != nullptr) return "a Lease release is pending";
-  for (const auto& [id, operation] : context.world.truth.operations) {
-    if (operation.resource_uid != view.meta->uid()) continue;
-    if (!NeedsTheFinalizer(context.world, operation)) continue;
-    if (!Admit(FinalizerWindowOf(view, operation), context, findings))
-      return absl::StrCat(id, " can still run");
-  }
   return "";
 }
 
 void DeletionWaitsForExecutors(const CheckContext& context, const ResourceView& view,
                                Findings& findings) {
-  const std::string needed = StillNeeded(context, view, findings);
+  const std::string needed = StillNeeded(view);
   findings.Expect(Property::kDeletionWaitsForExecutors, needed.empty(), [&] {
     return absl::StrCat(context.Name(), ": the finalizer was removed although ", needed);
   });

@@ -1,8 +1,8 @@
 // Checks the records that replace a claim, the annotation that copies an unresolved run, and
 // acknowledgments.
 //
-// See: claim-or-record, dispatched-is-never-discarded, result-ends-its-claim,
-// unresolved-run-has-a-copy, acknowledgment-names-its-run, copied-record-is-exact.
+// See: result-ends-its-claim, unresolved-run-has-a-copy, acknowledgment-names-its-run,
+// copied-record-is-exact.
 
 #include <string>
 
@@ -17,33 +17,6 @@ namespace model {
 namespace {
 
 namespace api = lifecycle::api;
-using sim::Count;
-
-// Whether the retired claim leaves a known outcome, a proof or an unresolved run. An Unknown
-// lastRun alone is not enough, because it blocks nothing.
-bool LeavesAccount(const CheckContext& context) {
-  const std::string& id = context.before.claim->id();
-  if (context.after.proof != nullptr) return context.after.proof->apply_operation_id() == id;
-  const std::string outcome = OutcomeOf(context);
-  if (IsUnknownOutcome(outcome) || outcome == api::run_outcome::kPartial) {
-    return context.after.unresolved != nullptr && context.after.unresolved->operation_id() == id;
-  }
-  return !outcome.empty();
-}
-
-void RetiredClaimLeavesARecord(const CheckContext& context, Findings& findings) {
-  if (!RetiresApply(context) || context.operation == nullptr) return;
-  const bool dispatched =
-      MayHaveDispatched(*context.before.claim) || context.operation->created != Count::kNone;
-  if (!dispatched) return;
-  const bool recorded = LeavesAccount(context);
-  findings.Expect(Property::kClaimOrRecord, recorded, [&] {
-    return absl::StrCat(context.Name(), ": removed a dispatched claim without storing its outcome");
-  });
-  findings.Expect(Property::kDispatchedIsNeverDiscarded, recorded, [&] {
-    return absl::StrCat(context.Name(), ": a dispatched claim was discarded");
-  });
-}
 
 // Whether the write adds an operation's result. Clearing a plan or a verification does not count.
 bool RecordsResult(const api::PtahSchemaStatus& before, const api::PtahSchemaStatus& after) {
@@ -163,22 +136,6 @@ void AcknowledgmentNamesItsRun(const CheckContext& context, Findings& findings) 
   });
 }
 
-void ClaimAndRecordExcludeEachOther(const ResourceView& view, Findings& findings) {
-  const std::string name = api::ShortName(*view.key);
-  const std::string& id = view.claim->id();
-  const bool both = (view.proof != nullptr && view.proof->apply_operation_id() == id) ||
-                    (view.unresolved != nullptr && view.unresolved->operation_id() == id);
-  findings.Expect(Property::kClaimOrRecord, !both, [&] {
-    return absl::StrCat(name, ": both a claim and its outcome record are stored");
-  });
-  const bool result =
-      both || (view.migration != nullptr && !view.claim->job_uid().empty() &&
-               view.migration->status().last_run().job_uid() == view.claim->job_uid());
-  findings.Expect(Property::kResultEndsItsClaim, !result, [&] {
-    return absl::StrCat(name, ": a result is stored but its claim is still active");
-  });
-}
-
 base::Hash128 HashOfRecord(const api::PtahMigration& migration) {
   return sim::HashOfPart(migration.status().unresolved_run());
 }
@@ -213,7 +170,6 @@ void CopyEqualsTheRecord(const sim::World& world, const ResourceView& view, Find
 
 void CheckRecordOfState(const sim::World& world, const ResourceView& view, const Contract& contract,
                         Findings& findings) {
-  if (view.claim != nullptr) ClaimAndRecordExcludeEachOther(view, findings);
   if (contract.has_copy) CopyEqualsTheRecord(world, view, findings);
 }
 
@@ -238,7 +194,6 @@ void CheckAcknowledgmentStored(const CheckContext& context, Findings& findings) 
 }
 
 void CheckRecordChanged(const CheckContext& context, Findings& findings) {
-  RetiredClaimLeavesARecord(context, findings);
   ResultEndsItsClaim(context, findings);
   if (context.before.migration == nullptr || context.after.migration == nullptr) return;
   UnrestoredCopyBlocks(context, findings);

@@ -113,18 +113,6 @@ void LapsedRealmIsTaken(const PassContext& context, const api::Lease& awaited, F
   });
 }
 
-}  // namespace
-
-bool HoldsProofsRealm(const sim::World& world, const ResourceView& schema) {
-  const api::PendingObservation& proof = *schema.proof;
-  const api::Lease* lease = LeaseOf(world, proof.coordination_digest());
-  return lease != nullptr && EpochOf(*lease) == proof.lease_epoch() &&
-         lease->spec().holder_identity() ==
-             api::HolderIdentity(schema.meta->uid(), proof.apply_operation_id());
-}
-
-namespace {
-
 // Whether the retired Job can be cleared: it and its Pods have stopped and, for an Apply, the proof
 // holds the Lease.
 bool JobCanBeWorkedOff(const PassContext& context, const api::PendingBindingRetirement& record) {

@@ -14,7 +14,6 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
-#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 #include "sim/users/administrator.h"
 
@@ -418,18 +417,6 @@ void RetiredApplyIsProvenFirst(const CheckContext& context, Findings& findings) 
                   });
 }
 
-// Without a retirement record, a proof may start although its Apply's Job was never adopted. With
-// one, phases-decide-nothing excludes the cause.
-void AdmitUnadoptedJob(const CheckContext& context, Findings& findings) {
-  const api::PendingObservation* proof = context.before.proof;
-  if (context.write.writes.Has(Write::kClaimWritten) && proof != nullptr &&
-      proof->apply_job_uid().empty() &&
-      proof->plan().execution_binding_id() != BindingOf(context.before).epoch() &&
-      context.world.Get<api::Job>(context.trace.resource.namespace_, proof->apply_job_name())) {
-    Admit(AdmittedWindow::kRewrittenReason, context, findings);
-  }
-}
-
 }  // namespace
 
 void CheckRotationSent(const CheckContext& context, Findings& findings) {
@@ -450,7 +437,6 @@ void CheckRotationChanged(const CheckContext& context, Findings& findings) {
   ChangedJobBecomesUnknown(context, findings);
   RetiredReadingKeepsItsRealm(context, findings);
   RetiredApplyIsProvenFirst(context, findings);
-  AdmitUnadoptedJob(context, findings);
 }
 
 void CheckRotationEnded(const PassContext& context, Findings& findings) {

@@ -26,13 +26,6 @@ absl::string_view WhyNotWaivable(const CheckContext& context) {
 
 }  // namespace
 
-bool IsSettledByUser(const ResourceView& view) {
-  if (view.proof == nullptr) return false;
-  const auto named = view.meta->annotations().find(lifecycle::api::annotation::kSettleProof);
-  return named != view.meta->annotations().end() &&
-         named->second == view.proof->apply_operation_id();
-}
-
 void CheckSettlementStored(const CheckContext& context, Findings& findings) {
   const WriteSet writes = context.write.writes;
   if (writes.Has(Write::kProofWaived)) {

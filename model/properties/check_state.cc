@@ -94,7 +94,6 @@ void ProjectionIsExactlyItsPlan(const sim::World& world, const ResourceView& vie
 }  // namespace
 
 void CheckState(const sim::World& world, Findings& findings, const Contract& contract) {
-  CheckGuaranteesOfState(world, findings);
   OneJobUnderOneName(world, findings);
   CheckAuthorizationOfState(world, findings);
   OnlyManagerWritesStatus(world, findings);

@@ -14,7 +14,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "lifecycle/api/names.h"
-#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 
 namespace model {
@@ -100,8 +99,9 @@ void UnknownOutcomeIsJustified(const CheckContext& context, Findings& findings) 
   if (!context.operation->marked || IsUnreadable(context.world, context.before, context.process()))
     return;
   const std::string needless = WhyUnjustified(context);
-  if (!needless.empty() && Admit(CreateWindowOf(context), context, findings)) return;
-  findings.Expect(Property::kUnknownOutcomeIsJustified, needless.empty(), [&] {
+  const Clause clause{Property::kUnknownOutcomeIsJustified, "justified", context.write,
+                      context.operation};
+  findings.Expect(clause, needless.empty(), [&] {
     return absl::StrCat(context.Name(), ": a run was recorded as unknown although ", needless);
   });
 }

@@ -35,15 +35,17 @@ bool StateVersionChanged(const PassTrace& trace) {
              trace.start->processes[trace.id.process].configuration->controller_state_version;
 }
 
-void CheckVerdict(const CheckedVerdict& checked, const PassTrace& trace, bool probe,
+void CheckVerdict(const CheckedVerdict& checked, const SentWrite& write, bool probe,
                   Findings& findings) {
+  const PassTrace& trace = write.trace;
   const auto describe = [&] {
     return absl::StrCat(api::ShortName(trace.resource), ": unsound verdict \"",
                         VerdictName(checked.verdict), "\": ", *checked.unsound);
   };
-  findings.ExpectUnless(checked.broken, Property::kEveryVerdictIsSound,
-                        !checked.unsound.has_value(), describe,
-                        CheckId::Here(static_cast<int>(checked.verdict)));
+  const Clause clause{Property::kEveryVerdictIsSound, checked.clause, write,
+                      write.world_before->truth.operations.Get(checked.operation)};
+  findings.Expect(clause, !checked.unsound.has_value(), describe,
+                  CheckId::Here(static_cast<int>(checked.verdict)));
   const bool doubt = checked.verdict == Verdict::kUnaccounted;
   const bool account =
       checked.verdict == Verdict::kAccounted || checked.verdict == Verdict::kPartial;
@@ -146,7 +148,6 @@ void WriteIsListed(const CheckContext& context, Findings& findings) {
 }
 
 void CheckStored(const CheckContext& context, Findings findings) {
-  CheckGuaranteesStored(context, findings);
   CheckDispatchStored(context, findings);
   CheckAuthorizationStored(context, findings);
   CheckLeaseStored(context, findings);
@@ -168,6 +169,7 @@ void CheckWrite(const SentWrite& write, Findings& findings) {
     if (context.before.claim != nullptr)
       context.operation = context.OperationOf(context.before.claim->id());
   }
+  if (write.stored || write.fault == WriteFault::kLate) Judge(spec::TransitionOf(write), findings);
   CheckDispatchSent(context, findings);
   CheckLifecycleSent(context, findings);
   CheckRotationSent(context, findings);
@@ -238,7 +240,7 @@ CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
   for (const SentWrite& write : record.writes) {
     Findings at_write = findings.At(write.position);
     for (CheckedVerdict& one : VerdictsOf(write)) {
-      CheckVerdict(one, write.trace, options.probe, at_write);
+      CheckVerdict(one, write, options.probe, at_write);
       verdicts.Add(one.verdict);
       checked.verdicts.push_back(std::move(one));
     }
@@ -257,7 +259,7 @@ CheckedPass CheckRecord(const PassRecord& record, Findings& findings,
   const ResourceView now = ViewOf(last == nullptr ? nullptr : last->object);
   if (start.key == nullptr) return checked;
   const PassContext context{*record.result, trace, record.end, start, now};
-  CheckGuaranteesEnded(context, findings);
+  JudgeIdleResource(context, findings);
   CheckConditionsEnded(context, findings);
   CheckAuthorizationEnded(context, findings);
   CheckLeaseEnded(context, findings);

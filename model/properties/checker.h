@@ -62,10 +62,9 @@ std::string EndOf(const sim::World& world, const sim::OperationTruth& operation)
 void CheckState(const sim::World& world, Findings& findings,
                 const Contract& contract = ContractOf());
 
-// Checks the guarantees that a step of the environment can break.
-void CheckGuaranteesOfStep(const sim::World& before, const sim::World& after,
-                           const sim::WorldStep& step, const Contract& contract,
-                           Findings& findings);
+// Checks the safety guarantees of model/spec/spec.cc at one step of any actor. CheckPass does so
+// for each write of the operator.
+void Judge(const spec::Transition& step, Findings& findings);
 
 // Whether any resource has an Apply claim, a proof, an unresolved run, a pending Lease release, or
 // an unfinished rotation or deletion.

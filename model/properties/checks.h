@@ -6,6 +6,7 @@
 
 #include "model/passes/check_context.h"
 #include "model/properties/findings.h"
+#include "model/spec/authorization.h"
 #include "sim/actors.h"
 
 namespace model {
@@ -14,16 +15,8 @@ namespace model {
 // `Sent` for every write request, `Stored` for every stored write, `Changed` for every stored
 // update of the resource itself, and `Ended` for every completed pass.
 
-// The guarantees (guarantees.cc).
-void CheckGuaranteesOfState(const sim::World& world, Findings& findings);
-void CheckGuaranteesStored(const CheckContext& context, Findings& findings);
-void CheckGuaranteesEnded(const PassContext& context, Findings& findings);
-// Returns the failure retry interval in milliseconds if the resource must wait it out, and else 0.
-int64_t PauseAfterAFailureMs(const ResourceView& view);
-// Whether the resource exists and has the finalizer of its family.
-bool HasOperatorFinalizer(const ResourceView& view);
-// Whether a claim, proof or pending release of any resource names the Lease's holder.
-bool IsNamedByARecord(const sim::World& world, const lifecycle::api::Lease& lease);
+// The guarantees, at the end of a pass (judge.cc).
+void JudgeIdleResource(const PassContext& context, Findings& findings);
 
 // Job dispatch (check_dispatch.cc).
 // Whether the finalizer was missing before the write, and the pass has had no turn to restore it.
@@ -44,9 +37,6 @@ void CheckAuthorizationOfAct(const sim::World& before, const sim::World& after,
 void CheckAuthorizationStored(const CheckContext& context, Findings& findings);
 void CheckAuthorizationChanged(const CheckContext& context, Findings& findings);
 void CheckAuthorizationEnded(const PassContext& context, Findings& findings);
-// Returns why the policy forbids the resource's plan, given whether it is `approved`, or an empty
-// string if it may run.
-std::string NotPermitted(const sim::World& world, const ResourceView& resource, bool approved);
 // Returns why the resource's plan is outdated, or an empty string if its inputs are unchanged.
 std::string PlanMoved(const sim::World& world, const ResourceView& resource);
 
@@ -93,10 +83,6 @@ const sim::OperationTruth* HolderOf(const sim::World& world, const lifecycle::ap
 // Whether another operation was the last to change the database that a schema's `apply` opened, so
 // that its open proof must not credit it.
 bool WasOvertaken(const sim::World& world, const sim::OperationTruth& apply);
-// Returns lease-is-not-removed if that other operation had lost its Lease to a user. It can then
-// write at any time, and nothing shows that to an `apply` whose own Lease is intact.
-std::optional<sim::Assumption> BrokenByOvertaking(const sim::World& world,
-                                                  const sim::OperationTruth& apply);
 // Whether the process of the pass has observed `lease` unchanged for its full duration.
 bool HasWatchedLapse(const PassTrace& trace, const lifecycle::api::Lease& lease, int64_t now_ms);
 // Returns the Lease of another holder that a claim or a proof is waiting for after a fault-free
@@ -172,8 +158,6 @@ void CheckAcknowledgmentOfAct(const sim::World& before, const sim::World& after,
 
 // A user's settlement of a proof (check_settlement.cc).
 void CheckSettlementStored(const CheckContext& context, Findings& findings);
-// Whether the resource has a proof, and an annotation that names its Apply.
-bool IsSettledByUser(const ResourceView& view);
 
 // Telemetry of a completed pass (check_telemetry.cc).
 void CheckTelemetry(const PassRecord& record, Findings& findings);
@@ -184,6 +168,8 @@ void CheckJobConfigSent(const CheckContext& context, Findings& findings);
 // Requeue delays and timeouts (check_waits.cc).
 // Returns the largest difference between the wall clocks of two managers, retired ones included.
 int64_t ClockSpreadMs(const sim::World& world);
+// Returns the failure retry interval in milliseconds if the resource must wait it out, and else 0.
+int64_t PauseAfterAFailureMs(const ResourceView& view);
 void CheckWaitsEnded(const PassContext& context, Findings& findings);
 
 // Status conditions (check_conditions.cc).
@@ -198,8 +184,6 @@ bool IsNewer(const ResourceView& view, int64_t supported);
 // Liveness (check_recovery.cc).
 void CheckRecoveryEnded(const PassContext& context, Findings& findings);
 void CheckRecoveryStored(const CheckContext& context, Findings& findings);
-// Whether the realm is held for the schema's proof, under the epoch that its record names.
-bool HoldsProofsRealm(const sim::World& world, const ResourceView& schema);
 // Whether the resource has work that it must finish even under suspension.
 bool IsOwed(const ResourceView& view);
 // Returns the most specific liveness property that the resource violates if it stays as it is.

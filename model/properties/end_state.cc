@@ -15,6 +15,7 @@
 #include "lifecycle/rules/names_rule.h"
 #include "model/passes/check_context.h"
 #include "model/properties/checks.h"
+#include "model/spec/spec.h"
 #include "sim/kube/kubelet.h"
 #include "sim/ptah/database.h"
 #include "sim/ptah/runner.h"
@@ -76,7 +77,10 @@ bool IsInSync(const sim::World& world, const ResourceView& view) {
   if (ObservedGenerationOf(view) != view.meta->generation()) return false;
   const sim::Database* database = DatabaseOfSpec(world, view);
   if (database == nullptr) return false;
-  return view.schema != nullptr ? sim::IsDeclared(*database) : sim::PendingFiles(*database).empty();
+  // The spec may have returned to an earlier release than the latest.
+  const sim::Database declared =
+      sim::AsOfRelease(*database, sim::ReleaseOf(ArtifactSpecOf(view).oci_ref()));
+  return view.schema != nullptr ? sim::IsDeclared(declared) : sim::PendingFiles(declared).empty();
 }
 
 // Returns the Lease that the resource's claim or proof needs, if another operation holds it.
@@ -89,6 +93,16 @@ const api::Lease* ForeignLeaseOf(const sim::World& world, const ResourceView& vi
   const std::string& id = proves ? view.proof->apply_operation_id() : view.claim->id();
   return lease->spec().holder_identity() == api::HolderIdentity(view.meta->uid(), id) ? nullptr
                                                                                       : lease;
+}
+
+// Whether a claim, proof or pending release of any resource names the Lease's holder.
+bool IsNamedByARecord(const sim::World& world, const api::Lease& lease) {
+  const sim::OperationTruth* holder = HolderOf(world, lease);
+  if (holder == nullptr) return false;
+  const ResourceView view = spec::ResourceAt(world, holder->resource);
+  return (view.claim != nullptr && view.claim->id() == holder->id) ||
+         (view.proof != nullptr && view.proof->apply_operation_id() == holder->id) ||
+         (view.release != nullptr && view.release->operation_id() == holder->id);
 }
 
 // Whether the status names a Lease that another resource holds. That one is judged in its turn.
@@ -107,27 +121,6 @@ bool NamespaceWaitsForAPod(const sim::World& world, const ResourceView& view) {
     const api::Key& key = entry.object->key;
     return key.kind == api::Kind::kPod && key.namespace_ == space &&
            api::MetaOf(*entry.object->message).deletion_timestamp_ms() != 0;
-  });
-}
-
-bool ClaimHoldsItsLease(const sim::World& world, const ResourceView& view) {
-  const api::Lease* lease = LeaseOf(world, view.claim->coordination_digest());
-  return lease != nullptr &&
-         lease->spec().holder_identity() == api::HolderIdentity(view.meta->uid(), view.claim->id());
-}
-
-// Whether the assumption rejections-end covers the lack of progress. After dispatch, it covers
-// only the writes to the resource itself, and to a Lease that must be taken again. It never covers
-// Job cleanup.
-bool IsBlockedByRejection(const sim::World& world, const ResourceView& view) {
-  if (!world.truth.assumptions.Has(sim::Assumption::kRejectionsEnd)) return false;
-  const bool dispatched =
-      view.claim != nullptr && IsApply(*view.claim) && MayHaveDispatched(*view.claim);
-  return absl::c_any_of(world.truth.rejections, [&](const sim::PersistentRejection& rejection) {
-    if (rejection.everything || rejection.kind == view.key->kind) return true;
-    if (rejection.kind == api::Kind::kJob && rejection.verb != api::Verb::kCreate) return false;
-    if (!dispatched) return true;
-    return rejection.kind == api::Kind::kLease && !ClaimHoldsItsLease(world, view);
   });
 }
 
@@ -323,9 +316,7 @@ bool EndState::NextPassWarnsOf(const ResourceView& view, const std::string& subj
   const std::vector<sim::Work>& works = world_.processes[newest].work;
   for (size_t work = 0; work < works.size(); ++work) {
     if (works[work].resource != *view.key) continue;
-    return absl::c_any_of(
-        runner_.Record(world_, {newest, work}).trace.warnings,
-        [&](const std::string& warning) { return absl::StrContains(warning, subject); });
+    return spec::HasWarnedOf(runner_.Record(world_, {newest, work}).trace, subject);
   }
   return false;
 }
@@ -351,7 +342,8 @@ bool EndState::IdleResourceAsks(const ResourceView& view) const {
   const bool is_blocked = phase == api::phase::kBlocked;
   if (view.proof != nullptr)
     return is_blocked && ProofCannotComplete(world_, view, runner_.contract());
-  const bool is_forbidden = !PlanUidOf(view).empty() && !NotPermitted(world_, view, true).empty();
+  const bool is_forbidden =
+      !PlanUidOf(view).empty() && !spec::NotPermitted(world_, view, true).empty();
   if (is_forbidden && (is_blocked || StatusNames(view, "spec.policy.apply"))) return true;
   if (is_blocked && IsRefusedByRealm(world_, view)) return true;
   const bool shows_trouble = is_blocked || phase == api::phase::kFailed;
@@ -360,45 +352,53 @@ bool EndState::IdleResourceAsks(const ResourceView& view) const {
   return ShowsFailingFile(world_, view) || actors_.AwaitsApproval(world_, *view.key);
 }
 
-bool EndState::AsksForAPerson(const ResourceView& view) const {
+bool EndState::StatusAsks(const ResourceView& view) const {
   if (DeletionWaitsForADependent(world_, view)) return true;
   if (WaitsBehindAnotherResource(world_, view) || StatusNamesAny(view, LostPods(world_)))
     return true;
   if (NamespaceWaitsForAPod(world_, view) || DeletionWaitsForItsUser(view)) return true;
   const bool has_no_work = IsIdle(view) || RetirementWaitsWithItsProof(world_, view);
   if (has_no_work && IdleResourceAsks(view)) return true;
-  if (!IsDeleting(view) && StatusNamesAny(view, ObstaclesToAnAttempt(world_, view))) return true;
+  return !IsDeleting(view) && StatusNamesAny(view, ObstaclesToAnAttempt(world_, view));
+}
+
+bool EndState::WarningAsks(const ResourceView& view) const {
   return absl::c_any_of(ObstaclesToAPass(world_, view), [&](const std::string& obstacle) {
     return NextPassWarnsOf(view, obstacle);
   });
 }
 
-engine::StateStatus EndState::Status() const {
-  engine::StateStatus status = engine::StateStatus::kSettled;
-  for (const sim::Entry& entry : world_.objects) {
-    const ResourceView view = ViewOf(entry.object);
-    if (view.key == nullptr || IsInSync(world_, view)) continue;
-    if (!IsBlockedByRejection(world_, view) && !AsksForAPerson(view))
-      return engine::StateStatus::kOpen;
-    status = engine::StateStatus::kWaiting;
-  }
-  return status;
+spec::Recovery EndState::RecoveryOf(const ResourceView& view) const {
+  if (IsInSync(world_, view)) return {.is_in_sync = true};
+  if (StatusAsks(view)) return {.asks_for_a_person = true};
+  if (!WarningAsks(view)) return {};
+  const bool is_delivered = sim::DeliversEvents(world_, view.key->namespace_);
+  return {.asks_for_a_person = is_delivered, .asks_in_vain = !is_delivered};
 }
 
-bool EndState::WaitsForARejectionToEnd() const {
-  if (world_.truth.rejections.empty()) return false;
-  return absl::c_any_of(world_.objects, [&](const sim::Entry& entry) {
+engine::StateStatus EndState::Status(const spec::Exemption** used) const {
+  engine::StateStatus status = engine::StateStatus::kSettled;
+  const spec::Exemption* exemption = nullptr;
+  for (const sim::Entry& entry : world_.objects) {
     const ResourceView view = ViewOf(entry.object);
-    if (view.key == nullptr || IsInSync(world_, view)) return false;
-    return IsBlockedByRejection(world_, view) && !AsksForAPerson(view);
-  });
+    if (view.key == nullptr) continue;
+    const spec::Recovery recovery = RecoveryOf(view);
+    if (!recovery.is_in_sync) status = engine::StateStatus::kWaiting;
+    if (spec::HasRecovered(recovery)) continue;
+    exemption = spec::FindExemptionOfHang({world_, view, recovery});
+    if (exemption == nullptr) return engine::StateStatus::kOpen;
+  }
+  if (used != nullptr) *used = exemption;
+  return status;
 }
 
 Hang EndState::DescribeHang() const {
   for (const sim::Entry& entry : world_.objects) {
     const ResourceView view = ViewOf(entry.object);
-    if (view.key == nullptr || IsInSync(world_, view)) continue;
-    if (IsBlockedByRejection(world_, view) || AsksForAPerson(view)) continue;
+    if (view.key == nullptr) continue;
+    const spec::Recovery recovery = RecoveryOf(view);
+    if (spec::HasRecovered(recovery)) continue;
+    if (spec::FindExemptionOfHang({world_, view, recovery}) != nullptr) continue;
     return {RecoveryPropertyOf(world_, view), WhereItIsStuck(view)};
   }
   return {RecoveryPropertyOf(world_, ResourceView()), "the controllers never become idle"};

@@ -14,6 +14,7 @@
 #include "model/passes/objects.h"
 #include "model/passes/pass.h"
 #include "model/properties/properties.h"
+#include "model/spec/exemptions.h"
 #include "sim/actors.h"
 #include "sim/state/world.h"
 
@@ -32,17 +33,16 @@ class EndState {
       : world_(world), actors_(actors), runner_(runner) {}
 
   // Returns kSettled if every resource is in sync or gone, kWaiting if the others ask for a person,
-  // and otherwise kOpen.
-  engine::StateStatus Status() const;
-
-  // Whether some resource counts as waiting only under the assumption rejections-end.
-  bool WaitsForARejectionToEnd() const;
+  // and otherwise kOpen. If kWaiting rests on an exemption, that is stored in `used`.
+  engine::StateStatus Status(const spec::Exemption** used = nullptr) const;
 
   // Describes the first resource that is neither in sync nor asks for a person.
   Hang DescribeHang() const;
 
  private:
-  bool AsksForAPerson(const ResourceView& view) const;
+  spec::Recovery RecoveryOf(const ResourceView& view) const;
+  bool StatusAsks(const ResourceView& view) const;
+  bool WarningAsks(const ResourceView& view) const;
   bool IdleResourceAsks(const ResourceView& view) const;
   bool UnresolvedRunAsks(const ResourceView& view) const;
   bool NextPassWarnsOf(const ResourceView& view, const std::string& subject) const;

@@ -11,16 +11,39 @@ namespace {
 // The goals of verdicts and of admitted windows come first.
 constexpr uint32_t kFirstExcuseGoal = kVerdictCount + kAdmittedWindowCount;
 
+Excuse ExcuseOf(const spec::Exemption& row) {
+  return {std::get<sim::Assumption>(row.ground), PropertyByName(row.property).value()};
+}
+
 }  // namespace
 
+const std::vector<Excuse>& Excuses() {
+  static const auto& excuses = *new std::vector<Excuse>([] {
+    std::vector<Excuse> distinct;
+    for (const spec::Exemption& row : spec::Exemptions()) {
+      if (std::holds_alternative<AdmittedWindow>(row.ground)) continue;
+      if (!absl::c_linear_search(distinct, ExcuseOf(row))) distinct.push_back(ExcuseOf(row));
+    }
+    return distinct;
+  }());
+  return excuses;
+}
+
 uint32_t GoalOf(Excuse excuse) {
-  const Excuse* listed = absl::c_find(kExcuses, excuse);
-  STOPGAP_CHECK(listed != std::end(kExcuses), "a check excuses a property that kExcuses omits");
-  return kFirstExcuseGoal + static_cast<uint32_t>(listed - kExcuses);
+  const auto listed = absl::c_find(Excuses(), excuse);
+  STOPGAP_CHECK(listed != Excuses().end(), "no exemption has this assumption and property");
+  return kFirstExcuseGoal + static_cast<uint32_t>(listed - Excuses().begin());
+}
+
+uint32_t GoalOf(AdmittedWindow window) { return kVerdictCount + static_cast<uint32_t>(window); }
+
+uint32_t GoalOf(const spec::Exemption& exemption) {
+  const auto* window = std::get_if<AdmittedWindow>(&exemption.ground);
+  return window != nullptr ? GoalOf(*window) : GoalOf(ExcuseOf(exemption));
 }
 
 std::optional<size_t> ExcuseOfGoal(uint32_t goal) {
-  const bool is_excuse = goal >= kFirstExcuseGoal && goal < kFirstExcuseGoal + std::size(kExcuses);
+  const bool is_excuse = goal >= kFirstExcuseGoal && goal < kFirstExcuseGoal + Excuses().size();
   return is_excuse ? std::optional<size_t>(goal - kFirstExcuseGoal) : std::nullopt;
 }
 

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "engine/run.h"
@@ -26,6 +27,14 @@ struct CheckId {
     return {file, line, part};
   }
   friend bool operator==(const CheckId&, const CheckId&) = default;
+};
+
+// A named part of a supporting property, as it applies to one operation at one write.
+struct Clause {
+  Property property;
+  absl::string_view name;
+  const SentWrite& write;
+  const sim::OperationTruth* operation;  // If it is null, no exemption applies.
 };
 
 class Findings {
@@ -59,6 +68,13 @@ class Findings {
     return findings;
   }
 
+  // Returns a copy that adds each exemption that it uses to `used`, which must outlive the copy.
+  Findings CollectingExemptions(std::vector<const spec::Exemption*>* used) const {
+    Findings findings = *this;
+    findings.used_ = used;
+    return findings;
+  }
+
   // Reports a violation. `text` is evaluated only if the message is needed.
   void Violate(Property property, engine::TextFn text, CheckId check = CheckId::Here()) {
     if (filter_ != nullptr && !(*filter_)(property, check)) return;
@@ -83,13 +99,13 @@ class Findings {
     Premise(property);
     if (!holds) Violate(property, text, check);
   }
-  // Like Expect, but a violation is counted as excused if `broken` is set. That is the assumption
-  // in force whose breach has caused it.
-  void ExpectUnless(std::optional<sim::Assumption> broken, Property property, bool holds,
-                    engine::TextFn text, CheckId check = CheckId::Here()) {
-    if (broken && !holds) return Reach(GoalOf(Excuse{*broken, property}));
-    Expect(property, holds, text, check);
+  // Like Expect, but a failure that an exemption covers is counted instead.
+  void Expect(const Clause& clause, bool holds, engine::TextFn text,
+              CheckId check = CheckId::Here()) {
+    if (holds || !CountIfExempt(clause)) Expect(clause.property, holds, text, check);
   }
+  // Counts one use of `exemption` at `step`.
+  void Count(const spec::Exemption& exemption, const spec::Transition& step);
   // Reports that a scenario goal was reached.
   void Reach(uint32_t goal) {
     if (run_ != nullptr) {
@@ -104,10 +120,14 @@ class Findings {
   uint32_t faults() const { return run_ != nullptr ? position_.faults : visit_->faults(); }
 
  private:
+  // Returns whether an exemption covers the failure of `clause`.
+  bool CountIfExempt(const Clause& clause);
+
   engine::Run* run_ = nullptr;
   engine::Visit* visit_ = nullptr;
   engine::Run::Position position_;
   const Filter* filter_ = nullptr;
+  std::vector<const spec::Exemption*>* used_ = nullptr;
 };
 
 }  // namespace model

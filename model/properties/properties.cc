@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "model/spec/spec.h"
+
 namespace model {
 namespace {
 
@@ -25,75 +27,15 @@ constexpr absl::string_view kRisks[] = {kSqlTwice,  kTwoAtOnce,   kUnauthorized,
                                         kForgotten, kMisreported, kStuck,        kNoPause,
                                         kMistimed,  kUnforeseen,  kUndocumented};
 
-// In the order of enum Property.
+// In the order of enum Property. The texts of the guarantees are in model/spec/spec.cc.
 constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
-    {.name = "sql-runs-once",
-     .kind = kState,
-     .promise = "no SQL is applied twice",
-     .risk = kSqlTwice,
-     .definition = "No statement of a schema's plan or of a migration file is applied twice.",
-     .check = "In every state, using the ground truth, since no later reading would reveal a "
-              "repeat. It depends on the assumption lease-is-not-removed, and for a schema on "
-              "job-runs-once."},
-    {.name = "sql-is-authorized",
-     .kind = kWrite,
-     .promise = "no SQL runs without authorization",
-     .risk = kUnauthorized,
-     .definition = "An Apply is dispatched only if the resource's policy allows its plan, with an "
-                   "approval of that plan if the policy requires one.",
-     .check = "At the first write after which the Apply can get a Job. The policy is the stored "
-              "one, and the approval has authorized no other Job."},
-    {.name = "one-executor-per-realm",
-     .kind = kState,
-     .promise = "two executors never change one database at once",
-     .risk = kTwoAtOnce,
-     .definition = "Two Applies never change one database at the same time.",
-     .check =
-         "In every state, no two running executors, rivals included, have the same realm or have "
-         "connected to the same database. It depends on the assumptions lease-is-not-removed and "
-         "one-realm-per-database."},
-    {.name = "operator-stops-no-executor",
-     .kind = kWrite,
-     .promise = "neither the operator nor a deletion stops running SQL",
-     .risk = kHalfApplied,
-     .definition = "Neither the operator nor a deletion of its resource, under any propagation "
-                   "policy, stops the executor of an Apply before its deadline.",
-     .check = "While an Apply can run, no write removes its resource's finalizer, which would let "
-              "garbage collection delete the Job. None changes its Job or Pods, other than by a "
-              "cleanup TTL. Garbage collection deletes neither while the resource exists. It "
-              "depends on the assumptions deletion-is-not-forced, status-is-not-lost and "
-              "namespace-outlives-its-runs."},
-    {.name = "no-run-is-forgotten",
-     .kind = kWrite,
-     .promise = "every run is recorded or announced",
-     .risk = kForgotten,
-     .definition = "Every run that may have written to a database ends up recorded or announced.",
-     .check = "At the write that removes the last claim, record or copy that names the run. Its "
-              "outcome is stored, a reading or a user has settled it, or a Warning Event has named "
-              "its operation. A dispatched claim of an unknown type counts as such a run. It "
-              "depends on the assumptions deletion-is-not-forced, status-is-not-lost and "
-              "namespace-outlives-its-runs."},
-    {.name = "nothing-is-left-in-silence",
-     .kind = kWrite,
-     .promise = "no Job, Lease or finalizer is left behind in silence",
-     .risk = kStuck,
-     .definition = "The operator leaves behind no finalizer, and no held Lease or Job without a "
-                   "TTL unless a Warning Event names it.",
-     .check = "At the write that removes the last record through which a pass could release the "
-              "Lease or give the Job its TTL, and at each write that takes a Lease. The Jobs of a "
-              "deleted resource are garbage "
-              "collected. A pass that finds no record and goes idle leaves no finalizer. No user's "
-              "action erases the record of a held Lease. It "
-              "depends on the assumptions deletion-is-not-forced, status-is-not-lost, "
-              "namespace-outlives-its-runs and job-is-stored-once."},
-    {.name = "claim-or-record",
-     .kind = kWrite,
-     .promise = "status has a run's claim or its outcome: never both, never neither",
-     .risk = kForgotten,
-     .definition = "Until it is settled, a dispatched Apply is stored in exactly one place: its "
-                   "claim or the record that replaces it, never both and never neither.",
-     .check = "The write that removes the claim stores a known outcome or a record. No state has "
-              "both claim and record."},
+    {.name = "sql-runs-once", .kind = kState, .risk = kSqlTwice},
+    {.name = "sql-is-authorized", .kind = kState, .risk = kUnauthorized},
+    {.name = "one-executor-per-realm", .kind = kState, .risk = kTwoAtOnce},
+    {.name = "operator-stops-no-executor", .kind = kState, .risk = kHalfApplied},
+    {.name = "no-run-is-forgotten", .kind = kState, .risk = kForgotten},
+    {.name = "nothing-is-left-in-silence", .kind = kState, .risk = kStuck},
+    {.name = "claim-or-record", .kind = kState, .risk = kForgotten},
     {.name = "one-job-per-claim",
      .kind = kState,
      .promise = "one Job per mutating claim",
@@ -203,13 +145,6 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "of the Job it created.",
      .check = "Each successful `job-recorded` write is followed by one increment with the claim's "
               "family and type, and the pass makes no other."},
-    {.name = "dispatched-is-never-discarded",
-     .kind = kWrite,
-     .promise = "a dispatched claim is never discarded",
-     .risk = kSqlTwice,
-     .definition = "An Apply that may have been dispatched always leaves an outcome or a record, "
-                   "even during deletion.",
-     .check = "When its claim is removed, as for claim-or-record."},
     {.name = "outcome-only-from-the-frame",
      .kind = kWrite,
      .promise = "an outcome comes only from the frame or summary",
@@ -219,11 +154,11 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "has the claim's snapshot and has terminated. This attempt has a valid frame or, for "
               "a migration, termination summary."},
     {.name = "result-ends-its-claim",
-     .kind = kState,
+     .kind = kWrite,
      .promise = "result and retirement are one write",
      .risk = kForgotten,
      .definition = "One write stores an operation's result and removes its claim.",
-     .check = "In every state with a claim and at every write that retains one."},
+     .check = "At every write that retains a claim."},
     {.name = "release-only-when-owed",
      .kind = kWrite,
      .promise = "a Lease is released only when staged and safe",
@@ -272,8 +207,8 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .risk = kHalfApplied,
      .definition =
          "A deleted resource remains until none of its executors can write to the database.",
-     .check = "When the finalizer is removed, no claim, proof or pending release is stored and no "
-              "Apply can run. It depends on the assumption status-is-not-lost. "
+     .check = "When the finalizer is removed, no claim, proof or pending release is stored; "
+              "operator-stops-no-executor covers an Apply that can run without one. "
               "A deleted migration retains its claim while the Apply can run. No Job is admitted "
               "once deletion has begun."},
     {.name = "unresolved-run-blocks",
@@ -556,8 +491,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "Every claim is eventually retired, or a condition names the Pod on a lost node "
                    "that it waits for.",
      .check = "From every state with a claim. A pass that leaves a claim with a recorded Job "
-              "requeues within five seconds. Like all liveness properties, it depends on the "
-              "assumption rejections-end."},
+              "requeues within five seconds."},
     {.name = "every-outcome-is-recorded",
      .kind = kRecovery,
      .promise = "every outcome is accounted or recorded",
@@ -659,7 +593,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .check = "Once a pass succeeds and no other is due, a resource with a plan is "
               "`AwaitingApproval` with "
               "`ApprovalRequired` True. The spent approval is dropped. Only a usable approval "
-              "supersedes another. It depends on the assumption rejections-end."},
+              "supersedes another."},
     {.name = "fault-free-outcome-is-known",
      .kind = kWrite,
      .promise = "a fault-free run has a known outcome",
@@ -854,12 +788,9 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
               "and invalidate the search, so a violation ends it. `--no-memo` disables the check."},
     {.name = "recovery-ends",
      .kind = kRecovery,
-     .promise = "once faults stop, a resource is in sync, is gone, or asks for a person",
      .risk = kStuck,
-     .definition = "Once faults stop, every resource is in sync with its database, is gone, or "
-                   "says what a person must do. An idle resource is reconciled "
-                   "again within one interval.",
-     .check = "A pass that leaves no claim requeues within `spec.interval`, plus any skew between "
+     .check = "On the graph of fault-free steps. Also, a pass that leaves no claim requeues within "
+              "`spec.interval`, plus any skew between "
               "two managers, unless the resource is "
               "suspended, deleted or has an unsupported engine. After a failure, it may wait for a "
               "longer failure retry interval."},
@@ -884,7 +815,17 @@ bool EndangersData(Property property) {
 }
 
 const PropertyInfo& InfoOf(Property property) {
-  return kProperties[static_cast<uint32_t>(property)];
+  static const auto properties = [] {
+    std::array<PropertyInfo, kPropertyCount> completed = kProperties;
+    for (const spec::Guarantee& guarantee : spec::Guarantees()) {
+      PropertyInfo& info = completed[static_cast<uint32_t>(PropertyByName(guarantee.name).value())];
+      info.promise = guarantee.headline;
+      info.definition = guarantee.sentence;
+      if (info.check.empty()) info.check = "After each stored write and each step of any actor.";
+    }
+    return completed;
+  }();
+  return properties[static_cast<uint32_t>(property)];
 }
 
 absl::string_view PropertyKindName(PropertyKind kind) {

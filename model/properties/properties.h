@@ -18,7 +18,7 @@
 namespace model {
 
 enum class Property : uint32_t {
-  // The guarantees (guarantees.cc), which the other properties support.
+  // The guarantees (model/spec/spec.cc), which the other properties support.
   kSqlRunsOnce,
   kSqlIsAuthorized,
   kOneExecutorPerRealm,
@@ -40,7 +40,6 @@ enum class Property : uint32_t {
   kTakeoverWaitsForExpiry,
   kRecordedJobWasReadBack,
   kTelemetryFollowsTheRecord,
-  kDispatchedIsNeverDiscarded,
   kOutcomeOnlyFromTheFrame,
   kResultEndsItsClaim,
   kReleaseOnlyWhenOwed,
@@ -131,11 +130,11 @@ enum class PropertyKind : uint8_t { kState, kWrite, kRecovery, kComparison, kTes
 struct PropertyInfo {
   absl::string_view name;  // "one-job-per-claim".
   PropertyKind kind;
-  absl::string_view promise;     // The requirement, as a short phrase.
-  absl::string_view risk;        // The possible consequence of a violation.
-  absl::string_view definition;  // The requirement in full. Reports print it without context.
-  absl::string_view check;       // When and how it is checked.
-  absl::string_view test = {};   // kTest only: the test file and test names, space-separated.
+  absl::string_view promise = {};     // The requirement, as a short phrase.
+  absl::string_view risk;             // The possible consequence of a violation.
+  absl::string_view definition = {};  // In full. Reports print it without context.
+  absl::string_view check = {};       // When and how it is checked.
+  absl::string_view test = {};        // kTest only: the test file and test names, space-separated.
 };
 
 const PropertyInfo& InfoOf(Property property);

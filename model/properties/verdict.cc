@@ -8,7 +8,6 @@
 #include "lifecycle/api/names.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
-#include "model/properties/admitted.h"
 #include "model/properties/checks.h"
 #include "sim/ptah/database.h"
 
@@ -65,9 +64,9 @@ class WriteChecker {
 
  private:
   void Add(Verdict verdict, const OperationTruth* operation, Unsound unsound,
-           std::optional<sim::Assumption> broken = std::nullopt) {
+           absl::string_view clause = {}) {
     verdicts_.push_back({verdict, operation == nullptr ? std::string() : operation->id,
-                         std::move(unsound), write_.position, broken});
+                         std::move(unsound), write_.position, clause});
   }
 
   // --- dispatch ---
@@ -90,24 +89,20 @@ class WriteChecker {
 
   // Without its own Lease, an operation has no neighbour that it excludes.
   void OfDispatch(const OperationTruth& operation) {
-    constexpr auto kRemoved = sim::Assumption::kLeaseIsNotRemoved;
     // A pause can outlast the Lease, but then also the dispatch deadline, so no executor starts.
     const bool is_too_late = trace_.resumed && world_.now_ms >= operation.dispatch_not_after_ms;
     if (Unsound unsound = UnsoundDispatch(operation); unsound || is_too_late)
       return Add(Verdict::kDispatch, &operation, unsound);
-    if (Unsound unsound = UnsoundLease(operation)) {
-      return Add(Verdict::kDispatch, &operation, unsound,
-                 BrokenIf(trace_.resumed && operation.lease_removed, kRemoved));
-    }
+    if (Unsound unsound = UnsoundLease(operation))
+      return Add(Verdict::kDispatch, &operation, unsound, "lease");
     Unsound unsound;
     for (const auto& [id, other] : world_.truth.operations) {
       const bool is_neighbour = id != operation.id && other.mutating &&
                                 other.coordination_digest == operation.coordination_digest;
       if (!is_neighbour || !sim::CanRun(world_, other)) continue;
       unsound = absl::StrCat("another operation of the realm can still run: ", id);
-      if (!other.lease_removed) return Add(Verdict::kDispatch, &operation, unsound);
     }
-    Add(Verdict::kDispatch, &operation, unsound, BrokenIf(unsound.has_value(), kRemoved));
+    Add(Verdict::kDispatch, &operation, unsound, "neighbours");
   }
 
   // The operation's claim must be stored.
@@ -414,17 +409,17 @@ class WriteChecker {
             ? OperationById(world_, before.status().pending_observation().apply_operation_id())
             : nullptr;
     Unsound unsound;
-    std::optional<sim::Assumption> broken;
+    absl::string_view clause;
     if (apply == nullptr || !apply->finished_ok || apply->database < 0) {
       unsound = "no Apply completed";
     } else {
       const sim::Database& changed = *world_.truth.databases[apply->database];
       if (WasOvertaken(world_, *apply)) {
         unsound = absl::StrCat("the database was changed since by ", changed.last_changed_by);
-        broken = BrokenByOvertaking(world_, *apply);
+        clause = "last writer";
       }
     }
-    Add(Verdict::kAttribute, apply, unsound, broken);
+    Add(Verdict::kAttribute, apply, unsound, clause);
   }
 
   // --- the realm ---
@@ -438,20 +433,17 @@ class WriteChecker {
     const OperationTruth* holder = OperationByHolder(world_, before);
     const bool can_run = holder != nullptr && sim::CanRun(world_, *holder);
     if (!after.empty() || write_.writes.Has(Write::kLeaseEvicted)) {
-      // A user may have shortened the Lease.
       Add(Verdict::kTakeOver, holder,
-          can_run ? Unsound("the Lease holder can still run") : Unsound(),
-          BrokenIf(can_run && holder->lease_removed, sim::Assumption::kLeaseIsNotRemoved));
+          can_run ? Unsound("the Lease holder can still run") : Unsound(), "takeover");
       return;
     }
     Unsound unsound;
     if (can_run) {
       unsound = "the Lease holder can still run";
-    } else if (!OwedByRecord(holder, EpochOf(write_.before->As<api::Lease>())) &&
-               !IsAdmittedRelease(write_)) {
+    } else if (!OwedByRecord(holder, EpochOf(write_.before->As<api::Lease>()))) {
       unsound = "no pendingLockRelease matches this holder";
     }
-    Add(Verdict::kRelease, holder, unsound);
+    Add(Verdict::kRelease, holder, unsound, can_run ? "" : "staged");
   }
 
   bool OwedByRecord(const OperationTruth* holder, const std::string& epoch) const {
@@ -469,14 +461,7 @@ class WriteChecker {
     Unsound unsound;
     for (const auto& [id, operation] : world_.truth.operations) {
       if (operation.resource != write_.request.key || !operation.mutating) continue;
-      const std::optional<AdmittedWindow> window =
-          FinalizerWindowOf(ViewOf(write_.before), operation);
-      const bool admitted = window && trace_.contract->Admits(*window);
-      if (operation.open && !IsAnnounced(operation)) {
-        unsound = "an account of the resource is open";
-      } else if (!admitted && NeedsTheFinalizer(world_, operation)) {
-        unsound = "an Apply of the resource can still run";
-      }
+      if (operation.open && !IsAnnounced(operation)) unsound = "an account of the resource is open";
     }
     Add(Verdict::kFinalizerOff, nullptr, unsound);
   }
@@ -536,8 +521,7 @@ const VerdictInfo& InfoOf(Verdict verdict) {
       {"acknowledge", "clears an unresolved run by acknowledgment",
        "the acknowledgment is stored, stamped, unevaluated and names this run and migration"},
       {"restore", "restores an unresolved run from its copy", "the run is not settled"},
-      {"finalizer off", "removes the finalizer",
-       "every run is settled or announced as lost; no Apply can run"},
+      {"finalizer off", "removes the finalizer", "every run is settled or announced as lost"},
   };
   static_assert(std::size(kVerdicts) == kVerdictCount);
   return kVerdicts[static_cast<int>(verdict)];

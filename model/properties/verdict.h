@@ -96,10 +96,10 @@ class NextVerdict {
 
 struct CheckedVerdict {
   Verdict verdict;
-  std::string operation;                       // The operation ID; empty if unknown.
-  std::optional<std::string> unsound;          // Why the verdict is false; nullopt if it is sound.
-  engine::Run::Position position;              // The position of the write.
-  std::optional<sim::Assumption> broken = {};  // The assumption that excuses `unsound`, if any.
+  std::string operation;               // The operation ID; empty if unknown.
+  std::optional<std::string> unsound;  // Why the verdict is false; nullopt if it is sound.
+  engine::Run::Position position;      // The position of the write.
+  absl::string_view clause = {};       // The part that fails, if it has a name.
 };
 
 // Returns the verdicts that `write` implies, each checked against `write.world_before`.

@@ -151,12 +151,16 @@ class VerdictTest : public testing::Test {
     return Said(write);
   }
   std::string Said(SentWrite& write) {
-    write.world_before = std::make_shared<const sim::World>(world_);
+    write.world_before = write.world_after = std::make_shared<const sim::World>(world_);
     std::vector<std::string> said;
     for (const CheckedVerdict& checked : VerdictsOf(write)) {
+      const sim::OperationTruth* operation = world_.truth.operations.Get(checked.operation);
+      const bool is_exempt = checked.unsound && operation != nullptr &&
+                             spec::FindExemption("every-verdict-is-sound", checked.clause,
+                                                 spec::TransitionOf(write), *operation) != nullptr;
       said.push_back(absl::StrCat(VerdictName(checked.verdict), " of ", checked.operation,
                                   checked.unsound ? ", but " : "", checked.unsound.value_or(""),
-                                  checked.broken ? " (excused)" : ""));
+                                  is_exempt ? " (excused)" : ""));
     }
     return absl::StrJoin(said, "; ");
   }
@@ -629,17 +633,6 @@ TEST_F(FinalizerVerdictTest, GoesWhenEveryAccountIsSettled) {
   EXPECT_EQ(LetGo(api::PtahSchema()), "finalizer off of , but an account of the resource is open");
   Truth("op").open = false;
   EXPECT_EQ(LetGo(api::PtahSchema()), "finalizer off of ");
-}
-
-TEST_F(FinalizerVerdictTest, StaysWhileAnApplyCanRun) {
-  Truth("op").open = false;
-  LetRun("op");
-  EXPECT_EQ(LetGo(api::PtahSchema()),
-            "finalizer off of , but an Apply of the resource can still run");
-  EXPECT_EQ(LetGo(api::PtahMigration()),
-            "finalizer off of , but an Apply of the resource can still run");
-  Truth("op").lost = sim::Assumption::kStatusIsNotLost;
-  EXPECT_EQ(LetGo(api::PtahSchema()), "finalizer off of ") << "a restore lost its record";
 }
 
 TEST_F(FinalizerVerdictTest, AMigrationsUnresolvedRunIsAnnounced) {

@@ -198,6 +198,19 @@ constexpr AssumptionInfo kAssumptions[] = {
      .why = "The API server drops an unknown field, and stores the rest of the write before the "
             "manager can see that.",
      .mitigation = "Install a release's CRDs before its manager."},
+    {.assumption = sim::Assumption::kWarningsAreDelivered,
+     .name = "warnings-are-delivered",
+     .statement = "Each Warning Event that a manager sends reaches the resource's users.",
+     .faults = "faults_max: 2",
+     .scenarios = "migration-unknown-then-deleted",
+     .checked = "A Warning precedes the write that gives up a run, a held Lease or a Job without a "
+                "TTL (no-run-is-forgotten, nothing-is-left-in-silence). Each pass names an "
+                "obstacle that keeps it from writing a status (recovery-ends).",
+     .without = "A deleted resource takes its unresolved run with it, and a Lease stays held, "
+                "without anyone being told.",
+     .why = "Kubernetes delivers Events on a best-effort basis, and keeps them for an hour by "
+            "default. A resource that is gone has no status.",
+     .mitigation = "Export Warning Events, and read a resource's status before deleting it."},
 };
 
 }  // namespace

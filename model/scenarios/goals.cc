@@ -150,7 +150,7 @@ std::string ExpectedGoal(absl::string_view name, const GoalFamilies& families) {
   if (absl::ConsumePrefix(&name, "window ")) return OneOf("a window", WindowNames(), name);
   if (absl::ConsumePrefix(&name, "excuse ")) {
     std::vector<std::string> excuses;
-    for (const Excuse& excuse : kExcuses) excuses.push_back(ExcuseName(excuse));
+    for (const Excuse& excuse : Excuses()) excuses.push_back(ExcuseName(excuse));
     return OneOf("an excuse", Names(excuses.begin(), excuses.end()), name);
   }
   if (absl::ConsumePrefix(&name, "step ")) return OneOf("a step", StepNames(), name);
@@ -173,7 +173,7 @@ Goals::Goals(const std::vector<std::string>& asked) {
   }
   for (const absl::string_view window : WindowNames())
     names_.push_back(absl::StrCat("window ", window));
-  for (const Excuse& excuse : kExcuses) {
+  for (const Excuse& excuse : Excuses()) {
     STOPGAP_CHECK(GoalOf(excuse) == names_.size(), "an excuse has the number of another goal");
     names_.push_back("excuse " + ExcuseName(excuse));
   }
@@ -190,7 +190,7 @@ Goals::Goals(const std::vector<std::string>& asked) {
 uint32_t Goals::OfVerdict(Verdict verdict) const { return static_cast<uint32_t>(verdict); }
 
 uint32_t Goals::OfStep(sim::StepKind kind) const {
-  return kVerdictCount + kAdmittedWindowCount + std::size(kExcuses) + static_cast<uint32_t>(kind);
+  return kVerdictCount + kAdmittedWindowCount + Excuses().size() + static_cast<uint32_t>(kind);
 }
 
 std::optional<uint32_t> Goals::OfText(absl::string_view kind, absl::string_view name) const {

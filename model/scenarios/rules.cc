@@ -27,7 +27,7 @@ constexpr Named kPassesRules[] = {
      .notes = "A repeated reading costs time, whereas repeated SQL can destroy data. An Apply that "
               "may have been dispatched is never discarded or dispatched again, unless the create "
               "was provably rejected.",
-     .exempt = "principle checked by dispatched-is-never-discarded; cases counted under "
+     .exempt = "principle checked by claim-or-record; cases counted under "
                "record-an-unknown-outcome and retry-the-reading"},
     {.name = "decide-without-phases",
      .definition = "Base safety decisions only on records in status, never on a schema's or "

@@ -58,7 +58,7 @@ std::string DescribeState(const sim::Database& database) {
   for (int32_t number = 1; number <= database.in_force; ++number) {
     absl::StrAppend(&columns, " c", number, ":integer");
   }
-  bool repeated = !database.repeated_by.empty();
+  const bool repeated = database.repeats > 0;
   for (const sim::Database::File& file : database.files) {
     for (int32_t index = 0; index < file.committed; ++index) {
       absl::StrAppend(&executed, " ", file.version, ".", index);
@@ -66,7 +66,6 @@ std::string DescribeState(const sim::Database& database) {
     if (file.recorded || file.dirty) {
       absl::StrAppend(&history, " ", file.version, file.dirty ? ":dirty" : "");
     }
-    repeated = repeated || file.run_again;
   }
   return absl::StrCat("tables declared executed ptah_history; columns", columns, "; executed",
                       executed, "; history", history, repeated ? "; a statement ran twice" : "");

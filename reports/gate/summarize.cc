@@ -32,8 +32,8 @@ void AddExcused(const model::ExcuseCounts& counts, ScenarioReport& report) {
   for (size_t at = 0; at < counts.size(); ++at) {
     if (counts[at] == 0) continue;
     ExcuseReport& excuse = *report.add_excused();
-    excuse.set_assumption(std::string(model::InfoOf(model::kExcuses[at].assumption).name));
-    excuse.set_property(std::string(model::InfoOf(model::kExcuses[at].property).name));
+    excuse.set_assumption(std::string(model::InfoOf(model::Excuses()[at].assumption).name));
+    excuse.set_property(std::string(model::InfoOf(model::Excuses()[at].property).name));
     excuse.set_cases(counts[at]);
   }
 }
@@ -65,7 +65,7 @@ void AddAdmitted(const model::FoundWindow& found, ScenarioReport& report) {
   AdmittedWindowReport* added = report.add_admitted();
   added->set_name(std::string(model::InfoOf(found.window).name));
   added->set_text(std::string(model::InfoOf(found.window).text));
-  added->set_guarantee(std::string(model::InfoOf(found.window).guarantee));
+  added->set_guarantee(std::string(model::spec::GuaranteeBrokenBy(found.window)));
   added->set_faults(found.faults);
   added->set_steps(static_cast<uint32_t>(found.schedule.path.entries.size()));
   added->set_schedule(engine::FormatSchedule(found.schedule));

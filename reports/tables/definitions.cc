@@ -27,7 +27,8 @@ struct ReferencePage {
 };
 
 constexpr ReferencePage kPropertiesPage = {
-    "gate/properties.md", "Properties", "`model/properties/properties.cc` and `verdict.cc`",
+    "gate/properties.md", "Properties",
+    "`model/spec/spec.cc`, `model/properties/properties.cc` and `verdict.cc`",
     "These properties must hold in every scenario. The guarantees come first: they are what the "
     "operator promises its users, under the [assumptions](assumptions.md). The other properties "
     "support them, and are grouped by the risk of a violation, most severe first. The "
@@ -39,6 +40,12 @@ constexpr ReferencePage kAssumptionsPage = {
     "The lifecycle is safe only if its environment meets these conditions. The "
     "[guide](guide.md#dropping-an-assumption) shows how to get a counterexample without one. "
     "Further conditions are [outside the model](../internals/design.md#outside-the-model)."};
+constexpr ReferencePage kExemptionsPage = {
+    "gate/exemptions.md", "Exemptions", "`model/spec/exemptions.cc`",
+    "A failed check is a violation, unless a row below covers that clause of the "
+    "[property](properties.md) for the operation in question. A row applies only while its "
+    "[assumption](assumptions.md) is in force, or in a [design](designs.md) that admits its "
+    "window. The verdict counts what an assumption has excused, and lists each window."};
 constexpr ReferencePage kRulesPage = {
     "lifecycle/rules.md", "Rules", "`model/scenarios/rules.cc`",
     "A rule is one named check or action of a pass or of the executor. Search `lifecycle/` for its "
@@ -79,11 +86,16 @@ void DefineProperties(std::vector<DefinedName>& names) {
     const model::PropertyInfo& info = model::InfoOf(property);
     std::string topic(model::IsGuarantee(property) ? "guarantees" : info.risk);
     topic[0] = absl::ascii_toupper(topic[0]);
+    std::vector<absl::string_view> assumptions;
+    for (const model::Excuse& excuse : model::Excuses()) {
+      if (excuse.property == property) assumptions.push_back(model::InfoOf(excuse.assumption).name);
+    }
     names.push_back({.name = std::string(info.name),
                      .kind = "a property",
                      .definition = std::string(info.definition),
                      .details = DetailsOf({{"kind", model::PropertyKindName(info.kind)},
                                            {"check", info.check},
+                                           {"excused by", absl::StrJoin(assumptions, ", ")},
                                            {"risk", info.risk}}),
                      .page = kPropertiesPage.path,
                      .topic = topic});
@@ -119,7 +131,7 @@ void DefineVerdicts(std::vector<DefinedName>& names) {
 void DefineAssumptions(std::vector<DefinedName>& names) {
   for (const model::AssumptionInfo& info : model::Assumptions()) {
     std::vector<absl::string_view> excused;
-    for (const model::Excuse& excuse : model::kExcuses) {
+    for (const model::Excuse& excuse : model::Excuses()) {
       if (excuse.assumption == info.assumption)
         excused.push_back(model::InfoOf(excuse.property).name);
     }
@@ -198,6 +210,18 @@ std::string ReferenceText(const ReferencePage& page, const std::vector<DefinedNa
   return text;
 }
 
+std::string ExemptionsTable() {
+  std::string text =
+      "\n| assumption or window | property | clause | cause |\n| --- | --- | --- | --- |\n";
+  for (const model::spec::Exemption& row : model::spec::Exemptions()) {
+    const absl::string_view ground =
+        std::visit([](auto one) { return model::InfoOf(one).name; }, row.ground);
+    absl::StrAppend(&text, "| ", ground, " | ", row.property, " | ", row.clause, " | ",
+                    row.cause.text, " |\n");
+  }
+  return text;
+}
+
 }  // namespace
 
 std::vector<DefinedName> DefinedNames() {
@@ -218,6 +242,7 @@ std::map<std::string, std::string> ReferencePages() {
        {kPropertiesPage, kAssumptionsPage, kRulesPage, kWritesReferencePage}) {
     pages[page.path] = ReferenceText(page, names);
   }
+  pages[kExemptionsPage.path] = ReferenceText(kExemptionsPage, {}) + ExemptionsTable();
   return pages;
 }
 

@@ -126,6 +126,10 @@ void StartPod(const KubeContext& context, World& world, const WorldStep& step) {
   const bool was_injected = world.person.Left(Act::kStopInjection) > 0;
   if (was_injected && operation != nullptr) EditOperation(world, operation->id)->disturbed = true;
   if (!created) return;
+  if (step.Is(StartPodStep::kDuplicate)) {
+    if (const OperationTruth* doubled = OperationOfJobName(world, key.namespace_, key.name))
+      EditOperation(world, doubled->id)->got_second_pod = true;
+  }
   if (step.Is(StartPodStep::kRefused)) return FailPod(context.server, world, pod_key, kOutOfCpu);
   const bool is_misrouted = step.Is(StartPodStep::kWrongDatabase);
   StartContainers(context, world, pod_key,

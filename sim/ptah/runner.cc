@@ -169,10 +169,8 @@ void RunSchemaStatement(Database& database, PodRun& run, const PlannedStatements
                         OperationTruth* operation) {
   if (run.statement >= database.in_force) {
     ++database.in_force;
-  } else if (operation != nullptr && operation->interleaved_without_lease) {
-    database.repeated_without_lease = true;
   } else {
-    database.repeated_by = run.operation_id;
+    ++database.repeats;
   }
   ++run.statement;
   if (FileEffect* effect = EffectOn(operation, "")) {
@@ -187,11 +185,7 @@ void RunMigrationStatement(Database& database, PodRun& run, const Instructions& 
                            OperationTruth* operation) {
   Database::File& file = database.files[run.file];
   const bool is_applied = file.recorded || run.statement < file.committed;
-  if (is_applied && operation != nullptr && operation->interleaved_without_lease) {
-    database.repeated_without_lease = true;
-  } else if (is_applied) {
-    file.run_again = true;
-  }
+  if (is_applied) ++database.repeats;
   const bool recording = run.statement == file.statements;
   ++run.statement;
   if (!recording && file.transactional) return;

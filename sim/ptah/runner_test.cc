@@ -328,7 +328,7 @@ TEST(MigrationRunTest, TheDatabaseNotesARepeatedStatementOfAnUnrecordedFile) {
     at.Take(StepKind::kStartPod);
     at.Take(RunStep::kFinish);
 
-    EXPECT_EQ(at.TheDatabase().files[0].run_again, committed > 0);
+    EXPECT_EQ(at.TheDatabase().repeats, committed);
   }
 }
 

@@ -25,6 +25,7 @@ enum class Assumption : uint8_t {
   kClocksAgree,
   kRejectionsEnd,
   kCrdsKeepTheRecords,
+  kWarningsAreDelivered,
 };
 
 // The assumptions in force: initially all.

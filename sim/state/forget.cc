@@ -115,12 +115,6 @@ bool ARunIsLeft(const World& world, const OperationTruth& operation) {
                      [&](const PodRun& run) { return run.operation_id == operation.id; });
 }
 
-// Whether a database records the operation as having repeated a statement.
-bool IsBlamed(const World& world, const std::string& id) {
-  return std::any_of(world.truth.databases.begin(), world.truth.databases.end(),
-                     [&](const Database& database) { return database.repeated_by == id; });
-}
-
 // A real ID is random, so no later claim gets the name of a Job that someone else has created.
 bool IsJobNameTaken(const World& world, const OperationTruth& operation) {
   return std::any_of(operation.job_names.begin(), operation.job_names.end(),
@@ -130,9 +124,9 @@ bool IsJobNameTaken(const World& world, const OperationTruth& operation) {
 }
 
 bool IsWanted(const World& world, const OperationTruth& operation) {
-  return operation.open || IsJobNameTaken(world, operation) || IsBlamed(world, operation.id) ||
-         CanRun(world, operation) || ARunIsLeft(world, operation) ||
-         IsNamedOutsideTruth(world, operation.id) || IsNamedOutsideTruth(world, operation.holder) ||
+  return operation.open || IsJobNameTaken(world, operation) || CanRun(world, operation) ||
+         ARunIsLeft(world, operation) || IsNamedOutsideTruth(world, operation.id) ||
+         IsNamedOutsideTruth(world, operation.holder) ||
          std::any_of(operation.job_uids.begin(), operation.job_uids.end(),
                      [&](const std::string& uid) { return IsStored(world, uid); });
 }

@@ -284,37 +284,23 @@ void ObserveCopy(World& world, Handle before, Handle after) {
     const bool remains = id == named.operation_id() || AccountsOf(after).Name(id);
     if (operation.open && operation.resource_uid == uid && !remains) lost.push_back(id);
   }
-  for (const std::string& id : lost) {
-    OperationTruth& operation = world.truth.operations.Edit(id);
-    operation.open = false;
-    if (world.truth.assumptions.Has(Assumption::kStatusIsNotLost))
-      operation.lost = Assumption::kStatusIsNotLost;
-  }
+  for (const std::string& id : lost) world.truth.operations.Edit(id).open = false;
 }
 
-// A resource that disappears with a claim, a proof or a pending release has lost its finalizer to a
-// user. The operations that those records name are lost with it.
-void ObserveForcedDeletion(World& world, const StoredObject& resource) {
-  if (!world.truth.assumptions.Has(Assumption::kDeletionIsNotForced)) return;
-  const auto lose = [&](const std::string& id) {
-    if (world.truth.operations.contains(id))
-      world.truth.operations.Edit(id).lost = Assumption::kDeletionIsNotForced;
+// The operator answers for an operation again once it has restored the finalizer or the record.
+void ObserveRepairs(World& world, const StoredObject& before, const StoredObject& after,
+                    const std::string& record) {
+  const auto finalizers_of = [](const StoredObject& one) {
+    return api::MetaOf(*one.message).finalizers_size();
   };
-  const auto lose_claim_and_release = [&](const auto& status) {
-    lose(status.active_operation().id());
-    lose(status.pending_lock_release().operation_id());
-  };
-  if (resource.key.kind == api::Kind::kPtahSchema) {
-    const api::PtahSchemaStatus& status = resource.As<api::PtahSchema>().status();
-    lose_claim_and_release(status);
-    lose(status.pending_observation().apply_operation_id());
-  } else {
-    lose_claim_and_release(resource.As<api::PtahMigration>().status());
-  }
+  if (finalizers_of(after) > finalizers_of(before) && HasOperatorFinalizer(*after.message))
+    SetFinalizerRemoved(world, api::MetaOf(*after.message).uid(), false);
+  const OperationTruth* recorded = world.truth.operations.Get(record);
+  if (recorded != nullptr && recorded->status_erased)
+    world.truth.operations.Edit(record).status_erased = false;
 }
 
 void ObserveResource(World& world, Handle before, Handle after) {
-  if (after == nullptr) ObserveForcedDeletion(world, *before);
   ObservePlanned(world, before, after);
   const Accounts was = AccountsOf(before);
   const Accounts is = AccountsOf(after);
@@ -340,6 +326,7 @@ void ObserveResource(World& world, Handle before, Handle after) {
     operation.open = !operation.open;
   }
   ObserveCopy(world, before, after);
+  if (before != nullptr && after != nullptr) ObserveRepairs(world, *before, *after, is.record);
 }
 
 // Returns the insertion index, or nullopt if the value is present or the list has `max` elements.
@@ -486,6 +473,28 @@ std::string RealmOf(absl::string_view namespace_, const api::TargetSpec& target)
   if (!target.realm_ref().name().empty())
     return absl::StrCat(dialect, " realm ", target.realm_ref().name());
   return absl::StrCat(dialect, " key ", namespace_, " ", target.coordination_key());
+}
+
+bool DeliversEvents(const World& world, const std::string& namespace_) {
+  return world.truth.assumptions.Has(Assumption::kWarningsAreDelivered) &&
+         !Contains(world.truth.deleted_namespaces, namespace_);
+}
+
+void SetFinalizerRemoved(World& world, const std::string& resource_uid, bool is_removed) {
+  std::vector<std::string> affected;
+  for (const auto& [id, operation] : world.truth.operations) {
+    if (operation.resource_uid == resource_uid && operation.finalizer_removed != is_removed)
+      affected.push_back(id);
+  }
+  for (const std::string& id : affected)
+    world.truth.operations.Edit(id).finalizer_removed = is_removed;
+}
+
+bool HasOperatorFinalizer(const google::protobuf::Message& object) {
+  const bool is_schema = api::KindOfMessage(object) == api::Kind::kPtahSchema;
+  const auto& names = api::MetaOf(object).finalizers();
+  return std::find(names.begin(), names.end(),
+                   is_schema ? api::kSchemaFinalizer : api::kMigrationFinalizer) != names.end();
 }
 
 void ForgetRefusals(World& world, const std::string& process,

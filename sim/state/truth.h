@@ -115,11 +115,17 @@ struct OperationTruth {
   std::optional<Reading> reading;  // Read-only: the latest observation.
   bool open = true;                // The account is not settled.
   bool rewritten = false;          // A restore changed the plan that its record names.
-  // Set if a restore or a forced deletion erased every record of it: the assumption that was
-  // broken.
-  std::optional<Assumption> lost;
-  // A user took its Lease while it could still write, against the assumption lease-is-not-removed.
-  // Other operations must still exclude each other. Cleared when it holds the Lease again.
+
+  // What the environment has done to it. Only the step that does so sets one of these.
+  // A restore erased the status while that named it, or while it could run. Cleared when the status
+  // names it again.
+  bool status_erased = false;
+  bool resource_replaced = false;  // That restore also gave its resource a new UID.
+  // A user removed the operator's finalizer from its resource. Cleared when that is back.
+  bool finalizer_removed = false;
+  bool completed_by_upgrade = false;  // A later release, which knows its type, has settled it.
+  bool got_second_pod = false;        // Kubernetes started a Pod of its Job beside an active one.
+  // A user took its Lease while it could still write. Cleared when it holds the Lease again.
   bool lease_removed = false;
   // Another operation wrote while it ran, and one of the two has `lease_removed`.
   bool interleaved_without_lease = false;
@@ -151,7 +157,6 @@ struct Database {
     int32_t committed = 0;
     bool recorded = false;
     bool dirty = false;
-    bool run_again = false;  // An executor ran a statement of it that was already applied.
     friend bool operator==(const File&, const File&) = default;
   };
   std::vector<File> files;
@@ -165,12 +170,8 @@ struct Database {
   bool changed_by_hand = false;
   // OperationTruth::lease_removed of `last_changed_by`, which may have been forgotten since.
   bool changed_without_lease = false;
-  // The operation that executed an already applied statement, or empty. Tracked here because
-  // reading the database would not reveal the damage.
-  std::string repeated_by;
-  // Set instead of `repeated_by` or File::run_again, if that operation was
-  // `interleaved_without_lease`.
-  bool repeated_without_lease = false;
+  // How often an executor has run a statement that was already applied. No reading reveals that.
+  int32_t repeats = 0;
   friend bool operator==(const Database&, const Database&) = default;
 };
 
@@ -243,6 +244,16 @@ struct Truth {
   int32_t apply_claims_max = 2;  // One more than the number of Applies to explore.
   Replanning replanning = Replanning::kNotFollowed;
 };
+
+// Whether an Event that is sent now in this namespace reaches its users. The API server stores none
+// in a terminating namespace.
+bool DeliversEvents(const World& world, const std::string& namespace_);
+
+// Sets OperationTruth::finalizer_removed for the operations of the resource with this UID.
+void SetFinalizerRemoved(World& world, const std::string& resource_uid, bool is_removed);
+
+// Whether `object` is a resource that has the operator's finalizer for its family.
+bool HasOperatorFinalizer(const google::protobuf::Message& object);
 
 // Clears OperationTruth::refused_to for `process`. Call when the process stops, or with `resource`
 // when its write to that resource's claim has an unknown outcome.

@@ -45,7 +45,8 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
                execution_not_after_ms, grace_ms, created, creates_in_flight, job_names, repeated,
                job_uids, job_orders, read_back, executions, marked, marked_at_ms, refused_to,
                realm_moved, database, effect, finished_ok, disturbed, reading, open, rewritten,
-               lost, lease_removed, interleaved_without_lease] = operation;
+               status_erased, resource_replaced, finalizer_removed, completed_by_upgrade,
+               got_second_pod, lease_removed, interleaved_without_lease] = operation;
   base::Hasher hasher;
   hasher.Text(id).Int(static_cast<uint64_t>(family));
   hasher.Int(static_cast<uint64_t>(resource.kind)).Text(resource.namespace_).Text(resource.name);
@@ -66,7 +67,8 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
   hasher.Bool(finished_ok).Bool(disturbed);
   AbsorbReading(reading, hasher);
   hasher.Bool(open).Bool(rewritten).Bool(lease_removed).Bool(interleaved_without_lease);
-  hasher.Int(lost ? 1 + static_cast<uint64_t>(*lost) : 0);
+  hasher.Bool(status_erased).Bool(resource_replaced).Bool(finalizer_removed);
+  hasher.Bool(completed_by_upgrade).Bool(got_second_pod);
   return hasher.Finish();
 }
 
@@ -81,7 +83,7 @@ base::Hash128 ApprovalDigest(const std::string& uid, const ApprovalTruth& approv
 base::Hash128 DatabaseDigest(const Database& database) {
   const auto& [coordination_digest, identity_digest, secret, statements, in_force, files,
                schema_release, migration_release, last_changed_by, changed_by_hand,
-               changed_without_lease, repeated_by, repeated_without_lease] = database;
+               changed_without_lease, repeats] = database;
   // Within a scenario, these follow from the number of statements and files.
   static_cast<void>(schema_release);
   static_cast<void>(migration_release);
@@ -91,16 +93,15 @@ base::Hash128 DatabaseDigest(const Database& database) {
       .Int(base::Bits(in_force))
       .Text(last_changed_by)
       .Int(files.size());
-  hasher.Bool(changed_by_hand).Bool(changed_without_lease).Text(repeated_by);
-  hasher.Bool(repeated_without_lease);
+  hasher.Bool(changed_by_hand).Bool(changed_without_lease).Int(base::Bits(repeats));
   for (const Database::File& file : files) {
-    const auto& [version, file_statements, transactional, fails_at, committed, recorded, dirty,
-                 run_again] = file;
+    const auto& [version, file_statements, transactional, fails_at, committed, recorded, dirty] =
+        file;
     hasher.Text(version)
         .Int(base::Bits(file_statements))
         .Bool(transactional)
         .Int(base::Bits(fails_at));
-    hasher.Int(base::Bits(committed)).Bool(recorded).Bool(dirty).Bool(run_again);
+    hasher.Int(base::Bits(committed)).Bool(recorded).Bool(dirty);
   }
   return hasher.Finish();
 }

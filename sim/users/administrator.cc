@@ -117,6 +117,7 @@ template <class Resource>
 void CompleteUnknownClaim(const ApiServer& server, World& world, const Resource& resource) {
   const api::ActiveOperation& claim = resource.status().active_operation();
   if (IsKnownOperation(claim.type()) || !claim.dispatch_started()) return;
+  world.truth.operations.Edit(claim.id()).completed_by_upgrade = true;
   auto next = std::make_shared<Resource>(resource);
   next->mutable_status()->clear_active_operation();
   RestoreStatus(server, world, std::move(next));

@@ -17,6 +17,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/realm.pb.h"
+#include "lifecycle/api/retirement.h"
 #include "lifecycle/api/schema.pb.h"
 #include "sim/kube/kubelet.h"
 #include "sim/ptah/database.h"
@@ -339,6 +340,7 @@ std::string CopyOfAnotherRun(World& world, const Entry& entry) {
   run.mutating = true;
   run.marked = true;
   run.open = true;
+  run.status_erased = true;
   api::UnresolvedRun record;
   record.set_outcome(api::run_outcome::kUnknown);
   record.set_operation_id(id);
@@ -434,32 +436,43 @@ void Tamper(const ApiServer& server, World& world, const Entry& entry) {
   world.truth.status_tampered = world.truth.status_tampered || response.status.ok();
 }
 
-// Reopens the account in the unresolved-run annotation for the restored object. All other accounts
-// were lost with the status.
-void UpdateAccountsAfterRestore(World& world, const api::Key& key, const std::string& old_uid) {
-  const api::ObjectMeta& meta = api::MetaOf(*world.Find(key)->object->message);
-  const auto copy = meta.annotations().find(api::annotation::kUnresolvedRun);
-  const std::string copied = copy == meta.annotations().end() ? "" : copy->second;
-  std::vector<std::string> of_it;
+// Returns the operations that `resource` still has work for, or that can still run.
+template <class Resource>
+std::vector<std::string> UnfinishedOperationsOf(const World& world, const Resource& resource) {
+  std::string retired_job;
+  if constexpr (std::is_same_v<Resource, api::PtahSchema>)
+    retired_job = api::RetirementOf(resource.status()).job().name();
+  const std::string* copy = CopyIn(resource);
+  std::vector<std::string> ids;
   for (const auto& [id, operation] : world.truth.operations) {
-    if (operation.resource_uid == old_uid) of_it.push_back(id);
+    if (operation.resource_uid != resource.metadata().uid()) continue;
+    const bool is_named = resource.status().pending_lock_release().operation_id() == id ||
+                          Contains(operation.job_names, retired_job) ||
+                          (copy != nullptr && absl::StrContains(*copy, id));
+    if (operation.open || is_named || CanRun(world, operation)) ids.push_back(id);
   }
-  for (const std::string& id : of_it) {
+  return ids;
+}
+
+// Notes that the operations `ids` have lost their status. The one in the unresolved-run annotation
+// is open again, and belongs to the `restored` resource.
+void NoteRestore(World& world, const Entry& restored, const std::vector<std::string>& ids) {
+  const std::string& uid = api::MetaOf(*restored.object->message).uid();
+  const std::string* copy = CopyOf(restored);
+  for (const std::string& id : ids) {
     OperationTruth& operation = world.truth.operations.Edit(id);
-    const bool erased = !absl::StrContains(copied, id);
-    operation.lost.reset();
-    if (erased && world.truth.assumptions.Has(Assumption::kStatusIsNotLost))
-      operation.lost = Assumption::kStatusIsNotLost;
-    if (erased) continue;
+    operation.status_erased = true;
+    operation.resource_replaced |= operation.resource_uid != uid;
+    if (copy == nullptr || !absl::StrContains(*copy, id)) continue;
     operation.open = true;
-    operation.resource_uid = meta.uid();
+    operation.resource_uid = uid;
   }
 }
 
 template <class Resource>
 void RestoreWithoutStatus(const ApiServer& server, World& world, const WorldStep& step) {
   const Resource& before = world.Find(step.target)->object->As<Resource>();
-  const std::string old_uid = before.metadata().uid();
+  const std::vector<std::string> unfinished = UnfinishedOperationsOf(world, before);
   if (step.Is(Act::kRestoreWithoutStatus)) {
     RestoreWithNewUid<Resource>(server, world, step.target);
   } else {
@@ -467,7 +480,7 @@ void RestoreWithoutStatus(const ApiServer& server, World& world, const WorldStep
     next->clear_status();
     RestoreStatus(server, world, std::move(next));
   }
-  UpdateAccountsAfterRestore(world, step.target, old_uid);
+  NoteRestore(world, *world.Find(step.target), unfinished);
 }
 
 template <class Record>
@@ -729,9 +742,7 @@ void NoteTakenLease(World& world, const api::Lease& before, const api::LeaseSpec
   const bool is_shortened =
       seconds_after > 0 && (seconds_before == 0 || seconds_after < seconds_before);
   const bool is_kept = holder == after.holder_identity() && !is_shortened;
-  if (is_kept || !world.truth.assumptions.Has(Assumption::kLeaseIsNotRemoved)) {
-    return;
-  }
+  if (is_kept) return;
   std::vector<std::string> exposed;
   for (const auto& [id, operation] : world.truth.operations) {
     if (operation.holder != holder) continue;
@@ -745,6 +756,7 @@ void RemoveFinalizers(const ActContext& at) {
   const std::shared_ptr<google::protobuf::Message> next(before.New());
   next->CopyFrom(before);
   api::MutableMetaOf(next.get())->clear_finalizers();
+  NoteEdit(at.world, at.entry, *next);
   CheckSucceeded(Update(at.server, at.world, kPersonUser, next, api::Subresource::kMain));
 }
 
@@ -931,6 +943,8 @@ void NoteEdit(World& world, const Entry& before, const google::protobuf::Message
     NoteTakenLease(world, before.object->As<api::Lease>(),
                    static_cast<const api::Lease&>(after).spec());
   }
+  if (HasOperatorFinalizer(*before.object->message) && !HasOperatorFinalizer(after))
+    SetFinalizerRemoved(world, api::MetaOf(after).uid(), true);
   const std::string* was = CopyOf(before);
   const std::string* is = CopyIn(after);
   if (was == nullptr ? is == nullptr : is != nullptr && *was == *is) return;

@@ -19,7 +19,8 @@
 namespace sim {
 
 // Updates the ground truth if a user's change from `before` to `after` takes a Lease from its
-// holder or modifies the unresolved-run annotation. Call before the write.
+// holder, removes the operator's finalizer or modifies the unresolved-run annotation. Call before
+// the write.
 void NoteEdit(World& world, const Entry& before, const google::protobuf::Message& after);
 
 // Returns whether a user may change the resource's coordination key. Under the assumption

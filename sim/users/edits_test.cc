@@ -342,6 +342,38 @@ TEST(RestoreTest, InPlaceKeepsTheUid) {
   EXPECT_EQ(at.Migration().status().phase(), "");
 }
 
+TEST(EditTest, OnlyAUserMarksTheFinalizerAsRemoved) {
+  Edited at;
+  api::PtahMigrationStatus status;
+  status.mutable_unresolved_run()->set_operation_id("run");
+  at.SetStatus(status);
+  const auto is_marked = [&] { return at.world.truth.operations.Get("run")->finalizer_removed; };
+  const auto write_as_operator = [&](bool has_finalizer) {
+    auto next = std::make_shared<api::PtahMigration>(at.Migration());
+    next->mutable_metadata()->clear_finalizers();
+    if (has_finalizer) next->mutable_metadata()->add_finalizers(api::kMigrationFinalizer);
+    ASSERT_TRUE(Update(at.server, at.world, "test", next, api::Subresource::kMain).status.ok());
+  };
+
+  at.Do(Act::kRemoveFinalizers);
+  EXPECT_TRUE(is_marked());
+  write_as_operator(/*has_finalizer=*/true);
+  EXPECT_FALSE(is_marked());
+  write_as_operator(/*has_finalizer=*/false);
+  EXPECT_FALSE(is_marked());
+}
+
+TEST(RestoreTest, ARestoredRecordIsNoLongerErased) {
+  Edited at;
+  at.Do(Act::kRestoreCopy);
+  const std::string id = at.world.truth.operations.begin()->first;
+  EXPECT_TRUE(at.world.truth.operations.Get(id)->status_erased);
+  api::PtahMigrationStatus status;
+  status.mutable_unresolved_run()->set_operation_id(id);
+  at.SetStatus(status);
+  EXPECT_FALSE(at.world.truth.operations.Get(id)->status_erased);
+}
+
 TEST(RestoreTest, AnAccountStaysOpenWhereTheCopyNamesIt) {
   for (Act act : {Act::kRestoreWithoutStatus, Act::kDropStatus}) {
     for (const bool copied : {true, false}) {
