@@ -29,7 +29,7 @@ struct Statistics {
   // States whose steps have a StepTraits::sample_class, and were taken or skipped.
   uint64_t sampled_states = 0;
   uint64_t unsampled_states = 0;
-  uint64_t cut_states = 0;  // States with StateStatus::kCut from which no step was taken.
+  uint64_t cut_states = 0;  // States with StateStatus::kCut whose run was not followed.
   // Element n counts the expanded states whose shortest path has exactly n faults.
   std::vector<uint64_t> states_by_faults;
   uint64_t waiting = 0;  // States queued but not yet expanded.

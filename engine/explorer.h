@@ -21,6 +21,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -51,6 +52,11 @@ class Explorer final : private CrashSink<typename System::State> {
         options_(std::move(options)),
         ledger_(system.PropertyCount(), system.GoalCount()),
         run_(ledger_, *this) {}
+
+  // Receives each state with StateStatus::kCut from which the search takes no step. Returns whether
+  // it has followed the run to its end, and reports violations on the way as those of the state.
+  using Finisher = std::function<bool(const State&, Visit&)>;
+  void FinishCutRunsWith(Finisher finisher) { finisher_ = std::move(finisher); }
 
   // Runs the search. May be called only once.
   Exploration Explore();
@@ -131,6 +137,7 @@ class Explorer final : private CrashSink<typename System::State> {
   void Expand(const State& state);
   bool TakesSample();
   void Check(const State& state);
+  void FinishCutRun(const State& state);
   void TakeStep(const State& state, const Step& step, uint32_t position);
   void RunOnce(const State& state, const Step& step, const Planned& planned);
   void PlanFurtherRuns(const Planned& done);
@@ -147,6 +154,7 @@ class Explorer final : private CrashSink<typename System::State> {
 
   System& system_;
   const ExploreOptions options_;
+  Finisher finisher_;
   Ledger ledger_;
   StepRun<State> run_;
   Nodes nodes_;
@@ -332,7 +340,15 @@ void Explorer<System>::Expand(const State& state) {
     TakeStep(state, steps_[position], position);
   graph_.Close();
   if (options_.check_after_steps) Check(state);
-  if (steps_.empty() && nodes_.StatusOf(here_.node) == StateStatus::kCut) ++statistics.cut_states;
+  if (steps_.empty() && nodes_.StatusOf(here_.node) == StateStatus::kCut) FinishCutRun(state);
+}
+
+template <Explorable System>
+void Explorer<System>::FinishCutRun(const State& state) {
+  ledger_.EnterState(here_.node, here_.rank);
+  Visit visit(ledger_, here_.node, here_.rank.faults);
+  const bool is_finished = finisher_ && finisher_(state, visit);
+  if (!is_finished) ++result_.statistics.cut_states;
 }
 
 template <Explorable System>

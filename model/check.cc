@@ -16,6 +16,7 @@
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/timing.h"
 #include "model/contracts/contracts.h"
+#include "model/cut_runs.h"
 #include "model/designs.h"
 #include "model/passes/admission_memo.h"
 #include "model/passes/facts.h"
@@ -40,6 +41,8 @@ namespace {
 namespace api = lifecycle::api;
 
 constexpr uint64_t kDefaultStatesMax = 2'000'000;
+// The cut runs that a search with a budget follows to their end.
+constexpr uint64_t kCutRunsInBudget = 1;
 
 // The operator's webhook in a design that does not register it for deletions.
 class WithoutDeletions final : public api::Admission {
@@ -389,10 +392,15 @@ ReplayDescription DescribeReplay(OperatorSystem& system,
     }
   }
   const std::optional<Property> claimed = ViolatedBy(violates);
-  if (claimed && InfoOf(*claimed).kind == PropertyKind::kRecovery &&
-      !Has(description.violated, *claimed) && replayed.last() != nullptr) {
-    DescribeLasso(system, *replayed.last(), *claimed == Property::kNoSpin, replayed.start->now_ms,
-                  description);
+  if (!claimed || Has(description.violated, *claimed) || replayed.last() == nullptr)
+    return description;
+  const sim::World& last = *replayed.last();
+  const int64_t began_ms = replayed.start->now_ms;
+  if (system.IsCut(last)) {
+    OperatorSystem beyond = system.Endless().ForWalks();
+    DescribeLasso(beyond, StartOfQuietPhase(last), /*spin=*/false, began_ms, description);
+  } else if (InfoOf(*claimed).kind == PropertyKind::kRecovery) {
+    DescribeLasso(system, last, *claimed == Property::kNoSpin, began_ms, description);
   }
   return description;
 }
@@ -507,6 +515,9 @@ class Collector {
 
   CheckResult Run() {
     engine::Explorer<OperatorSystem> explorer(bench_.system(), EngineOptions());
+    CutRuns cut_runs(bench_.system(), options_.state_budget ? kCutRunsInBudget : UINT64_MAX);
+    if (options_.follow_replanning)
+      explorer.FinishCutRunsWith(std::bind_front(&CutRuns::Finish, &cut_runs));
     bench_.system().SkipRepeatedProbes(!options_.all_probes);
     bench_.system().Observe(options_.observer);
     engine::Exploration exploration = explorer.Explore();
@@ -525,11 +536,14 @@ class Collector {
     result_.longest_recovery_steps = exploration.recovery.longest_steps;
     result_.longest_recovery_passes = exploration.recovery.longest_passes;
     AddProperties(explorer, exploration);
+    for (uint32_t number = 0; number < kPropertyCount; ++number)
+      result_.properties[number].premises += cut_runs.counts().premises[number];
     result_.unreached = Unreached(exploration.goals);
     AddTable();
     AddAdmittedWindows(explorer, exploration);
     for (size_t at = 0; at < result_.excused.size(); ++at)
-      result_.excused[at] = exploration.goals[GoalOf(Excuses()[at])].times;
+      result_.excused[at] =
+          exploration.goals[GoalOf(Excuses()[at])].times + cut_runs.counts().excused[at];
     if (options_.watch_growth && !engine::IsComplete(result_.ended)) {
       result_.grows = bench_.growth().Describe();
     }
@@ -618,6 +632,7 @@ class Collector {
     const engine::Replayed<sim::World> replayed = engine::Replay(bench_.system(), path);
     if (replayed.last() == nullptr || replayed.Breaks(static_cast<uint32_t>(general)))
       return general;
+    if (bench_.system().IsCut(*replayed.last())) return general;  // Its quiet phase has named it.
     const Hang hang = bench_.system().EndStateOf(*replayed.last()).DescribeHang();
     text = absl::StrCat(hang.text, "; ", text);
     return general == Property::kNoSpin ? general : hang.property;

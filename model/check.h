@@ -57,7 +57,7 @@ struct CheckOptions {
   std::optional<Property> stop_at;  // The search ends at the first violation of this property.
   bool stop_at_first = false;
   bool stop_only_if_data_is_endangered = false;  // Restricts `stop_at_first`; see EndangersData().
-  bool follow_replanning = false;                // See model/replanning.h.
+  bool follow_replanning = false;                // See replanning.h and cut_runs.h.
   // Skip the comparison properties, which run the controllers in states that the search does not
   // reach.
   bool search_only = false;
@@ -130,10 +130,10 @@ struct CheckResult {
   std::string grows;          // The result of Growth::Describe(); see watch_growth.
   uint32_t longest_recovery_steps = 0;
   uint32_t longest_recovery_passes = 0;
-  std::vector<PropertyResult> properties;    // By Property.
-  std::vector<Violation> violations;         // The shortest one for each violated property.
-  std::vector<FoundWindow> admitted;         // They do not fail the scenario.
-  ExcuseCounts excused = ExcuseCounts(Excuses().size());                 // Nor do these.
+  std::vector<PropertyResult> properties;  // By Property.
+  std::vector<Violation> violations;       // The shortest one for each violated property.
+  std::vector<FoundWindow> admitted;       // They do not fail the scenario.
+  ExcuseCounts excused = ExcuseCounts(Excuses().size());  // Nor do these.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
   std::map<WriteOfFamily, WriteRow> writes;  // Durable writes that were reached.
   std::map<WindowKey, WindowRow> windows;    // Crash windows that were reached.

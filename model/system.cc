@@ -105,6 +105,18 @@ OperatorSystem OperatorSystem::ForWalks() const {
   return copy;
 }
 
+OperatorSystem OperatorSystem::Endless() const {
+  OperatorSystem copy = *this;
+  copy.options_.readings = Readings::kEndless;
+  copy.observer_ = nullptr;
+  return copy;
+}
+
+bool OperatorSystem::IsCut(const State& state) const {
+  return HasEnded(state, options_.operations, options_.readings) &&
+         EndStateOf(state).Status() == engine::StateStatus::kOpen;
+}
+
 engine::Key128 OperatorSystem::Key(const State& state) {
   const base::Hash128 hash = sim::StateKey(state, options_.digest);
   return {hash.hi, hash.lo};
@@ -232,7 +244,8 @@ void OperatorSystem::AddSteps(const State& state, std::vector<Step>& steps) {
       steps.push_back(std::move(step));
     }
   }
-  for (sim::WorldStep& offered : actors_.Offer(state)) {
+  // A quiet phase withholds help until it is asked for, so time must pass without it.
+  for (sim::WorldStep& offered : actors_.Offer(state, /*slow_people=*/IsEndless())) {
     const auto release = sim::ReleaseStarted(offered);
     if (release && !MayStart(*release, sim::ClusterReader(state)).ok()) sim::RefuseRelease(offered);
     Step step;
@@ -396,7 +409,8 @@ engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& vis
   const spec::Exemption* exemption = nullptr;
   const engine::StateStatus status = EndStateOf(state).Status(&exemption);
   // A walk lifts every rejection before its end state is judged.
-  if (exemption != nullptr && !IsEndless()) visit.Reach(GoalOf(*exemption));
+  const bool is_temporary = IsEndless() && !state.truth.rejections.empty();
+  if (exemption != nullptr && !is_temporary) visit.Reach(GoalOf(*exemption));
   return ended && status == engine::StateStatus::kOpen ? engine::StateStatus::kCut : status;
 }
 

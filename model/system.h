@@ -107,6 +107,10 @@ class OperatorSystem {
   // Returns a copy that checks only what a random walk checks: it runs no probes, comparisons or
   // contracts. This system must outlive the copy.
   OperatorSystem ForWalks() const;
+  // Returns a copy whose scenario has no end and no observer. This system must outlive the copy.
+  OperatorSystem Endless() const;
+  // Whether the scenario ends in `state` although a resource has work left.
+  bool IsCut(const State& state) const;
 
   std::vector<State> Initial() { return {initial_}; }
   engine::Key128 Key(const State& state);

@@ -17,6 +17,8 @@ constexpr int kStepsAtOnceMax = 3000;
 constexpr int kRecoveryStepsMax = 15000;
 // So is one that is idle in the same state this often, although each round has another order.
 constexpr int kIdleRoundsMax = 12;
+// The last steps of a livelock that decide which property it violates.
+constexpr int kLivelockSteps = 100;
 
 // Counts premises and excuses, and keeps the violation of the first property. Guarantees come
 // first.
@@ -121,14 +123,18 @@ bool Walk::Take(const Move& move) {
   return true;
 }
 
-// Returns false if the walk failed.
-bool Walk::RunUntilAtRest() {
+// Returns false if the walk has failed, or need not go on.
+bool Walk::RunUntilAtRest(absl::FunctionRef<bool()> is_known_to_recover) {
   const size_t moves_before = moves_.size();
   base::Random random(system_.Key(state_).lo);
   std::map<engine::Key128, int> idle_rounds;
   int steps_at_once = 0;
   bool is_deadlock = false;
+  std::set<Property> in_livelock;
   for (int steps = 0; steps < kRecoveryStepsMax && ++steps_at_once <= kStepsAtOnceMax; ++steps) {
+    if (is_known_to_recover()) return false;
+    if (steps_at_once > kStepsAtOnceMax - kLivelockSteps)
+      in_livelock.insert(system_.EndStateOf(state_).DescribeHang().property);
     const QuietSteps quiet = QuietStepsOf(Steps());
     if (!quiet.automatic.empty()) {
       Take({random.OneOf(quiet.automatic)});
@@ -143,18 +149,28 @@ bool Walk::RunUntilAtRest() {
     }
     if (failure_) return false;
   }
-  const Hang hang = system_.EndStateOf(state_).DescribeHang();
+  Hang hang = system_.EndStateOf(state_).DescribeHang();
+  // If claims come and go, for example, the last state's claim is not what never ends.
+  if (in_livelock.size() > 1) hang.property = Property::kRecoveryEnds;
   failure_ = Failure{hang.property, hang.text, moves_before, /*is_hang=*/true, is_deadlock};
   return false;
 }
 
-void Walk::RunQuietPhase() {
+void Walk::RunQuietPhase(std::set<engine::Key128>* recovering) {
+  std::vector<engine::Key128> visited;
+  const auto is_known_to_recover = [&] {
+    if (recovering == nullptr) return false;
+    visited.push_back(system_.Key(state_));
+    return recovering->contains(visited.back());
+  };
   // Each kind of help has a budget, so this ends.
-  while (!failure_ && RunUntilAtRest() && status_ == engine::StateStatus::kWaiting) {
+  while (!failure_ && RunUntilAtRest(is_known_to_recover) &&
+         status_ == engine::StateStatus::kWaiting) {
     const QuietSteps quiet = QuietStepsOf(Steps());
-    if (quiet.help.empty()) return;
+    if (quiet.help.empty()) break;
     Take({base::Random(system_.Key(state_).hi).OneOf(quiet.help)});
   }
+  if (recovering != nullptr && !failure_) recovering->insert(visited.begin(), visited.end());
 }
 
 engine::Path PathOf(OperatorSystem& system, const sim::World& start,

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -69,10 +70,13 @@ class Walk {
   // Stops the faults, and takes steps until the end state holds (model/properties/end_state.h) and
   // only time can pass. People help only then, so that the operator must first ask for the help.
   // If that takes too long, the walk fails with a hang. The steps depend only on the state.
-  void RunQuietPhase();
+  //
+  // `recovering`, if given, has the states of earlier quiet phases that ended well. This one stops
+  // at the first of them, and adds its own states unless it fails.
+  void RunQuietPhase(std::set<engine::Key128>* recovering = nullptr);
 
  private:
-  bool RunUntilAtRest();
+  bool RunUntilAtRest(absl::FunctionRef<bool()> is_known_to_recover);
 
   OperatorSystem& system_;
   WalkCounts& counts_;

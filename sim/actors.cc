@@ -71,8 +71,10 @@ void Actors::OfferFieldMutations(std::vector<FieldMutation> mutations) {
 
 void Actors::FollowPolls(PollTimeout polls) { polls_ = std::move(polls); }
 
-std::vector<WorldStep> Actors::Offer(const World& world) const {
-  const KubeContext context{{server_, rules_}, RunnerProcess()};
+std::vector<WorldStep> Actors::Offer(const World& world, bool slow_people) const {
+  WorldRules rules = rules_;
+  rules.slow_people |= slow_people;
+  const KubeContext context{{server_, rules}, RunnerProcess()};
   std::vector<WorldStep> steps;
   OfferJobSteps(context, world, steps);
   OfferPodSteps(context, world, steps);

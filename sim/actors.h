@@ -37,8 +37,9 @@ class Actors {
   void FollowPolls(PollTimeout polls);
 
   // Returns all enabled steps in a fixed order: Jobs, Pods, nodes, garbage collection, users,
-  // rivals, in-flight requests, informers, restores, the clock.
-  std::vector<WorldStep> Offer(const World& world) const;
+  // rivals, in-flight requests, informers, restores, the clock. With `slow_people`, the clock waits
+  // for no user, whatever the rules say.
+  std::vector<WorldStep> Offer(const World& world, bool slow_people = false) const;
   // Applies a step that Offer() returned for this `world`. The caller must call EndStep()
   // afterwards.
   void Take(World& world, const WorldStep& step) const;
