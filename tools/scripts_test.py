@@ -220,6 +220,7 @@ class ComponentTest(ScriptTestCase):
         self.assertIn("postgresql", self.calls("apt-get")[-1])
 
     def test_a_tool_that_cannot_be_installed_is_taken_from_the_path(self):
+        self.write("helm-checksum", "00")
         self.write("checksum", "00")
         self.add_fake("helm", "")
         self.assertEqual(self.run_script("tools/component", "helm").out,
