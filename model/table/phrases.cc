@@ -220,6 +220,8 @@ void SetObjectFacts(const sim::World& world, const ResourceView& view, Facts& fa
       view.claim == nullptr ? nullptr : world.truth.operations.Get(view.claim->id());
   facts.Set(Fact::kSqlMayHaveStarted, false);
   for (const auto& [id, run] : world.truth.operations) {
+    const bool is_earlier_run = HasApplyClaim(view) && id != view.claim->id();
+    if (is_earlier_run) continue;
     const bool is_dispatched = run.marked || run.created != sim::Count::kNone;
     if (run.mutating && run.resource_uid == view.meta->uid() && is_dispatched)
       facts.Set(Fact::kSqlMayHaveStarted, true);
