@@ -92,17 +92,16 @@ constexpr AssumptionInfo kAssumptions[] = {
                    "only when no Pod of its Apply is left."},
     {.assumption = sim::Assumption::kStatusIsNotLost,
      .name = "status-is-not-lost",
-     .statement =
-         "The status of an unsettled Apply survives a restore. Only the Apply's outcome and the "
-         "release of its Lease depend on that, unless the resource itself is replaced.",
+     .statement = "The status of an unsettled Apply survives a restore.",
      .faults = "person { what: 'drop-status' }",
      .scenarios = "schema-always",
      .checked = "A resource is restored without status at any time. The Lease still excludes other "
                 "Applies, an unresolved run returns from its copy, and a deletion waits for an "
                 "owned Job (schema-restored, migration-restored, schema-status-lost-deleted, "
                 "migration-status-lost-deleted).",
-     .without = "The run's outcome is not recorded, and its Lease is left to expire. If the "
-                "resource is replaced under a new UID, garbage collection also stops the executor.",
+     .without = "The run's outcome is not recorded, its Job gets no TTL, and its Lease is left to "
+                "expire. If the resource is replaced under a new UID, garbage collection also "
+                "stops the executor.",
      .why = "The operator's documentation stores a claim only in status.",
      .mitigation = "Include status in backups."},
     {.assumption = sim::Assumption::kLeaseIsNotRemoved,

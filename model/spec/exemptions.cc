@@ -55,7 +55,7 @@ bool IsForced(const Case& at) {
 }
 
 constexpr Cause kForcedDeletion = {
-    "A user has removed the finalizer, and the resource is deleted before it is restored.",
+    "A user has removed the finalizer, and the resource is deleted before the finalizer is back.",
     [](const Case& at) { return IsForced(at) && !IsByOperator(at); }};
 constexpr Cause kRecordedInVain = {
     "The pass stores an unresolved run in a resource whose deletion was forced.",
@@ -142,7 +142,7 @@ constexpr Cause kSecondPod = {
              at.truth.got_second_pod;
     }};
 constexpr Cause kBesideSecondPod = {
-    "The other executor is that second one.", [](const Case& at) {
+    "The other executor is a second Pod of the schema's only Job.", [](const Case& at) {
       const auto is_explained = [&](const Executor& other) {
         return other.operation == at.facts.id || IsApartOrEvicted(at, other);
       };

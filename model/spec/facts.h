@@ -23,7 +23,7 @@ enum class Actor : uint8_t {
 struct Moment {
   // What it is doing.
   bool is_apply = false;
-  bool has_unknown_type = false;  // Its claim has a type from a later release, so it may write.
+  bool has_unknown_type = false;  // Its claim has a type from a newer manager, so it may write.
   bool is_marked = false;         // Its claim says that a Job may have been created.
   bool has_job = false;           // The API server has admitted a Job for it at some time.
   bool can_run = false;           // It is sending SQL, or a Job or Pod can still make it do so.
@@ -114,7 +114,7 @@ struct IdleResource {
   bool has_record = false;  // A claim, proof, unresolved run, copy or pending release.
 };
 
-// A resource that still exists once faults have stopped.
+// A resource that still exists once faults have stopped. See model/properties/end_state.h.
 struct Recovery {
   bool is_in_sync = false;         // It says so, and its database has all that it declares.
   bool asks_for_a_person = false;  // It names an obstacle that exists.

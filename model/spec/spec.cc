@@ -2,6 +2,7 @@
 //
 // `run.was` and `run.is` describe one operation before and after a step, like the unprimed and
 // primed variables of TLA+. Each clause must hold for every operation at every step of any actor.
+// docs/lifecycle/overview.md explains claims, proofs, readings and realms.
 
 #include "model/spec/spec.h"
 
@@ -131,6 +132,7 @@ Implication LeavesNoFinalizer(const IdleResource& resource) {
 
 // --- recovery-ends ---
 
+// model/properties/end_state.cc lists the ways to ask, such as a suspension or a missing approval.
 bool HasRecovered(const Recovery& resource) {
   return resource.is_in_sync || resource.asks_for_a_person;
 }

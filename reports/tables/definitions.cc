@@ -45,7 +45,8 @@ constexpr ReferencePage kExemptionsPage = {
     "A failed check is a violation, unless a row below covers that clause of the "
     "[property](properties.md) for the operation in question. A row applies only while its "
     "[assumption](assumptions.md) is in force, or in a [design](designs.md) that admits its "
-    "window. The verdict counts what an assumption has excused, and lists each window."};
+    "window. The default design admits none. The verdict counts what an assumption has excused, "
+    "and lists each window."};
 constexpr ReferencePage kRulesPage = {
     "lifecycle/rules.md", "Rules", "`model/scenarios/rules.cc`",
     "A rule is one named check or action of a pass or of the executor. Search `lifecycle/` for its "
@@ -216,8 +217,9 @@ std::string ExemptionsTable() {
   for (const model::spec::Exemption& row : model::spec::Exemptions()) {
     const absl::string_view ground =
         std::visit([](auto one) { return model::InfoOf(one).name; }, row.ground);
-    absl::StrAppend(&text, "| ", ground, " | ", row.property, " | ", row.clause, " | ",
-                    row.cause.text, " |\n");
+    const bool is_window = std::holds_alternative<model::AdmittedWindow>(row.ground);
+    absl::StrAppend(&text, "| ", is_window ? "window " : "", ground, " | ", row.property, " | ",
+                    row.clause, " | ", row.cause.text, " |\n");
   }
   return text;
 }
