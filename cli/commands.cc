@@ -191,7 +191,7 @@ void AddAllowHostNetwork(const Command& command, bool& value) {
 }
 
 Flag AddDesign(const Command& command, std::string& design) {
-  const std::vector<std::string> names = {"current", "newer", "guarantees", "older",
+  const std::vector<std::string> names = {"current", "newer", "execution", "older",
                                           "older-patched"};
   const std::string help =
       absl::StrCat("Variant of the lifecycle: ", absl::StrJoin(names, ", "),

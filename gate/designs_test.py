@@ -22,8 +22,8 @@ import cases  # noqa: E402
 STOPGAP = os.path.abspath(sys.argv.pop(1))
 NEWER = {"missing-job-is-unknown", "unclear-create-is-unknown",
          "unresolved-run-does-not-hold-deletion"}
-GUARANTEES = NEWER | {"uncertain-release-is-unrecorded"}
-OLDER = GUARANTEES | {"refused-create-is-unknown", "ordinary-release-is-unrecorded"}
+EXECUTION = NEWER | {"uncertain-release-is-unrecorded"}
+OLDER = EXECUTION | {"refused-create-is-unknown", "ordinary-release-is-unrecorded"}
 
 
 class DesignFlagTest(unittest.TestCase):
@@ -56,7 +56,7 @@ class DesignFlagTest(unittest.TestCase):
             self.assertIn("excused: " if "status-lost" in name else "holds now", printed)
 
     def test_each_design_shows_exactly_its_windows(self):
-        for design, windows in [("newer", NEWER), ("guarantees", GUARANTEES), ("older", OLDER)]:
+        for design, windows in [("newer", NEWER), ("execution", EXECUTION), ("older", OLDER)]:
             report = self.gate(design, "schema-always", "migration-always", "migration-pod-killed")
             self.assertEqual({one["name"] for one in report["admitted"]}, windows)
             for window in windows:
@@ -73,7 +73,7 @@ class DesignFlagTest(unittest.TestCase):
         self.assertIn("holds now", self.stopgap(["replay", schedule, "--design", "current"]))
 
     def test_the_older_design_reads_no_summary(self):
-        for design in ["guarantees", "older"]:
+        for design in ["execution", "older"]:
             report = self.gate(design, "migration-half-done-log-lost")
             rules = {rule["name"] for rule in report["scenarios"][0]["rules"]}
             self.assertEqual("fall-back-to-the-summary" in rules, design != "older")
@@ -113,12 +113,12 @@ class DesignFlagTest(unittest.TestCase):
     def writes_of(self, design, scenario):
         return {write["name"] for write in self.gate(design, scenario)["scenarios"][0]["writes"]}
 
-    def test_the_guarantees_design_ignores_a_settlement(self):
+    def test_the_execution_design_ignores_a_settlement(self):
         self.assertIn("proof-waived", self.writes_of("newer", "schema-proof-settled"))
-        self.assertNotIn("proof-waived", self.writes_of("guarantees", "schema-proof-settled"))
+        self.assertNotIn("proof-waived", self.writes_of("execution", "schema-proof-settled"))
 
-    def test_the_guarantees_design_takes_the_census_before_each_job(self):
-        self.gate("guarantees", "schema-grant", "migration-grant", faults=2)
+    def test_the_execution_design_takes_the_census_before_each_job(self):
+        self.gate("execution", "schema-grant", "migration-grant", faults=2)
 
     def test_the_older_design_loses_a_retired_job_with_its_reason(self):
         report = self.gate("older", "schema-upgraded-reason-rewritten", faults=3)
@@ -152,7 +152,7 @@ class DesignFlagTest(unittest.TestCase):
         self.stopgap(witness, code=1)
 
     def test_invalid_uses_of_the_flag_are_refused(self):
-        self.assertIn("guarantees", self.stopgap(["gate", "--design", "oldest"], code=2))
+        self.assertIn("execution", self.stopgap(["gate", "--design", "oldest"], code=2))
         self.stopgap(["gate", "--design", "older", "--exchange", "mark,create"], code=2)
         self.stopgap(["table", "--design", "older", "--write"], code=2)
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "model/passes/contract.h"
+#include "model/passes/concessions.h"
 #include "model/properties/properties.h"
 #include "model/properties/verdict.h"
 #include "model/scenarios/assumptions.h"

@@ -75,7 +75,7 @@ struct TableOptions {
 
 // Options of the `report` commands that are generated from one gate run.
 struct ReportOptions {
-  enum class Kind { kCoverage, kSafetyState, kGuarantees, kOrder };
+  enum class Kind { kCoverage, kSafetyState, kPromises, kOrder };
   Kind kind = Kind::kCoverage;
   ExploreOptions explore;
   std::string from;  // The output of `gate --json`, to read instead of exploring.

@@ -55,7 +55,7 @@ class OutputTest(unittest.TestCase):
         self.stopgap(0, "gate --quick schema-always " + " ".join(f"--{f} {f}" for f in formats))
         for name in formats:
             self.assertIn("quick search", (self.root / name).read_text(), name)
-        self.stopgap(2, "report guarantees --from json")
+        self.stopgap(2, "report promises --from json")
         self.stopgap(2, "gate --quick --drop-assumption job-runs-once")
         self.assertIn("only one shard", self.stopgap(0, "gate schema-always --shard 2/2 --json s"))
 

@@ -13,7 +13,7 @@
 #include "reports/render/outputs.h"
 #include "reports/tables/coverage.h"
 #include "reports/tables/definitions.h"
-#include "reports/tables/guarantees.h"
+#include "reports/tables/promises.h"
 #include "reports/tables/properties.h"
 #include "reports/tables/safety_state.h"
 
@@ -62,11 +62,11 @@ absl::StatusOr<int> ReportSafetyState(const ReportOptions& options) {
   return ExitCodeFor(input, PrintProblems("RECORD", problems));
 }
 
-absl::StatusOr<int> ReportGuarantees(const ReportOptions& options) {
+absl::StatusOr<int> ReportPromises(const ReportOptions& options) {
   ASSIGN_OR_RETURN(const GateInput input, LoadGateInput(options));
-  const reports::GuaranteesReport guarantees = reports::GuaranteesOf(input.report, SourceOf);
-  std::fputs(guarantees.table.c_str(), stdout);
-  const bool unproved = input.whole && PrintProblems("UNPROVED", guarantees.problems);
+  const reports::PromisesReport promises = reports::PromisesOf(input.report, SourceOf);
+  std::fputs(promises.table.c_str(), stdout);
+  const bool unproved = input.whole && PrintProblems("UNPROVED", promises.problems);
   return ExitCodeFor(input, unproved || input.violated);
 }
 
@@ -86,10 +86,10 @@ absl::StatusOr<int> RunReport(const ReportOptions& options) {
       return ReportSafetyState(options);
     case ReportOptions::Kind::kOrder:
       return ReportOrder(options);
-    case ReportOptions::Kind::kGuarantees:
+    case ReportOptions::Kind::kPromises:
       break;
   }
-  return ReportGuarantees(options);
+  return ReportPromises(options);
 }
 
 absl::StatusOr<int> RunReference(const ReferenceOptions& options) {

@@ -88,7 +88,7 @@ class TableTest(TableTestCase):
 @unittest.skipUnless(sys.argv[1:] == ["--nightly"], "runs in tools/nightly")
 class OtherDesignsTest(TableTestCase):
     def test_an_admitted_window_has_its_own_row(self):
-        rows = self.rows("--design", "guarantees")
+        rows = self.rows("--design", "execution")
         self.assertEqual([name for name in rows if name not in ROWS],
                          ["missing-job-is-unknown", "unclear-create-is-unknown",
                           "uncertain-release-is-unrecorded",

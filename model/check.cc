@@ -15,7 +15,6 @@
 #include "engine/merge_check.h"
 #include "lifecycle/api/json.h"
 #include "lifecycle/api/timing.h"
-#include "model/contracts/contracts.h"
 #include "model/cut_runs.h"
 #include "model/designs.h"
 #include "model/passes/admission_memo.h"
@@ -23,6 +22,7 @@
 #include "model/passes/polls.h"
 #include "model/passes/releases.h"
 #include "model/properties/excuses.h"
+#include "model/samples/sampler.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/relevant_mutations.h"
 #include "model/scenarios/rules.h"
@@ -77,7 +77,7 @@ struct Caches {
   PassMemo passes;
   PassMemo setup_passes;  // Setup has its own design.
   AgreedVariations agreed;
-  contracts::CarefulPasses careful;
+  samples::CarefulPasses careful;
 };
 
 std::shared_ptr<Caches> MakeCaches() { return std::make_shared<Caches>(); }
@@ -121,7 +121,7 @@ struct Workbench::Tools {
   const Goals goals;
   Growth growth;
   sim::World initial;
-  std::optional<contracts::Contracts> contracts;
+  std::optional<samples::Sampler> sampler;
   std::optional<OperatorSystem> system;
 };
 
@@ -136,7 +136,7 @@ const sim::ApiServer& Workbench::server() const { return parts_->server; }
 const Comparer& Workbench::comparer() const { return parts_->comparer; }
 const Goals& Workbench::goals() const { return parts_->goals; }
 std::vector<std::string> Workbench::UnreachedWhatIfs() const {
-  return parts_->contracts ? parts_->contracts->what_ifs().Unreached() : std::vector<std::string>();
+  return parts_->sampler ? parts_->sampler->what_ifs().Unreached() : std::vector<std::string>();
 }
 const Growth& Workbench::growth() const { return parts_->growth; }
 
@@ -178,7 +178,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
                         absl::StrCat(scenario.path, ": ", initial.status().message()));
   }
   parts->initial = *std::move(initial);
-  AdaptWorld(parts->runner.contract(), parts->initial);
+  AdaptWorld(parts->runner.concessions(), parts->initial);
   if (const std::set<lifecycle::api::Kind> kinds = KindsAltered(*parts->scenario); !kinds.empty()) {
     parts->actors.OfferFieldMutations(RelevantFieldMutations(
         parts->initial, kinds, OperationsOf(*parts->scenario), parts->server, setup_runner,
@@ -195,12 +195,12 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (parts->scenario->world().late_creates()) parts->runner.OfferLateCreates();
   if (parts->scenario->world().persistent_rejections()) parts->runner.OfferRejections();
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
-  // The contracts specify only the current design.
+  // The samples specify only the current design.
   if (options.design.name == current.name && !options.search_only) {
-    parts->contracts.emplace(contracts::Contracts::Options{
-        *parts->scenario, parts->webhook, parts->timing, parts->design,
-        options.vary_jobs && parts->scenario->vary_inputs(),
-        options.memo ? &parts->caches->careful : nullptr});
+    parts->sampler.emplace(
+        samples::Sampler::Options{*parts->scenario, parts->webhook, parts->timing, parts->design,
+                                  options.vary_jobs && parts->scenario->vary_inputs(),
+                                  options.memo ? &parts->caches->careful : nullptr});
   }
   parts->system.emplace(
       parts->initial, parts->runner, parts->actors, parts->goals,
@@ -213,7 +213,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
                               .probe = options.probe,
                               .comparer = options.search_only ? nullptr : &parts->comparer,
                               .growth = options.watch_growth ? &parts->growth : nullptr,
-                              .contracts = parts->contracts ? &*parts->contracts : nullptr,
+                              .sampler = parts->sampler ? &*parts->sampler : nullptr,
                               .memos = {&parts->caches->setup_passes, &parts->caches->passes}});
   return std::unique_ptr<Workbench>(new Workbench(std::move(parts)));
 }
@@ -640,7 +640,7 @@ class Collector {
 
   void AddAdmittedWindows(engine::Explorer<OperatorSystem>& explorer,
                           const engine::Exploration& exploration) {
-    for (const AdmittedWindow window : bench_.runner().contract().windows) {
+    for (const AdmittedWindow window : bench_.runner().concessions().windows) {
       const AdmittedWindowInfo& info = InfoOf(window);
       if (const std::optional<engine::Occurrence>& first =
               exploration.goals[GoalOf(window)].first) {
@@ -657,7 +657,7 @@ class Collector {
   // Returns what the scenario must reach and has not reached so far. A scenario's goals describe
   // the current design. Another design's goals are its windows.
   std::vector<std::string> Unreached(const std::vector<engine::GoalRecord>& reached) const {
-    const std::vector<AdmittedWindow>& windows = bench_.runner().contract().windows;
+    const std::vector<AdmittedWindow>& windows = bench_.runner().concessions().windows;
     std::vector<std::string> names;
     const auto require = [&](uint32_t goal) {
       if (reached[goal].times == 0) names.push_back(bench_.goals().NameOf(goal));

@@ -8,10 +8,10 @@
 namespace model {
 namespace {
 
-bool IsPossible(sim::Act act, const Contract& contract) {
+bool IsPossible(sim::Act act, const Concessions& concessions) {
   using enum sim::Act;
-  if (act == kDropCopy || act == kGarbleCopy || act == kRestoreCopy) return contract.has_copy;
-  if (act == kAcknowledge || act == kRestoreAcknowledgment) return contract.has_acknowledgment;
+  if (act == kDropCopy || act == kGarbleCopy || act == kRestoreCopy) return concessions.has_copy;
+  if (act == kAcknowledge || act == kRestoreAcknowledgment) return concessions.has_acknowledgment;
   return true;
 }
 
@@ -33,11 +33,11 @@ engine::Retaken<sim::World> RetakeEntry(OperatorSystem& system,
 
 }  // namespace
 
-void AdaptWorld(const Contract& contract, sim::World& initial) {
-  initial.truth.kills_at_deadline = contract.kills_at_deadline;
+void AdaptWorld(const Concessions& concessions, sim::World& initial) {
+  initial.truth.kills_at_deadline = concessions.kills_at_deadline;
   const sim::ActBudget listed = initial.person;
   for (const auto& [key, left] : listed) {
-    if (IsPossible(key.act, contract)) continue;
+    if (IsPossible(key.act, concessions)) continue;
     initial.person.Edit(key) = 0;
     if (key.act == sim::Act::kAcknowledge) initial.person.Edit(sim::Act::kRepair) += left;
   }

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "engine/replay.h"
-#include "model/passes/contract.h"
+#include "model/passes/concessions.h"
 #include "model/system.h"
 
 namespace model {
@@ -17,7 +17,7 @@ namespace model {
 // Gives `initial` the design's runner, and removes the user actions that need a mechanism which the
 // design lacks. Settling a proof stays, because the design must ignore the annotation. A user who
 // would acknowledge a run repairs the database instead.
-void AdaptWorld(const Contract& contract, sim::World& initial);
+void AdaptWorld(const Concessions& concessions, sim::World& initial);
 
 // Returns the admitted windows that the steps of `replayed` open, in order of first occurrence.
 std::vector<AdmittedWindow> WindowsOpenedBy(const engine::Replayed<sim::World>& replayed);

@@ -1,4 +1,4 @@
-// Runs one design's policy under another design's contract, to test admitted windows in both
+// Runs one design's policy under another design's concessions, to test admitted windows in both
 // directions. gate/designs_test.py tests the designs as they are.
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@ namespace model {
 namespace {
 
 struct MixedDesign {
-  const char* contract;
+  const char* concessions;
   const char* policy;
 };
 
@@ -22,7 +22,7 @@ std::set<std::string> FailuresOf(MixedDesign mixed, const char* scenario = "migr
                                  uint32_t faults = 1) {
   CheckOptions options;
   options.design = lifecycle::dispatch::DesignByName(mixed.policy).value();
-  options.design.name = mixed.contract;
+  options.design.name = mixed.concessions;
   options.faults_max = faults;
   options.vary_jobs = false;
   const CheckResult result =
@@ -33,14 +33,14 @@ std::set<std::string> FailuresOf(MixedDesign mixed, const char* scenario = "migr
 }
 
 TEST(DesignsTest, AListedWindowThatIsGoneFails) {
-  EXPECT_TRUE(FailuresOf({.contract = "older", .policy = "older"}).empty());
-  EXPECT_EQ(FailuresOf({.contract = "older", .policy = "guarantees"}),
+  EXPECT_TRUE(FailuresOf({.concessions = "older", .policy = "older"}).empty());
+  EXPECT_EQ(FailuresOf({.concessions = "older", .policy = "execution"}),
             (std::set<std::string>{"window ordinary-release-is-unrecorded",
                                    "window refused-create-is-unknown"}));
 }
 
 TEST(DesignsTest, AnAdmittedWindowExcusesNoOtherCauseOfItsProperty) {
-  const auto failures = FailuresOf({.contract = "guarantees", .policy = "older"});
+  const auto failures = FailuresOf({.concessions = "execution", .policy = "older"});
   for (const char* property :
        {"unknown-outcome-is-justified", "refused-create-is-not-lost", "no-owed-release-forgotten",
         "release-only-when-owed", "unresolved-run-has-a-copy"}) {
@@ -50,7 +50,7 @@ TEST(DesignsTest, AnAdmittedWindowExcusesNoOtherCauseOfItsProperty) {
 
 TEST(DesignsTest, TheNewerPageForbidsAKnownOutcomeAcrossANewBinding) {
   for (const char* scenario : {"schema-upgraded-meanwhile", "migration-upgraded-meanwhile"}) {
-    EXPECT_TRUE(FailuresOf({.contract = "newer", .policy = "current"}, scenario)
+    EXPECT_TRUE(FailuresOf({.concessions = "newer", .policy = "current"}, scenario)
                     .contains("rotation-forgets-nothing"))
         << scenario;
   }
@@ -58,9 +58,9 @@ TEST(DesignsTest, TheNewerPageForbidsAKnownOutcomeAcrossANewBinding) {
 
 TEST(DesignsTest, ThePagesStopTheExecutorOfAnUnresolvedRun) {
   constexpr char kScenario[] = "migration-unknown-then-deleted";
-  EXPECT_TRUE(FailuresOf({.contract = "current", .policy = "newer"}, kScenario, 2)
+  EXPECT_TRUE(FailuresOf({.concessions = "current", .policy = "newer"}, kScenario, 2)
                   .contains("operator-stops-no-executor"));
-  EXPECT_TRUE(FailuresOf({.contract = "newer", .policy = "newer"}, kScenario, 2).empty());
+  EXPECT_TRUE(FailuresOf({.concessions = "newer", .policy = "newer"}, kScenario, 2).empty());
 }
 
 TEST(DesignsTest, AWindowBeyondTheEndOfAScenarioDoesNotEndTheCheck) {
@@ -72,7 +72,7 @@ TEST(DesignsTest, AWindowBeyondTheEndOfAScenarioDoesNotEndTheCheck) {
 }
 
 TEST(DesignsTest, TheCurrentDesignAdmitsNothing) {
-  EXPECT_TRUE(FailuresOf({.contract = "current", .policy = "newer"})
+  EXPECT_TRUE(FailuresOf({.concessions = "current", .policy = "newer"})
                   .contains("unknown-outcome-is-justified"));
 }
 

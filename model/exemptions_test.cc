@@ -1,7 +1,7 @@
-// Checks that each row of model/spec/exemptions.cc is needed: some run fails its clause, and no
-// earlier row covers that. gate/assumptions_test.py does so for the rows about hangs.
+// Checks that each row of model/guarantees/exemptions.cc is needed: some run fails its clause, and
+// no earlier row covers that. gate/assumptions_test.py does so for the rows about hangs.
 
-#include "model/spec/exemptions.h"
+#include "model/guarantees/exemptions.h"
 
 #include <gtest/gtest.h>
 
@@ -20,7 +20,7 @@ namespace {
 class UsedExemptions final : public SearchObserver {
  public:
   void Search(const LoadedScenario& scenario, const std::string& design = "current") {
-    contract_ = &ContractOf(design);
+    concessions_ = &ConcessionsOf(design);
     CheckOptions options;
     options.design = DesignByName(design).value();
     options.search_only = true;
@@ -35,7 +35,7 @@ class UsedExemptions final : public SearchObserver {
   }
 
   void Replay(const std::string& regression, const std::string& design = "current") {
-    contract_ = &ContractOf(design);
+    concessions_ = &ConcessionsOf(design);
     const std::string path = "scenarios/regressions/" + regression + ".schedule";
     const engine::ScheduleFile file =
         engine::ParseSchedule(base::ReadFile(path).value(), path).value();
@@ -67,10 +67,10 @@ class UsedExemptions final : public SearchObserver {
   }
   void OnStep(const sim::World& before, const sim::WorldStep& step,
               const sim::World& after) override {
-    Judge(spec::TransitionOf(before, step, after, *contract_), findings_);
+    Judge(spec::TransitionOf(before, step, after, *concessions_), findings_);
   }
 
-  const Contract* contract_ = nullptr;
+  const Concessions* concessions_ = nullptr;
   std::vector<const spec::Exemption*> used_;
   engine::FindingList ignored_;
   engine::Visit visit_{ignored_, engine::kNoNode, /*faults=*/1};

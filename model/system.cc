@@ -13,11 +13,11 @@
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/time_fields.h"
-#include "model/contracts/contracts.h"
 #include "model/passes/releases.h"
 #include "model/properties/findings.h"
 #include "model/properties/properties.h"
 #include "model/replanning.h"
+#include "model/samples/sampler.h"
 #include "model/scenarios/setup.h"
 #include "model/timeline.h"
 #include "sim/apiserver/cluster_reader.h"
@@ -101,7 +101,7 @@ OperatorSystem OperatorSystem::ForWalks() const {
   OperatorSystem copy = *this;
   copy.options_.probe = false;
   copy.options_.comparer = nullptr;
-  copy.options_.contracts = nullptr;
+  copy.options_.sampler = nullptr;
   return copy;
 }
 
@@ -318,11 +318,11 @@ sim::World OperatorSystem::TakeWorldStep(const State& state, const Step& step,
   sim::World next = state;
   actors_.Take(next, *step.world);
   Findings findings(run);
-  Judge(spec::TransitionOf(state, *step.world, next, runner_.contract()), findings);
+  Judge(spec::TransitionOf(state, *step.world, next, runner_.concessions()), findings);
   if (step.world->kind() == sim::StepKind::kStartPod) CheckPods(state, next, findings);
   if (step.world->kind() == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
   if (next.now_ms != state.now_ms) CheckSkippedPolls(runner_, state, next.now_ms, findings);
-  if (options_.contracts != nullptr) options_.contracts->OfStep(state, next, run);
+  if (options_.sampler != nullptr) options_.sampler->OfStep(state, next, run);
   if (run.Fresh()) {
     // An executor has no journal, so its rules are inferred from the state change.
     for (const sim::ExecutorRule& followed : sim::ExecutorRulesOf(state, next, *step.world)) {
@@ -370,7 +370,7 @@ sim::World OperatorSystem::RunPass(const State& state, const Step& step,
       }
     }
   }
-  if (options_.contracts != nullptr) options_.contracts->OfPass(record, run);
+  if (options_.sampler != nullptr) options_.sampler->OfPass(record, run);
   observations_.coverage.Add(record);
   // The controller cannot know that its cache was stale, so it does not log this rule itself.
   if (checked.used_stale_census && run.Fresh()) {
@@ -388,7 +388,7 @@ sim::World OperatorSystem::RunPass(const State& state, const Step& step,
 
 engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& visit) {
   Findings findings(visit);
-  CheckState(state, findings, runner_.contract());
+  CheckState(state, findings, runner_.concessions());
   ReachPhases(state, visit);
   if (options_.growth != nullptr && visit.node() != engine::kNoNode) options_.growth->See(state);
   const bool ended = HasEnded(state, options_.operations, options_.readings);

@@ -35,8 +35,8 @@
 
 namespace model {
 
-namespace contracts {
-class Contracts;
+namespace samples {
+class Sampler;
 }
 
 // The verdict of a restarted process's first pass over one resource.
@@ -96,7 +96,7 @@ class OperatorSystem {
     Comparer* comparer = nullptr;    // Checks comparison properties. Optional; not owned.
     Growth* growth = nullptr;        // Optional; not owned.
     // Checks single steps against the specification. Optional; not owned.
-    contracts::Contracts* contracts = nullptr;
+    samples::Sampler* sampler = nullptr;
     std::vector<PassMemo*> memos = {};  // Asked for nondeterminism. Not owned.
   };
 
@@ -105,7 +105,7 @@ class OperatorSystem {
                  const Goals& goals, Options options);
 
   // Returns a copy that checks only what a random walk checks: it runs no probes, comparisons or
-  // contracts. This system must outlive the copy.
+  // samples. This system must outlive the copy.
   OperatorSystem ForWalks() const;
   // Returns a copy whose scenario has no end and no observer. This system must outlive the copy.
   OperatorSystem Endless() const;

@@ -273,7 +273,7 @@ def checks_are_independent(files):
     Differential checks (model/properties/compare.h) are exempt."""
     checks = re.compile(
         r"model/(?:properties/(?:check\w*|judge|verdict|findings|whole_writes)"
-        r"|spec/\w+"
+        r"|guarantees/\w+"
         r"|passes/(?:objects|check_context))\.(?:cc|h)")
     for file in files:
         for index, line in enumerate(file.lines if checks.fullmatch(file.path) else ()):
@@ -355,7 +355,7 @@ def names_exist(files):
         return
     known = ours.union(PLAIN_WORDS, (os.path.splitext(file.name)[0] for file in files))
     # The names of user actions and of admitted windows.
-    for table in ("sim/state/act.cc", "model/passes/contract.cc"):
+    for table in ("sim/state/act.cc", "model/passes/concessions.cc"):
         known.update(re.findall(r'"([a-z-]+)"', _reader(files)(table)))
     token = re.compile(r"(?<![\w./#-])[a-z]+(?:-[a-z]+){2,}(?![\w/-]|\.\w)")
     for file in files:

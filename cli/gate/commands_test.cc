@@ -44,7 +44,7 @@ const auto Replay = Command({"replay"});
 const auto Witness = Command({"witness"});
 const auto Coverage = Command({"report", "coverage"});
 const auto SafetyState = Command({"report", "safety-state"});
-const auto Guarantees = Command({"report", "guarantees"});
+const auto Promises = Command({"report", "promises"});
 
 std::string Printed(const std::function<void()>& run) {
   testing::internal::CaptureStdout();
@@ -211,9 +211,9 @@ TEST(ReferenceTest, TheCheckedInPagesAreUpToDate) {
   EXPECT_EQ(RunCommand({"report", "reference"}), base::kExitOk);
 }
 
-TEST(GuaranteesTest, NamesTheScenariosThatProveAPromise) {
+TEST(PromisesTest, NamesTheScenariosThatProveAPromise) {
   const std::string printed = Printed(
-      [] { EXPECT_EQ(Guarantees({"--scenario", "migration-always", "--quiet"}), base::kExitOk); });
+      [] { EXPECT_EQ(Promises({"--scenario", "migration-always", "--quiet"}), base::kExitOk); });
   EXPECT_TRUE(absl::StrContains(printed, "one-job-per-claim in every scenario of the family"))
       << printed;
 }
@@ -221,7 +221,7 @@ TEST(GuaranteesTest, NamesTheScenariosThatProveAPromise) {
 TEST(GateInputTest, SavedResultsMatchExploration) {
   const std::string file = Temporary("found.json");
   Printed([&] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--json", file}), base::kExitOk); });
-  for (const auto& command : {Coverage, SafetyState, Guarantees}) {
+  for (const auto& command : {Coverage, SafetyState, Promises}) {
     const std::string read = Printed([&] { EXPECT_EQ(command({"--from", file}), base::kExitOk); });
     const std::string explored = Printed(
         [&] { EXPECT_EQ(command({"--scenario", "migration-always", "--quiet"}), base::kExitOk); });

@@ -188,13 +188,13 @@ void AddReports(const Parser& parser, Invocation& parsed) {
                       kExitCodes}});
   AddWrite(safety, AddReportFlags(safety, Kind::kSafetyState, parsed), "docs/gate/safety-state.md");
 
-  const Command guarantees = command.AddCommand(
-      {.name = "guarantees",
-       .summary = "List each guarantee with the properties and tests that check it",
+  const Command promises = command.AddCommand(
+      {.name = "promises",
+       .summary = "List each promise of the pages with the properties and tests that check it",
        .paragraphs = {"Fails if a property is violated or never exercised, or if a cited test does "
                       "not exist. Use ./tools/test --full to run the tests.",
                       kExitCodes}});
-  AddReportFlags(guarantees, Kind::kGuarantees, parsed);
+  AddReportFlags(promises, Kind::kPromises, parsed);
 
   const Command order = command.AddCommand(
       {.name = "order",

@@ -61,10 +61,10 @@ std::vector<Design> NamedDesigns() {
   newer.policy.reviews_deletions = false;
   newer.policy.fences_lease = false;
 
-  Design guarantees{.name = "guarantees", .policy = newer.policy};
-  guarantees.policy.stages_uncertain_release = false;
-  guarantees.policy.user_settles_proof = false;
-  guarantees.policy.dispatches_in_refused_realm = false;
+  Design execution{.name = "execution", .policy = newer.policy};
+  execution.policy.stages_uncertain_release = false;
+  execution.policy.user_settles_proof = false;
+  execution.policy.dispatches_in_refused_realm = false;
 
   Design older{.name = "older", .policy = newer.policy};
   older.policy.stages_uncertain_release = false;
@@ -81,7 +81,7 @@ std::vector<Design> NamedDesigns() {
   Design patched{.name = "older-patched", .policy = older.policy};
   patched.policy.matches_supervised_job = true;
   patched.policy.user_settles_run = true;
-  return {CurrentDesign(), newer, guarantees, older, patched};
+  return {CurrentDesign(), newer, execution, older, patched};
 }
 
 absl::StatusOr<Design> Exchanged(const Design& design, absl::string_view names) {

@@ -322,7 +322,7 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
   sim::Work& work = process.work[id.work];
   PassTrace& trace = record.trace;
   trace.id = id;
-  trace.contract = &contract_;
+  trace.concessions = &concessions_;
   trace.resource = work.resource;
   trace.start = &world;
   trace.resumed = work.paused != nullptr;

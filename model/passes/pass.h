@@ -34,7 +34,7 @@ class PassRunner {
              const lifecycle::api::Timing& timing, sim::DigestOptions digest)
       : server_(server), design_(design), timing_(timing), digest_(digest) {}
 
-  const Contract& contract() const { return contract_; }
+  const Concessions& concessions() const { return concessions_; }
 
   // Memoizes passes in `memo`, which must outlive the runner. Runners that share it must have the
   // same design, timing and journal setting.
@@ -82,7 +82,7 @@ class PassRunner {
 
   const sim::ApiServer& server_;
   const lifecycle::dispatch::Design& design_;
-  const Contract& contract_ = ContractOf(design_.name);
+  const Concessions& concessions_ = ConcessionsOf(design_.name);
   const lifecycle::api::Timing& timing_;
   const sim::DigestOptions digest_;
   PassMemo* memo_ = nullptr;

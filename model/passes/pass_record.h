@@ -18,7 +18,7 @@
 #include "engine/run.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/reconcile.h"
-#include "model/passes/contract.h"
+#include "model/passes/concessions.h"
 #include "model/passes/writes.h"
 #include "sim/state/world.h"
 
@@ -45,7 +45,7 @@ struct PassId {
 
 // Summarizes the calls and responses of a pass up to some point, including those before a pause.
 struct PassTrace {
-  const Contract* contract = &ContractOf();  // Of the design that runs the pass.
+  const Concessions* concessions = &ConcessionsOf();  // Of the design that runs the pass.
 
   PassId id;
   lifecycle::api::Key resource;

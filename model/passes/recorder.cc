@@ -200,7 +200,7 @@ void PassRecorder::AddReplayedWrite(const api::Request& request, const api::Resp
 
 void PassRecorder::Resume(const PassTrace& paused) {
   const PassTrace fresh = std::exchange(trace_, paused);
-  trace_.contract = fresh.contract;
+  trace_.concessions = fresh.concessions;
   trace_.start = fresh.start;
   trace_.resumed = true;
   trace_.writes = {};

@@ -176,7 +176,7 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
      .does = "records a Lease release that failed",
      .fields = "pendingLockRelease",
      .definition = "Records a migration's release after the attempt has failed. Only the `older` "
-                   "and `guarantees` designs make this write.",
+                   "and `execution` designs make this write.",
      .schema = false,
      .migration = false},
     {.name = "claim-discarded",

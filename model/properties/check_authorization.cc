@@ -459,7 +459,7 @@ bool HoldsItsRealm(const PassContext& context) {
 // Whether the design refuses a changed Pod template, the scenario has a release that could change
 // it, and the pass reports a failure.
 bool RefusesChangedTemplate(const PassContext& context) {
-  if (context.trace.contract->refreshes_snapshot || *context.now.phase != api::phase::kFailed) {
+  if (context.trace.concessions->refreshes_snapshot || *context.now.phase != api::phase::kFailed) {
     return false;
   }
   const sim::ActBudget& acts = context.begin().person;
@@ -483,7 +483,7 @@ void RefusedCreateIsNotLost(const PassContext& context, Findings& findings) {
       AnotherRunIsOpen(context) || StartsNewer(context.trace) || RefusesChangedTemplate(context)) {
     return;
   }
-  if (!context.trace.contract->dispatches_in_refused_realm && CensusRefuses(context)) return;
+  if (!context.trace.concessions->dispatches_in_refused_realm && CensusRefuses(context)) return;
   const bool retained =
       context.now.claim != nullptr && context.now.claim->id() == start.claim->id();
   // A namespace that is being deleted also refuses the ConfigMap that precedes the Job.

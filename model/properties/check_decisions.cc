@@ -55,7 +55,7 @@ void RetiredPlanIsSweptFirst(const CheckContext& context, Findings& findings) {
   if (context.before.schema == nullptr) return;
   const api::PtahSchemaStatus& before = context.before.schema->status();
   if (context.write.writes.Has(Write::kSchemaBindingRotated) && before.has_plan() &&
-      !context.trace.contract->has_retirement_record) {
+      !context.trace.concessions->has_retirement_record) {
     Swept(context, before.plan().uid(), "the binding was rotated", findings);
   }
   if (!context.write.writes.Has(Write::kRetiredPlanCleared)) return;
@@ -267,7 +267,7 @@ void FittingDecisionIsKept(const CheckContext& context, Findings& findings) {
   if (resource.key == nullptr || PlanUidOf(resource) != before->plan) return;
   if (CountOpen(context.world, before->plan) > 1) return;  // Another one supersedes it.
   if (MayHaveRun(context.world, resource)) return;
-  if (!context.trace.contract->keeps_plan_of_invalid_approval &&
+  if (!context.trace.concessions->keeps_plan_of_invalid_approval &&
       HoldsInvalidApproval(context.world, resource)) {
     return;
   }

@@ -406,7 +406,7 @@ void CheckLeaseConfirmed(const PassRecord& record, Findings& findings) {
 }
 
 void CheckUnstagedReleases(const PassRecord& record, Findings& findings) {
-  if (record.trace.contract->windows.empty()) return;
+  if (record.trace.concessions->windows.empty()) return;
   for (const SentWrite& write : record.writes) {
     // After a lost response, the pass cannot know that the claim is retired.
     if (!write.stored || !write.response.status.ok()) continue;

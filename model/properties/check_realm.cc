@@ -161,7 +161,7 @@ void ClaimNeedsAnOpenRealm(const PassContext& context, Census census, Findings& 
 
 // In a design that takes the census again before a dispatch. A proof needs no census.
 void JobNeedsAnOpenRealm(const PassContext& context, Census census, Findings& findings) {
-  if (context.trace.contract->dispatches_in_refused_realm || context.start.proof != nullptr ||
+  if (context.trace.concessions->dispatches_in_refused_realm || context.start.proof != nullptr ||
       census == Census::kAdmitted) {
     return;
   }

@@ -168,9 +168,9 @@ void CopyEqualsTheRecord(const sim::World& world, const ResourceView& view, Find
 
 }  // namespace
 
-void CheckRecordOfState(const sim::World& world, const ResourceView& view, const Contract& contract,
-                        Findings& findings) {
-  if (contract.has_copy) CopyEqualsTheRecord(world, view, findings);
+void CheckRecordOfState(const sim::World& world, const ResourceView& view,
+                        const Concessions& concessions, Findings& findings) {
+  if (concessions.has_copy) CopyEqualsTheRecord(world, view, findings);
 }
 
 // An acknowledgment's status must show whether it was used (acknowledgment-evaluated).

@@ -98,7 +98,7 @@ std::string Forgotten(const CheckContext& context) {
   const api::PtahSchemaStatus& before = context.before.schema->status();
   const api::PtahSchemaStatus& after = context.after.schema->status();
   const api::PendingBindingRetirement record = api::RetirementOf(after);
-  const bool has_record = context.trace.contract->has_retirement_record;
+  const bool has_record = context.trace.concessions->has_retirement_record;
   if (!has_record && after.has_pending_binding_retirement()) return "its design has no record";
   if (has_record && api::HasRetirement(after) && !after.has_pending_binding_retirement())
     return "only a condition reason records it";
@@ -271,7 +271,7 @@ void ManagerUpgradePreservesWork(const CheckContext& context, Findings& findings
     });
     // The plan and its approval remain valid, unless they were made without knowledge of a run
     // (restore-the-record).
-    const bool goes_with_approval = !context.trace.contract->keeps_plan_of_invalid_approval &&
+    const bool goes_with_approval = !context.trace.concessions->keeps_plan_of_invalid_approval &&
                                     HoldsInvalidApproval(context.world, context.before);
     const bool is_unused = context.before.claim == nullptr && context.before.proof == nullptr;
     if (is_unused && !goes_with_approval && !context.write.writes.Has(Write::kRecordRestored) &&
@@ -428,7 +428,7 @@ void CheckRotationChanged(const CheckContext& context, Findings& findings) {
   InstalledBindingIsFresh(context, findings);
   RotationForgetsNothing(context, findings);
   IncompatibleRunIsUnknown(context, findings);
-  if (context.trace.contract->keeps_run_across_rotation) {
+  if (context.trace.concessions->keeps_run_across_rotation) {
     UpgradeWaitsForTheRun(context, findings);
   } else {
     UpgradeEndsTheRun(context, findings);

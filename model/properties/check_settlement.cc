@@ -9,7 +9,7 @@ namespace {
 
 // Returns why the write may not end the proof as it does, or an empty string if it may.
 absl::string_view WhyNotWaivable(const CheckContext& context) {
-  if (!context.trace.contract->has_proof_settlement || !IsSettledByUser(context.before)) {
+  if (!context.trace.concessions->has_proof_settlement || !IsSettledByUser(context.before)) {
     return "no user settled that Apply";
   }
   const sim::OperationTruth* apply =
@@ -36,7 +36,7 @@ void CheckSettlementStored(const CheckContext& context, Findings& findings) {
   }
   const bool starts = writes.Has(Write::kClaimWritten) || writes.Has(Write::kJobCreated);
   // A resumed pass read the schema before the user settled the proof.
-  if (!starts || context.trace.resumed || !context.trace.contract->has_proof_settlement) return;
+  if (!starts || context.trace.resumed || !context.trace.concessions->has_proof_settlement) return;
   if (!IsSettledByUser(context.Resource())) return;
   findings.Violate(Property::kSettlementNamesItsProof, [&] {
     return absl::StrCat(context.Name(), ": started a reading for a proof that a user has settled");

@@ -93,7 +93,7 @@ void ProjectionIsExactlyItsPlan(const sim::World& world, const ResourceView& vie
 
 }  // namespace
 
-void CheckState(const sim::World& world, Findings& findings, const Contract& contract) {
+void CheckState(const sim::World& world, Findings& findings, const Concessions& concessions) {
   OneJobUnderOneName(world, findings);
   CheckAuthorizationOfState(world, findings);
   OnlyManagerWritesStatus(world, findings);
@@ -106,7 +106,7 @@ void CheckState(const sim::World& world, Findings& findings, const Contract& con
       CheckDispatchOfState(world, view, findings);
       ProjectionIsExactlyItsPlan(world, view, findings);
     }
-    CheckRecordOfState(world, view, contract, findings);
+    CheckRecordOfState(world, view, concessions, findings);
     PremisesOfRecovery(world, view, findings);
   }
 }

@@ -142,7 +142,7 @@ void WriteIsListed(const CheckContext& context, Findings& findings) {
   });
   const std::string lack =
       pruned ? ""
-             : MissingFieldOf(write.writes, write.before, write.after, *context.trace.contract);
+             : MissingFieldOf(write.writes, write.before, write.after, *context.trace.concessions);
   findings.Expect(Property::kEveryWriteIsListed, lack.empty(),
                   [&] { return absl::StrCat(api::ShortName(write.trace.resource), ": ", lack); });
 }

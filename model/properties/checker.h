@@ -60,10 +60,10 @@ std::string EndOf(const sim::World& world, const sim::OperationTruth& operation)
 
 // Checks the invariants of one state.
 void CheckState(const sim::World& world, Findings& findings,
-                const Contract& contract = ContractOf());
+                const Concessions& concessions = ConcessionsOf());
 
-// Checks the safety guarantees of model/spec/spec.cc at one step of any actor. CheckPass does so
-// for each write of the operator.
+// Checks the safety guarantees of model/guarantees/spec.cc at one step of any actor. CheckPass does
+// so for each write of the operator.
 void Judge(const spec::Transition& step, Findings& findings);
 
 // Whether any resource has an Apply claim, a proof, an unresolved run, a pending Lease release, or

@@ -4,9 +4,9 @@
 #ifndef MODEL_PROPERTIES_CHECKS_H_
 #define MODEL_PROPERTIES_CHECKS_H_
 
+#include "model/guarantees/authorization.h"
 #include "model/passes/check_context.h"
 #include "model/properties/findings.h"
-#include "model/spec/authorization.h"
 #include "sim/actors.h"
 
 namespace model {
@@ -149,8 +149,8 @@ bool IsRefusedByRealm(const sim::World& world, const ResourceView& view);
 bool CensusRefuses(const PassContext& context);
 
 // Outcome records, their copies and acknowledgments (check_record.cc).
-void CheckRecordOfState(const sim::World& world, const ResourceView& view, const Contract& contract,
-                        Findings& findings);
+void CheckRecordOfState(const sim::World& world, const ResourceView& view,
+                        const Concessions& concessions, Findings& findings);
 void CheckRecordChanged(const CheckContext& context, Findings& findings);
 void CheckAcknowledgmentStored(const CheckContext& context, Findings& findings);
 void CheckAcknowledgmentOfAct(const sim::World& before, const sim::World& after,

@@ -53,7 +53,7 @@ void Comparer::Scramble(const sim::World& world, Findings& findings) {
     return entry.object->key.kind == api::Kind::kPtahSchema &&
            api::HasRetirement(entry.object->As<api::PtahSchema>().status());
   };
-  if (!runner_.contract().has_retirement_record &&
+  if (!runner_.concessions().has_retirement_record &&
       std::any_of(world.objects.begin(), world.objects.end(), is_retiring)) {
     return;
   }

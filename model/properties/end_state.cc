@@ -13,9 +13,9 @@
 #include "lifecycle/api/plan_content.h"
 #include "lifecycle/api/retirement.h"
 #include "lifecycle/rules/names_rule.h"
+#include "model/guarantees/spec.h"
 #include "model/passes/check_context.h"
 #include "model/properties/checks.h"
-#include "model/spec/spec.h"
 #include "sim/kube/kubelet.h"
 #include "sim/ptah/database.h"
 #include "sim/ptah/runner.h"
@@ -256,15 +256,15 @@ bool ShowsFailingFile(const sim::World& world, const ResourceView& view) {
 
 // Whether no reading can complete the proof, and no user has settled it.
 bool ProofCannotComplete(const sim::World& world, const ResourceView& view,
-                         const Contract& contract) {
+                         const Concessions& concessions) {
   const api::PendingObservation& proof = *view.proof;
   const bool lacks_artifact =
-      !contract.ends_proof_without_artifact && IsWithoutItsArtifact(world, proof);
+      !concessions.ends_proof_without_artifact && IsWithoutItsArtifact(world, proof);
   const sim::Database* database =
       DatabaseBehind(world, proof.target().url_from().name(), proof.coordination_digest());
   const bool is_pointed_away =
       database == nullptr || database->identity_digest != proof.plan().target_identity_digest();
-  const bool is_settled = contract.has_proof_settlement && IsSettledByUser(view);
+  const bool is_settled = concessions.has_proof_settlement && IsSettledByUser(view);
   return (lacks_artifact || is_pointed_away) && !is_settled;
 }
 
@@ -330,7 +330,7 @@ bool EndState::UnresolvedRunAsks(const ResourceView& view) const {
   const bool reading_settles_it = can_be_read && sim::PendingFiles(*database).empty();
   if (reading_settles_it) return false;
   // Without acknowledgments, a person can only complete the run by hand.
-  if (!runner_.contract().has_acknowledgment) return can_be_read;
+  if (!runner_.concessions().has_acknowledgment) return can_be_read;
   return actors_.AwaitsAcknowledgment(world_, *view.key);
 }
 
@@ -341,7 +341,7 @@ bool EndState::IdleResourceAsks(const ResourceView& view) const {
   if (phase == api::phase::kSuspended) return IsSuspended(view);
   const bool is_blocked = phase == api::phase::kBlocked;
   if (view.proof != nullptr)
-    return is_blocked && ProofCannotComplete(world_, view, runner_.contract());
+    return is_blocked && ProofCannotComplete(world_, view, runner_.concessions());
   const bool is_forbidden =
       !PlanUidOf(view).empty() && !spec::NotPermitted(world_, view, true).empty();
   if (is_forbidden && (is_blocked || StatusNames(view, "spec.policy.apply"))) return true;

@@ -11,10 +11,10 @@
 #include <string>
 
 #include "engine/run.h"
+#include "model/guarantees/exemptions.h"
 #include "model/passes/objects.h"
 #include "model/passes/pass.h"
 #include "model/properties/properties.h"
-#include "model/spec/exemptions.h"
 #include "sim/actors.h"
 #include "sim/state/world.h"
 

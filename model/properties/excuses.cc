@@ -2,7 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "base/check.h"
-#include "model/passes/contract.h"
+#include "model/passes/concessions.h"
 #include "model/properties/verdict.h"
 
 namespace model {

@@ -1,5 +1,5 @@
-// Counts the uses of model/spec/exemptions.h as goals of the search, so that reports can sum them
-// and `stopgap witness` can find one.
+// Counts the uses of model/guarantees/exemptions.h as goals of the search, so that reports can sum
+// them and `stopgap witness` can find one.
 //
 // See: docs/gate/guide.md#reading-the-verdict.
 
@@ -10,8 +10,8 @@
 #include <optional>
 #include <vector>
 
+#include "model/guarantees/exemptions.h"
 #include "model/properties/properties.h"
-#include "model/spec/exemptions.h"
 #include "sim/state/assumption.h"
 
 namespace model {

@@ -1,14 +1,14 @@
-// Judges a step in three stages: facts, guarantees and exemptions (model/spec/).
+// Judges a step in three stages: facts, guarantees and exemptions (model/guarantees/).
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "model/guarantees/exemptions.h"
+#include "model/guarantees/observe.h"
+#include "model/guarantees/spec.h"
 #include "model/properties/checker.h"
 #include "model/properties/checks.h"
-#include "model/spec/exemptions.h"
-#include "model/spec/observe.h"
-#include "model/spec/spec.h"
 
 namespace model {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "model/spec/spec.h"
+#include "model/guarantees/spec.h"
 
 namespace model {
 namespace {
@@ -27,7 +27,7 @@ constexpr absl::string_view kRisks[] = {kSqlTwice,  kTwoAtOnce,   kUnauthorized,
                                         kForgotten, kMisreported, kStuck,        kNoPause,
                                         kMistimed,  kUnforeseen,  kUndocumented};
 
-// In the order of enum Property. The texts of the guarantees are in model/spec/spec.cc.
+// In the order of enum Property. The texts of the guarantees are in model/guarantees/spec.cc.
 constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
     {.name = "sql-runs-once", .kind = kState, .risk = kSqlTwice},
     {.name = "sql-is-authorized", .kind = kState, .risk = kUnauthorized},
@@ -708,7 +708,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
      .definition = "The webhook rejects a request if any one of its requirements does not hold.",
      .check = "In scenarios with `vary_inputs`, one admitted request of each kind is repeated with "
               "one field changed, in the request or in an object that the webhook reads, or with "
-              "one read failing. `model/contracts/preconditions.cc` lists the fields, "
+              "one read failing. `model/samples/preconditions.cc` lists the fields, "
               "independently of the webhook."},
     {.name = "decisions-check-their-inputs",
      .kind = kComparison,
@@ -718,7 +718,7 @@ constexpr std::array<PropertyInfo, kPropertyCount> kProperties = {{
                    "that decision is wrong, even without the webhook.",
      .check = "In scenarios with `vary_inputs`, one pass for each kind of write is rerun with one "
               "field changed in an object, frame, summary or copy, or with its encoding damaged. "
-              "The fields are listed in `model/contracts/preconditions.cc`."},
+              "The fields are listed in `model/samples/preconditions.cc`."},
     {.name = "edited-states-follow-the-rules",
      .kind = kComparison,
      .promise = "the operator follows its rules in rare states",

@@ -18,7 +18,7 @@
 namespace model {
 
 enum class Property : uint32_t {
-  // The guarantees (model/spec/spec.cc), which the other properties support.
+  // The guarantees (model/guarantees/spec.cc), which the other properties support.
   kSqlRunsOnce,
   kSqlIsAuthorized,
   kOneExecutorPerRealm,

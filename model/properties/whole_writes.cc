@@ -60,11 +60,12 @@ void Attempt(const ResourceView& old, const ResourceView& now, Fields& fields) {
 
 // rotation-forgets-nothing.
 void Rotation(const api::PtahSchemaStatus& before, const ResourceView& old, const ResourceView& now,
-              const Contract& contract, Fields& fields) {
+              const Concessions& concessions, Fields& fields) {
   const api::PtahSchemaStatus& after = now.schema->status();
   const api::PendingBindingRetirement record = api::RetirementOf(after);
   fields.Need("plan removed", !after.has_plan());
-  if (contract.has_retirement_record && before.has_plan() && !before.plan().fingerprint().empty()) {
+  if (concessions.has_retirement_record && before.has_plan() &&
+      !before.plan().fingerprint().empty()) {
     fields.Need("pendingBindingRetirement.plan",
                 record.plan().fingerprint() == before.plan().fingerprint());
   }
@@ -174,7 +175,7 @@ void Acknowledged(const ResourceView& old, const ResourceView& now, Fields& fiel
 }
 
 void OfResource(Write write, const ResourceView& old, const ResourceView& now,
-                const Contract& contract, Fields& fields) {
+                const Concessions& concessions, Fields& fields) {
   const api::PendingBindingRetirement record = now.schema == nullptr
                                                    ? api::PendingBindingRetirement()
                                                    : api::RetirementOf(now.schema->status());
@@ -204,7 +205,7 @@ void OfResource(Write write, const ResourceView& old, const ResourceView& now,
       Applied(old, now, fields);
       return Settlement(old, now, fields);
     case Write::kSchemaBindingRotated:
-      return Rotation(old.schema->status(), old, now, contract, fields);
+      return Rotation(old.schema->status(), old, now, concessions, fields);
     case Write::kRetiredReadingFound:
       return fields.Need("activeOperation.jobUID",
                          now.claim != nullptr && now.claim->job_uid() == record.job().uid());
@@ -237,7 +238,7 @@ void OfApproval(const api::DecisionStatus& after, bool schema, Fields& fields) {
 }  // namespace
 
 std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle after,
-                           const Contract& contract) {
+                           const Concessions& concessions) {
   if (before == nullptr || after == nullptr) return {};
   const ResourceView old = ViewOf(before);
   const ResourceView now = ViewOf(after);
@@ -245,7 +246,7 @@ std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle afte
     if (!writes.Has(write)) continue;
     Fields fields(write);
     if (old.key != nullptr && now.key != nullptr) {
-      OfResource(write, old, now, contract, fields);
+      OfResource(write, old, now, concessions, fields);
     } else if (write == Write::kApprovalSpent) {
       const bool schema = after->key.kind == api::Kind::kPtahSchemaApproval;
       const api::DecisionStatus& status = schema ? after->As<api::PtahSchemaApproval>().status()

@@ -12,7 +12,7 @@
 
 #include <string>
 
-#include "model/passes/contract.h"
+#include "model/passes/concessions.h"
 #include "model/passes/writes.h"
 #include "sim/apiserver/interner.h"
 
@@ -21,7 +21,7 @@ namespace model {
 // Describes the first field missing from a change classified as `writes`, such as
 // "schema-binding-rotated without plan removed". Returns an empty string if none is missing.
 std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle after,
-                           const Contract& contract = ContractOf());
+                           const Concessions& concessions = ConcessionsOf());
 
 }  // namespace model
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "lifecycle/api/names.h"
-#include "model/passes/contract.h"
+#include "model/passes/concessions.h"
 #include "model/passes/writes.h"
 #include "model/properties/excuses.h"
 #include "model/scenarios/assumptions.h"

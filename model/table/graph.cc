@@ -28,7 +28,7 @@ class GoalRecorder final : public engine::Recorder {
 // Returns the admitted windows that the pass opens, by the index of the write.
 std::map<uint32_t, AdmittedWindow> WindowsOpenedIn(const PassRecord& record) {
   std::map<uint32_t, AdmittedWindow> opened;
-  if (record.trace.contract->windows.empty()) return opened;
+  if (record.trace.concessions->windows.empty()) return opened;
   // A goal is reported with the fault count of its write, so numbering the writes identifies it.
   PassRecord numbered = record;
   for (uint32_t at = 0; at < numbered.writes.size(); ++at) numbered.writes[at].position.faults = at;
@@ -37,7 +37,7 @@ std::map<uint32_t, AdmittedWindow> WindowsOpenedIn(const PassRecord& record) {
   Findings findings(run);
   CheckPass(numbered, findings, {.probe = true});
   for (const auto& [at, goal] : recorder.goals) {
-    for (const AdmittedWindow window : record.trace.contract->windows) {
+    for (const AdmittedWindow window : record.trace.concessions->windows) {
       if (goal == GoalOf(window)) opened[at] = window;
     }
   }

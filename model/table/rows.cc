@@ -28,7 +28,7 @@ std::vector<std::string> BothFamilies(absl::string_view name) {
 
 }  // namespace
 
-std::vector<RowSpec> ApplyRows(const Contract& contract) {
+std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
   using enum Fact;
   using enum Disturbance;
   return {
@@ -106,7 +106,7 @@ std::vector<RowSpec> ApplyRows(const Contract& contract) {
        .anywhere = {Hazard::kReleaseForgotten},
        .scenarios = {"schema-upgraded-job-deleted", "migration-upgraded"}},
       {.id = "retirement",
-       .title = absl::StrCat(contract.has_retirement_record
+       .title = absl::StrCat(concessions.has_retirement_record
                                  ? "A schema's `pendingBindingRetirement`"
                                  : "A schema's retirement record, a condition's reason",
                              ", when the execution binding changes after `dispatchStarted`"),

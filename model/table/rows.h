@@ -38,8 +38,8 @@ struct RowSpec {
 };
 
 // Returns the rows of the page "Mutation lifecycle", in the order of their writes, for a design
-// with `contract`.
-std::vector<RowSpec> ApplyRows(const Contract& contract);
+// with `concessions`.
+std::vector<RowSpec> ApplyRows(const Concessions& concessions);
 
 // Returns the row of a window that a design admits.
 RowSpec RowOf(AdmittedWindow window);

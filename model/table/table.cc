@@ -237,7 +237,7 @@ class TableBuilder {
   }
 
   absl::Status AddApplySection() {
-    const std::vector<AdmittedWindow>& windows = ContractOf(table_.design()).windows;
+    const std::vector<AdmittedWindow>& windows = ConcessionsOf(table_.design()).windows;
     for (const RowSpec& row : rows_) {
       RETURN_IF_ERROR(explored_.Of(ScenariosOf(row)).status());
       RETURN_IF_ERROR(explored_.Of(row.hazard_scenarios).status());
@@ -296,7 +296,7 @@ class TableBuilder {
   }
 
   const TableRequest& request_;
-  const std::vector<RowSpec> rows_ = ApplyRows(ContractOf(request_.options.design.name));
+  const std::vector<RowSpec> rows_ = ApplyRows(ConcessionsOf(request_.options.design.name));
   Explored explored_;
   WriteTable table_;
 };
@@ -323,7 +323,7 @@ absl::StatusOr<CheckResult> CheckAndObserve(const LoadedScenario& scenario, Chec
   table::Recoveries recoveries(graph);
   observations.set_scenario(scenario.name);
   observations.set_schema(scenario.scenario->family() == Scenario::SCHEMA);
-  const std::vector<table::RowSpec> rows = table::ApplyRows(ContractOf());
+  const std::vector<table::RowSpec> rows = table::ApplyRows(ConcessionsOf());
   for (const table::RowSpec& row : rows)
     *observations.add_rows() = table::ObserveRow(row, rows, recoveries);
   return result;

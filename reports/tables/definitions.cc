@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "model/passes/contract.h"
+#include "model/passes/concessions.h"
 #include "model/passes/writes.h"
 #include "model/properties/excuses.h"
 #include "model/properties/properties.h"
@@ -28,7 +28,7 @@ struct ReferencePage {
 
 constexpr ReferencePage kPropertiesPage = {
     "gate/properties.md", "Properties",
-    "`model/spec/spec.cc`, `model/properties/properties.cc` and `verdict.cc`",
+    "`model/guarantees/spec.cc`, `model/properties/properties.cc` and `verdict.cc`",
     "These properties must hold in every scenario. The guarantees come first: they are what the "
     "operator promises its users, under the [assumptions](assumptions.md). The other properties "
     "support them, and are grouped by the risk of a violation, most severe first. The "
@@ -41,7 +41,7 @@ constexpr ReferencePage kAssumptionsPage = {
     "[guide](guide.md#dropping-an-assumption) shows how to get a counterexample without one. "
     "Further conditions are [outside the model](../internals/design.md#outside-the-model)."};
 constexpr ReferencePage kExemptionsPage = {
-    "gate/exemptions.md", "Exemptions", "`model/spec/exemptions.cc`",
+    "gate/exemptions.md", "Exemptions", "`model/guarantees/exemptions.cc`",
     "A failed check is a violation, unless a row below covers that clause of the "
     "[property](properties.md) for the operation in question. A row applies only while its "
     "[assumption](assumptions.md) is in force, or in a [design](designs.md) that admits its "

@@ -1,6 +1,6 @@
-// The operator's guarantees, with the code, properties and tests that support each.
+// The operator's promises, with the code, properties and tests that support each.
 
-#include "reports/tables/guarantees.h"
+#include "reports/tables/promises.h"
 
 namespace reports {
 namespace {
@@ -34,8 +34,8 @@ constexpr char kCensusPlace[] =
 constexpr char kFencePlace[] =
     "lifecycle/dispatch/fence.cc: every pass, and the scan of all four kinds that carry a version";
 
-std::vector<Guarantee> MakeGuarantees() {
-  std::vector<Guarantee> all;
+std::vector<Promise> MakePromises() {
+  std::vector<Promise> all;
   all.push_back({1,
                  kDecision,
                  "schema",
@@ -206,9 +206,9 @@ std::vector<Guarantee> MakeGuarantees() {
 
 }  // namespace
 
-const std::vector<Guarantee>& Guarantees() {
-  static const std::vector<Guarantee>& guarantees = *new std::vector<Guarantee>(MakeGuarantees());
-  return guarantees;
+const std::vector<Promise>& Promises() {
+  static const std::vector<Promise>& promises = *new std::vector<Promise>(MakePromises());
+  return promises;
 }
 
 }  // namespace reports

@@ -15,7 +15,7 @@
 #include "reports/tables/coverage.h"
 #include "reports/tables/definitions.h"
 #include "reports/tables/durable_writes.h"
-#include "reports/tables/guarantees.h"
+#include "reports/tables/promises.h"
 #include "reports/tables/properties.h"
 #include "reports/tables/safety_state.h"
 #include "reports/test_util.h"
@@ -223,7 +223,7 @@ TEST(SafetyStateTest, ARecordThatTheOtherFamilyWritesIsAProblem) {
                 "status.unresolvedRun of a migration was written by a pass of a schema"});
 }
 
-// A report in which every property of the guarantees held in one scenario of either family.
+// A report in which every property of the promises held in one scenario of either family.
 GateReport EveryPropertyHeld() {
   GateReport report;
   for (const char* family : kFamilies) {
@@ -232,8 +232,8 @@ GateReport EveryPropertyHeld() {
     scenario->set_family(family);
     report.add_scenarios()->set_family(family);
   }
-  for (const Guarantee& guarantee : Guarantees()) {
-    for (const char* property : guarantee.properties) {
+  for (const Promise& promise : Promises()) {
+    for (const char* property : promise.properties) {
       report.add_properties()->set_name(property);
       for (ScenarioReport& scenario : *report.mutable_scenarios()) {
         if (scenario.scenario().empty()) continue;
@@ -248,30 +248,30 @@ GateReport EveryPropertyHeld() {
 
 std::string EveryTest(const std::string&) {
   std::string source;
-  for (const Guarantee& guarantee : Guarantees()) {
-    for (const NamedTest& test : guarantee.tests) {
+  for (const Promise& promise : Promises()) {
+    for (const NamedTest& test : promise.tests) {
       absl::StrAppend(&source, "TEST(", test.suite, ", ", test.name, ") {}\n");
     }
   }
   return source;
 }
 
-TEST(GuaranteesTest, EachFamilyHasSevenPromises) {
-  ASSERT_EQ(Guarantees().size(), 14u);
-  for (size_t i = 0; i < Guarantees().size(); ++i) {
-    const Guarantee& guarantee = Guarantees()[i];
-    EXPECT_EQ(guarantee.number, static_cast<int>(i / 2 + 1));
-    EXPECT_STREQ(guarantee.family, kFamilies[i % 2]);
-    EXPECT_FALSE(guarantee.properties.empty());
-    ASSERT_FALSE(guarantee.tests.empty());
-    EXPECT_STRNE(guarantee.tests[0].upstream, "");
+TEST(PromisesTest, EachFamilyHasSevenPromises) {
+  ASSERT_EQ(Promises().size(), 14u);
+  for (size_t i = 0; i < Promises().size(); ++i) {
+    const Promise& promise = Promises()[i];
+    EXPECT_EQ(promise.number, static_cast<int>(i / 2 + 1));
+    EXPECT_STREQ(promise.family, kFamilies[i % 2]);
+    EXPECT_FALSE(promise.properties.empty());
+    ASSERT_FALSE(promise.tests.empty());
+    EXPECT_STRNE(promise.tests[0].upstream, "");
   }
 }
 
-TEST(GuaranteesTest, EveryProofThatThePageNamesHasItsCounterpart) {
+TEST(PromisesTest, EveryProofThatThePageNamesHasItsCounterpart) {
   std::set<std::string> named;
-  for (const Guarantee& guarantee : Guarantees()) {
-    for (const NamedTest& test : guarantee.tests) {
+  for (const Promise& promise : Promises()) {
+    for (const NamedTest& test : promise.tests) {
       if (test.upstream[0] != '\0') named.insert(test.upstream);
     }
   }
@@ -294,15 +294,15 @@ TEST(GuaranteesTest, EveryProofThatThePageNamesHasItsCounterpart) {
                        "TestRuntimeVerifierRejectsStoredFutureControllerState"}));
 }
 
-TEST(GuaranteesTest, TheLastColumnNamesScenariosAndTests) {
-  const GuaranteesReport guarantees = GuaranteesOf(EveryPropertyHeld(), EveryTest);
-  EXPECT_TRUE(guarantees.problems.empty()) << guarantees.problems[0];
-  EXPECT_TRUE(absl::StrContains(guarantees.table, "unresolved-run-blocks in migration-one"));
+TEST(PromisesTest, TheLastColumnNamesScenariosAndTests) {
+  const PromisesReport promises = PromisesOf(EveryPropertyHeld(), EveryTest);
+  EXPECT_TRUE(promises.problems.empty()) << promises.problems[0];
+  EXPECT_TRUE(absl::StrContains(promises.table, "unresolved-run-blocks in migration-one"));
   EXPECT_TRUE(absl::StrContains(
-      guarantees.table, "MigrationApplyTest.AMarkedClaimWithoutAJobIsNeverDispatchedAgain"));
+      promises.table, "MigrationApplyTest.AMarkedClaimWithoutAJobIsNeverDispatchedAgain"));
 }
 
-TEST(GuaranteesTest, MissingVacuousOrViolatedPropertyIsAProblem) {
+TEST(PromisesTest, MissingVacuousOrViolatedPropertyIsAProblem) {
   GateReport report = EveryPropertyHeld();
   for (ScenarioReport& scenario : *report.mutable_scenarios()) {
     for (PropertyReport& property : *scenario.mutable_properties()) {
@@ -313,7 +313,7 @@ TEST(GuaranteesTest, MissingVacuousOrViolatedPropertyIsAProblem) {
   for (PropertyReport& property : *report.mutable_properties()) {
     if (property.name() == "newer-state-is-untouched") property.set_name("another");
   }
-  const std::vector<std::string> problems = GuaranteesOf(report, EveryTest).problems;
+  const std::vector<std::string> problems = PromisesOf(report, EveryTest).problems;
   EXPECT_EQ(problems,
             (std::vector<std::string>{
                 "promise 3 of a migration: unresolved-run-blocks was violated in migration-one",
@@ -322,9 +322,9 @@ TEST(GuaranteesTest, MissingVacuousOrViolatedPropertyIsAProblem) {
                 "promise 7 of a migration: newer-state-is-untouched is not checked"}));
 }
 
-TEST(GuaranteesTest, ATestThatIsNotThereIsAProblem) {
+TEST(PromisesTest, ATestThatIsNotThereIsAProblem) {
   const auto nothing = [](const std::string&) { return std::string(); };
-  const std::vector<std::string> problems = GuaranteesOf(EveryPropertyHeld(), nothing).problems;
+  const std::vector<std::string> problems = PromisesOf(EveryPropertyHeld(), nothing).problems;
   ASSERT_FALSE(problems.empty());
   EXPECT_TRUE(absl::StrContains(problems[0], "there is no test SchemaApplyTest."));
 }

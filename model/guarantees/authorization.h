@@ -1,0 +1,32 @@
+// Derives the grounds for an Apply from the stored policy, plan and approval, and the ground truth.
+
+#ifndef MODEL_GUARANTEES_AUTHORIZATION_H_
+#define MODEL_GUARANTEES_AUTHORIZATION_H_
+
+#include <string>
+
+#include "model/guarantees/facts.h"
+#include "model/passes/objects.h"
+#include "sim/state/world.h"
+
+namespace model::spec {
+
+// `resource` is that of `apply`, and must not be empty.
+Authorization AuthorizationOf(const sim::World& world, const ResourceView& resource,
+                              const sim::OperationTruth& apply);
+
+// Returns why the policy forbids the resource's plan, given whether it is `approved`, or an empty
+// string if it may run.
+std::string NotPermitted(const sim::World& world, const ResourceView& resource, bool approved);
+
+// Whether the plan's artifact passed its latest verification under the plan's policy.
+bool IsVerified(const sim::World& world, const lifecycle::api::PtahSchemaPlanSpec& plan);
+bool IsVerified(const sim::World& world, const lifecycle::api::PtahMigrationPlanSpec& plan);
+
+// Whether a distinct approver is required and the approver is one of the migration's authors.
+bool IsSelfApproved(const sim::World& world, const lifecycle::api::PtahMigration& migration,
+                    const lifecycle::api::PtahMigrationApproval& approval);
+
+}  // namespace model::spec
+
+#endif  // MODEL_GUARANTEES_AUTHORIZATION_H_

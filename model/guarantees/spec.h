@@ -1,0 +1,51 @@
+// The shape of the specification in spec.cc.
+
+#ifndef MODEL_GUARANTEES_SPEC_H_
+#define MODEL_GUARANTEES_SPEC_H_
+
+#include <span>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "model/guarantees/facts.h"
+
+namespace model::spec {
+
+// The value of "if the premise, then the conclusion". Premises are counted, so that a guarantee
+// that never applied is reported as untested.
+struct Implication {
+  bool premise = false;
+  bool conclusion = false;
+
+  bool Holds() const { return !premise || conclusion; }
+};
+
+// One part of a guarantee, which must hold for every operation at every step.
+struct Clause {
+  absl::string_view name;
+  Implication (*predicate)(const Operation&);
+  absl::string_view failure;  // The message. It may use {id}, {lease} and {job}.
+};
+
+struct Guarantee {
+  absl::string_view name;
+  absl::string_view headline;  // Its line in the verdict.
+  absl::string_view sentence;
+  std::vector<Clause> clauses = {};
+};
+
+// Returns the eight guarantees, in the order of the verdict.
+std::span<const Guarantee> Guarantees();
+
+// The part of nothing-is-left-in-silence that must hold whenever a resource goes idle.
+Implication LeavesNoFinalizer(const IdleResource& resource);
+
+// The predicate of recovery-ends, which must hold eventually.
+bool HasRecovered(const Recovery& resource);
+
+// Whether executors with these targets must exclude each other.
+bool Overlap(const Target& one, const Target& other);
+
+}  // namespace model::spec
+
+#endif  // MODEL_GUARANTEES_SPEC_H_

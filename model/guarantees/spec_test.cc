@@ -1,0 +1,177 @@
+// Tests each clause on literal facts, in both directions.
+
+#include "model/guarantees/spec.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "gtest/gtest.h"
+
+namespace model::spec {
+namespace {
+
+// Returns the clauses that fail, such as "claim-or-record/never both".
+std::string Failures(const Operation& run) {
+  std::vector<std::string> failed;
+  for (const Guarantee& guarantee : Guarantees()) {
+    for (const Clause& clause : guarantee.clauses) {
+      if (!clause.predicate(run).Holds())
+        failed.push_back(absl::StrCat(guarantee.name, "/", clause.name));
+    }
+  }
+  return absl::StrJoin(failed, ", ");
+}
+
+constexpr Moment kClaimed = {.is_apply = true, .has_claim = true};
+constexpr Moment kMarked = {.is_apply = true, .is_marked = true, .has_claim = true};
+constexpr Moment kCreated = {.is_apply = true, .has_job = true, .has_claim = true};
+constexpr Moment kRunning = {.can_run = true, .is_executing = true, .has_finalizer = true};
+
+constexpr char kForgotten[] = "no-run-is-forgotten/remembered";
+constexpr char kNeither[] = "claim-or-record/never neither";
+constexpr char kLost[] = "no-run-is-forgotten/remembered, claim-or-record/never neither";
+
+TEST(SpecTest, SqlRunsOnce) {
+  EXPECT_EQ(Failures({.sends_sql = true}), "");
+  EXPECT_EQ(Failures({.sends_sql = true, .repeats_sql = true}), "sql-runs-once/runs once");
+}
+
+TEST(SpecTest, AMarkNeedsThePolicyAndItsApproval) {
+  Operation run = {.was = kClaimed, .is = kMarked};
+  EXPECT_EQ(Failures(run), "sql-is-authorized/policy");
+  run.authorization.policy_allows_plan = true;
+  EXPECT_EQ(Failures(run), "");
+  run.authorization.needs_approval = true;
+  EXPECT_EQ(Failures(run), "sql-is-authorized/approval");
+  run.authorization.has_approval = true;
+  EXPECT_EQ(Failures(run), "");
+}
+
+TEST(SpecTest, AJobAlsoNeedsAVerifiedPlan) {
+  const auto create = [](Authorization grounds) {
+    return Failures({.was = kMarked, .is = kCreated, .authorization = grounds});
+  };
+  EXPECT_EQ(create({.policy_allows_plan = true, .plan_exists = true, .artifact_is_verified = true}),
+            "");
+  EXPECT_EQ(create({.policy_allows_plan = true, .plan_exists = true}), "sql-is-authorized/plan");
+  EXPECT_EQ(create({.policy_allows_plan = true, .artifact_is_verified = true}),
+            "sql-is-authorized/plan");
+  EXPECT_EQ(create({.plan_exists = true, .artifact_is_verified = true}),
+            "sql-is-authorized/policy");
+}
+
+TEST(SpecTest, ExecutorsShareNeitherRealmNorDatabase) {
+  const auto together = [](Target one, Target other) {
+    return Failures({.is = kRunning, .target = one, .other_executors = {{"other", other}}});
+  };
+  EXPECT_EQ(together({"a", 0}, {"b", 1}), "");
+  EXPECT_EQ(together({"a", -1}, {"b", -1}), "");
+  EXPECT_EQ(together({"a", 0}, {"a", 1}), "one-executor-per-realm/runs alone");
+  EXPECT_EQ(together({"a", 0}, {"b", 0}), "one-executor-per-realm/runs alone");
+}
+
+TEST(SpecTest, TheOperatorKeepsTheFinalizerOfARun) {
+  EXPECT_EQ(Failures({.was = kRunning, .is = kRunning}), "");
+  EXPECT_EQ(Failures({.was = {.has_finalizer = true}, .is = {}}), "");
+  EXPECT_EQ(Failures({.actor = Actor::kOther, .was = kRunning, .is = {}}), "");
+  EXPECT_EQ(Failures({.was = kRunning, .is = {}}), "operator-stops-no-executor/finalizer");
+}
+
+TEST(SpecTest, NeitherOperatorNorCollectorDisturbsARun) {
+  const auto disturb = [](Actor actor, Moment run) {
+    return Failures({.actor = actor, .was = run, .is = run, .disturbs_executor = true});
+  };
+  EXPECT_EQ(disturb(Actor::kOperator, kRunning), "operator-stops-no-executor/write");
+  EXPECT_EQ(disturb(Actor::kGarbageCollector, kRunning), "operator-stops-no-executor/deletion");
+  EXPECT_EQ(disturb(Actor::kOperator, {}), "");
+  EXPECT_EQ(disturb(Actor::kGarbageCollector, {.can_run = true}), "");
+}
+
+TEST(SpecTest, NeverBoth) {
+  constexpr char kBoth[] = "claim-or-record/never both";
+  EXPECT_EQ(Failures({.is = {.has_claim = true, .has_proof = true}}), kBoth);
+  EXPECT_EQ(Failures({.is = {.has_claim = true, .is_unresolved = true}}), kBoth);
+  EXPECT_EQ(Failures({.is = {.has_claim = true, .has_outcome = true}}), kBoth);
+  EXPECT_EQ(Failures({.is = {.has_claim = true, .has_copy = true}}), "");
+}
+
+TEST(SpecTest, ADispatchedClaimLeavesARecordOrAnOutcome) {
+  EXPECT_EQ(Failures({.was = kClaimed, .is = {}}), "");
+  EXPECT_EQ(Failures({.was = kMarked, .is = {.has_proof = true}}), "");
+  EXPECT_EQ(Failures({.was = kMarked, .is = {.is_unresolved = true}}), "");
+  EXPECT_EQ(Failures({.was = kMarked, .is = {.has_outcome = true}}), "");
+  EXPECT_EQ(Failures({.was = kMarked, .is = {}}), kLost);
+  EXPECT_EQ(Failures({.was = kCreated, .is = {}}), kLost);
+  EXPECT_EQ(Failures({.actor = Actor::kOther, .was = kCreated, .is = {}}), kLost);
+}
+
+TEST(SpecTest, NeitherACopyNorAWarningReplacesTheStatus) {
+  EXPECT_EQ(Failures({.was = kMarked, .is = {.has_copy = true}}), kNeither);
+  EXPECT_EQ(Failures({.was = kMarked, .announced = {.operation = true}}), kNeither);
+}
+
+TEST(SpecTest, ARecordStaysUntilItIsSettled) {
+  EXPECT_EQ(Failures({.was = {.has_proof = true}}), kLost);
+  EXPECT_EQ(Failures({.was = {.has_proof = true}, .reading_ends = true}), "");
+  EXPECT_EQ(Failures({.was = {.has_proof = true}, .user_settles = true}), "");
+  EXPECT_EQ(Failures({.was = {.is_unresolved = true}}), kLost);
+  EXPECT_EQ(Failures({.was = {.is_unresolved = true}, .is = {.has_outcome = true}}), kLost);
+  EXPECT_EQ(Failures({.was = {.is_unresolved = true}, .user_settles = true}), "");
+}
+
+TEST(SpecTest, ADeletionKeepsTheRecordOfARunningApply) {
+  EXPECT_EQ(Failures({.was = {.is_unresolved = true, .is_deleted = true}, .is = kRunning}), kLost);
+}
+
+TEST(SpecTest, WhatCannotBeKeptIsAnnounced) {
+  const Operation losses[] = {
+      {.id = "deleted", .was = {.is_unresolved = true, .is_deleted = true}},
+      {.id = "displaced", .was = {.is_unresolved = true}, .later_run_is_kept = true},
+      {.id = "unprovable", .was = {.has_proof = true}, .artifact_is_gone = true},
+      {.id = "copy", .was = {.has_copy = true}},
+      {.id = "newer", .was = {.has_unknown_type = true, .is_marked = true, .has_claim = true}}};
+  for (Operation run : losses) {
+    EXPECT_EQ(Failures(run), kForgotten) << run.id;
+    run.announced.operation = true;
+    EXPECT_EQ(Failures(run), "") << run.id;
+  }
+}
+
+TEST(SpecTest, AHeldLeaseIsNamedOrAnnounced) {
+  constexpr char kSilent[] = "nothing-is-left-in-silence/lease";
+  constexpr Moment kNamed = {.holds_lease = true, .has_claim = true};
+  constexpr Moment kOrphaned = {.holds_lease = true};
+  EXPECT_EQ(Failures({.was = kNamed, .is = kOrphaned}), kSilent);
+  EXPECT_EQ(Failures({.was = {}, .is = kOrphaned}), kSilent);
+  EXPECT_EQ(Failures({.was = kNamed, .is = kOrphaned, .announced = {.lease = true}}), "");
+  EXPECT_EQ(Failures({.was = kNamed, .is = {.holds_lease = true, .has_pending_release = true}}),
+            "");
+  EXPECT_EQ(Failures({.was = kOrphaned, .is = kOrphaned}), "");
+}
+
+TEST(SpecTest, ADroppedJobHasATtlOrIsAnnounced) {
+  constexpr char kSilent[] = "nothing-is-left-in-silence/job";
+  constexpr DroppedJob kForever = {.name = "job", .lacks_ttl = true};
+  EXPECT_EQ(Failures({.dropped_job = kForever}), kSilent);
+  EXPECT_EQ(Failures({.dropped_job = {.name = "job", .may_arrive = true}}), kSilent);
+  EXPECT_EQ(Failures({.dropped_job = {.name = "job"}}), "");
+  EXPECT_EQ(Failures({.dropped_job = kForever, .announced = {.job = true}}), "");
+  EXPECT_EQ(Failures({.is = {.is_deleted = true}, .dropped_job = kForever}), "");
+}
+
+TEST(SpecTest, OnlyARecordKeepsAFinalizer) {
+  EXPECT_TRUE(LeavesNoFinalizer({}).Holds());
+  EXPECT_TRUE(LeavesNoFinalizer({.has_finalizer = true, .has_record = true}).Holds());
+  EXPECT_FALSE(LeavesNoFinalizer({.has_finalizer = true}).Holds());
+}
+
+TEST(SpecTest, RecoveryEndsInSyncOrWithARequest) {
+  EXPECT_TRUE(HasRecovered({.is_in_sync = true}));
+  EXPECT_TRUE(HasRecovered({.asks_for_a_person = true}));
+  EXPECT_FALSE(HasRecovered({}));
+}
+
+}  // namespace
+}  // namespace model::spec

@@ -1,0 +1,73 @@
+// Checks single steps against the specification in docs/lifecycle/: the content of each write, and
+// the reaction to a failed request or a changed input.
+//
+// Most of these checks do not depend on the schedule, so the search runs each once per kind of
+// step. A replay runs them all.
+//
+// See: writes-match-their-sources, errors-are-not-ignored, events-follow-writes,
+// admission-rejects-forgeries, decisions-check-their-inputs, fault-free-run-loses-no-work,
+// edited-states-follow-the-rules.
+
+#ifndef MODEL_SAMPLES_SAMPLER_H_
+#define MODEL_SAMPLES_SAMPLER_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/hash.h"
+#include "lifecycle/api/admission.h"
+#include "lifecycle/api/timing.h"
+#include "lifecycle/dispatch/design.h"
+#include "model/passes/pass_record.h"
+#include "model/properties/findings.h"
+#include "model/samples/what_if.h"
+
+namespace model::samples {
+
+// The inputs of the passes that handled every error and emitted the right Events. They do not
+// depend on the scenario.
+using CarefulPasses = absl::flat_hash_set<base::Hash128, base::HashOfHash>;
+
+class Sampler {
+ public:
+  // The references must outlive the checker.
+  struct Options {
+    const Scenario& scenario;
+    const lifecycle::api::Admission& webhook;
+    const lifecycle::api::Timing& timing;
+    const lifecycle::dispatch::Design& design;
+    bool vary_inputs = false;          // Also run the checks of vary.h, which take about a second.
+    CarefulPasses* careful = nullptr;  // Saves checking a pass again. Optional; not owned.
+  };
+  explicit Sampler(Options options)
+      : options_(options),
+        what_ifs_({options.scenario, options.webhook, options.timing, options.design}) {}
+
+  void OfPass(const PassRecord& record, engine::Run& run);
+  // Checks the admission of the objects that an environment step created.
+  void OfStep(const sim::World& before, const sim::World& after, engine::Run& run);
+
+  const WhatIfs& what_ifs() const { return what_ifs_; }
+
+ private:
+  struct RerunFindings {
+    std::vector<std::string> ignored_errors;
+    std::vector<std::string> wrong_events;
+  };
+
+  bool IsNew(const base::Hasher& kind, const engine::Run& run);
+  void CheckContent(const SentWrite& write, engine::Run& run);
+  void VaryInputs(const PassRecord& record, const SentWrite& write, engine::Run& run);
+  void RunWhatIfs(const SentWrite& write, engine::Run& run);
+  RerunFindings RerunsOf(const PassRecord& record) const;
+
+  const Options options_;
+  WhatIfs what_ifs_;
+  absl::flat_hash_set<uint64_t> checked_;
+};
+
+}  // namespace model::samples
+
+#endif  // MODEL_SAMPLES_SAMPLER_H_

@@ -1,0 +1,54 @@
+// Builds the promises table: for each promise the operator makes, the code that enforces it, the
+// durable state it relies on, the behavior on failure, and the supporting evidence.
+//
+// Evidence is a property whose premise was reached without a violation in the gate run, or a unit
+// test. Tests are only checked to exist; they are not run here.
+//
+// See: docs/gate/properties.md.
+
+#ifndef REPORTS_TABLES_PROMISES_H_
+#define REPORTS_TABLES_PROMISES_H_
+
+#include <string>
+#include <vector>
+
+#include "reports/gate/tests.h"
+#include "reports/report.pb.h"
+
+namespace reports {
+
+// A unit test in this repository and its counterpart in the upstream operator.
+struct NamedTest {
+  const char* upstream;  // "TestMigrationApplyClaimsTheApprovedPlan", or empty if none.
+  const char* suite;     // "MigrationApplyTest"
+  const char* name;
+  const char* file;  // Relative to the repository root.
+};
+
+// One table row: a promise and its implementation in one family.
+struct Promise {
+  int number = 0;  // Promise number, 1 to 7.
+  const char* text = "";
+  const char* family = "";    // "schema" or "migration"
+  const char* enforced = "";  // The code that enforces the promise.
+  const char* state = "";     // The durable state that it relies on.
+  const char* failure = "";   // The operator's behavior when a check fails.
+  std::vector<const char*> properties;
+  std::vector<NamedTest> tests;
+};
+
+// Returns all rows, ordered by promise number with the schema row first.
+const std::vector<Promise>& Promises();
+
+struct PromisesReport {
+  std::string table;                  // Markdown.
+  std::vector<std::string> problems;  // One message per piece of missing evidence.
+};
+
+// Returns the table, with a problem for each property that is unchecked, vacuous or violated in
+// `report` and for each missing test. `read` supplies the test sources.
+PromisesReport PromisesOf(const GateReport& report, const ReadSource& read);
+
+}  // namespace reports
+
+#endif  // REPORTS_TABLES_PROMISES_H_
