@@ -17,7 +17,7 @@ inline constexpr int kExitOk = 0;
 inline constexpr int kExitFailed = 1;      // A violation or bug was found.
 inline constexpr int kExitUsage = 2;       // Invalid input, or an output could not be written.
 inline constexpr int kExitIncomplete = 3;  // A limit or an interruption ended the search.
-inline constexpr int kExitStale = 4;       // A checked-in file is out of date.
+inline constexpr int kExitStale = 4;       // A convention has changed, or a file is out of date.
 inline constexpr int kExitDiverged = 125;  // A replay was inconclusive; `git bisect run` skips it.
 
 // Returns `code`, or kExitUsage if an output was not `written`. kExitFailed takes precedence.

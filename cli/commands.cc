@@ -94,8 +94,9 @@ void AddReplay(const Parser& parser, std::optional<ReplayFlags>& parsed) {
        .summary = "Replay a saved run against the current code",
        .heading = kSharedHeading,
        .paragraphs = {
-           "Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 125 the code "
-           "diverges from the schedule, so the result is inconclusive.",
+           "Exit codes: 0 no violation; 1 a property is violated; 2 invalid input; 4 only a "
+           "convention has changed; 125 the code diverges from the schedule, so the result is "
+           "inconclusive.",
            "With --live, also: 125 the real system differs from the simulator; 3 a step cannot be "
            "done live, or the replay was interrupted.",
            "A schedule saved by `try` takes its commands, paths and variables from stopgap.yaml "

@@ -1,8 +1,10 @@
 // Replays a recorded path and reports where the system diverges from it.
 //
-// Steps are matched by label and choices by index. A missing or changed step, choice or crash point
-// is a divergence and ends the replay. A changed state key is expected after a code change, so the
-// replay notes the first one and continues.
+// Steps, choices and crash points are matched by label, so that an extra read or write in a step
+// does not make a path stale. One that is missing or changed is a divergence and ends the replay. A
+// changed state key is expected after a code change, so the replay notes the first one and
+// continues.
+
 #ifndef ENGINE_REPLAY_H_
 #define ENGINE_REPLAY_H_
 
@@ -122,7 +124,7 @@ class Replayer {
   }
 
   // Replays one entry. On a mismatch, appends nothing and returns a description.
-  std::optional<std::string> Follow(const PathEntry& entry, size_t position) {
+  std::optional<std::string> Follow(PathEntry entry, size_t position) {
     if (result_.last() == nullptr) return replay_diff::LedNowhere(entry.step);
     const State& state = *result_.last();
     std::vector<Step> steps;
@@ -132,23 +134,23 @@ class Replayer {
     const std::optional<size_t> chosen = replay_diff::OnlyMatch(labels, entry.step);
     if (!chosen) return replay_diff::NoSuchStep(entry.step, labels);
 
-    Picks picks;
-    for (const Choice& choice : entry.choices) picks.push_back({choice.point, choice.picked});
     std::string who, about;
     if constexpr (requires { system_.Who(state, steps[*chosen]); }) {
       who = system_.Who(state, steps[*chosen]);
       about = system_.About(state, steps[*chosen]);
     }
     const uint32_t faults = result_.steps.empty() ? 0 : result_.steps.back().faults;
-    auto retaken = Retake(system_, state, steps[*chosen], picks, entry.crash_point.ordinal, faults);
-    if (auto misfit = replay_diff::ChoicesDiffer(entry.choices, retaken.choices, retaken.options)) {
-      return misfit;
-    }
-    if (entry.crash_point.ordinal != 0) {
-      if (!retaken.crash_taken) return replay_diff::NoSuchCrashPoint(entry.crash_point);
-      if (retaken.crash_label != entry.crash_point.label) {
-        return replay_diff::CrashPointDiffers(entry.crash_point, retaken.crash_label);
-      }
+    const auto retake = [&](size_t choices, uint32_t crash_point) {
+      Picks picks;
+      for (size_t at = 0; at < choices; ++at)
+        picks.push_back({entry.choices[at].point, entry.choices[at].picked});
+      return Retake(system_, state, steps[*chosen], picks, crash_point, faults);
+    };
+    Retaken<State> retaken = retake(entry.choices.size(), entry.crash_point.ordinal);
+    if (const std::optional<std::string> misfit = MisfitOf(entry, retaken)) {
+      FindByLabel(entry, retake);
+      retaken = retake(entry.choices.size(), entry.crash_point.ordinal);
+      if (MisfitOf(entry, retaken)) return misfit;
     }
     Append(entry, position, std::move(retaken));
     if constexpr (requires { system_.Who(state, steps[*chosen]); }) {
@@ -156,6 +158,36 @@ class Replayer {
       result_.steps.back().about = std::move(about);
     }
     return std::nullopt;
+  }
+
+  static std::optional<std::string> MisfitOf(const PathEntry& entry,
+                                             const Retaken<State>& retaken) {
+    if (auto misfit = replay_diff::ChoicesDiffer(entry.choices, retaken.choices, retaken.options))
+      return misfit;
+    if (entry.crash_point.ordinal == 0) return std::nullopt;
+    if (!retaken.crash_taken) return replay_diff::NoSuchCrashPoint(entry.crash_point);
+    if (retaken.crash_label == entry.crash_point.label) return std::nullopt;
+    return replay_diff::CrashPointDiffers(entry.crash_point, retaken.crash_label);
+  }
+
+  // Moves the entry's choices and crash point to the positions that now have their labels. A crash
+  // point whose label is ambiguous stays. `retake` runs the step with so many of the choices, and
+  // that crash point.
+  static void FindByLabel(PathEntry& entry,
+                          absl::FunctionRef<Retaken<State>(size_t, uint32_t)> retake) {
+    for (size_t at = 0; at < entry.choices.size(); ++at) {
+      const std::optional<size_t> point =
+          replay_diff::OnlyMatch(retake(at, 0).labels, entry.choices[at].label);
+      if (point) entry.choices[at].point = static_cast<uint32_t>(*point);
+    }
+    if (entry.crash_point.ordinal == 0) return;
+    std::vector<uint32_t> matches;
+    for (uint32_t ordinal = 1;; ++ordinal) {
+      const Retaken<State> crashed = retake(entry.choices.size(), ordinal);
+      if (!crashed.crash_taken) break;
+      if (crashed.crash_label == entry.crash_point.label) matches.push_back(ordinal);
+    }
+    if (matches.size() == 1) entry.crash_point.ordinal = matches.front();
   }
 
   void Append(const PathEntry& recorded, size_t position, Retaken<State> retaken) {

@@ -92,6 +92,31 @@ TEST(ReplayTest, IgnoresEventsAfterTheCrashPoint) {
   EXPECT_FALSE(replayed.Breaks(2));
 }
 
+// One pass that makes these requests. Each may fail, and the pass may crash after it.
+DrawnGraph PassWith(std::vector<std::string> requests) {
+  DrawnGraph graph;
+  graph.Scripted("start", "pass", {.pass = true}, [requests](StepRun<State>& run) {
+    State done;
+    for (const std::string& request : requests) {
+      const bool fails =
+          run.Choose(2, 1, [&](uint32_t) { return ChoiceText{request, "fails"}; }) == 1;
+      done += request + (fails ? " fails; " : "; ");
+      run.CrashPoint({}, [&] { return done; }, [&] { return "stop after " + request; });
+    }
+    return std::optional(done);
+  });
+  return graph;
+}
+
+TEST(ReplayTest, FindsAChoiceAndACrashPointAfterAnExtraRequest) {
+  const Path path = {
+      .entries = {{"pass", {{1, "patch (2)", 1, 2, "fails"}}, {3, "stop after create"}, {}}}};
+  DrawnGraph recorded = PassWith({"patch", "patch", "create", "patch"});
+  EXPECT_EQ(*Replay(recorded, path).last(), "patch; patch fails; create; ");
+  DrawnGraph changed = PassWith({"list", "patch", "patch", "create", "patch"});
+  EXPECT_EQ(*Replay(changed, path).last(), "list; patch; patch fails; create; ");
+}
+
 TEST(ReplayTest, StopsAtEntriesMax) {
   DrawnGraph graph = Draw();
   const auto replayed = Replay(graph, Recorded(), {.entries_max = 1});

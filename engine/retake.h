@@ -42,7 +42,8 @@ struct Retaken {
   std::vector<Choice> choices;    // The non-default choices made.
   bool all_picks_made = false;    // Whether every requested pick was available.
   std::vector<uint32_t> options;  // Option count of each choice point met.
-  bool crash_taken = false;       // Whether the requested crash point was reached.
+  std::vector<std::string> labels;  // Their labels, up to the crash point.
+  bool crash_taken = false;         // Whether the requested crash point was reached.
   std::string crash_label;
   uint32_t faults = 0;            // Total faults on the path to `state`.
   std::vector<Event> events;      // Excludes those after the crash point.
@@ -97,6 +98,7 @@ Retaken<typename System::State> Retake(System& system, const typename System::St
   retaken.all_picks_made = run.picks_made() == run.picks_given();
   for (const Run::Point& point : run.points()) retaken.options.push_back(point.options);
   retaken.choices = run.described_choices();
+  retaken.labels = run.labels();
   retaken.events = run.events();
   retaken.findings = std::move(list.findings);
   for (size_t at = 0; at < run.violated_after().size(); ++at) {

@@ -1,8 +1,20 @@
 #include "engine/run.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace engine {
+namespace {
+
+// Numbers the repetitions of a label: "patch a", "patch a (2)".
+std::string Distinct(const std::string& label, const std::vector<std::string>& taken) {
+  std::string distinct = label;
+  for (int number = 2; std::ranges::count(taken, distinct) > 0; ++number)
+    distinct = label + " (" + std::to_string(number) + ")";
+  return distinct;
+}
+
+}  // namespace
 
 void Run::Start(const RunStart& start) {
   points_.clear();
@@ -16,6 +28,7 @@ void Run::Start(const RunStart& start) {
   violated_ = false;
   stopped_ = false;
   described_.clear();
+  labels_.clear();
   events_.clear();
   violated_after_.clear();
 }
@@ -26,16 +39,14 @@ uint32_t Run::Choose(uint32_t options, uint32_t faults,
   const uint32_t point = static_cast<uint32_t>(points_.size());
   const uint64_t content = (uint64_t{options} << 32 | faults) + 1;
   points_.push_back({options, faults, (TrailOf(point) ^ content) * 0x9e3779b97f4a7c15u});
+  if (describing_ && !stopped_) labels_.push_back(Distinct(text(1).label, labels_));
   if (next_pick_ == picks_.size() || picks_[next_pick_].point != point) return 0;
   const uint32_t picked = picks_[next_pick_].option;
   if (picked >= options) return 0;  // The caller detects this through picks_made().
   ++next_pick_;
   faults_ += faults;
-  if (describing_ && !stopped_) {
-    ChoiceText description = text(picked);
-    described_.push_back(
-        {point, std::move(description.label), picked, options, std::move(description.meaning)});
-  }
+  if (describing_ && !stopped_)
+    described_.push_back({point, labels_.back(), picked, options, text(picked).meaning});
   return picked;
 }
 

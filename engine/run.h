@@ -68,7 +68,7 @@ class Run {
 
   // Returns an option in [0, options). With fewer than two options, returns 0 without creating a
   // choice point. A nonzero option adds `faults` to the fault count; pass 0 for ordinary
-  // nondeterminism. `text` is called at most once, and only when describing.
+  // nondeterminism. `text` is called only when describing.
   uint32_t Choose(uint32_t options, uint32_t faults,
                   absl::FunctionRef<ChoiceText(uint32_t picked)> text);
 
@@ -122,6 +122,8 @@ class Run {
   size_t picks_made() const { return next_pick_; }
   size_t picks_given() const { return picks_.size(); }
   const std::vector<Choice>& described_choices() const { return described_; }
+  // While describing: the label of each choice point, made unique within the step.
+  const std::vector<std::string>& labels() const { return labels_; }
   const std::vector<Event>& events() const { return events_; }
   // For each violation reported while describing, the number of events that preceded it.
   const std::vector<size_t>& violated_after() const { return violated_after_; }
@@ -139,6 +141,7 @@ class Run {
   bool violated_ = false;
   bool stopped_ = false;  // A replay reached its crash point; ignore the rest of the run.
   std::vector<Choice> described_;
+  std::vector<std::string> labels_;
   std::vector<Event> events_;
   std::vector<size_t> violated_after_;
 };

@@ -29,7 +29,7 @@ VIOLATES = {
     "job-is-stored-once": {"nothing-is-left-in-silence"},
     "one-realm-per-database": {"one-executor-per-realm"},
     "clocks-agree": {"proof-waits-for-the-executor"},
-    "rejections-end": {"every-claim-ends", "recovery-ends"},
+    "rejections-end": {"recovery-ends"},
     "crds-keep-the-records": {"claim-or-record"},
     "warnings-are-delivered": {"no-run-is-forgotten"},
 }

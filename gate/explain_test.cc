@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "model/invariants/verdict.h"
 #include "model/passes/concessions.h"
 #include "model/properties/properties.h"
-#include "model/properties/verdict.h"
 #include "model/scenarios/assumptions.h"
 #include "model/scenarios/rules.h"
 #include "reports/result.h"
@@ -27,7 +27,7 @@ TEST(ExplainTest, DefinesEveryNameThatAReportCanPrint) {
   std::vector<absl::string_view> names = {reports::kReadable, reports::kUnreadable,
                                           reports::kUnreached, reports::kUndecided,
                                           reports::kStale};
-  for (uint32_t at = 0; at < model::kPropertyCount; ++at) {
+  for (uint32_t at = 0; at < model::Properties().size(); ++at) {
     names.push_back(model::InfoOf(static_cast<model::Property>(at)).name);
   }
   for (int at = 0; at < model::kVerdictCount; ++at) {

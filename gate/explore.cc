@@ -38,10 +38,6 @@ constexpr absl::Duration kShowEvery = absl::Seconds(1);
 
 constexpr char kNotExplored[] = "not explored: the run was interrupted";
 
-std::string FamilyOf(const model::LoadedScenario& scenario) {
-  return scenario.scenario->family() == model::Scenario::SCHEMA ? "schema" : "migration";
-}
-
 reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std::string& why) {
   reports::ScenarioReport report;
   report.set_scenario(scenario.name);
@@ -155,6 +151,10 @@ absl::StatusOr<model::LoadedScenario> ScenarioAt(const std::string& file) {
 }
 
 }  // namespace
+
+std::string FamilyOf(const model::LoadedScenario& scenario) {
+  return scenario.scenario->family() == model::Scenario::SCHEMA ? "schema" : "migration";
+}
 
 void ShowProgress(const ExploreRequest& request, const std::string& text) {
   if (!request.quiet && isatty(STDERR_FILENO) == 1)

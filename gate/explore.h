@@ -73,6 +73,9 @@ absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
 // Loads the scenario that a schedule was recorded for. Errors name the schedule's file and line.
 absl::StatusOr<model::LoadedScenario> ScenarioOf(const engine::ScheduleFile& file);
 
+// Returns "schema" or "migration".
+std::string FamilyOf(const model::LoadedScenario& scenario);
+
 }  // namespace gate
 
 #endif  // GATE_EXPLORE_H_

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "base/command.h"
 #include "model/properties/properties.h"
 #include "model/scenarios/scenario.pb.h"
 
@@ -14,71 +15,91 @@ namespace gate {
 namespace {
 
 // Most bugs need one or two faults, and the search starts with the fewest.
-constexpr uint64_t kFollowUpStatesMax = 1'500;
-constexpr uint64_t kFollowUpStatesInAll = 100'000;
+constexpr uint64_t kStatesOfAFailedScenario = 10'000;
+constexpr uint64_t kStatesOfAnotherScenario = 1'500;
+// For the failed scenarios together, and again for the others.
+constexpr uint64_t kStatesInAll = 100'000;
 
-bool ViolationEndangersData(const reports::ViolationReport& violation) {
-  const std::optional<model::Property> property = model::PropertyByName(violation.property());
-  return property && model::EndangersData(*property);
-}
-
-bool ScenarioEndangersData(const reports::ScenarioReport& scenario) {
-  return absl::c_any_of(scenario.violations(), ViolationEndangersData);
-}
-
-bool HasHiddenState(const reports::ScenarioReport& scenario) {
+bool HasHarm(const reports::ScenarioReport& scenario) {
   return absl::c_any_of(scenario.violations(), [](const reports::ViolationReport& violation) {
-    return model::PropertyByName(violation.property()) == model::Property::kMemoryIsLostInACrash;
+    return model::LevelOf(model::PropertyNamed(violation.property())) == model::Level::kGuarantee;
   });
 }
 
-ExploreRequest FollowUpOf(const ExploreRequest& request, const reports::GateReport& report,
-                          const reports::ScenarioReport& failed) {
-  std::set<std::string> passed;
-  for (const reports::ScenarioReport& scenario : report.scenarios()) {
-    if (scenario.violations().empty()) passed.insert(scenario.scenario());
-  }
-  const auto family =
-      failed.family() == "schema" ? model::Scenario::SCHEMA : model::Scenario::MIGRATION;
-  ExploreRequest follow_up = request;
-  std::erase_if(follow_up.scenarios, [&](const model::LoadedScenario& one) {
-    return passed.contains(one.name) || one.scenario->family() != family;
+bool Violates(const reports::ScenarioReport& scenario, absl::string_view property) {
+  return absl::c_any_of(scenario.violations(), [&](const reports::ViolationReport& violation) {
+    return violation.property() == property;
   });
-  follow_up.options.search_only = true;
-  follow_up.options.stop_only_if_data_is_endangered = true;
-  follow_up.options.states_max = kFollowUpStatesMax;
-  follow_up.options.merge_checks_max = 0;
-  follow_up.quiet = true;
-  follow_up.observe_table = false;
-  follow_up.on_report = nullptr;
-  follow_up.stops_after = [states = uint64_t{0}](const reports::ScenarioReport& scenario) mutable {
+}
+
+// Adds the violations of `found` that the first search of its scenario does not have.
+void AddHarm(reports::ScenarioReport found, reports::GateReport& report) {
+  for (reports::ScenarioReport& first : *report.mutable_scenarios()) {
+    if (first.scenario() != found.scenario() || !first.error().empty()) continue;
+    first.set_verdict(found.verdict());
+    for (const reports::ViolationReport& violation : found.violations()) {
+      if (Violates(first, violation.property())) continue;
+      *first.add_violations() = violation;
+      const int number = static_cast<int>(model::PropertyNamed(violation.property()));
+      *first.mutable_properties(number) = found.properties(number);
+    }
+    return;
+  }
+  *report.add_scenarios() = std::move(found);
+}
+
+// Searches the scenarios of `request` with these names, smallest first. Returns whether it has
+// added a harm to `report`.
+bool FindsHarm(ExploreRequest request, const std::set<std::string>& names, uint64_t states_max,
+               reports::GateReport& report) {
+  std::erase_if(request.scenarios,
+                [&](const model::LoadedScenario& one) { return !names.contains(one.name); });
+  request.options.search_only = true;
+  request.options.stop_at_level = model::Level::kGuarantee;
+  request.options.state_budget.reset();
+  request.options.states_max = states_max;
+  request.options.merge_checks_max = 0;
+  request.quiet = true;
+  request.observe_table = false;
+  request.on_report = nullptr;
+  request.stops_after = [states = uint64_t{0}](const reports::ScenarioReport& scenario) mutable {
     states += scenario.states();
-    return ScenarioEndangersData(scenario) || states >= kFollowUpStatesInAll;
+    return HasHarm(scenario) || states >= kStatesInAll;
   };
-  return follow_up;
+  for (reports::ScenarioReport& scenario : ExploreAll(request)) {
+    if (!HasHarm(scenario)) continue;
+    scenario.clear_unreached();  // Its goals may lie beyond the limit.
+    AddHarm(std::move(scenario), report);
+    return true;
+  }
+  return false;
 }
 
 }  // namespace
 
-void SearchForEndangeredData(const ExploreRequest& request, reports::GateReport& report) {
-  const auto failed =
-      absl::c_find_if(*report.mutable_scenarios(),
-                      [](const reports::ScenarioReport& one) { return !one.violations().empty(); });
-  // Hidden state invalidates every search.
-  if (failed == report.scenarios().end() || ScenarioEndangersData(*failed) ||
-      HasHiddenState(*failed))
-    return;
-  for (reports::ScenarioReport& scenario : ExploreAll(FollowUpOf(request, report, *failed))) {
-    if (!ScenarioEndangersData(scenario)) continue;
-    if (scenario.scenario() != failed->scenario()) {
-      *report.add_scenarios() = std::move(scenario);
-      return;
-    }
-    for (const reports::ViolationReport& violation : scenario.violations()) {
-      if (ViolationEndangersData(violation)) *failed->add_violations() = violation;
-    }
-    return;
+void SearchForHarm(const ExploreRequest& request, reports::GateReport& report) {
+  std::set<std::string> failed, searched, families;
+  for (const reports::RegressionReport& regression : report.regressions()) {
+    if (HasHarm(regression.failure())) return;
+    if (regression.has_failure()) families = {"schema", "migration"};
   }
+  for (const reports::ScenarioReport& scenario : report.scenarios()) {
+    // Hidden state invalidates every search.
+    if (HasHarm(scenario) || Violates(scenario, model::kMemoryIsLostInACrash)) return;
+    if (!report.quick() || !scenario.error().empty()) searched.insert(scenario.scenario());
+    if (scenario.violations().empty()) continue;
+    failed.insert(scenario.scenario());
+    families.insert(scenario.family());
+  }
+  if (families.empty()) return;
+  if (!request.quiet) base::Warn("an invariant is violated; searching on for a harm");
+  if (FindsHarm(request, failed, kStatesOfAFailedScenario, report)) return;
+  std::set<std::string> others;
+  for (const model::LoadedScenario& one : request.scenarios) {
+    const bool is_known = failed.contains(one.name) || searched.contains(one.name);
+    if (!is_known && families.contains(FamilyOf(one))) others.insert(one.name);
+  }
+  FindsHarm(request, others, kStatesOfAnotherScenario, report);
 }
 
 }  // namespace gate

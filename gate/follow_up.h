@@ -1,8 +1,5 @@
-// After `gate --fail-fast` has stopped at a lesser violation, searches briefly for the real
-// failure.
-//
-// A comparison or what-if script usually notices a bug first, but explains it poorly. A run in
-// which the bug endangers a database explains it best.
+// After a short search has found that an invariant fails, searches on for the harm: a guarantee
+// that fails, hangs included.
 
 #ifndef GATE_FOLLOW_UP_H_
 #define GATE_FOLLOW_UP_H_
@@ -12,10 +9,10 @@
 
 namespace gate {
 
-// Does nothing unless `report` has a violation, and none that model::EndangersData(). Otherwise
-// searches the scenarios of `request` that have the same family and did not pass, smallest first,
-// and adds the first such violations to `report`. The effort is bounded and deterministic.
-void SearchForEndangeredData(const ExploreRequest& request, reports::GateReport& report);
+// Does nothing unless `report` has violations, and only of invariants. Otherwise searches the
+// scenarios that have failed, and then those of their families that were not searched completely.
+// Adds the first harm to `report`. The effort is bounded and deterministic.
+void SearchForHarm(const ExploreRequest& request, reports::GateReport& report);
 
 }  // namespace gate
 

@@ -107,7 +107,7 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   check.journal = !options.no_journal;
   check.faults_max = options.faults_max;
   if (options.quick) check.state_budget = kQuickStates;
-  check.stop_at_first = options.fail_fast;
+  if (options.fail_fast) check.stop_at_level = model::Level::kInvariant;
   check.follow_replanning = true;
   check.merge_checks_max = options.quick ? 0 : kMergeChecks;
   if (options.exhaustive) {
@@ -257,7 +257,9 @@ void ExploreScenarios(const GateOptions& options, ExploreRequest& request,
     for (reports::ScenarioReport& scenario : ExploreAll(request))
       *report.add_scenarios() = std::move(scenario);
   }
-  if (options.fail_fast && !request.IsInterrupted()) SearchForEndangeredData(request, report);
+  // Any other search has gone on after its violations, as far as a further one would.
+  if ((options.fail_fast || options.quick) && !request.IsInterrupted())
+    SearchForHarm(request, report);
   report.set_skipped(static_cast<uint32_t>(request.scenarios.size()) - report.scenarios_size());
   if (report.skipped() > 0) report.set_whole(false);
 }

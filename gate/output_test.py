@@ -125,8 +125,41 @@ class OutputTest(unittest.TestCase):
         for report in ("r.sarif", "r.xml"):
             self.assertIn(message, (self.root / report).read_text())
 
+    def add_script(self, script):
+        """Adds a what-if script to the scenario schema-always of the small checkout."""
+        scenario = self.root / "scenarios/schema/schema-always.textproto"
+        scenario.chmod(0o644)
+        with scenario.open("a") as file:
+            file.write('what_if { rule: "create-the-job" before: "job-created Apply" '
+                       f'script: "{script}" }}\n')
+
+    def test_a_changed_convention_is_no_violation_and_ends_nothing(self):
+        self.add_script("pass; requeue == 7")
+        printed = self.stopgap(4, "gate --fail-fast --faults-max 2 --junit r.xml --sarif r.sarif",
+                               self.root)
+        self.assertEqual(printed.count("CHANGED"), 1, printed)
+        self.assertNotIn("VIOLAT", printed)
+        for line in ("was +7", "now +2", "edit scenarios/schema/schema-always.textproto",
+                     "verdict: changed", "holds +no SQL is applied twice", "1 saved regression",
+                     "searched: +2 scenarios.* up to 2 faults"):
+            self.assertRegex(printed, line)
+        self.assertEqual(re.findall('<failure type="(.*?)"', (self.root / "r.xml").read_text()),
+                         ["changed"])
+        results = json.loads((self.root / "r.sarif").read_text())["runs"][0]["results"]
+        self.assertEqual([result["level"] for result in results], ["warning"])
+
+    def test_a_broken_invariant_says_that_no_harm_was_found(self):
+        self.add_script("pass; no job")
+        printed = self.stopgap(1, "gate --fail-fast --faults-max 1 schema-always", self.root)
+        self.assertRegex(printed, "VIOLATED +1 invariant; no harm was found within the search")
+
+    def test_the_search_goes_on_from_an_invariant_to_the_harm(self):
+        printed = self.stopgap(1, "gate --fail-fast --exchange mark,create schema-job-deleted")
+        self.assertRegex(printed, "^VIOLATION 1 .*\n  harm +breaks the guarantee")
+        self.assertIn("  first sign  ", printed)
+
     def test_a_hang_names_the_resource_and_where_it_is_stuck(self):
-        stuck = "migration/a: stays in phase "
+        stuck = "migration/a never recovers: it stays in phase "
         printed = self.stopgap(1, "gate --design older --faults-max 1 migration-elsewhere-killed")
         self.assertIn(f"VIOLATION 1  {stuck}", printed)
         self.assertRegex(printed, "VIOLATED +once faults stop")

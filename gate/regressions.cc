@@ -75,6 +75,13 @@ reports::RegressionReport ReplayRegression(reports::RegressionReport regression,
   }
   regression.set_verdict(VerdictName(result->outcome));
   regression.set_text(Conclusion(*file, *result));
+  if (result->outcome == model::ReplayResult::Outcome::kDiverged) {
+    absl::StrAppend(regression.mutable_text(),
+                    "; if the remaining steps still test its bug, run ./stopgap replay ",
+                    regression.file(), " --save-regression ",
+                    std::filesystem::path(regression.file()).stem().string());
+  }
+  *regression.mutable_changes() = reports::ChangesOf(result->deviations);
   if (result->outcome == model::ReplayResult::Outcome::kViolated)
     *regression.mutable_failure() = FailureOf(regression.file(), *result);
   return regression;

@@ -12,7 +12,9 @@
 #include "model/properties/properties.h"
 #include "model/scenarios/assumptions.h"
 #include "reports/gate/causes.h"
+#include "reports/gate/summarize.h"
 #include "reports/render/colour.h"
+#include "reports/render/gate_text.h"
 #include "reports/render/outputs.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
@@ -23,7 +25,7 @@ namespace {
 int CodeOf(const model::ReplayResult& result) {
   switch (result.outcome) {
     case model::ReplayResult::Outcome::kHolds:
-      return base::kExitOk;
+      return result.deviations.empty() ? base::kExitOk : base::kExitStale;
     case model::ReplayResult::Outcome::kViolated:
       return base::kExitFailed;
     case model::ReplayResult::Outcome::kDiverged:
@@ -43,6 +45,8 @@ void PrintEndState(const model::ReplayResult& result) {
          reports::Wrapped(absl::StrCat("HARM  ", info.text, " ", info.harm), /*columns=*/100))
       std::puts(line.c_str());
   }
+  for (const reports::ChangeReport& change : reports::ChangesOf(result.deviations))
+    reports::Print("\n" + reports::ChangeText(change));
   if (!result.excused.empty()) std::puts("");
   for (const auto& [excuse, step] : result.excused) {
     reports::Print(absl::StrCat("EXCUSED  ", model::InfoOf(excuse.property).name, " at step ", step,
@@ -88,6 +92,7 @@ bool WriteReplayOutputs(const reports::OutputFiles& outputs, const engine::Sched
   for (const model::Property property : replayed.violated) {
     result.mutable_replay()->add_violated(std::string(model::InfoOf(property).name));
   }
+  *result.mutable_replay()->mutable_changes() = reports::ChangesOf(replayed.deviations);
   *result.mutable_replay()->mutable_timeline() = replayed.timeline;
   const reports::Result page =
       outputs.html.empty() ? reports::Result() : WithTrace(result, file, replayed);
@@ -135,7 +140,10 @@ absl::StatusOr<int> RunReplay(const ReplayOptions& options, const AfterReplay& t
   PrintEndState(result);
   std::printf("\n%s\n", Conclusion(file, result).c_str());
   if (then && result.divergence) return base::kExitDiverged;
-  if (then) return then(scenario, file, CodeOf(result));
+  if (then) {
+    file.schedule.path = result.recorded.path;  // Its choices are where their labels now are.
+    return then(scenario, file, CodeOf(result));
+  }
   const bool written = WriteReplayOutputs(options.outputs, file, result);
   if (options.save_regression.empty()) return base::FinalExitCode(CodeOf(result), written);
   RETURN_IF_ERROR(SaveRegression(options.save_regression, options.file, result));

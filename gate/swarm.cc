@@ -29,7 +29,7 @@ class Swarm {
     model::PrepareTypes();                  // Once, before forking.
     options_.caches = model::MakeCaches();  // Each worker fills its copy.
     totals_.set_planned(EndOfShard(part.shard) - EndOfShard(part.shard - 1));
-    totals_.mutable_premises()->Resize(model::kPropertyCount, 0);
+    totals_.mutable_premises()->Resize(static_cast<int>(model::Properties().size()), 0);
   }
 
   reports::ScenarioReport Run() {
@@ -81,6 +81,7 @@ class Swarm {
         report.set_waiting(report.waiting() + 1);
       }
     }
+    *report.mutable_changes() = reports::ChangesOf(counts.deviations);
     report.set_steps(counts.steps);
     report.set_passes(counts.passes);
     report.set_stops(counts.crashes);
@@ -109,7 +110,7 @@ class Swarm {
           continue;
         }
         Add(some);
-        const bool fails_fast = options_.stop_at_first && !totals_.failures().empty();
+        const bool fails_fast = options_.stop_at_level && !totals_.failures().empty();
         const bool is_out_of_time = some.walks() == 0;
         if (fails_fast || is_out_of_time) return false;
       }
@@ -126,6 +127,8 @@ class Swarm {
 
   void Add(const reports::WalksReport& some) {
     reports::AddWalks(some, totals_);
+    for (const reports::ChangeReport& change : some.changes())
+      changes_.emplace(change.property(), change);
     for (const reports::WalksReport::Failure& failure : some.failures()) {
       const auto [known, is_new] = shortest_.emplace(failure.property(), failure);
       if (failure.steps() < known->second.steps()) known->second = failure;
@@ -171,6 +174,7 @@ class Swarm {
     reports::ScenarioReport report = reports::Summarize(result);
     report.set_covers(absl::StrCat(totals_.walks(), " of ", totals_.planned(),
                                    " random walks with seed ", part_.seed));
+    for (const auto& [property, change] : changes_) *report.add_changes() = change;
     *report.mutable_walks() = totals_;
     report.mutable_walks()->clear_premises();
     report.mutable_walks()->clear_excused();
@@ -211,6 +215,7 @@ class Swarm {
   absl::Time deadline_ = request_.deadline;
   reports::WalksReport totals_;
   std::map<std::string, reports::WalksReport::Failure> shortest_;  // By property.
+  std::map<std::string, reports::ChangeReport> changes_;           // Likewise.
   std::string error_;
 };
 

@@ -33,6 +33,10 @@ int Conclude(reports::GateReport& report) {
     report.set_verdict(reports::kUndecided);
     return base::kExitIncomplete;
   }
+  if (!report.changes().empty()) {
+    report.set_verdict(reports::kChanged);
+    return base::kExitStale;
+  }
   report.set_verdict(stale ? reports::kStale : reports::kReadable);
   return stale ? base::kExitStale : base::kExitOk;
 }

@@ -22,7 +22,7 @@ reports::GateReport Good() {
   report.mutable_canary()->set_caught(true);
   reports::ScenarioReport* scenario = report.add_scenarios();
   scenario->set_verdict(reports::kReadable);
-  for (uint32_t number = 0; number < model::kPropertyCount; ++number) {
+  for (uint32_t number = 0; number < model::Properties().size(); ++number) {
     scenario->add_properties()->set_premises(1);
   }
   reports::Total(report);
@@ -86,7 +86,7 @@ TEST(GateVerdictTest, ScenarioErrorIsUndecided) {
 }
 
 TEST(GateVerdictTest, UnexercisedPropertyFailsUnlessUnitTested) {
-  for (uint32_t number = 0; number < model::kPropertyCount; ++number) {
+  for (uint32_t number = 0; number < model::Properties().size(); ++number) {
     const model::PropertyInfo& info = model::InfoOf(static_cast<model::Property>(number));
     const bool by_test = info.kind == model::PropertyKind::kTest;
     EXPECT_EQ(CodeWith(

@@ -197,10 +197,10 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
   // The samples specify only the current design.
   if (options.design.name == current.name && !options.search_only) {
-    parts->sampler.emplace(
-        samples::Sampler::Options{*parts->scenario, parts->webhook, parts->timing, parts->design,
-                                  options.vary_jobs && parts->scenario->vary_inputs(),
-                                  options.memo ? &parts->caches->careful : nullptr});
+    parts->sampler.emplace(samples::Sampler::Options{
+        *parts->scenario, scenario.path, parts->webhook, parts->timing, parts->design,
+        options.vary_jobs && parts->scenario->vary_inputs(),
+        options.memo ? &parts->caches->careful : nullptr});
   }
   parts->system.emplace(
       parts->initial, parts->runner, parts->actors, parts->goals,
@@ -224,6 +224,7 @@ namespace {
 struct ReplayDescription {
   engine::Timeline timeline;
   std::vector<Property> violated;  // In order of first occurrence.
+  Deviations deviations;
 };
 
 bool Has(const std::vector<Property>& violated, Property property) {
@@ -324,24 +325,23 @@ void AddFailedRecovery(const engine::Timeline& continuation, const Walk::Failure
 // Adds the lasso reachable from `last`, if any. `began_ms` is the time of the initial state.
 void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t began_ms,
                    ReplayDescription& description) {
-  Hang hang = system.EndStateOf(last).DescribeHang();
+  std::string hang = system.EndStateOf(last).DescribeHang();
   std::optional<engine::Lasso<sim::World>> lasso;
   if (system.IsEndless() && !spin) {  // Its future is too large to search.
     WalkCounts counts;
     OperatorSystem as_walked = system.ForWalks();
-    Walk plain(as_walked, last, counts, /*faults=*/1);
-    plain.RunQuietPhase();
-    if (!plain.failure()) return;
-    // A failure is worth the slow checks, which may find its cause at an earlier step.
-    Walk checked(system, last, counts, /*faults=*/1);
-    checked.RunQuietPhase();
-    const Walk& walk = checked.failure() ? checked : plain;
+    Walk walk(as_walked, last, counts, /*faults=*/1);
+    walk.RunQuietPhase();
+    description.deviations.merge(counts.deviations);
+    if (!walk.failure()) return;
     if (!walk.failure()->is_hang) {
-      const engine::Path path = PathOf(system, last, walk.moves());
+      const std::vector<Move> moves(walk.moves().begin(),
+                                    walk.moves().begin() + walk.failure()->moves);
+      const engine::Path path = PathOf(system, last, moves);
       return AddFailedRecovery(ContinuationOf(system, last, path, began_ms), *walk.failure(),
                                description);
     }
-    hang = {walk.failure()->property, walk.failure()->text};
+    hang = walk.failure()->text;
     std::vector<Move> moves = walk.moves();
     const size_t skipped = SkipToTheHang(system, last, moves);
     description.timeline.mutable_cycle()->set_steps_skipped(static_cast<int32_t>(skipped));
@@ -351,10 +351,10 @@ void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t b
                               spin ? engine::LassoKind::kSpin : engine::LassoKind::kStuck);
   }
   if (!lasso) return;
-  const Property property = spin ? Property::kNoSpin : hang.property;
+  const Property property = PropertyNamed(spin ? kNoSpin : kRecoveryEnds);
   engine::Cycle& cycle = *description.timeline.mutable_cycle();
   cycle.set_property(std::string(InfoOf(property).name));
-  cycle.set_text(api::WithShortDigests(hang.text));
+  cycle.set_text(api::WithShortDigests(hang));
   engine::Path on;
   on.entries = lasso->stem;
   on.entries.insert(on.entries.end(), lasso->loop.begin(), lasso->loop.end());
@@ -375,7 +375,12 @@ ReplayDescription DescribeReplay(OperatorSystem& system,
   description.timeline = TimelineOf(replayed);
   const auto add = [&](const std::vector<engine::Finding>& findings) {
     for (const engine::Finding& finding : findings) {
-      AddViolated(static_cast<Property>(finding.property), description.violated);
+      const auto property = static_cast<Property>(finding.property);
+      if (LevelOf(property) == Level::kConvention) {
+        description.deviations.emplace(property, Deviation::Decode(finding.text));
+      } else {
+        AddViolated(property, description.violated);
+      }
     }
   };
   add(replayed.start_findings);
@@ -384,7 +389,9 @@ ReplayDescription DescribeReplay(OperatorSystem& system,
     add(step.state_findings);
   }
   const bool in_last_state =
-      !(replayed.steps.empty() ? replayed.start_findings : replayed.steps.back().state_findings)
+      !ViolationsOf(
+           replayed.steps.empty() ? replayed.start_findings : replayed.steps.back().state_findings,
+           /*of_state=*/true)
            .empty();
   if (in_last_state && replayed.last() != nullptr) {
     for (engine::NextPass& pass : system.DescribeProbe(*replayed.last())) {
@@ -400,7 +407,7 @@ ReplayDescription DescribeReplay(OperatorSystem& system,
     OperatorSystem beyond = system.Endless().ForWalks();
     DescribeLasso(beyond, StartOfQuietPhase(last), /*spin=*/false, began_ms, description);
   } else if (InfoOf(*claimed).kind == PropertyKind::kRecovery) {
-    DescribeLasso(system, last, *claimed == Property::kNoSpin, began_ms, description);
+    DescribeLasso(system, last, *claimed == PropertyNamed(kNoSpin), began_ms, description);
   }
   return description;
 }
@@ -536,8 +543,10 @@ class Collector {
     result_.longest_recovery_steps = exploration.recovery.longest_steps;
     result_.longest_recovery_passes = exploration.recovery.longest_passes;
     AddProperties(explorer, exploration);
-    for (uint32_t number = 0; number < kPropertyCount; ++number)
+    for (uint32_t number = 0; number < Properties().size(); ++number)
       result_.properties[number].premises += cut_runs.counts().premises[number];
+    result_.deviations.insert(cut_runs.counts().deviations.begin(),
+                              cut_runs.counts().deviations.end());
     result_.unreached = Unreached(exploration.goals);
     AddTable();
     AddAdmittedWindows(explorer, exploration);
@@ -572,8 +581,8 @@ class Collector {
       return StopsAt(static_cast<Property>(property));
     };
     engine.merge_checks_max = options_.merge_checks_max;
-    engine.recovery_property = static_cast<uint32_t>(Property::kRecoveryEnds);
-    engine.spin_property = static_cast<uint32_t>(Property::kNoSpin);
+    engine.recovery_property = static_cast<uint32_t>(PropertyNamed(kRecoveryEnds));
+    engine.spin_property = static_cast<uint32_t>(PropertyNamed(kNoSpin));
     engine.on_crash = [this](uint32_t tag, uint32_t node, uint32_t faults) {
       stops_.push_back({tag, node, faults});
     };
@@ -581,37 +590,40 @@ class Collector {
   }
 
   bool StopsAt(Property property) const {
-    if (property == Property::kMemoryIsLostInACrash || property == options_.stop_at) return true;
-    return options_.stop_at_first &&
-           (!options_.stop_only_if_data_is_endangered || EndangersData(property));
+    if (property == PropertyNamed(kMemoryIsLostInACrash) || property == options_.stop_at)
+      return true;
+    return options_.stop_at_level && LevelOf(property) <= *options_.stop_at_level;
   }
 
   // If the controller has hidden state, other violations may be artifacts of the caches and cannot
   // be replayed, so this discards them and returns false.
   static bool DiscardResultsOfHiddenState(engine::Exploration& exploration) {
-    constexpr auto kHiddenState = static_cast<uint32_t>(Property::kMemoryIsLostInACrash);
-    if (!exploration.properties[kHiddenState].first) return true;
-    for (uint32_t number = 0; number < kPropertyCount; ++number) {
-      if (number != kHiddenState) exploration.properties[number].first.reset();
+    const auto hidden_state = static_cast<uint32_t>(PropertyNamed(kMemoryIsLostInACrash));
+    if (!exploration.properties[hidden_state].first) return true;
+    for (uint32_t number = 0; number < Properties().size(); ++number) {
+      if (number != hidden_state) exploration.properties[number].first.reset();
     }
     return false;
   }
 
   void AddProperties(engine::Explorer<OperatorSystem>& explorer,
                      const engine::Exploration& exploration) {
-    result_.properties.resize(kPropertyCount);
-    for (uint32_t number = 0; number < kPropertyCount; ++number) {
+    result_.properties.resize(Properties().size());
+    for (uint32_t number = 0; number < Properties().size(); ++number) {
       const engine::PropertyRecord& record = exploration.properties[number];
       result_.properties[number].premises += record.premises;
       if (!record.first) continue;
-      Property property = static_cast<Property>(number);
+      const auto property = static_cast<Property>(number);
+      if (LevelOf(property) == Level::kConvention) {
+        result_.deviations.emplace(property, Deviation::Decode(record.first->text));
+        continue;
+      }
       const engine::Path path = explorer.PathTo(*record.first);
       Violation violation;
       violation.text = api::WithShortDigests(record.first->text);
       violation.faults = record.first->rank.faults;
-      if (property == Property::kRecoveryEnds || property == Property::kNoSpin)
-        property = Refine(property, path, violation.text);
-      result_.properties[static_cast<uint32_t>(property)].violations += record.violations;
+      if (InfoOf(property).kind == PropertyKind::kRecovery) AddWhereItHangs(path, violation.text);
+      result_.properties[number].violations += record.violations;
       violation.property = property;
       AddSchedule(scenario_, options_, bench_.system(), path, violation);
       result_.violations.push_back(std::move(violation));
@@ -620,22 +632,17 @@ class Collector {
                      [](const Violation& a, const Violation& b) { return Rank(a) < Rank(b); });
   }
 
-  // Sort key: specific properties before generic ones, then shortest first.
-  static std::tuple<bool, uint32_t, size_t> Rank(const Violation& violation) {
-    return {violation.property >= Property::kEveryVerdictIsSound, violation.faults,
-            violation.schedule.path.entries.size()};
+  // Sort key: guarantees before invariants, then shortest first.
+  static std::tuple<Level, uint32_t, size_t> Rank(const Violation& violation) {
+    return {LevelOf(violation.property), violation.faults, violation.schedule.path.entries.size()};
   }
 
-  // Returns the specific liveness property that the stuck or spinning state violates. Prefixes
-  // `text` with the resource and where it is stuck.
-  Property Refine(Property general, const engine::Path& path, std::string& text) {
+  // Prefixes `text` with the resource that is stuck or spins at the end of `path`.
+  void AddWhereItHangs(const engine::Path& path, std::string& text) {
     const engine::Replayed<sim::World> replayed = engine::Replay(bench_.system(), path);
-    if (replayed.last() == nullptr || replayed.Breaks(static_cast<uint32_t>(general)))
-      return general;
-    if (bench_.system().IsCut(*replayed.last())) return general;  // Its quiet phase has named it.
-    const Hang hang = bench_.system().EndStateOf(*replayed.last()).DescribeHang();
-    text = absl::StrCat(hang.text, "; ", text);
-    return general == Property::kNoSpin ? general : hang.property;
+    // The quiet phase of a cut run has named it.
+    if (replayed.last() == nullptr || bench_.system().IsCut(*replayed.last())) return;
+    text = absl::StrCat(bench_.system().EndStateOf(*replayed.last()).DescribeHang(), "; ", text);
   }
 
   void AddAdmittedWindows(engine::Explorer<OperatorSystem>& explorer,
@@ -845,6 +852,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   if (request.detailed) AddDetails(system, replayed, description.timeline);
   result.timeline = std::move(description.timeline);
   result.violated = std::move(description.violated);
+  result.deviations = std::move(description.deviations);
   result.admitted = WindowsOpenedBy(replayed);
   for (const Excuse& excuse : Excuses()) {
     const auto has_it = [&](const auto& step) {

@@ -54,10 +54,9 @@ struct CheckOptions {
   bool journal = true;              // Record the rules that passes log.
   // Also check that the controller and the webhook agree on Jobs with one field changed.
   bool vary_jobs = true;
-  std::optional<Property> stop_at;  // The search ends at the first violation of this property.
-  bool stop_at_first = false;
-  bool stop_only_if_data_is_endangered = false;  // Restricts `stop_at_first`; see EndangersData().
-  bool follow_replanning = false;                // See replanning.h and cut_runs.h.
+  std::optional<Property> stop_at;     // The search ends at the first violation of this property.
+  std::optional<Level> stop_at_level;  // Or of any property of this level or a higher one.
+  bool follow_replanning = false;      // See replanning.h and cut_runs.h.
   // Skip the comparison properties, which run the controllers in states that the search does not
   // reach.
   bool search_only = false;
@@ -87,7 +86,7 @@ struct CheckOptions {
 
 // A violated property and the shortest schedule that reproduces it.
 struct Violation {
-  Property property = Property::kRecoveryEnds;
+  Property property{};
   std::string text;
   uint32_t faults = 0;
   engine::Schedule schedule;
@@ -132,7 +131,8 @@ struct CheckResult {
   uint32_t longest_recovery_passes = 0;
   std::vector<PropertyResult> properties;  // By Property.
   std::vector<Violation> violations;       // The shortest one for each violated property.
-  std::vector<FoundWindow> admitted;       // They do not fail the scenario.
+  Deviations deviations;
+  std::vector<FoundWindow> admitted;                      // They do not fail the scenario.
   ExcuseCounts excused = ExcuseCounts(Excuses().size());  // Nor do these.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
   std::map<WriteOfFamily, WriteRow> writes;  // Durable writes that were reached.
@@ -144,7 +144,8 @@ struct CheckResult {
 
   // Returns whether the scenario passed.
   bool readable() const {
-    return violations.empty() && unreached.empty() && engine::IsComplete(ended);
+    return violations.empty() && deviations.empty() && unreached.empty() &&
+           engine::IsComplete(ended);
   }
 };
 
@@ -208,6 +209,7 @@ struct ReplayResult {
   std::optional<engine::Divergence> divergence;  // The first entry that did not match.
   std::optional<Property> claimed;               // The property in the schedule's `violates` field.
   std::vector<Property> violated;                // In order of first occurrence.
+  Deviations deviations;                         // They do not affect the outcome.
   std::vector<AdmittedWindow> admitted;          // The admitted windows that the run opens.
   // Each with the first step that has it, in the order of Excuses().
   std::vector<std::pair<Excuse, size_t>> excused;

@@ -15,7 +15,7 @@ bool CutRuns::Finish(const sim::World& cut, engine::Visit& visit) {
   walk.RunQuietPhase(&recovering_);
   if (const std::optional<Walk::Failure>& failure = walk.failure()) {
     visit.Violate(static_cast<uint32_t>(failure->property), [&] { return failure->text; });
-    runs_left_ = 0;
+    if (walk.has_harm()) runs_left_ = 0;
   }
   return true;
 }

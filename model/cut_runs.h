@@ -29,7 +29,7 @@ class CutRuns {
       : system_(system.Endless().ForWalks()), runs_left_(runs_max) {}
 
   // Returns whether the run was followed. A violation is reported to `visit`, and no run is
-  // followed after it, because a hang takes thousands of steps.
+  // followed after that of a guarantee, because a hang takes thousands of steps.
   bool Finish(const sim::World& cut, engine::Visit& visit);
 
   const WalkCounts& counts() const { return counts_; }

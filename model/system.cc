@@ -318,10 +318,7 @@ sim::World OperatorSystem::TakeWorldStep(const State& state, const Step& step,
   sim::World next = state;
   actors_.Take(next, *step.world);
   Findings findings(run);
-  Judge(spec::TransitionOf(state, *step.world, next, runner_.concessions()), findings);
-  if (step.world->kind() == sim::StepKind::kStartPod) CheckPods(state, next, findings);
-  if (step.world->kind() == sim::StepKind::kPerson) CheckAct(state, next, *step.world, findings);
-  if (next.now_ms != state.now_ms) CheckSkippedPolls(runner_, state, next.now_ms, findings);
+  CheckStep({state, *step.world, next, runner_}, findings);
   if (options_.sampler != nullptr) options_.sampler->OfStep(state, next, run);
   if (run.Fresh()) {
     // An executor has no journal, so its rules are inferred from the state change.
@@ -404,7 +401,7 @@ engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& vis
       observations_.probes[visit.node()] = probe;
     }
   }
-  CheckDeterminism(findings);
+  for (PassMemo* memo : options_.memos) CheckDeterminism(*memo, findings);
   if (observer_ != nullptr) observer_->OnState(state, visit);
   const spec::Exemption* exemption = nullptr;
   const engine::StateStatus status = EndStateOf(state).Status(&exemption);
@@ -412,13 +409,6 @@ engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& vis
   const bool is_temporary = IsEndless() && !state.truth.rejections.empty();
   if (exemption != nullptr && !is_temporary) visit.Reach(GoalOf(*exemption));
   return ended && status == engine::StateStatus::kOpen ? engine::StateStatus::kCut : status;
-}
-
-void OperatorSystem::CheckDeterminism(Findings& findings) {
-  for (PassMemo* memo : options_.memos) {
-    const std::string departure = memo->TakeNondeterminism();
-    findings.Expect(Property::kMemoryIsLostInACrash, departure.empty(), [&] { return departure; });
-  }
 }
 
 OperatorSystem::FirstPass OperatorSystem::FirstPassOf(const State& state, PassId id,

@@ -22,11 +22,11 @@
 #include "engine/system.h"
 #include "model/coverage.h"
 #include "model/growth.h"
+#include "model/invariants/compare.h"
 #include "model/passes/memo.h"
 #include "model/passes/pass.h"
 #include "model/passes/windows.h"
 #include "model/properties/checker.h"
-#include "model/properties/compare.h"
 #include "model/properties/end_state.h"
 #include "model/scenarios/goals.h"
 #include "model/search_observer.h"
@@ -134,7 +134,7 @@ class OperatorSystem {
   engine::StateStatus Check(const State& state, engine::Visit& visit);
   EndState EndStateOf(const State& state) const { return {state, actors_, runner_}; }
   bool IsEndless() const { return options_.readings == Readings::kEndless; }
-  size_t PropertyCount() const { return kPropertyCount; }
+  size_t PropertyCount() const { return Properties().size(); }
   size_t GoalCount() const { return goals_.size(); }
 
   const Observations& observations() const { return observations_; }
@@ -166,7 +166,6 @@ class OperatorSystem {
   void AddSteps(const State& state, std::vector<Step>& steps);
   State RunPass(const State& state, const Step& step, engine::StepRun<State>& run);
   State TakeWorldStep(const State& state, const Step& step, engine::StepRun<State>& run);
-  void CheckDeterminism(Findings& findings);
   Probe ProbeState(const State& state, engine::Visit& visit);
   uint32_t NumberOf(const NextConclusion& next);
   void ReachPhases(const State& state, engine::Visit& visit);

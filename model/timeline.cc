@@ -68,6 +68,7 @@ std::vector<engine::PropertyViolation> ViolationsOf(const std::vector<engine::Fi
                                                     bool of_state) {
   std::vector<engine::PropertyViolation> all;
   for (const engine::Finding& finding : findings) {
+    if (LevelOf(static_cast<Property>(finding.property)) == Level::kConvention) continue;
     engine::PropertyViolation violation;
     violation.set_property(std::string(InfoOf(static_cast<Property>(finding.property)).name));
     violation.set_text(api::WithShortDigests(finding.text));
@@ -126,6 +127,14 @@ std::string DescribeCrashPoint(const std::string& label, const std::vector<engin
              : absl::StrCat("the process stops right ", after ? "after" : "before", " it ", does);
 }
 
+// A write is recorded before a stop or a pause is offered there, because they are named after it.
+bool IsLastWriteUnsent(const engine::PathEntry& entry, const std::vector<engine::Event>& events) {
+  if (events.empty()) return false;
+  if (absl::StartsWith(entry.crash_point.label, "stop before ")) return true;
+  return !entry.choices.empty() && !events.back().writes().empty() &&
+         absl::StartsWith(entry.choices.back().label, "before " + events.back().writes(0));
+}
+
 // Describes the faults injected in a step. A step that is itself a fault contributes its label.
 std::vector<std::string> FaultsOf(const engine::PathEntry& entry,
                                   const std::vector<engine::Event>& events, bool step_is_fault) {
@@ -157,10 +166,7 @@ engine::Timeline TimelineOf(const engine::Replayed<sim::World>& replayed) {
     described->set_about(step.about);
     described->set_at_ms(now - began);
     Append(step.events, described->mutable_events());
-    // A write is recorded before its crash points are offered, because they are named after it.
-    const bool is_last_write_unsent =
-        absl::StartsWith(step.entry.crash_point.label, "stop before ");
-    if (is_last_write_unsent && !step.events.empty()) described->mutable_events()->RemoveLast();
+    if (IsLastWriteUnsent(step.entry, step.events)) described->mutable_events()->RemoveLast();
     const uint32_t injected = static_cast<uint32_t>(step.entry.choices.size()) +
                               (step.entry.crash_point.ordinal != 0 ? 1 : 0);
     for (std::string& fault : FaultsOf(step.entry, step.events, step.faults > faults + injected)) {

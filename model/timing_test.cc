@@ -1,4 +1,4 @@
-// Checks that the gate detects controllers that are configured with a wrong wait.
+// Checks that the gate accepts other delays in Timing, but no unsafe one.
 
 #include "lifecycle/api/timing.h"
 
@@ -14,60 +14,60 @@ namespace {
 
 using lifecycle::api::Timing;
 
-struct WrongWait {
-  const char* name;
-  int64_t Timing::* field;
-  int64_t change;  // Added to the field.
-  const char* scenario;
-  const char* message;  // Part of the expected violation.
-};
-
-class WrongWaitTest : public testing::TestWithParam<WrongWait> {};
-
-TEST_P(WrongWaitTest, ViolatesAProperty) {
-  const WrongWait& wait = GetParam();
-  const auto scenario = LoadNamedScenario("scenarios", wait.scenario);
-  ASSERT_TRUE(scenario.ok()) << scenario.status();
+// Returns the violations and changed conventions, one per line.
+std::string FindingsWith(const Timing& timing, const char* scenario, uint32_t faults = 1) {
   CheckOptions options;
-  options.timing.*wait.field += wait.change;
-  options.faults_max = 1;
+  options.timing = timing;
+  options.faults_max = faults;
   options.vary_jobs = false;
-  options.stop_at_first = true;
-  const auto result = Check(*scenario, options);
-  ASSERT_TRUE(result.ok()) << result.status();
+  const CheckResult result =
+      Check(LoadNamedScenario("scenarios", scenario).value(), options).value();
   std::string texts;
-  for (const Violation& violation : result->violations) texts += violation.text + "\n";
-  EXPECT_PRED_FORMAT2(testing::IsSubstring, wait.message, texts);
+  for (const Violation& violation : result.violations) texts += violation.text + "\n";
+  for (const auto& [property, deviation] : result.deviations)
+    absl::StrAppend(&texts, deviation.subject, ": ", deviation.was, " -> ", deviation.now, "\n");
+  return texts;
 }
 
-constexpr WrongWait kWrongWaits[] = {
-    {"Create", &Timing::create_window_ms, -1'000, "schema-always", "waiting for the Job create"},
-    {"Create", &Timing::create_window_ms, 1'000, "migration-always", "requeued after 56000 ms"},
-    {"Frame", &Timing::frame_window_ms, -1'000, "schema-log-lost", "the frame 1000 ms before"},
-    {"Frame", &Timing::frame_window_ms, 1'000, "migration-log-lost", "still waits for the frame"},
-    {"FramePoll", &Timing::frame_poll_ms, -1'000, "migration-log-lost", "at least 2000 ms"},
-    {"FramePoll", &Timing::frame_poll_ms, 1'000, "schema-log-lost", "at most 2000 ms"},
-    {"Log", &Timing::log_loss_window_ms, -75'000, "schema-log-damaged", "the log 75000 ms before"},
-    {"Log", &Timing::log_loss_window_ms, 7'000, "migration-log-damaged", "still waits for the log"},
-    {"LogPoll", &Timing::log_retry_ms, -1'000, "schema-log-damaged", "at least 5000 ms"},
-    {"JobPoll", &Timing::supervision_poll_ms, -4'900, "schema-always", "at least 5000 ms"},
-    {"NewJobPoll", &Timing::requeue_after_record_ms, 1'000, "migration-always", "a new Job"},
-    {"Pod", &Timing::pod_visible_window_ms, 35'000, "schema-evicted", "still waits for the frame"},
-    {"LostJob", &Timing::migration_job_grace_ms, -15'000, "schema-node-gone",
-     "the Job 15000 ms before"},
-    {"LostJob", &Timing::migration_job_grace_ms, 15'000, "schema-node-gone",
-     "still waits for the Job"},
-    {"Grace", &Timing::termination_grace_seconds, -10, "schema-always",
-     "terminationGracePeriodSeconds"},
-    {"Grace", &Timing::termination_grace_seconds, 10, "schema-always",
-     "terminationGracePeriodSeconds"},
-};
+TEST(OtherTimingTest, OtherDelaysAreNoFinding) {
+  const Timing timing = {.supervision_poll_ms = 10'000,
+                         .requeue_after_record_ms = 1'000,
+                         .contention_max_ms = 8'000,
+                         .create_window_ms = 50'000,
+                         .pod_visible_window_ms = 15'000,
+                         .pod_visible_poll_ms = 3'000,
+                         .frame_window_ms = 25'000,
+                         .frame_poll_ms = 4'000,
+                         .log_loss_window_ms = 90'000,
+                         .log_retry_ms = 7'000,
+                         .default_interval_ms = 300'000,
+                         .default_failure_retry_ms = 20'000};
+  for (const char* scenario :
+       {"schema-log-damaged", "migration-log-lost", "schema-evicted", "schema-rival"})
+    EXPECT_EQ(FindingsWith(timing, scenario), "") << scenario;
+  for (const char* scenario : {"schema-full-spec-from-start", "migration-full-spec-from-start"})
+    EXPECT_EQ(FindingsWith(timing, scenario, /*faults=*/0), "") << scenario;
+}
 
-INSTANTIATE_TEST_SUITE_P(Timing, WrongWaitTest, testing::ValuesIn(kWrongWaits),
-                         [](const auto& test) {
-                           return absl::StrCat(test.param.name,
-                                               test.param.change < 0 ? "TooShort" : "TooLong");
-                         });
+TEST(OtherTimingTest, AWaitMustOutlastALateCreate) {
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "may still be in flight",
+                      FindingsWith({.create_window_ms = 20'000}, "schema-always"));
+}
+
+TEST(OtherTimingTest, ALeaseMustOutlastItsExecutor) {
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "the Lease may lapse",
+                      FindingsWith({.lease_grace_ms = 0}, "migration-always"));
+}
+
+TEST(OtherTimingTest, AWaitMustOutlastADyingExecutor) {
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "before the limit",
+                      FindingsWith({.termination_grace_seconds = 10}, "schema-node-gone"));
+}
+
+TEST(OtherTimingTest, APollMustNotBecomeASleep) {
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "did not requeue within a minute",
+                      FindingsWith({.supervision_poll_ms = 600'000}, "schema-always"));
+}
 
 }  // namespace
 }  // namespace model

@@ -17,8 +17,6 @@ constexpr int kStepsAtOnceMax = 3000;
 constexpr int kRecoveryStepsMax = 15000;
 // So is one that is idle in the same state this often, although each round has another order.
 constexpr int kIdleRoundsMax = 12;
-// The last steps of a livelock that decide which property it violates.
-constexpr int kLivelockSteps = 100;
 
 // Counts premises and excuses, and keeps the violation of the first property. Guarantees come
 // first.
@@ -28,7 +26,12 @@ class WalkRecorder final : public engine::Recorder {
 
   void Violation(uint32_t number, uint32_t, engine::TextFn text) override {
     const auto property = static_cast<Property>(number);
-    if (!failure || property < failure->property) failure = Walk::Failure{property, text()};
+    if (LevelOf(property) == Level::kConvention) {
+      if (!counts_.deviations.contains(property))
+        counts_.deviations[property] = Deviation::Decode(text());
+    } else if (!failure || property < failure->property) {
+      failure = Walk::Failure{property, text()};
+    }
   }
   void Premise(uint32_t property) override { ++counts_.premises[property]; }
   void Goal(uint32_t goal, uint32_t) override {
@@ -98,7 +101,7 @@ Walk::Offers Walk::OffersOf(const Move& move) {
 }
 
 bool Walk::Take(const Move& move) {
-  STOPGAP_CHECK(!failure_, "a walk ends at its first violation");
+  STOPGAP_CHECK(!has_harm(), "a walk ends when it violates a guarantee");
   WalkRecorder recorder(counts_);
   engine::Retaken<sim::World> crashed;
   engine::OneCrashPoint<sim::World> sink(move.crash_point, crashed);
@@ -118,8 +121,10 @@ bool Walk::Take(const Move& move) {
 
   engine::Visit visit(recorder, engine::kNoNode, faults_);
   status_ = system_.Check(state_, visit);
-  failure_ = std::move(recorder.failure);
-  if (failure_) failure_->moves = moves_.size();
+  if (recorder.failure && (!failure_ || LevelOf(recorder.failure->property) == Level::kGuarantee)) {
+    failure_ = std::move(recorder.failure);
+    failure_->moves = moves_.size();
+  }
   return true;
 }
 
@@ -130,11 +135,8 @@ bool Walk::RunUntilAtRest(absl::FunctionRef<bool()> is_known_to_recover) {
   std::map<engine::Key128, int> idle_rounds;
   int steps_at_once = 0;
   bool is_deadlock = false;
-  std::set<Property> in_livelock;
   for (int steps = 0; steps < kRecoveryStepsMax && ++steps_at_once <= kStepsAtOnceMax; ++steps) {
     if (is_known_to_recover()) return false;
-    if (steps_at_once > kStepsAtOnceMax - kLivelockSteps)
-      in_livelock.insert(system_.EndStateOf(state_).DescribeHang().property);
     const QuietSteps quiet = QuietStepsOf(Steps());
     if (!quiet.automatic.empty()) {
       Take({random.OneOf(quiet.automatic)});
@@ -147,12 +149,10 @@ bool Walk::RunUntilAtRest(absl::FunctionRef<bool()> is_known_to_recover) {
       is_deadlock = !quiet.clock;
       break;
     }
-    if (failure_) return false;
+    if (has_harm()) return false;
   }
-  Hang hang = system_.EndStateOf(state_).DescribeHang();
-  // If claims come and go, for example, the last state's claim is not what never ends.
-  if (in_livelock.size() > 1) hang.property = Property::kRecoveryEnds;
-  failure_ = Failure{hang.property, hang.text, moves_before, /*is_hang=*/true, is_deadlock};
+  failure_ = Failure{PropertyNamed(kRecoveryEnds), system_.EndStateOf(state_).DescribeHang(),
+                     moves_before, /*is_hang=*/true, is_deadlock};
   return false;
 }
 
@@ -164,13 +164,13 @@ void Walk::RunQuietPhase(std::set<engine::Key128>* recovering) {
     return recovering->contains(visited.back());
   };
   // Each kind of help has a budget, so this ends.
-  while (!failure_ && RunUntilAtRest(is_known_to_recover) &&
+  while (!has_harm() && RunUntilAtRest(is_known_to_recover) &&
          status_ == engine::StateStatus::kWaiting) {
     const QuietSteps quiet = QuietStepsOf(Steps());
     if (quiet.help.empty()) break;
     Take({base::Random(system_.Key(state_).hi).OneOf(quiet.help)});
   }
-  if (recovering != nullptr && !failure_) recovering->insert(visited.begin(), visited.end());
+  if (recovering != nullptr && !has_harm()) recovering->insert(visited.begin(), visited.end());
 }
 
 engine::Path PathOf(OperatorSystem& system, const sim::World& start,

@@ -29,15 +29,16 @@ struct WalkCounts {
   uint64_t steps = 0;
   uint64_t passes = 0;
   uint64_t crashes = 0;
-  uint64_t faults = 0;                                                     // Of all kinds.
-  std::vector<uint64_t> premises = std::vector<uint64_t>(kPropertyCount);  // By Property.
+  uint64_t faults = 0;                                                          // Of all kinds.
+  std::vector<uint64_t> premises = std::vector<uint64_t>(Properties().size());  // By Property.
   ExcuseCounts excused = ExcuseCounts(Excuses().size());
+  Deviations deviations = {};
 };
 
 class Walk {
  public:
   struct Failure {
-    Property property = Property::kRecoveryEnds;
+    Property property{};
     std::string text;
     size_t moves = 0;          // The number of moves that lead to it.
     bool is_hang = false;      // The quiet phase after those moves does not end.
@@ -51,8 +52,10 @@ class Walk {
   const sim::World& state() const { return state_; }
   engine::StateStatus status() const { return status_; }
   const std::vector<Move>& moves() const { return moves_; }
-  // The first violation. A walk takes no step after it.
+  // The violation of a guarantee, or else the first one of an invariant.
   const std::optional<Failure>& failure() const { return failure_; }
+  // Whether a guarantee is violated. A walk takes no step after that.
+  bool has_harm() const { return failure_ && LevelOf(failure_->property) == Level::kGuarantee; }
 
   std::vector<OperatorSystem::Step> Steps();
 
@@ -72,7 +75,7 @@ class Walk {
   // If that takes too long, the walk fails with a hang. The steps depend only on the state.
   //
   // `recovering`, if given, has the states of earlier quiet phases that ended well. This one stops
-  // at the first of them, and adds its own states unless it fails.
+  // at the first of them, and adds its own states unless it does harm.
   void RunQuietPhase(std::set<engine::Key128>* recovering = nullptr);
 
  private:

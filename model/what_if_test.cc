@@ -49,7 +49,8 @@ TEST(WhatIfTest, AScriptThatDescribesTheControllerHolds) {
        }) {
     const CheckResult result = CheckScript(script);
     EXPECT_TRUE(result.readable()) << script;
-    EXPECT_GT(result.properties[static_cast<int>(Property::kEditedStatesFollowTheRules)].premises,
+    EXPECT_GT(result.properties[static_cast<int>(PropertyNamed("edited-states-follow-the-rules"))]
+                  .premises,
               0u);
   }
 }
@@ -63,6 +64,10 @@ TEST(WhatIfTest, AWrongOrInvalidStatementIsAViolationThatNamesIt) {
       {"proof.outcome != x", "it is absent"},
       {"claim.type ~ x", "it is Apply"},
       {"<wait 0|lost>; pass; proof.outcome == ApplySucceeded", "in `lost; pass;"},
+      {"pass; no writes", "it is write lease"},
+      {"pass; writes == write lease", "it is write lease"},
+      {"pass; has warnings; has claim", "`has claim`"},
+      {"wait $(timing typo)", "no timing named typo"},
       {"pass fails", "it succeeds"},
       {"on get job: fail 500 InternalError down; pass", "`pass`: down"},
       {"on get job: clear proof; pass fails", "no value to clear"},
@@ -82,8 +87,17 @@ TEST(WhatIfTest, AWrongOrInvalidStatementIsAViolationThatNamesIt) {
   for (const auto& [script, message] : cases) {
     const CheckResult result = CheckScript(script);
     ASSERT_EQ(result.violations.size(), 1u) << script;
-    EXPECT_EQ(result.violations[0].property, Property::kEditedStatesFollowTheRules);
+    EXPECT_EQ(result.violations[0].property, PropertyNamed("edited-states-follow-the-rules"));
     EXPECT_TRUE(absl::StrContains(result.violations[0].text, message)) << result.violations[0].text;
+  }
+}
+
+TEST(WhatIfTest, AWrongDetailOnlyChangesAConvention) {
+  for (const char* script : {"pass; warnings ~ Lost", "status.conditions[Ready].reason == Other",
+                             "pass; writes == write resource, write job, write lease"}) {
+    const CheckResult result = CheckScript(script);
+    EXPECT_EQ(result.violations.size(), 0u) << script;
+    EXPECT_EQ(result.deviations.size(), 1u) << script;
   }
 }
 

@@ -123,6 +123,11 @@ std::string CoverageSummary(const CoverageReport& coverage) {
                       " rules, each counted for its family; ", exempt, " are exempt");
 }
 
+std::string ChangeLine(const ChangeReport& change) {
+  return absl::StrCat(change.subject(), " was: ", change.was(), "; now: ", change.now(),
+                      "; if that is intended, edit ", change.edit());
+}
+
 void AddWalks(const WalksReport& part, WalksReport& sum) {
   sum.set_planned(sum.planned() + part.planned());
   sum.set_walks(sum.walks() + part.walks());

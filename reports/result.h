@@ -13,7 +13,7 @@
 namespace reports {
 
 // The format version of Result. Increment it when a field is renamed, removed or changes meaning.
-inline constexpr uint32_t kResultVersion = 8;
+inline constexpr uint32_t kResultVersion = 9;
 
 // The gate's verdicts: all checks passed; a check failed; the search is incomplete.
 inline constexpr char kReadable[] = "readable";
@@ -23,6 +23,8 @@ inline constexpr char kUndecided[] = "undecided";
 inline constexpr char kUnreached[] = "unreached";
 // For the gate as a whole only: readable, but a checked-in file is out of date.
 inline constexpr char kStale[] = "stale";
+// Likewise: readable, but a convention has changed.
+inline constexpr char kChanged[] = "changed";
 
 // The verdicts of a replayed schedule.
 inline constexpr char kHolds[] = "holds";
@@ -77,6 +79,9 @@ PlaceReport FirstPlaceOf(const CauseReport& cause);
 
 // Returns a one-line summary such as "58 of 61 writes and 190 of 206 rules, ...".
 std::string CoverageSummary(const CoverageReport& coverage);
+
+// Returns "SUBJECT was: ...; now: ...; if that is intended, edit ...".
+std::string ChangeLine(const ChangeReport& change);
 
 // Adds the counts and failures of `part` to `sum`.
 void AddWalks(const WalksReport& part, WalksReport& sum);

@@ -270,10 +270,10 @@ def api_server_is_generic(files):
 
 def checks_are_independent(files):
     """A check that calls the code under test inherits its bugs, so checks include only the API.
-    Differential checks (model/properties/compare.h) are exempt."""
+    Differential checks (model/invariants/compare.h) are exempt."""
     checks = re.compile(
-        r"model/(?:properties/(?:check\w*|judge|verdict|findings|whole_writes)"
-        r"|guarantees/\w+"
+        r"model/(?:properties/(?:checker|judge|findings)"
+        r"|(?:guarantees|invariants|conventions)/(?!compare)\w+(?<!_test)"
         r"|passes/(?:objects|check_context))\.(?:cc|h)")
     for file in files:
         for index, line in enumerate(file.lines if checks.fullmatch(file.path) else ()):
@@ -281,21 +281,6 @@ def checks_are_independent(files):
             if match:
                 yield Finding(file.path, index + 1, f"a check must not include {match.group(1)}; "
                               "work from the truth and the stored objects")
-
-
-def properties_are_checked_in_one_file(files):
-    """All checks of a property are in one file, so that file shows everything it requires."""
-    owners = {}
-    for file in files:
-        if not file.path.startswith("model/properties/") or not file.is_cpp or file.is_test:
-            continue
-        if file.name in ("properties.h", "properties.cc"):  # Tables, not checks.
-            continue
-        for index, line in enumerate(file.code):
-            for name in re.findall(r"\bProperty::k\w+", line):
-                owner = owners.setdefault(name, file.path)
-                if owner != file.path:
-                    yield Finding(file.path, index + 1, f"{name} is already checked in {owner}")
 
 
 def tests_are_built(files):
@@ -354,6 +339,7 @@ def names_exist(files):
     if not ours:
         return
     known = ours.union(PLAIN_WORDS, (os.path.splitext(file.name)[0] for file in files))
+    known.update(vocabulary.properties(_reader(files), (file.path for file in files)))
     # The names of user actions and of admitted windows.
     for table in ("sim/state/act.cc", "model/passes/concessions.cc"):
         known.update(re.findall(r'"([a-z-]+)"', _reader(files)(table)))
@@ -441,7 +427,7 @@ PROGRAMS = (formatting, shellcheck)
 LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string_pointer_members,
           include_direction, api_server_is_generic, checks_are_independent, tests_are_built,
           unique_test_names, enumerators_are_names, names_exist,
-          links_resolve, properties_are_checked_in_one_file)
+          links_resolve)
 
 
 def check(files, root=None):

@@ -50,16 +50,6 @@ LINES = {
 }
 
 
-class PropertyRuleTest(unittest.TestCase):
-    def test_a_property_is_checked_in_one_file(self):
-        first = lint.File("model/properties/a.cc", "Expect(Property::kA);\nExpect(Property::kA);")
-        for name, text, expected in (("b.cc", "Expect(Property::kA);", 1),
-                                     ("b.cc", "Expect(Property::kB);  // Property::kA", 0),
-                                     ("a_test.cc", "Expect(Property::kA);", 0)):
-            files = [first, lint.File("model/properties/" + name, text)]
-            self.assertEqual(len(list(lint.properties_are_checked_in_one_file(files))), expected)
-
-
 class LineRulesTest(unittest.TestCase):
     def test_every_pattern_rule_has_an_example(self):
         self.assertEqual({rule.name for rule in lint.PATTERN_RULES} - set(LINES), set())
@@ -154,10 +144,10 @@ class NamesTest(unittest.TestCase):
 class DependencyTest(unittest.TestCase):
     def test_a_check_includes_only_the_api(self):
         for path, header, expected in (
-                ("model/properties/check_lease.cc", "lifecycle/rules/names_rule.h",
+                ("model/invariants/lease.cc", "lifecycle/rules/names_rule.h",
                  ["checks_are_independent"]),
-                ("model/properties/check_lease.cc", "lifecycle/api/names.h", []),
-                ("model/properties/compare_jobs.cc", "lifecycle/rules/names_rule.h", [])):
+                ("model/invariants/lease.cc", "lifecycle/api/names.h", []),
+                ("model/invariants/compare_jobs.cc", "lifecycle/rules/names_rule.h", [])):
             self.assertEqual(broken_rules((path, f'#include "{header}"')), expected, path)
 
     def test_includes_follow_the_dependency_direction(self):

@@ -34,6 +34,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import mutant_bodies  # noqa: E402
 import mutant_build  # noqa: E402
+import vocabulary  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 ENTRIES = ROOT / "tools" / "mutants.toml"
@@ -113,6 +114,12 @@ def read_entries(path=ENTRIES, root=ROOT, *, needs_checks=True):
     return entries, problems
 
 
+def property_levels(root=ROOT):
+    """Returns the level of each property, by its name."""
+    paths = (str(path.relative_to(root)) for path in root.glob("model/*/*.cc"))
+    return vocabulary.properties(lambda path: (root / path).read_text(encoding="utf-8"), paths)
+
+
 def log(message):
     print(f"mutants: {message}", file=sys.stderr, flush=True)
 
@@ -189,7 +196,8 @@ def search(variant, check, states_max, stop_at):
     if report is None:
         return Outcome(set(), {"no report"}, 0)
     scenarios = report["gate"]["scenarios"]
-    violated = {one["property"] for scenario in scenarios for one in scenario["violations"]}
+    violated = {one["property"] for scenario in scenarios
+                for one in scenario["violations"] + scenario["changes"]}
     problems = {scenario["error"] for scenario in scenarios if scenario["error"]}
     if not states_max and any(scenario["verdict"] == "undecided" for scenario in scenarios):
         problems.add("undecided")
@@ -203,7 +211,8 @@ def replay(variant, check):
     # The gate, too, takes a diverged replay for an outdated schedule, whatever it violates.
     if report["verdict"] == "diverged":
         return Outcome(set(), {"diverged"}, 0)
-    return Outcome(set(report["replay"]["violated"]), set(), 0)
+    changed = {one["property"] for one in report["replay"].get("changes", [])}
+    return Outcome(changed.union(report["replay"]["violated"]), set(), 0)
 
 
 def run_check(variant, check, effort, stop_at=None):
@@ -282,15 +291,21 @@ def try_all(variants, entries, jobs):
         return result
 
     verdicts, runs = [], []
+    levels = property_levels()
+    by_level = dict.fromkeys(("guarantee", "invariant", "convention", "test"), 0)
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         for entry, (caught, details, own_runs) in zip(entries, pool.map(timed, entries)):
             label = {True: "caught", False: "MISSED", None: "ERROR"}[caught]
             print(f"{label:7} {entry['name']:44} {details}", flush=True)
             verdicts.append(caught)
             runs += own_runs
+            if caught:
+                found = {levels.get(name, "test") for name in details.split()}
+                by_level[next(level for level in by_level if level in found)] += 1
         failures = control_failures(variants, runs, pool)
     for failure in failures:
         print(f"{'ERROR':7} {failure}")
+    print("highest level that failed:", ", ".join(f"{name} {n}" for name, n in by_level.items()))
     print(f"{verdicts.count(True)} caught, {len(verdicts) - verdicts.count(True)} not caught; "
           f"{count_alone(*variants.values())} built alone; "
           f"the control {'FAILED' if failures else 'passed'}")
@@ -304,7 +319,7 @@ def is_caught_by_quick(variant, entry):
             report = report_of(variant, check, [
                 "gate", check.name, "--quick", "--fail-fast", "--quiet", "--parallel", "1",
                 "--timeout", f"{SECONDS_MAX}s", "--schedule-dir", directory])
-            if report and report["causes"]:
+            if report and (report["causes"] or report["gate"]["changes"]):
                 return True
     return False
 

@@ -15,9 +15,9 @@ from unittest import mock
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import cases  # noqa: E402
+import harmless  # noqa: E402
 import mutant_build  # noqa: E402
 import mutants  # noqa: E402
-import vocabulary  # noqa: E402
 
 ENTRY = """
 [[mutant]]
@@ -36,11 +36,22 @@ class CatalogueTest(unittest.TestCase):
         _, problems = mutants.read_entries()
         self.assertEqual(problems, [])
 
+    def test_every_harmless_change_applies(self):
+        self.assertEqual(harmless.read_changes(harmless.CHANGES)[1], [])
+
+    def test_a_harmless_change_may_only_change_its_conventions(self):
+        for verdict, changed, listed, is_right in (("readable", [], [], True),
+                                                   ("changed", ["a"], ["a"], True),
+                                                   ("changed", ["a"], [], False),
+                                                   ("readable", [], ["a"], False),
+                                                   ("unreadable", ["a"], ["a"], False)):
+            gate = {"verdict": verdict, "changes": [{"property": name} for name in changed]}
+            self.assertEqual(harmless.is_as_listed(gate, {"fails": listed}), is_right, gate)
+
     def test_every_property_has_a_mutant(self):
         entries, _ = mutants.read_entries()
         named = {one for entry in entries for one in entry["fails"]}
-        kinds = vocabulary.names(lambda path: (mutants.ROOT / path).read_text(encoding="utf-8"))
-        properties = [name for name, kind in kinds.items() if kind.enumeration == "Property"]
+        properties = mutants.property_levels()
         self.assertGreater(len(properties), 70)
         self.assertEqual([name for name in properties if name not in named], [])
 

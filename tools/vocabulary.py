@@ -1,4 +1,4 @@
-"""Reads the names of properties, writes, rules and assumptions from their tables in model/."""
+"""Reads the names of properties, writes, rules and assumptions from model/."""
 
 import collections
 import re
@@ -6,7 +6,6 @@ import re
 # A kind of name: the file that declares the names, and its C++ enum or None.
 Kind = collections.namedtuple("Kind", "listed_in enumeration")
 KINDS = (
-    Kind("model/properties/properties.cc", "Property"),
     Kind("model/passes/writes.cc", "Write"),
     Kind("model/scenarios/rules.cc", None),
     Kind("model/scenarios/assumptions.cc", None),
@@ -17,3 +16,12 @@ def names(read):
     """Returns {name: Kind} in definition order. `read` maps a root-relative path to its text."""
     listed = re.compile(r'\.name = "([a-z-]+)",')
     return {name: kind for kind in KINDS for name in listed.findall(read(kind.listed_in))}
+
+
+def properties(read, paths):
+    """Returns {name: "guarantee", "invariant" or "convention"} as declared in these files."""
+    guarantees = re.findall(r'\.name = "([a-z-]+)",', read("model/guarantees/spec.cc"))
+    declared = re.compile(r'\.name = "([a-z-]+)",\s*\.level = Level::k(\w+)')
+    return dict.fromkeys(guarantees, "guarantee") | {
+        name: level.lower() for path in paths if path.startswith("model/")
+        for name, level in declared.findall(read(path))}

@@ -61,6 +61,8 @@ absl::StatusOr<int> RunReplay(const ReplayFlags& flags, const gate::AfterReplay&
                                        .save_regression = flags.save_regression,
                                        .outputs = flags.outputs};
   const absl::StatusOr<int> code = gate::RunReplay(options, then);
+  // `git bisect run` would take a changed convention for the bug.
+  if (flags.bisect && code.ok() && *code == base::kExitStale) return base::kExitOk;
   return code.ok() ? code : CannotReplay(flags, code.status());
 }
 

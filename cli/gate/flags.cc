@@ -29,7 +29,8 @@ void AddGate(const Parser& parser, Invocation& parsed) {
                   "Reconcile call) draws the right conclusion from the stored state.",
                   "Exit codes: 0 every window is readable; 1 a check failed; 2 invalid input; 3 "
                   "incomplete (a limit was reached or a scenario or regression did not run); 4 a "
-                  "checked-in document or regression schedule is out of date. With --exhaustive or "
+                  "convention has changed, or a checked-in document or regression schedule is "
+                  "out of date. With --exhaustive or "
                   "--swarm, a limit that ends a started search is not an error."});
   auto& options = command.Bind<gate::GateOptions>(parsed);
   command.AddOptionalArguments("SCENARIO", options.explore.scenarios,

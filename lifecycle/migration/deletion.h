@@ -4,7 +4,7 @@
 // or is an unresolved run. An unresolved run does not block deletion beyond that. Its record
 // disappears with the resource, so a warning Event is emitted first.
 //
-// See: delete-before-working, delete-a-migration, deletion-finishes, deletion-waits-for-executors,
+// See: delete-before-working, delete-a-migration, recovery-ends, deletion-waits-for-executors,
 // migration-claim-ended-by-deletion, finalizer-removed, docs/internals/decisions.md.
 
 #ifndef LIFECYCLE_MIGRATION_DELETION_H_

@@ -535,6 +535,8 @@ TEST_F(MigrationApplyTest, HistoryOfAnotherDatabaseDoesNotSettleARun) {
   frame.set_target_identity_digest(TestDigest('e'));
   fixture.EndJobWithFrame(frame);
   fixture.Pass();
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "another database",
+                      fixture.status().last_run().message());
   fixture.RunReadings({});
   ASSERT_EQ(fixture.status().history().pending_count(), 0);
   EXPECT_TRUE(fixture.status().has_unresolved_run());
@@ -613,6 +615,18 @@ TEST_F(MigrationApplyTest, ALostLogIsReadFromTheSummary) {
 }
 
 // waiting-says-why: a summary has no error message of its own.
+TEST_F(MigrationApplyTest, ARunThatDidNotStartIsExplained) {
+  MigrationFixture& fixture = Given("Always");
+  fixture.PassUntilRecorded();
+  api::FramePayload frame = fixture.RunFrame("applied", {});
+  frame.clear_migration_run();
+  frame.clear_mutation_started();
+  frame.set_child_exit_code(-1);
+  fixture.EndJobWithFrame(frame);
+  fixture.Pass();
+  EXPECT_EQ(fixture.status().last_run().message(), "the run did not start");
+}
+
 TEST_F(MigrationApplyTest, SummaryOfAPartialRunIsExplained) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();

@@ -17,6 +17,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "lifecycle/api/timing.h"
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/rules/operation.h"
 
@@ -60,7 +61,7 @@ struct ClaimIdentity {
 };
 
 // The only value allowed for a Job's ttlSecondsAfterFinished (docs/lifecycle/objects.md#constants).
-inline constexpr int32_t kCleanupTtlSeconds = 300;
+inline constexpr int32_t kCleanupTtlSeconds = api::Timing().cleanup_ttl_seconds;
 
 enum class MatchMode {
   kBuiltSubmitted,  // The Job in a create request, as the webhook receives it.

@@ -4,7 +4,7 @@
 // The Ready condition is the commit point. A plan cannot be approved or applied without it.
 //
 // See: record-a-reading, settle-the-proof, schema-plan-created, plan-chunk-created,
-// plan-made-ready, publication-resumes, docs/lifecycle/objects.md#ptahschemaplan,
+// plan-made-ready, recovery-ends, docs/lifecycle/objects.md#ptahschemaplan,
 // lifecycle/api/schema.proto.
 
 #ifndef LIFECYCLE_SCHEMA_PUBLICATION_H_

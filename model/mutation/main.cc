@@ -44,6 +44,10 @@ void PrintResult(const absl::StatusOr<model::CheckResult>& result) {
     std::cout << "violated " << model::InfoOf(violation.property).name << "\n";
     std::cout << "because " << violation.text << "\n";
   }
+  for (const auto& [property, deviation] : result->deviations) {
+    std::cout << "violated " << model::InfoOf(property).name << "\n";
+    std::cout << "because " << deviation.subject << " changed\n";
+  }
   if (!engine::IsComplete(result->ended)) return;
   for (const std::string& goal : result->unreached) std::cout << "unreached " << goal << "\n";
 }
@@ -89,7 +93,7 @@ int main(int argc, char** argv) {
   }
   model::PrepareTypes();
   model::CheckOptions options;
-  options.stop_at_first = true;
+  options.stop_at_level = model::Level::kConvention;
   options.follow_replanning = true;
   options.extra_crash = extra_crash;
   options.caches = model::MakeCaches();  // The recorded passes refer to its objects.

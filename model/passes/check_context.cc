@@ -343,4 +343,57 @@ bool EndIsSeen(const sim::World& world, const std::string& namespace_, const std
   });
 }
 
+const api::ExecutionSpec& ExecutionOf(const ResourceView& view) {
+  return view.schema != nullptr ? view.schema->spec().execution()
+                                : view.migration->spec().execution();
+}
+
+const google::protobuf::RepeatedPtrField<api::Condition>& ConditionsOf(const ResourceView& view) {
+  return view.schema != nullptr ? view.schema->status().conditions()
+                                : view.migration->status().conditions();
+}
+
+int64_t IntervalMs(const ResourceView& view, const api::Timing& timing) {
+  const int64_t seconds = view.schema != nullptr ? view.schema->spec().interval_seconds()
+                                                 : view.migration->spec().interval_seconds();
+  return seconds > 0 ? 1000 * seconds : timing.default_interval_ms;
+}
+
+int64_t FailureRetryMs(const ResourceView& view, const api::Timing& timing) {
+  const int64_t seconds = ExecutionOf(view).failure_retry_interval_seconds();
+  return seconds > 0 ? 1000 * seconds : timing.default_failure_retry_ms;
+}
+
+int64_t WindowMs(const ResourceView& view, const api::Timing& timing) {
+  const int64_t seconds = ExecutionOf(view).active_deadline_seconds();
+  return seconds > 0 ? 1000 * seconds : timing.default_apply_window_ms;
+}
+
+CheckContext ContextOfWrite(const SentWrite& write) {
+  CheckContext context{write, write.trace, *write.world_before, *write.world_after, {}, {}};
+  if (!write.stored) return context;
+  context.before = ViewOf(write.before);
+  context.after = ViewOf(write.after);
+  if (context.before.claim != nullptr)
+    context.operation = context.OperationOf(context.before.claim->id());
+  return context;
+}
+
+PassContext ContextOfPass(const PassRecord& record) {
+  const auto resource_in = [&](const sim::World& world) {
+    const sim::Entry* entry = world.Find(record.trace.resource);
+    return ViewOf(entry == nullptr ? nullptr : entry->object);
+  };
+  return {record,
+          record.result.value(),
+          record.trace,
+          record.end,
+          resource_in(*record.trace.start),
+          resource_in(record.end)};
+}
+
+bool Honours(int64_t delay_ms, int64_t specified_ms) {
+  return delay_ms >= specified_ms && delay_ms <= WithJitter(specified_ms);
+}
+
 }  // namespace model

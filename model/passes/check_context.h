@@ -15,6 +15,7 @@
 #include "lifecycle/api/reconcile.h"
 #include "model/passes/objects.h"
 #include "model/passes/pass.h"
+#include "sim/state/step.h"
 #include "sim/state/world.h"
 
 namespace model {
@@ -28,6 +29,8 @@ struct CheckContext {
   ResourceView before;
   ResourceView after;
   const sim::OperationTruth* operation = nullptr;  // The operation of `before.claim`, if any.
+  // The changed fields that writes.cc does not declare for the write. Empty under an outdated CRD.
+  std::vector<std::string> undeclared = {};
 
   // Returns the ground truth of an operation, or null if `id` is unknown.
   const sim::OperationTruth* OperationOf(const std::string& id) const;
@@ -39,11 +42,16 @@ struct CheckContext {
   const sim::Process& process() const { return trace.start->processes[trace.id.process]; }
   // Returns that process's wall-clock time, including its clock skew.
   int64_t WallMs() const { return world.now_ms + process().wall_offset_ms; }
+  const lifecycle::api::Timing& timing() const { return *trace.timing; }
 };
+
+// Leaves `undeclared` empty.
+CheckContext ContextOfWrite(const SentWrite& write);
 
 // A completed pass. `start` and `now` are its resource before and after; `now.key` is null if the
 // resource was removed.
 struct PassContext {
+  const PassRecord& record;
   const lifecycle::api::PassResult& result;
   const PassTrace& trace;
   const sim::World& end;
@@ -55,6 +63,29 @@ struct PassContext {
   const sim::Process& process() const { return trace.start->processes[trace.id.process]; }
   // Returns the process's wall-clock time, which is constant during a pass.
   int64_t WallMs() const { return end.now_ms + process().wall_offset_ms; }
+  const lifecycle::api::Timing& timing() const { return *trace.timing; }
+  // Whether the pass met a fault, or may have read older state before a pause.
+  bool IsDisturbed() const { return trace.faulted || trace.resumed; }
+};
+
+// `record` must have a result.
+PassContext ContextOfPass(const PassRecord& record);
+
+// A PtahSchema or PtahMigration in a state.
+struct ResourceContext {
+  const sim::World& world;
+  const ResourceView& view;
+  const Concessions& concessions;
+};
+
+class PassRunner;
+
+// A step of an actor other than a manager.
+struct StepContext {
+  const sim::World& before;
+  const sim::WorldStep& step;
+  const sim::World& after;
+  const PassRunner& runner;
 };
 
 // Whether the pass must know the stored resource at this write. It may have changed during a pause,
@@ -135,10 +166,23 @@ bool IsDeleting(const ResourceView& view);
 int64_t ObservedGenerationOf(const ResourceView& view);
 // Returns status.nextReconciliationTime in Unix milliseconds, or 0 if it is unset.
 int64_t NextTimeOf(const ResourceView& view);
+const lifecycle::api::ExecutionSpec& ExecutionOf(const ResourceView& view);
+const google::protobuf::RepeatedPtrField<lifecycle::api::Condition>& ConditionsOf(
+    const ResourceView& view);
+// Return the refresh interval, retry delay and time limit of a Job: the spec's, or else the
+// default.
+int64_t IntervalMs(const ResourceView& view, const lifecycle::api::Timing& timing);
+int64_t FailureRetryMs(const ResourceView& view, const lifecycle::api::Timing& timing);
+int64_t WindowMs(const ResourceView& view, const lifecycle::api::Timing& timing);
 
 // Whether the registry has deleted the artifact that the proof needs to compare with the database
 // (end-a-proof-without-its-artifact).
 bool IsWithoutItsArtifact(const sim::World& world, const lifecycle::api::PendingObservation& proof);
+
+// Returns the longest delay that still honours the one that a user has specified.
+constexpr int64_t WithJitter(int64_t specified_ms) { return specified_ms + specified_ms / 10; }
+// Whether a delay is between those two.
+bool Honours(int64_t delay_ms, int64_t specified_ms);
 
 }  // namespace model
 

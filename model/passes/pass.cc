@@ -274,9 +274,6 @@ std::unique_ptr<api::Reconciler> MakeReconciler(const api::Key& resource, api::C
                                                                      timing, design);
 }
 
-// A requeue delay up to this long is treated as polling.
-constexpr int64_t kPollMaxMs = 60'000;
-
 // Returns when the resource is next due after a pass that returned `result`. `now` is its due time
 // at the end of the pass; `faulted` means that a retry may get different responses.
 //
@@ -323,6 +320,7 @@ PassRecord PassRunner::Execute(const sim::World& world, PassId id, engine::StepR
   PassTrace& trace = record.trace;
   trace.id = id;
   trace.concessions = &concessions_;
+  trace.timing = &timing_;
   trace.resource = work.resource;
   trace.start = &world;
   trace.resumed = work.paused != nullptr;

@@ -27,6 +27,9 @@
 
 namespace model {
 
+// A requeue delay up to this long is treated as polling.
+inline constexpr int64_t kPollMaxMs = 60'000;
+
 class PassRunner {
  public:
   // `server`, `design` and `timing` must outlive the runner.
@@ -35,6 +38,7 @@ class PassRunner {
       : server_(server), design_(design), timing_(timing), digest_(digest) {}
 
   const Concessions& concessions() const { return concessions_; }
+  const lifecycle::api::Timing& timing() const { return timing_; }
 
   // Memoizes passes in `memo`, which must outlive the runner. Runners that share it must have the
   // same design, timing and journal setting.

@@ -18,6 +18,7 @@
 #include "engine/run.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/reconcile.h"
+#include "lifecycle/api/timing.h"
 #include "model/passes/concessions.h"
 #include "model/passes/writes.h"
 #include "sim/state/world.h"
@@ -47,6 +48,7 @@ struct PassId {
 struct PassTrace {
   const Concessions* concessions = &ConcessionsOf();  // Of the design that runs the pass.
 
+  const lifecycle::api::Timing* timing = nullptr;  // Of the manager. Not owned.
   PassId id;
   lifecycle::api::Key resource;
   const sim::World* start = nullptr;  // The world in which the pass started or resumed. Not owned.

@@ -201,6 +201,7 @@ void PassRecorder::AddReplayedWrite(const api::Request& request, const api::Resp
 void PassRecorder::Resume(const PassTrace& paused) {
   const PassTrace fresh = std::exchange(trace_, paused);
   trace_.concessions = fresh.concessions;
+  trace_.timing = fresh.timing;
   trace_.start = fresh.start;
   trace_.resumed = true;
   trace_.writes = {};
@@ -215,6 +216,7 @@ void PassRecorder::SetResult(api::PassResult result) {
     engine::Event event;
     event.set_kind(engine::Event::END);
     event.set_text(EndText(result));
+    if (result.site.line != 0) SetSource(result.site, event);
     return event;
   });
   record_.result = std::move(result);

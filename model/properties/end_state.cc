@@ -12,10 +12,11 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/plan_content.h"
 #include "lifecycle/api/retirement.h"
+#include "lifecycle/api/runner_contract.h"
 #include "lifecycle/rules/names_rule.h"
 #include "model/guarantees/spec.h"
+#include "model/invariants/queries.h"
 #include "model/passes/check_context.h"
-#include "model/properties/checks.h"
 #include "sim/kube/kubelet.h"
 #include "sim/ptah/database.h"
 #include "sim/ptah/runner.h"
@@ -30,9 +31,22 @@ namespace api = lifecycle::api;
 // the object at fault.
 using Obstacles = std::vector<std::string>;
 
-const auto& ShownConditions(const ResourceView& view) {
-  return view.schema != nullptr ? view.schema->status().conditions()
-                                : view.migration->status().conditions();
+// An obstacle that only prose can describe. No wording is required, so any report of a failure
+// names it.
+constexpr char kUnnamed[] = "";
+
+bool HasAMessage(const ResourceView& view) {
+  return absl::c_any_of(ConditionsOf(view), [](const api::Condition& condition) {
+    return !condition.message().empty();
+  });
+}
+
+bool ReportsAFailure(const ResourceView& view) {
+  const bool has_failed = *view.phase == api::phase::kFailed ||
+                          *view.phase == api::phase::kBlocked ||
+                          IsTrue(ConditionsOf(view), api::condition::kReconciliationFailed) ||
+                          (view.claim != nullptr && view.claim->attempt() > 1);
+  return has_failed && HasAMessage(view);
 }
 
 const api::ArtifactSpec& ArtifactSpecOf(const ResourceView& view) {
@@ -40,7 +54,8 @@ const api::ArtifactSpec& ArtifactSpecOf(const ResourceView& view) {
 }
 
 bool StatusNames(const ResourceView& view, const std::string& obstacle) {
-  return absl::c_any_of(ShownConditions(view), [&](const api::Condition& condition) {
+  if (obstacle == kUnnamed) return ReportsAFailure(view);
+  return absl::c_any_of(ConditionsOf(view), [&](const api::Condition& condition) {
     return condition.reason() == obstacle || absl::StrContains(condition.message(), obstacle);
   });
 }
@@ -107,7 +122,7 @@ bool IsNamedByARecord(const sim::World& world, const api::Lease& lease) {
 
 // Whether the status names a Lease that another resource holds. That one is judged in its turn.
 bool WaitsBehindAnotherResource(const sim::World& world, const ResourceView& view) {
-  if (!IsTrue(ShownConditions(view), api::condition::kWaitingForLease)) return false;
+  if (!IsTrue(ConditionsOf(view), api::condition::kWaitingForLease)) return false;
   const api::Lease* lease = ForeignLeaseOf(world, view);
   return lease != nullptr && IsNamedByARecord(world, *lease);
 }
@@ -148,10 +163,10 @@ bool RetirementWaitsWithItsProof(const sim::World& world, const ResourceView& vi
 // Obstacles that make every pass fail before it may write a status. Only an Event can name them.
 Obstacles ObstaclesToAPass(const sim::World& world, const ResourceView& view) {
   Obstacles obstacles;
-  if (!sim::PrunedFields(world).empty()) obstacles.push_back("CRD");
+  if (!sim::PrunedFields(world).empty()) obstacles.push_back(kUnnamed);
   if (IsUnknownType(view)) obstacles.push_back(view.claim->type());
   if (IsNewer(view, world.processes.back().configuration->controller_state_version)) {
-    obstacles.push_back("version");
+    obstacles.push_back(kUnnamed);
   }
   const api::Lease* lease = ForeignLeaseOf(world, view);
   if (lease != nullptr && NeverExpires(*lease)) obstacles.push_back(lease->metadata().name());
@@ -162,8 +177,7 @@ Obstacles ObstaclesToAPass(const sim::World& world, const ResourceView& view) {
 Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view) {
   Obstacles obstacles;
   const std::string& space = view.key->namespace_;
-  const api::ExecutionSpec& execution =
-      view.schema != nullptr ? view.schema->spec().execution() : view.migration->spec().execution();
+  const api::ExecutionSpec& execution = ExecutionOf(view);
   for (const api::Key& key :
        {api::Key{api::Kind::kServiceAccount, space, execution.service_account_name()},
         api::Key{api::Kind::kRuntimeClass, "", execution.runtime_class_name()},
@@ -172,15 +186,14 @@ Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view
   }
   const api::ConfigMapKeySelector& selector = ArtifactSpecOf(view).verification_policy_from();
   const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
-  if (policy == nullptr || !policy->data().contains(selector.key()))
-    obstacles.push_back("verification policy");
+  if (policy == nullptr || !policy->data().contains(selector.key())) obstacles.push_back(kUnnamed);
   if (DatabaseOfSpec(world, view) == nullptr) obstacles.push_back(sim::kNoDatabaseMessage);
-  if (world.person.Left(sim::Act::kStopInjection) > 0) obstacles.push_back("has no Pod");
+  if (world.person.Left(sim::Act::kStopInjection) > 0) obstacles.push_back(kUnnamed);
   const auto is_default_class = [](const sim::Entry& entry) {
     return entry.object->key.kind == api::Kind::kPriorityClass &&
            entry.object->As<api::PriorityClass>().global_default();
   };
-  if (absl::c_count_if(world.objects, is_default_class) > 1) obstacles.push_back("globalDefault");
+  if (absl::c_count_if(world.objects, is_default_class) > 1) obstacles.push_back(kUnnamed);
   if (HasUnreadableCopy(view)) obstacles.push_back(api::annotation::kUnresolvedRun);
   for (const sim::Entry& entry : world.objects) {
     const api::Key& key = entry.object->key;
@@ -195,7 +208,7 @@ Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view
     const bool has_occupied_projection =
         key.kind == api::Kind::kPtahSchemaPlan &&
         !CanBeProjected(world, entry.object->As<api::PtahSchemaPlan>());
-    if (has_occupied_projection) obstacles.push_back("plan projection");
+    if (has_occupied_projection) obstacles.push_back(kUnnamed);
   }
   return obstacles;
 }
@@ -291,11 +304,11 @@ bool DeletionWaitsForItsUser(const ResourceView& view) {
 }
 
 std::string WhereItIsStuck(const ResourceView& view) {
-  std::string text = absl::StrCat(api::ShortName(*view.key), ": ",
+  std::string text = absl::StrCat(api::ShortName(*view.key), " never recovers: it ",
                                   IsDeleting(view) ? "is being deleted, but " : "",
                                   "stays in phase ", view.phase->empty() ? "(none)" : *view.phase);
   if (view.claim != nullptr) absl::StrAppend(&text, " with a claim of type ", view.claim->type());
-  for (const api::Condition& condition : ShownConditions(view)) {
+  for (const api::Condition& condition : ConditionsOf(view)) {
     const bool is_true = condition.status() == api::condition_status::kTrue;
     const std::string& type = condition.type();
     const bool is_trouble = type == api::condition::kReady
@@ -316,7 +329,9 @@ bool EndState::NextPassWarnsOf(const ResourceView& view, const std::string& subj
   const std::vector<sim::Work>& works = world_.processes[newest].work;
   for (size_t work = 0; work < works.size(); ++work) {
     if (works[work].resource != *view.key) continue;
-    return spec::HasWarnedOf(runner_.Record(world_, {newest, work}).trace, subject);
+    const PassRecord pass = runner_.Record(world_, {newest, work});
+    return spec::HasWarnedOf(pass.trace, subject == kUnnamed ? pass.result->status.message()
+                                                             : absl::string_view(subject));
   }
   return false;
 }
@@ -344,7 +359,7 @@ bool EndState::IdleResourceAsks(const ResourceView& view) const {
     return is_blocked && ProofCannotComplete(world_, view, runner_.concessions());
   const bool is_forbidden =
       !PlanUidOf(view).empty() && !spec::NotPermitted(world_, view, true).empty();
-  if (is_forbidden && (is_blocked || StatusNames(view, "spec.policy.apply"))) return true;
+  if (is_forbidden && (is_blocked || HasAMessage(view))) return true;
   if (is_blocked && IsRefusedByRealm(world_, view)) return true;
   const bool shows_trouble = is_blocked || phase == api::phase::kFailed;
   if (shows_trouble && StatusNamesAny(view, ObstaclesToAPlan(world_, view))) return true;
@@ -392,24 +407,16 @@ engine::StateStatus EndState::Status(const spec::Exemption** used) const {
   return status;
 }
 
-Hang EndState::DescribeHang() const {
+std::string EndState::DescribeHang() const {
   for (const sim::Entry& entry : world_.objects) {
     const ResourceView view = ViewOf(entry.object);
     if (view.key == nullptr) continue;
     const spec::Recovery recovery = RecoveryOf(view);
     if (spec::HasRecovered(recovery)) continue;
     if (spec::FindExemptionOfHang({world_, view, recovery}) != nullptr) continue;
-    return {RecoveryPropertyOf(world_, view), WhereItIsStuck(view)};
+    return WhereItIsStuck(view);
   }
-  return {RecoveryPropertyOf(world_, ResourceView()), "the controllers never become idle"};
-}
-
-bool HasUnreadableCopy(const ResourceView& view) {
-  const bool is_dispatched = view.claim != nullptr && MayHaveDispatched(*view.claim);
-  if (view.migration == nullptr || view.unresolved != nullptr || is_dispatched) return false;
-  const auto copy = view.meta->annotations().find(api::annotation::kUnresolvedRun);
-  api::UnresolvedRun copied;
-  return copy != view.meta->annotations().end() && !api::FromJson(copy->second, &copied).ok();
+  return "the controllers never become idle";
 }
 
 }  // namespace model

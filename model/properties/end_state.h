@@ -20,12 +20,6 @@
 
 namespace model {
 
-// The liveness violation to report if a state has no future other than itself.
-struct Hang {
-  Property property{};
-  std::string text;  // Such as "schema/a: stays in phase Planning with a claim of type Plan".
-};
-
 class EndState {
  public:
   // The arguments must outlive this object.
@@ -36,8 +30,9 @@ class EndState {
   // and otherwise kOpen. If kWaiting rests on an exemption, that is stored in `used`.
   engine::StateStatus Status(const spec::Exemption** used = nullptr) const;
 
-  // Describes the first resource that is neither in sync nor asks for a person.
-  Hang DescribeHang() const;
+  // Describes the first resource that is neither in sync nor asks for a person, such as
+  // "schema/a never recovers: it stays in phase Planning with a claim of type Plan".
+  std::string DescribeHang() const;
 
  private:
   spec::Recovery RecoveryOf(const ResourceView& view) const;

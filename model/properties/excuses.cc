@@ -2,8 +2,8 @@
 
 #include "absl/algorithm/container.h"
 #include "base/check.h"
+#include "model/invariants/verdict.h"
 #include "model/passes/concessions.h"
-#include "model/properties/verdict.h"
 
 namespace model {
 namespace {

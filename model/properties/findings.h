@@ -29,9 +29,8 @@ struct CheckId {
   friend bool operator==(const CheckId&, const CheckId&) = default;
 };
 
-// A named part of a supporting property, as it applies to one operation at one write.
+// A named part of an invariant, as it applies to one operation at one write.
 struct Clause {
-  Property property;
   absl::string_view name;
   const SentWrite& write;
   const sim::OperationTruth* operation;  // If it is null, no exemption applies.
@@ -42,6 +41,14 @@ class Findings {
   // The argument must outlive this object. Findings are reported at the current position of `run`.
   explicit Findings(engine::Run& run) : run_(&run), position_(run.position()) {}
   explicit Findings(engine::Visit& visit) : visit_(&visit) {}
+
+  // Return a copy that reports under this property. A hook receives one for its own.
+  Findings For(Property property) const {
+    Findings findings = *this;
+    findings.property_ = property;
+    return findings;
+  }
+  Findings For(absl::string_view name) const { return For(PropertyNamed(name)); }
 
   // Returns a copy that reports at an earlier position of the run. A Visit ignores positions.
   Findings At(engine::Run::Position position) const {
@@ -76,9 +83,9 @@ class Findings {
   }
 
   // Reports a violation. `text` is evaluated only if the message is needed.
-  void Violate(Property property, engine::TextFn text, CheckId check = CheckId::Here()) {
-    if (filter_ != nullptr && !(*filter_)(property, check)) return;
-    const uint32_t number = static_cast<uint32_t>(property);
+  void Violate(engine::TextFn text, CheckId check = CheckId::Here()) {
+    if (filter_ != nullptr && !(*filter_)(property_.value(), check)) return;
+    const uint32_t number = static_cast<uint32_t>(property_.value());
     if (run_ != nullptr) {
       run_->ViolateAt(position_, number, text);
     } else {
@@ -86,8 +93,8 @@ class Findings {
     }
   }
   // Counts one case to which the property applied.
-  void Premise(Property property) {
-    const uint32_t number = static_cast<uint32_t>(property);
+  void Premise() {
+    const uint32_t number = static_cast<uint32_t>(property_.value());
     if (run_ != nullptr) {
       run_->PremiseAt(position_, number);
     } else {
@@ -95,14 +102,18 @@ class Findings {
     }
   }
   // Counts the premise, and reports a violation unless `holds` is true.
-  void Expect(Property property, bool holds, engine::TextFn text, CheckId check = CheckId::Here()) {
-    Premise(property);
-    if (!holds) Violate(property, text, check);
+  void Expect(bool holds, engine::TextFn text, CheckId check = CheckId::Here()) {
+    Premise();
+    if (!holds) Violate(text, check);
   }
   // Like Expect, but a failure that an exemption covers is counted instead.
   void Expect(const Clause& clause, bool holds, engine::TextFn text,
               CheckId check = CheckId::Here()) {
-    if (holds || !CountIfExempt(clause)) Expect(clause.property, holds, text, check);
+    if (holds || !CountIfExempt(clause)) Expect(holds, text, check);
+  }
+  // Like Expect, for a convention.
+  void Pin(bool holds, absl::FunctionRef<Deviation()> deviation, CheckId check = CheckId::Here()) {
+    Expect(holds, [&] { return deviation().Encode(); }, check);
   }
   // Counts one use of `exemption` at `step`.
   void Count(const spec::Exemption& exemption, const spec::Transition& step);
@@ -123,6 +134,7 @@ class Findings {
   // Returns whether an exemption covers the failure of `clause`.
   bool CountIfExempt(const Clause& clause);
 
+  std::optional<Property> property_;
   engine::Run* run_ = nullptr;
   engine::Visit* visit_ = nullptr;
   engine::Run::Position position_;

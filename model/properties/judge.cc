@@ -7,29 +7,18 @@
 #include "model/guarantees/exemptions.h"
 #include "model/guarantees/observe.h"
 #include "model/guarantees/spec.h"
+#include "model/invariants/queries.h"
 #include "model/properties/checker.h"
-#include "model/properties/checks.h"
 
 namespace model {
 namespace {
-
-// Returns the Property of each of spec::Guarantees().
-const std::vector<Property>& GuaranteedProperties() {
-  static const auto& properties = *new std::vector<Property>([] {
-    std::vector<Property> named;
-    for (const spec::Guarantee& guarantee : spec::Guarantees())
-      named.push_back(PropertyByName(guarantee.name).value());
-    return named;
-  }());
-  return properties;
-}
 
 void ReportFailure(Property property, const spec::Clause& clause, const spec::Case& at,
                    Findings& findings) {
   const spec::Exemption* exemption =
       spec::FindExemption(InfoOf(property).name, clause.name, at.step, at.truth);
   if (exemption != nullptr) return findings.Count(*exemption, at.step);
-  findings.Violate(property, [&] {
+  findings.For(property).Violate([&] {
     const std::string failure = absl::StrReplaceAll(
         clause.failure,
         {{"{id}", at.facts.id}, {"{lease}", at.facts.lease}, {"{job}", at.facts.dropped_job.name}});
@@ -46,33 +35,32 @@ bool CanShow(AdmittedWindow window, const spec::Transition& step) {
   return offers_stops || !InfoOf(window).needs_stop;
 }
 
+void JudgeIdleResource(const PassContext& context, Findings& findings) {
+  const bool asks_for_no_pass = context.result.status.ok() && context.result.requeue_after_ms != 0;
+  if (!asks_for_no_pass || context.now.key == nullptr) return;
+  // A resource is idle once a pass finds nothing to do. It may have changed during a pause.
+  if (!context.trace.writes.empty() || context.trace.resumed) return;
+  const spec::Implication result = spec::LeavesNoFinalizer(spec::ObserveIdle(context.now));
+  if (!result.premise) return;
+  findings.Expect(result.conclusion, [&] {
+    return absl::StrCat(context.Name(), ": went idle with a finalizer that no record needs");
+  });
+}
+
 }  // namespace
 
 void Judge(const spec::Transition& step, Findings& findings) {
   const std::span<const spec::Guarantee> guarantees = spec::Guarantees();
-  const std::vector<Property>& properties = GuaranteedProperties();
   spec::ForEachOperation(step, [&](const sim::OperationTruth& operation) {
     const spec::Operation facts = spec::Observe(step, operation);
     for (size_t at = 0; at < guarantees.size(); ++at) {
+      const auto property = static_cast<Property>(at);  // The guarantees come first.
       for (const spec::Clause& clause : guarantees[at].clauses) {
         const spec::Implication result = clause.predicate(facts);
-        if (result.premise) findings.Premise(properties[at]);
-        if (!result.Holds())
-          ReportFailure(properties[at], clause, {step, operation, facts}, findings);
+        if (result.premise) findings.For(property).Premise();
+        if (!result.Holds()) ReportFailure(property, clause, {step, operation, facts}, findings);
       }
     }
-  });
-}
-
-void JudgeIdleResource(const PassContext& context, Findings& findings) {
-  const bool asks_for_no_pass = context.result.status.ok() && context.result.requeue_after_ms != 0;
-  if (!asks_for_no_pass || context.now.key == nullptr) return;
-  // The removal of a record triggers another pass, and so does a change during a pause.
-  if (spec::ObserveIdle(context.start).has_record || context.trace.resumed) return;
-  const spec::Implication result = spec::LeavesNoFinalizer(spec::ObserveIdle(context.now));
-  if (!result.premise) return;
-  findings.Expect(Property::kNothingIsLeftInSilence, result.conclusion, [&] {
-    return absl::StrCat(context.Name(), ": went idle with a finalizer that no record needs");
   });
 }
 
@@ -80,7 +68,7 @@ bool Findings::CountIfExempt(const Clause& clause) {
   if (clause.operation == nullptr) return false;
   const spec::Transition step = spec::TransitionOf(clause.write);
   const spec::Exemption* exemption =
-      spec::FindExemption(InfoOf(clause.property).name, clause.name, step, *clause.operation);
+      spec::FindExemption(InfoOf(property_.value()).name, clause.name, step, *clause.operation);
   if (exemption != nullptr) Count(*exemption, step);
   return exemption != nullptr;
 }
@@ -92,6 +80,34 @@ void Findings::Count(const spec::Exemption& exemption, const spec::Transition& s
     if (exemption.cause.is_consequence || !in_step() || !CanShow(*window, step)) return;
   }
   Reach(GoalOf(exemption));
+}
+
+// Their sentences and clauses are in model/guarantees/spec.cc.
+std::vector<PropertyInfo> GuaranteedProperties() {
+  const std::map<absl::string_view, Risk> risks = {
+      {"sql-runs-once", Risk::kSqlTwice},
+      {"sql-is-authorized", Risk::kUnauthorized},
+      {"one-executor-per-realm", Risk::kTwoAtOnce},
+      {"operator-stops-no-executor", Risk::kHalfApplied},
+      {"no-run-is-forgotten", Risk::kForgotten},
+      {"nothing-is-left-in-silence", Risk::kStuck},
+      {"claim-or-record", Risk::kForgotten},
+      {"recovery-ends", Risk::kStuck}};
+  std::vector<PropertyInfo> properties;
+  for (const spec::Guarantee& guarantee : spec::Guarantees()) {
+    const bool is_liveness = guarantee.name == kRecoveryEnds;
+    properties.push_back(
+        {.name = guarantee.name,
+         .level = Level::kGuarantee,
+         .kind = is_liveness ? PropertyKind::kRecovery : PropertyKind::kStep,
+         .risk = risks.at(guarantee.name),
+         .definition = guarantee.sentence,
+         .check = is_liveness ? "On the graph of fault-free steps, and at the end of each walk."
+                              : "After each stored write and each step of any actor."});
+    if (guarantee.name == "nothing-is-left-in-silence")
+      properties.back().after_pass = {JudgeIdleResource};
+  }
+  return properties;
 }
 
 }  // namespace model

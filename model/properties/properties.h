@@ -1,153 +1,121 @@
-// The properties that the model checker verifies. properties.cc defines each, and
-// docs/gate/properties.md is generated from it.
+// The declaration of a property, and the list of all. Each property is declared in the file that
+// checks it, and docs/gate/properties.md is generated from the declarations.
 //
 // A property's premise is the condition under which it applies. Premises are counted, and a full
 // gate fails if one never held, since that property was only vacuously true.
 //
-// See: docs/internals/design.md#properties.
+// See: docs/internals/judging.md.
 
 #ifndef MODEL_PROPERTIES_PROPERTIES_H_
 #define MODEL_PROPERTIES_PROPERTIES_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 
+namespace sim {
+struct World;
+}
+
 namespace model {
 
-enum class Property : uint32_t {
-  // The guarantees (model/guarantees/spec.cc), which the other properties support.
-  kSqlRunsOnce,
-  kSqlIsAuthorized,
-  kOneExecutorPerRealm,
-  kOperatorStopsNoExecutor,
-  kNoRunIsForgotten,
-  kNothingIsLeftInSilence,
-  kClaimOrRecord,
-  // The supporting properties.
-  kOneJobPerClaim,
-  kNeverDispatchedTwice,
-  kFinalizerBeforeClaim,
-  kNamesNeverRepeat,
-  kSnapshotBeforeJob,
-  kAllBeforeTheMark,
-  kOneDecisionOneDispatch,
-  kOnlyTheAuthorizedPlan,
-  kSpentBeforeMarked,
-  kNoResultAfterALostLease,
-  kTakeoverWaitsForExpiry,
-  kRecordedJobWasReadBack,
-  kTelemetryFollowsTheRecord,
-  kOutcomeOnlyFromTheFrame,
-  kResultEndsItsClaim,
-  kReleaseOnlyWhenOwed,
-  kNoOwedReleaseForgotten,
-  kCleanupOfOwnJobsOnly,
-  kPodEvidenceOnlyGrows,
-  kRealmHeldThroughTheProof,
-  kDeletionWaitsForExecutors,
-  kUnresolvedRunBlocks,
-  kUnresolvedRunHasACopy,
-  kEvidenceOrAPersonSettles,
-  kAcknowledgmentNamesItsRun,
-  kSettlementNamesItsProof,
-  kOldEpochAuthorizesNothing,
-  kRotationForgetsNothing,
-  kOutcomeNamesTheRightDatabase,
-  kSummaryNeverOverstates,
-  kOnlySuccessIsCredited,
-  kNewerStateIsUntouched,
-  kUnknownTypesAreInert,
-  kOnePodOrUnknown,
-  kSuspensionKeepsTheRun,
-  kContestedRealmStartsNothing,
-  kNoGrantNoJob,
-  kUnadmittedCausesNoConflict,
-  kManagerUpgradePreservesWork,
-  kChangedJobIsNotRedispatched,
-  kLeaseOutlivesTheExecutor,
-  kControllerAndWebhookAgree,
-  kPhasesDecideNothing,
-  kOnlyReadsUnderAProof,
-  kProofWaitsForTheExecutor,
-  kChangedInputsVoidTheResult,
-  kUnmarkedApplyHasNoJob,
-  kProjectionIsExactlyItsPlan,
-  kAuthorizationNeedsNoRealm,
-  kLossIsAnnounced,
-  kOnlyManagerWritesStatus,
-  kRetiredReadingKeepsItsRealm,
-  kApprovalGoesStaleWithItsPlan,
-  kCopiedRecordIsExact,
-  kEveryClaimEnds,
-  kEveryOutcomeIsRecorded,
-  kEveryProofCompletes,
-  kUnresolvedRunIsReadAgain,
-  kUnusedLeaseBecomesFree,
-  kReadingsPauseBeforeARetry,
-  kRefusedCreateIsNotLost,
-  kGrantIsNoticed,
-  kRotationFinishes,
-  kDeletionFinishes,
-  kPublicationResumes,
-  kNoSpin,
-  kContentionDoesNotStarve,
-  kSpentApprovalIsReplaceable,
-  kFaultFreeOutcomeIsKnown,
-  // The remaining properties are general. Reports prefer a violation of one of those above.
-  kEveryVerdictIsSound,
-  kEveryWriteIsListed,
-  kFailedReadProvesNothing,
-  kPodStartsAsBound,
-  kJobMatchesItsSpec,
-  kReadingKeepsItsRealm,
-  kConditionsAreAccurate,
-  kFaultFreeRunLosesNoWork,
-  kWritesMatchTheirSources,
-  kErrorsAreNotIgnored,
-  kEventsFollowWrites,
-  kAdmissionRejectsForgeries,
-  kDecisionsCheckTheirInputs,
-  kEditedStatesFollowTheRules,
-  kDecisionInTimeIsUsed,
-  kWaitingSaysWhy,
-  kWaitsMatchTheirLimits,
-  kUnknownOutcomeIsJustified,
-  kRefusalIsReported,
-  kMemoryIsLostInACrash,
-  kRecoveryEnds,
+enum class Level : uint8_t {
+  kGuarantee,   // What users rely on.
+  kInvariant,   // How this design achieves it, and any other outcome that a user would notice.
+  kConvention,  // A detail, such as a delay or an Event. A change of it is no violation.
 };
-inline constexpr uint32_t kPropertyCount = static_cast<uint32_t>(Property::kRecoveryEnds) + 1;
 
-constexpr bool IsGuarantee(Property property) { return property < Property::kOneJobPerClaim; }
+// How a property is checked: at every step, on the state graph, on a sample of the steps, or by
+// unit tests. kTest has no premise count.
+enum class PropertyKind : uint8_t { kStep, kRecovery, kComparison, kTest };
 
-// How a property is checked: in every state or step, at every write or pass, by liveness analysis,
-// by a differential check (compare.h), or by unit tests. kTest has no premise count.
-enum class PropertyKind : uint8_t { kState, kWrite, kRecovery, kComparison, kTest };
+// The possible consequence of a violation, most severe first.
+enum class Risk : uint8_t {
+  kSqlTwice,
+  kTwoAtOnce,
+  kUnauthorized,
+  kHalfApplied,
+  kForgotten,
+  kMisreported,
+  kStuck,
+  kNoPause,
+  kMistimed,
+  kUnforeseen,
+  kUndocumented,
+  kNone
+};
+
+class Findings;
+struct CheckContext;
+struct PassContext;
+struct PassRecord;
+struct ResourceContext;
+struct StepContext;
+struct VerdictContext;
+
+// The checks of a property at one kind of moment. Their `Findings` report under that property.
+template <class Context>
+using Hooks = std::vector<void (*)(const Context&, Findings&)>;
 
 struct PropertyInfo {
   absl::string_view name;  // "one-job-per-claim".
-  PropertyKind kind;
-  absl::string_view promise = {};     // The requirement, as a short phrase.
-  absl::string_view risk;             // The possible consequence of a violation.
-  absl::string_view definition = {};  // In full. Reports print it without context.
-  absl::string_view check = {};       // When and how it is checked.
-  absl::string_view test = {};        // kTest only: the test file and test names, space-separated.
+  Level level;
+  PropertyKind kind = PropertyKind::kStep;
+  Risk risk = Risk::kNone;
+  absl::string_view definition;  // Reports print it without context.
+  absl::string_view check;       // When and how it is checked.
+  absl::string_view test = {};   // kTest only: the test file and test names, space-separated.
+
+  Hooks<sim::World> in_state = {};
+  Hooks<ResourceContext> of_resource = {};  // For each PtahSchema and PtahMigration of a state.
+  Hooks<StepContext> at_step = {};          // Of an actor other than a manager.
+  Hooks<VerdictContext> at_verdict = {};
+  Hooks<CheckContext> at_request = {};  // For each write request, stored or not.
+  Hooks<CheckContext> at_write = {};    // For each stored write.
+  Hooks<CheckContext> at_change = {};   // For each stored update of the resource itself.
+  Hooks<PassRecord> of_record = {};     // When a pass pauses or ends.
+  Hooks<PassContext> after_pass = {};   // When a pass over an existing resource ends.
 };
 
+// An index into Properties().
+enum class Property : uint32_t {};
+
+// Returns the guarantees, then the invariants, then the conventions.
+const std::vector<PropertyInfo>& Properties();
 const PropertyInfo& InfoOf(Property property);
-absl::string_view PropertyKindName(PropertyKind kind);
-// Whether a violation of `one` has a more severe risk than a violation of `other`.
-bool IsGraver(Property one, Property other);
+inline Level LevelOf(Property property) { return InfoOf(property).level; }
 
-// Whether the property is a guarantee, or a check of the search whose violation can harm a database
-// or lose a run. Reports lead with such violations, since others tend to be their side effects.
-bool EndangersData(Property property);
-
-// Returns the property of this name; nullopt for any other text.
+// Return the property of this name. For any other text, they return nullopt and abort.
 std::optional<Property> PropertyByName(absl::string_view name);
+Property PropertyNamed(absl::string_view name);
+
+// The properties that the search itself must know.
+inline constexpr char kRecoveryEnds[] = "recovery-ends";
+inline constexpr char kNoSpin[] = "no-spin";
+inline constexpr char kMemoryIsLostInACrash[] = "memory-is-lost-in-a-crash";
+
+absl::string_view LevelName(Level level);
+absl::string_view PropertyKindName(PropertyKind kind);
+absl::string_view RiskText(Risk risk);
+
+// How the code departs from a convention.
+struct Deviation {
+  std::string subject;  // "the delay while waiting for the Job".
+  std::string was;      // "5000 ms". Empty stands for "none", here and in `now`.
+  std::string now;
+  std::string edit;  // "FILE: PLACE", to edit if the change is intended.
+
+  // The search engine carries a finding as one text.
+  std::string Encode() const;
+  static Deviation Decode(absl::string_view text);
+};
+
+// The first deviation from each convention that has changed.
+using Deviations = std::map<Property, Deviation>;
 
 }  // namespace model
 

@@ -33,8 +33,8 @@ void CheckDispatcher(const CheckContext& context, const api::ManagerRecord& reco
 
 // Returns the condition of this type, or an empty one.
 const api::Condition& ConditionOf(const Conditions& conditions, absl::string_view type);
-const api::ExecutionSpec& ExecutionOf(const ResourceView& view);
-int64_t WindowSecondsOf(const ResourceView& view);
+// Returns the value of a label, or an empty string.
+std::string LabelOf(const api::ObjectMeta& meta, const std::string& key);
 // Returns the payload in the log of the claim's only Pod, or nullopt if there is none.
 std::optional<api::FramePayload> LoggedFrame(const sim::World& world,
                                              const api::ActiveOperation* claim);

@@ -22,13 +22,15 @@ void CheckJobMetadata(const ResourceView& owner, const api::Configuration& manag
   const api::ActiveOperation& claim = *owner.claim;
   const std::string type = absl::AsciiStrToLower(claim.type());
   const std::string prefix = absl::StrCat("ptah-", type, "-", owner.meta->name(), "-");
-  fields.Expect("name", absl::StartsWith(job.metadata().name(), prefix) &&
-                            job.metadata().name().size() == prefix.size() + 16);
-  const auto& labels = job.metadata().labels();
+  const api::ObjectMeta& meta = job.metadata();
+  fields.Pin("the prefix of a Job's name", meta.name().substr(0, meta.name().rfind('-') + 1),
+             prefix);
+  fields.Expect("name", meta.name().size() - meta.name().rfind('-') > 16);
+  const auto& labels = meta.labels();
   fields.Entry(labels, api::label::kManagedBy, api::label::kManagedByValue);
-  fields.Entry(labels, api::label::kComponent,
-               owner.schema != nullptr ? "schema-operation" : "migration-operation");
-  fields.Entry(labels, api::label::kOperation, type);
+  fields.Pin("the component label", LabelOf(meta, api::label::kComponent),
+             owner.schema != nullptr ? "schema-operation" : "migration-operation");
+  fields.Pin("the operation label", LabelOf(meta, api::label::kOperation), type);
   fields.Entry(labels, api::label::kOperationHash,
                absl::ClippedSubstr(claim.id(), sizeof "sha256", 16));
   const auto& annotations = job.metadata().annotations();
@@ -94,8 +96,9 @@ void CheckVolumes(const api::PodSpec& pod, Fields& fields) {
   for (int at = 0; at < pod.volumes_size(); ++at) {
     const api::Volume& volume = pod.volumes(at);
     const api::VolumeMount& mount = executor.volume_mounts(at);
-    fields.Expect("volumeMounts", mount.name() == volume.name() && !mount.mount_path().empty() &&
-                                      mount.read_only());
+    fields.Expect("volumeMounts", mount.name() == volume.name() && !mount.mount_path().empty());
+    const bool holds_runner_or_plan = at == 0 || volume.has_projected();
+    fields.Expect("readOnly", mount.read_only() || !holds_runner_or_plan);
     fields.Expect("volumes", volume.has_empty_dir() != volume.has_projected());
     for (const api::VolumeProjection& source : volume.projected().sources()) {
       const auto& items = source.config_map().items();
@@ -113,11 +116,14 @@ void CheckNewJob(const CheckContext& context, const api::Job& job, Fields& field
   const api::PodSpec& pod = job.spec().template_().spec();
   if (owner.claim == nullptr) return;
   CheckJobMetadata(owner, manager, job, fields);
+  const api::Timing& timing = context.timing();
+  const bool has_grace = owner.migration != nullptr && IsApply(*owner.claim);
   const int64_t deadline =
-      WindowSecondsOf(owner) + (owner.migration != nullptr && IsApply(*owner.claim) ? 60 : 0);
+      (WindowMs(owner, timing) + (has_grace ? timing.migration_job_grace_ms : 0)) / 1000;
   fields.Expect("activeDeadlineSeconds", job.spec().active_deadline_seconds() == deadline &&
                                              pod.active_deadline_seconds() == deadline);
-  fields.Expect("terminationGracePeriodSeconds", pod.termination_grace_period_seconds() == 30);
+  fields.Expect("terminationGracePeriodSeconds",
+                pod.termination_grace_period_seconds() == timing.termination_grace_seconds);
   fields.Expect("automountServiceAccountToken", pod.has_automount_service_account_token() &&
                                                     !pod.automount_service_account_token());
   fields.Expect("restartPolicy", pod.restart_policy() == "Never");
@@ -127,12 +133,12 @@ void CheckNewJob(const CheckContext& context, const api::Job& job, Fields& field
   if (pod.init_containers_size() != 1 || pod.containers_size() != 1)
     return fields.Expect("containers", false);
   const api::Container& executor = pod.containers(0);
-  fields.Expect("the runner", pod.init_containers(0).name() == "runner" &&
-                                  pod.init_containers(0).image() == manager.runner_image);
+  fields.Pin("the runner's name", pod.init_containers(0).name(), "runner");
+  fields.Expect("the runner's image", pod.init_containers(0).image() == manager.runner_image);
   fields.Expect("the executor's image", executor.image() == BindingOf(owner).executor_image());
   fields.Expect("terminationMessagePath",
                 executor.termination_message_path() == "/dev/termination-log");
-  fields.Expect("terminationMessagePolicy", executor.termination_message_policy() == "File");
+  fields.Pin("terminationMessagePolicy", executor.termination_message_policy(), "File");
   api::ResourceRequirements resources = ExecutionOf(owner).resources();
   api::CanonicalizeQuantities(resources.mutable_requests());
   api::CanonicalizeQuantities(resources.mutable_limits());

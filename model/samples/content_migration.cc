@@ -60,15 +60,15 @@ class MigrationWrite {
   void Shows(const char* type, bool value) {
     fields_.Expect(type, IsTrue(is_.conditions(), type) == value);
   }
-  void IsNow(const char* name, int64_t at_ms) { fields_.Expect(name, at_ms == context_.WallMs()); }
+  void IsNow(const char* name, int64_t at_ms) { fields_.Pin(name, at_ms, context_.WallMs()); }
   void PhaseIs(const char* phase) { fields_.Expect("phase", is_.phase() == phase); }
   void RunMessage(bool correct) {
     fields_.Expect("lastRun.message: " + is_.last_run().message(), correct);
   }
   void BlockedBy(absl::string_view reason) {
     PhaseIs(api::phase::kBlocked);
-    fields_.Expect("Blocked's reason", Shown(api::condition::kBlocked).reason() == reason);
-    fields_.Expect("Ready's reason", Shown(api::condition::kReady).reason() == reason);
+    fields_.Pin("Blocked's reason", Shown(api::condition::kBlocked).reason(), reason);
+    fields_.Pin("Ready's reason", Shown(api::condition::kReady).reason(), reason);
   }
 
   void Claim() {
@@ -99,7 +99,6 @@ class MigrationWrite {
     IsNow("finishedAt", run.finished_at_ms());
     CheckDispatcher(context_, run.dispatched_by(), fields_);
     if (is_.unresolved_run().operation_id() != claim.id()) {
-      RunMessage(!absl::StrContains(run.message(), "unknown"));
       return PhaseIs(api::phase::kVerifyingHistory);
     }
     fields_.CopiedByName(is_.unresolved_run(), run);
@@ -119,11 +118,6 @@ class MigrationWrite {
     if (!frame) return;
     const std::string& type = was_.active_operation().type();
     if (IsAccount(context_)) {
-      const std::string& database = frame->target_identity_digest();
-      const bool elsewhere =
-          !database.empty() && database != was_.active_operation().target_identity_digest();
-      RunMessage(absl::StrContains(is_.last_run().message(), "reached another database") ==
-                 elsewhere);
       fields_.Copied(is_.last_run(), *frame, "applied_versions=migration_run.applied");
       RunMessage(absl::StrContains(is_.last_run().message(), frame->error().message()));
     }

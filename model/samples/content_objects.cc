@@ -24,9 +24,11 @@ void CheckPlan(const CheckContext& context, const Plan& plan, const char* prefix
   fields.Expect("controllerImage", spec.controller_image() == manager.controller_image);
   fields.Expect("controllerRevision", spec.controller_revision() == manager.controller_revision);
   fields.Expect("runnerImage", spec.runner_image() == manager.runner_image);
-  fields.Expect("name", api::IsDigest(spec.fingerprint()) &&
-                            plan.metadata().name() ==
-                                prefix + spec.fingerprint().substr(sizeof "sha256", 24));
+  if (!api::IsDigest(spec.fingerprint())) return fields.Expect("fingerprint", false);
+  const std::string hash = spec.fingerprint().substr(sizeof "sha256", 24);
+  fields.Expect("name", absl::EndsWith(plan.metadata().name(), hash));
+  fields.Pin("the prefix of a plan's name", absl::StripSuffix(plan.metadata().name(), hash),
+             prefix);
 }
 
 void CheckSchemaPlan(const CheckContext& context, const api::PtahSchemaPlan& plan, Fields& fields) {
@@ -67,7 +69,7 @@ void CheckMigrationPlan(const CheckContext& context, const api::PtahMigrationPla
   fields.Copied(plan.spec(), owner.migration->status(),
                 "history_fingerprint=history.fingerprint current_version=history.current_version "
                 "artifact_digest=artifact.digest");
-  fields.Expect("createdAt", plan.spec().created_at_ms() == context.WallMs());
+  fields.Pin("createdAt", plan.spec().created_at_ms(), context.WallMs());
 }
 
 // docs/lifecycle/objects.md#lease.
@@ -82,17 +84,17 @@ void CheckLease(const CheckContext& context, const api::Lease& lease, Fields& fi
   const api::LeaseSpec& spec = lease.spec();
   fields.Expect("renewTime", spec.renew_time_ms() == std::max(keeps_times ? 0 : context.WallMs(),
                                                               was.spec().renew_time_ms()));
-  fields.Expect("acquireTime", spec.acquire_time_ms() == std::max(acquired ? context.WallMs() : 0,
-                                                                  was.spec().acquire_time_ms()));
-  fields.Expect("leaseTransitions",
-                spec.lease_transitions() ==
-                    was.spec().lease_transitions() + (evicted || (acquired && !created)));
+  fields.Pin("acquireTime", spec.acquire_time_ms(),
+             std::max(acquired ? context.WallMs() : 0, was.spec().acquire_time_ms()));
+  fields.Pin("leaseTransitions", spec.lease_transitions(),
+             was.spec().lease_transitions() + (evicted || (acquired && !created)));
   const ResourceView holder = context.Resource();
   if (!spec.holder_identity().empty() && holder.claim != nullptr)
     fields.Copied(spec, *holder.claim, "lease_duration_seconds");
   if (!created) return;
   fields.Entry(lease.metadata().labels(), api::label::kManagedBy, api::label::kManagedByValue);
-  fields.Entry(lease.metadata().labels(), api::label::kCoordination, api::label::kDatabaseTarget);
+  fields.Pin("the coordination label", LabelOf(lease.metadata(), api::label::kCoordination),
+             api::label::kDatabaseTarget);
 }
 
 // Whether an approval may become Stale with this reason (approval-marked-stale).
@@ -127,11 +129,15 @@ void CheckDecision(const CheckContext& context, Fields& fields) {
       ConditionOf(is, stale ? api::condition::kStale : api::condition::kConsumed);
   fields.Copied(final, decision.status(), "observed_generation");
   if (context.write.writes.Has(Write::kAcknowledgmentEvaluated)) {
-    return fields.Expect("the reason", final.reason() == (stale ? api::reason::kRunNotUnresolved
-                                                                : api::reason::kRunAcknowledged));
+    return fields.Pin("the reason of an acknowledgment", final.reason(),
+                      (stale ? api::reason::kRunNotUnresolved : api::reason::kRunAcknowledged));
   }
-  if (!stale) return fields.Expect("the reason", final.reason() == api::reason::kDispatchCommitted);
-  fields.Expect("the reason", ExplainsStaleness(context, final.reason()));
+  if (!stale)
+    return fields.Pin("the reason of a spent approval", final.reason(),
+                      api::reason::kDispatchCommitted);
+  if (!ExplainsStaleness(context, final.reason()))
+    fields.Pin("the reason of a stale approval", final.reason(),
+               "one that ExplainsStaleness lists");
   fields.Expect("Stale, which is final", !IsTrue(was, api::condition::kStale));
   fields.Expect("Accepted", ConditionOf(is, api::condition::kAccepted).status() == "False");
   fields.Expect("Consumed",
@@ -165,6 +171,11 @@ void CheckObject(const CheckContext& context, Fields& fields) {
     case api::Kind::kJob:
       if (created)
         CheckNewJob(context, static_cast<const api::Job&>(*context.write.request.body), fields);
+      if (context.write.writes.Has(Write::kJobCleanupSet)) {
+        fields.Pin("ttlSecondsAfterFinished",
+                   object.As<api::Job>().spec().ttl_seconds_after_finished(),
+                   context.timing().cleanup_ttl_seconds);
+      }
       return;
     case api::Kind::kLease:
       return CheckLease(context, object.As<api::Lease>(), fields);

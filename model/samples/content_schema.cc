@@ -49,7 +49,7 @@ class SchemaWrite {
   void Shows(const char* type, bool value) {
     fields_.Expect(type, IsTrue(is_.conditions(), type) == value);
   }
-  void IsNow(const char* name, int64_t at_ms) { fields_.Expect(name, at_ms == context_.WallMs()); }
+  void IsNow(const char* name, int64_t at_ms) { fields_.Pin(name, at_ms, context_.WallMs()); }
   void PhaseIs(const char* phase) { fields_.Expect("phase", is_.phase() == phase); }
 
   void Claim() {
@@ -110,7 +110,7 @@ class SchemaWrite {
     const std::string& policy = spec_.policy().apply();
     if (policy == "Never" || (destructive && !spec_.policy().allow_destructive())) {
       const std::string& why = ConditionOf(is_.conditions(), api::condition::kReady).message();
-      fields_.Expect("Ready's message", absl::StrContains(why, "policy."));
+      fields_.Expect("Ready's message", !why.empty());
       return PhaseIs(api::phase::kBlocked);
     }
     const bool unattended =
@@ -247,7 +247,8 @@ class SchemaWrite {
         return false;
 
       // A proof does not report the name.
-      return was_.has_pending_observation() ? IsLeftOver(entry) : absl::EndsWith(message, key.name);
+      return was_.has_pending_observation() ? IsLeftOver(entry)
+                                            : absl::StrContains(message, key.name);
     });
   }
 

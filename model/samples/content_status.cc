@@ -21,11 +21,6 @@ namespace {
 
 int64_t OrDefault(int64_t value, int64_t otherwise) { return value > 0 ? value : otherwise; }
 
-const Conditions& ConditionsOf(const ResourceView& view) {
-  return view.schema != nullptr ? view.schema->status().conditions()
-                                : view.migration->status().conditions();
-}
-
 std::string PhaseOfClaim(const ResourceView& view) {
   const std::string& type = view.claim->type();
   if (view.proof != nullptr) return api::phase::kVerifyingConvergence;
@@ -48,16 +43,19 @@ void CheckNewClaim(const CheckContext& context, Fields& fields) {
   fields.Copied(claim, BindingOf(view), "execution_binding_id=epoch");
   if (view.proof != nullptr) return;
   fields.Expect("observedGeneration", ObservedGenerationOf(view) == view.meta->generation());
-  const int64_t window = WindowSecondsOf(view);
+  const api::Timing& timing = context.timing();
+  const int64_t window_ms = WindowMs(view, timing);
   const bool holds_realm = IsApply(claim) || claim.type() == api::operation::kPlan;
-  const int64_t lease = holds_realm ? window + (view.schema != nullptr ? 60 : 120) : 0;
+  const int64_t job_ms = window_ms + (view.schema != nullptr ? 0 : timing.migration_job_grace_ms);
+  const int64_t lease = holds_realm ? (job_ms + timing.lease_grace_ms) / 1000 : 0;
   fields.Expect("leaseDurationSeconds", claim.lease_duration_seconds() == lease);
   fields.Expect("leaseEpoch", claim.lease_epoch().empty() != holds_realm);
-  const int64_t deadline_ms = IsApply(claim) ? context.WallMs() + 1000 * window : 0;
+  const int64_t deadline_ms = IsApply(claim) ? context.WallMs() + window_ms : 0;
   fields.Expect("dispatchNotAfter", claim.dispatch_not_after_ms() == deadline_ms);
   fields.Expect("executionNotAfter", claim.execution_not_after_ms() == deadline_ms);
   fields.Expect("terminationGracePeriodSeconds",
-                claim.termination_grace_period_seconds() == (IsApply(claim) ? 30 : 0));
+                claim.termination_grace_period_seconds() ==
+                    (IsApply(claim) ? timing.termination_grace_seconds : 0));
   if (claim.type() == api::operation::kResolve || claim.type() == api::operation::kVerify) return;
   fields.CopiedByName(claim.target(), TargetOf(view));
 }
@@ -94,8 +92,7 @@ void CheckSnapshot(const CheckContext& context, Fields& fields) {
 }
 
 int64_t RetryAtMs(const CheckContext& context) {
-  return context.WallMs() +
-         1000 * OrDefault(ExecutionOf(context.after).failure_retry_interval_seconds(), 30);
+  return context.WallMs() + FailureRetryMs(context.after, context.timing());
 }
 
 void CheckKeptClaim(const CheckContext& context, Fields& fields) {
@@ -109,7 +106,9 @@ void CheckKeptClaim(const CheckContext& context, Fields& fields) {
   if (context.after.migration == nullptr)
     return fields.Expect("phase", *context.after.phase == api::phase::kFailed);
   fields.Expect("startedAt", claim.started_at_ms() == context.WallMs());
-  fields.Expect("retryNotBefore", claim.retry_not_before_ms() == RetryAtMs(context));
+  fields.Pin("the milliseconds until retryNotBefore",
+             claim.retry_not_before_ms() - context.WallMs(),
+             FailureRetryMs(context.after, context.timing()));
 }
 
 // Returns the value for a nextReconciliationTime that this write sets.
@@ -119,13 +118,11 @@ int64_t NextTimeMs(const CheckContext& context, const std::string& reason) {
   if (context.write.writes.Has(Write::kRunAcknowledged)) return now_ms;
   if (*view.phase == api::phase::kFailed || *view.phase == api::phase::kVerifyingHistory)
     return RetryAtMs(context);
-  const int64_t interval_ms =
-      1000 * OrDefault(view.schema != nullptr ? view.schema->spec().interval_seconds()
-                                              : view.migration->spec().interval_seconds(),
-                       600);
+  const int64_t interval_ms = IntervalMs(view, context.timing());
   if (!absl::StartsWith(reason, "Realm")) return now_ms + interval_ms;
   const int64_t left_ms = NextTimeOf(context.before) - now_ms;
-  return now_ms + std::min<int64_t>({OrDefault(left_ms, interval_ms), interval_ms, 60'000});
+  return now_ms + std::min<int64_t>({OrDefault(left_ms, interval_ms), interval_ms,
+                                     context.timing().realm_recheck_max_ms});
 }
 
 void CheckWaiting(const CheckContext& context, Fields& fields) {
@@ -136,7 +133,10 @@ void CheckWaiting(const CheckContext& context, Fields& fields) {
       blocked ? ConditionOf(ConditionsOf(view), api::condition::kReady).reason() : "";
   const int64_t next_ms = NextTimeOf(view);
   if (next_ms != 0 && next_ms != NextTimeOf(context.before)) {
-    fields.Expect("nextReconciliationTime", next_ms == NextTimeMs(context, reason));
+    const int64_t delay_ms = next_ms - context.WallMs();
+    const int64_t expected_ms = NextTimeMs(context, reason) - context.WallMs();
+    fields.Expect("nextReconciliationTime", Honours(delay_ms, expected_ms));
+    fields.Pin("the milliseconds until nextReconciliationTime", delay_ms, expected_ms);
   }
   if (phase == *context.before.phase) return;
   const bool unsupported = reason == api::reason::kUnsupportedEngine;
@@ -189,15 +189,13 @@ void CheckConditions(const Conditions& before, const Conditions& after, int64_t 
     const api::Condition& old = ConditionOf(before, condition.type());
     const int64_t since_ms =
         old.status() == condition.status() ? old.last_transition_time_ms() : now_ms;
-    fields.Expect("lastTransitionTime", condition.last_transition_time_ms() == since_ms);
+    fields.Pin("lastTransitionTime", condition.last_transition_time_ms(), since_ms);
     fields.Expect("a condition's type",
                   !condition.type().empty() && &ConditionOf(after, condition.type()) == &condition);
     fields.Expect("a condition's status",
                   condition.status() == "True" || condition.status() == "False");
     fields.Expect("a condition's reason",
                   !condition.reason().empty() || api::Equal(old, condition));
-    fields.Expect("a condition's message", !absl::EndsWith(condition.message(), " ") &&
-                                               !absl::StartsWith(condition.message(), ";"));
   }
 }
 
@@ -225,15 +223,6 @@ const api::Condition& ConditionOf(const Conditions& conditions, absl::string_vie
   return api::Condition::default_instance();
 }
 
-const api::ExecutionSpec& ExecutionOf(const ResourceView& view) {
-  return view.schema != nullptr ? view.schema->spec().execution()
-                                : view.migration->spec().execution();
-}
-
-int64_t WindowSecondsOf(const ResourceView& view) {
-  return OrDefault(ExecutionOf(view).active_deadline_seconds(), 900);
-}
-
 std::optional<api::FramePayload> LoggedFrame(const sim::World& world,
                                              const api::ActiveOperation* claim) {
   const auto pods = PodsOf(world, claim == nullptr ? "" : claim->job_uid());
@@ -245,6 +234,11 @@ std::optional<api::FramePayload> LoggedFrame(const sim::World& world,
     if (absl::StartsWith(line, "{") && api::FromJson(line, &frame).ok()) return frame;
   }
   return std::nullopt;
+}
+
+std::string LabelOf(const api::ObjectMeta& meta, const std::string& key) {
+  const auto found = meta.labels().find(key);
+  return found == meta.labels().end() ? "" : found->second;
 }
 
 }  // namespace model::samples

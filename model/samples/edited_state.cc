@@ -99,9 +99,9 @@ EditedState::EditedState(const SentWrite& write)
   const sim::Process& process = world_->processes[write.trace.id.process];
   now_ms = world_->now_ms;
   configuration = *process.configuration;
-  texts = {{"log", ""},    {"sender", configuration.user},
-           {"error", ""},  {"requeue", ""},
-           {"events", ""}, {"writes", ""}};
+  texts = {{"log", ""},      {"sender", configuration.user},
+           {"error", ""},    {"requeue", ""},
+           {"warnings", ""}, {"writes", ""}};
   const ResourceView view = ViewOf(world_->Find(write.trace.resource)->object);
   for (const sim::Entry& entry : world_->objects) {
     const api::Key& key = entry.object->key;
@@ -291,8 +291,7 @@ api::Response EditedState::Execute(const api::Call& call) {
     response.bytes = sim::NextToken(*world_, "script", random->resource, random->purpose, tokens_);
     tokens_.push_back(response.bytes);
   } else if (const auto* event = std::get_if<api::EventCall>(&call.body)) {
-    Note("events",
-         absl::StrCat(event->warning ? "Warning " : "", event->reason, ": ", event->message));
+    if (event->warning) Note("warnings", absl::StrCat(event->reason, ": ", event->message));
   }
   response.time_ms = now_ms;
   return response;

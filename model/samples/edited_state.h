@@ -49,7 +49,7 @@ class EditedState final : public lifecycle::api::Env, public lifecycle::api::Dir
   int64_t now_ms;
   lifecycle::api::Configuration configuration;
   lifecycle::api::Memory memory;
-  // "log", "sender", "error", "requeue", "events" and "writes". Empty counts as absent.
+  // "log", "sender", "error", "requeue", "warnings" and "writes". Empty counts as absent.
   std::map<std::string, std::string, std::less<>> texts;
   // Called before each request, such as "get job". An error becomes the response.
   std::function<absl::Status(const std::string& request)> intercept;

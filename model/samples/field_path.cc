@@ -166,7 +166,7 @@ absl::Status Parse(const Place& at, const std::string& value) {
 }
 
 // Digests, epochs and UIDs stay well formed.
-absl::Status Change(const Place& at, std::optional<std::string> value) {
+absl::Status Alter(const Place& at, std::optional<std::string> value) {
   const auto type = at.field == nullptr ? FieldDescriptor::CPPTYPE_MESSAGE : at.field->cpp_type();
   if (type == FieldDescriptor::CPPTYPE_BOOL) return Parse(at, value == "true" ? "false" : "true");
   if (type == FieldDescriptor::CPPTYPE_INT32 || type == FieldDescriptor::CPPTYPE_INT64)
@@ -197,7 +197,7 @@ absl::Status EditField(Message& message, absl::string_view path, FieldEdit edit,
     case FieldEdit::kAppend:
       return Parse(at, value);
     case FieldEdit::kChange:
-      return Change(at, ValueAt(at));
+      return Alter(at, ValueAt(at));
     case FieldEdit::kClear:
       if (!ValueAt(at)) return absl::InvalidArgumentError("there is no value to clear");
       Clear(at);

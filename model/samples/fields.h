@@ -1,4 +1,5 @@
-// Collects the fields of written objects that lack their specified values.
+// Collects what a sampled check finds: wrong values, which violate its invariant, and changed
+// details, which deviate from its convention.
 
 #ifndef MODEL_SAMPLES_FIELDS_H_
 #define MODEL_SAMPLES_FIELDS_H_
@@ -6,9 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "google/protobuf/message.h"
 #include "lifecycle/api/kind.h"
+#include "model/properties/properties.h"
 
 namespace model::samples {
 
@@ -21,6 +25,17 @@ class Fields {
   void Expect(absl::string_view name, bool correct) {
     if (!correct) wrong_.emplace_back(name);
   }
+
+  // Pins a detail on which neither safety nor a rule of the pages depends.
+  void Pin(absl::string_view name, const absl::AlphaNum& actual, const absl::AlphaNum& expected,
+           const char* file = __builtin_FILE()) {
+    if (actual.Piece() == expected.Piece()) return;
+    Add({.subject = std::string(name),
+         .was = absl::StrCat(expected),
+         .now = absl::StrCat(actual),
+         .edit = absl::StrCat(absl::StripPrefix(file, "./"), ": the pin of ", name)});
+  }
+  void Add(Deviation deviation) { deviations_.push_back(std::move(deviation)); }
 
   // Expects fields of `to` to equal fields of `from`. `pairs` is a space-separated list of "a.b=c",
   // or just "a" if both have that path. Paths use proto names; an unknown one aborts.
@@ -37,9 +52,12 @@ class Fields {
   }
 
   const std::vector<std::string>& wrong() const { return wrong_; }
+  const std::vector<Deviation>& deviations() const { return deviations_; }
+  bool IsClean() const { return wrong_.empty() && deviations_.empty(); }
 
  private:
   std::vector<std::string> wrong_;
+  std::vector<Deviation> deviations_;
 };
 
 }  // namespace model::samples

@@ -25,16 +25,31 @@ const api::EventCall* FindEvent(const Rerun& rerun, absl::string_view reason) {
   return nullptr;
 }
 
-bool DefersCleanup(const Rerun& rerun) {
-  return FindEvent(rerun, "RealmReleaseDeferred") != nullptr ||
-         FindEvent(rerun, api::event::kMigrationJobCleanupDeferred) != nullptr;
+bool WarnsOfMore(const Rerun& original, const Rerun& rerun) {
+  return std::ranges::any_of(rerun.events, [&](const api::EventCall& event) {
+    return event.warning && FindEvent(original, event.reason) == nullptr;
+  });
+}
+
+// Whether a migration has warned of a failure in setting a TTL, or after it has retired its claim
+// (account-before-cleanup).
+bool DefersCleanup(const OriginalPass& pass, const Rerun& original, const Rerun& rerun, size_t at) {
+  const auto stages_release = [](const Request& one) {
+    const auto* migration = dynamic_cast<const api::PtahMigration*>(one.stored.get());
+    return migration != nullptr && migration->status().has_pending_lock_release();
+  };
+  const Request& failed = rerun.requests[at];
+  const bool sets_ttl = failed.kind == api::Kind::kJob && failed.write && !failed.create;
+  const bool releases =
+      std::any_of(rerun.requests.begin(), rerun.requests.begin() + at, stages_release);
+  return StartOf(pass).migration != nullptr && (sets_ttl || releases) &&
+         WarnsOfMore(original, rerun);
 }
 
 // Whether the lifecycle lets a pass continue after the failure of request `at`.
 bool MayContinue(const OriginalPass& pass, const Rerun& rerun, size_t at) {
   const ResourceView start = StartOf(pass);
   const Request& failed = rerun.requests[at];
-  if (DefersCleanup(rerun)) return true;  // account-before-cleanup.
   const bool applying = start.claim != nullptr && IsApply(*start.claim);
   // Storing a changed epoch, or a wait for the Lease, is part of a renewal.
   const WriteSet writes = pass.record.trace.writes;
@@ -74,60 +89,90 @@ bool ActsWithoutTheLease(const OriginalPass& pass, size_t at, Error error) {
       });
 }
 
+// Whether the pass makes the failure of request `at` known, writes nothing more, and will be
+// retried.
+bool OnlyReportsIt(const Rerun& original, const Rerun& rerun, size_t at) {
+  const bool writes_on = std::any_of(rerun.requests.begin() + at + 1, rerun.requests.end(),
+                                     [](const Request& one) { return one.write; });
+  const bool requeues = WarnsOfMore(original, rerun) && rerun.result.requeue_after_ms.has_value();
+  return !writes_on && (!rerun.result.status.ok() || requeues);
+}
+
+// All other Events are Warnings.
+constexpr absl::string_view kNormalEvents[] = {api::event::kOperationStarted};
+
 }  // namespace
 
-std::vector<std::string> IgnoredErrors(const OriginalPass& pass) {
-  std::vector<std::string> wrong;
+Fields IgnoredErrors(const OriginalPass& pass) {
+  Fields found;
   const Rerun original = pass.With({});
-  if (!original.result.status.ok())
-    return {"(no error can be tried, because the unchanged pass now fails)"};
+  if (!original.result.status.ok()) {
+    found.Expect("(no error can be tried, because the unchanged pass now fails)", false);
+    return found;
+  }
   for (size_t at = 0; at < original.requests.size(); ++at) {
     const Request& failed = original.requests[at];
     if (failed.write && failed.kind == api::Kind::kLease) {
-      if (ActsWithoutTheLease(pass, at, Error::kForbidden))
-        wrong.push_back("a rejected Lease write");
-      if (ActsWithoutTheLease(pass, at, Error::kTakeover))
-        wrong.push_back("a takeover just before its Lease write");
+      found.Expect("a rejected Lease write", !ActsWithoutTheLease(pass, at, Error::kForbidden));
+      found.Expect("a takeover just before its Lease write",
+                   !ActsWithoutTheLease(pass, at, Error::kTakeover));
     }
     const Rerun rerun = pass.With({.failing = at});
     const bool stops = !rerun.result.status.ok() && rerun.requests.size() == at + 1;
-    if (stops || MayContinue(pass, rerun, at)) continue;
-    wrong.push_back(absl::StrCat("a timeout of the ", api::KindName(failed.kind),
-                                 failed.write ? " write" : " read", " at ", failed.site.file, ":",
-                                 failed.site.line));
+    if (stops || DefersCleanup(pass, original, rerun, at) || MayContinue(pass, rerun, at)) continue;
+    const std::string timeout = absl::StrCat("a timeout of the ", api::KindName(failed.kind),
+                                             failed.write ? " write" : " read", " at ",
+                                             failed.site.file, ":", failed.site.line);
+    if (OnlyReportsIt(original, rerun, at)) {
+      found.Add({.subject = "the reaction to " + timeout,
+                 .was = "the pass returns the error at once",
+                 .now = "the pass reports the error in another way, or later",
+                 .edit = "model/samples/reporting.cc: MayContinue"});
+    } else {
+      found.Expect(timeout, false);
+    }
   }
   const Rerun gone = pass.With({.key = pass.record.trace.resource});
-  if (!gone.result.status.ok() || gone.result.requeue_after_ms)
-    wrong.push_back("NotFound for its resource");
-  return wrong;
+  found.Expect("NotFound for its resource",
+               gone.result.status.ok() && !gone.result.requeue_after_ms);
+  return found;
 }
 
-std::vector<std::string> WrongEvents(const OriginalPass& pass) {
+Fields WrongEvents(const OriginalPass& pass) {
   const Rerun rerun = pass.With({});
   const ResourceView start = StartOf(pass);
   const WriteSet writes = pass.record.trace.writes;
   Fields events;
   const auto expect = [&](const char* reason, bool due) {
-    events.Expect(reason, (FindEvent(rerun, reason) != nullptr) == due);
+    const auto text = [](bool is_emitted) {
+      return std::string(is_emitted ? "emitted" : "not emitted");
+    };
+    events.Pin(absl::StrCat("the Event ", reason), text(FindEvent(rerun, reason) != nullptr),
+               text(due));
   };
   expect(api::event::kOperationStarted, writes.Has(Write::kJobRecorded));
   expect(api::event::kUnresolvedRunRestored,
          writes.Has(Write::kRecordRestored) && !writes.Has(Write::kRunAccounted));
   expect("OperationRetried", start.migration != nullptr && writes.Has(Write::kReadingRetried));
   expect("RealmReleaseNotStaged", false);
-  events.Expect("a deferral without a failure", !DefersCleanup(rerun));
+  expect("RealmReleaseDeferred", false);
+  expect(api::event::kMigrationJobCleanupDeferred, false);
   if (!IsDeleting(start) && start.unresolved == nullptr &&
       !start.meta->annotations().contains(api::annotation::kUnresolvedRun))
     expect("UnresolvedRunLost", false);
   for (const api::EventCall& event : rerun.events) {
-    const bool started = event.reason == api::event::kOperationStarted;
-    events.Expect(event.reason,
-                  event.about == *start.key && !event.message.empty() && event.warning != started);
-    if (!started || start.claim == nullptr) continue;
-    events.Expect(event.reason, absl::StrContains(event.message, start.claim->type()) &&
-                                    absl::StrContains(event.message, start.claim->job_name()));
+    const bool is_normal = std::ranges::count(kNormalEvents, event.reason) > 0;
+    if (event.warning == is_normal) {
+      events.Add(
+          {.subject = "the Event " + event.reason,
+           .was = is_normal ? "a Normal Event" : "not emitted, or a Warning",
+           .now = absl::StrCat(event.warning ? "a Warning: " : "a Normal Event: ", event.message),
+           .edit = "model/samples/reporting.cc: kNormalEvents"});
+    }
+    events.Pin("the object of an Event", api::ShortName(event.about), api::ShortName(*start.key));
+    if (event.message.empty()) events.Pin("the message of an Event", event.message, "any text");
   }
-  return events.wrong();
+  return events;
 }
 
 }  // namespace model::samples

@@ -87,9 +87,9 @@ struct OriginalPass {
   Rerun With(const Change& change) const;
 };
 
-// Return a description of each violation of errors-are-not-ignored and events-follow-writes.
-std::vector<std::string> IgnoredErrors(const OriginalPass& pass);
-std::vector<std::string> WrongEvents(const OriginalPass& pass);
+// The checks of errors-are-not-ignored and events-follow-writes.
+Fields IgnoredErrors(const OriginalPass& pass);
+Fields WrongEvents(const OriginalPass& pass);
 
 }  // namespace model::samples
 

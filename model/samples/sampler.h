@@ -4,9 +4,7 @@
 // Most of these checks do not depend on the schedule, so the search runs each once per kind of
 // step. A replay runs them all.
 //
-// See: writes-match-their-sources, errors-are-not-ignored, events-follow-writes,
-// admission-rejects-forgeries, decisions-check-their-inputs, fault-free-run-loses-no-work,
-// edited-states-follow-the-rules.
+// Most checks serve an invariant and a convention, which sampler.cc declares.
 
 #ifndef MODEL_SAMPLES_SAMPLER_H_
 #define MODEL_SAMPLES_SAMPLER_H_
@@ -35,6 +33,7 @@ class Sampler {
   // The references must outlive the checker.
   struct Options {
     const Scenario& scenario;
+    std::string scenario_path;
     const lifecycle::api::Admission& webhook;
     const lifecycle::api::Timing& timing;
     const lifecycle::dispatch::Design& design;
@@ -43,7 +42,8 @@ class Sampler {
   };
   explicit Sampler(Options options)
       : options_(options),
-        what_ifs_({options.scenario, options.webhook, options.timing, options.design}) {}
+        what_ifs_({options.scenario, options.scenario_path, options.webhook, options.timing,
+                   options.design}) {}
 
   void OfPass(const PassRecord& record, engine::Run& run);
   // Checks the admission of the objects that an environment step created.
@@ -53,8 +53,8 @@ class Sampler {
 
  private:
   struct RerunFindings {
-    std::vector<std::string> ignored_errors;
-    std::vector<std::string> wrong_events;
+    Fields ignored_errors;
+    Fields wrong_events;
   };
 
   bool IsNew(const base::Hasher& kind, const engine::Run& run);

@@ -5,16 +5,14 @@
 #ifndef MODEL_SAMPLES_SETBACKS_H_
 #define MODEL_SAMPLES_SETBACKS_H_
 
-#include <string>
-#include <vector>
-
 #include "model/passes/pass_record.h"
+#include "model/samples/fields.h"
 
 namespace model::samples {
 
 // Returns the ways in which a completed pass without faults loses or delays work. `fault_free`
 // means that no fault came before it either. The pass's resource must have existed at its start.
-std::vector<std::string> SetbacksOf(const PassRecord& record, bool fault_free);
+Fields SetbacksOf(const PassRecord& record, bool fault_free);
 
 }  // namespace model::samples
 

@@ -1,6 +1,7 @@
 #include "model/samples/what_if.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -16,6 +17,8 @@
 #include "lifecycle/api/errors.h"
 #include "lifecycle/dispatch/fence.h"
 #include "model/passes/operator_calls.h"
+#include "model/passes/pass.h"
+#include "model/passes/polls.h"
 #include "model/samples/edited_state.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/users/administrator.h"
@@ -56,14 +59,54 @@ absl::StatusOr<std::vector<std::string>> AlternativesOf(absl::string_view script
   return scripts;
 }
 
+// Whether a failed expectation pins only a detail. An empty `expected` or `found` means absent.
+bool IsDetail(const std::string& path, const std::string& expected, const std::string& found) {
+  if (path == "warnings") return true;
+  if (found.empty()) return false;
+  if (path == "requeue") {  // Unless it has become a hot loop, or is later by more than a poll.
+    const int64_t found_ms = std::stoll(found) * (absl::EndsWith(found, "ms") ? 1 : 1000);
+    const absl::StatusOr<int64_t> seconds = NumberIn(expected);
+    const bool is_hot = found_ms < kPollResolutionMs && expected != "0";
+    return !is_hot && (!seconds.ok() || found_ms <= 1000 * *seconds + kPollMaxMs);
+  }
+  if (path == "writes") {  // Only their order and number.
+    using Kinds = std::set<std::string>;
+    const Kinds was = absl::StrSplit(expected, ", ");
+    const Kinds now = absl::StrSplit(found, ", ");
+    return was == now;
+  }
+  if (absl::EndsWith(path, ".message")) return expected.empty();
+  return absl::EndsWith(path, ".reason") || path == "status.next_reconciliation_time_ms" ||
+         path == "claim.retry_not_before_ms";
+}
+
+// Returns a field of `timing` in seconds. `name` is without the unit.
+absl::StatusOr<int64_t> SecondsOf(const api::Timing& timing, const std::string& name) {
+  const std::map<std::string, int64_t> milliseconds = {
+      {"supervision_poll", timing.supervision_poll_ms},
+      {"contention_max", timing.contention_max_ms},
+      {"create_window", timing.create_window_ms},
+      {"pod_visible_window", timing.pod_visible_window_ms},
+      {"pod_visible_poll", timing.pod_visible_poll_ms},
+      {"frame_window", timing.frame_window_ms},
+      {"frame_poll", timing.frame_poll_ms},
+      {"log_loss_window", timing.log_loss_window_ms},
+      {"log_retry", timing.log_retry_ms},
+      {"cleanup_ttl", 1000 * timing.cleanup_ttl_seconds}};
+  if (!milliseconds.contains(name)) return Wrong("scripts know no timing named " + name);
+  return milliseconds.at(name) / 1000;
+}
+
 class Script {
  public:
-  Script(const WhatIfs::Options& options, const EditedState& start)
-      : options_(options), start_(start), state_(start) {
+  Script(const WhatIfs::Options& options, const EditedState& start, const std::string& rule,
+         Fields& found)
+      : options_(options), start_(start), rule_(rule), found_(found), state_(start) {
     state_.intercept = [this](const std::string& request) { return Intercept(request); };
   }
 
-  // Runs statements until one fails. The error names it.
+  // Runs statements until one fails. The error names it. A changed detail is noted, and is no
+  // failure.
   absl::Status Run(absl::string_view script) {
     for (const absl::string_view one : absl::StrSplit(script, "; ", absl::SkipWhitespace())) {
       const absl::Status status = RunStatement(std::string(one));
@@ -142,7 +185,16 @@ class Script {
                                       : found && absl::StrContains(*found, value);
     constexpr size_t kShownMax = 160;
     if (holds) return absl::OkStatus();
-    return Wrong(found ? "it is " + found->substr(0, kShownMax) : "it is absent");
+    const std::string shown = found.value_or("").substr(0, kShownMax);
+    if (!IsDetail(path, value, found.value_or("")))
+      return Wrong("it is " + (found ? shown : "absent"));
+    const std::map<std::string, const char*> phrases = {
+        {"==", ""}, {"!=", "not "}, {"~", "contains "}, {"has", "present"}, {"no", ""}};
+    found_.Add({.subject = absl::StrCat("`", path, "` under the rule ", rule_),
+                .was = absl::StrCat(phrases.at(test), value.substr(0, kShownMax)),
+                .now = shown,
+                .edit = absl::StrCat(options_.scenario_path, ": the what-if of ", rule_)});
+    return absl::OkStatus();
   }
 
   // Replaces each "$(...)" with its value, from the inside out.
@@ -159,6 +211,12 @@ class Script {
   absl::StatusOr<std::string> Evaluate(const std::string& expression) const {
     const auto [word, rest] = SplitOnce(expression);
     if (word == "digest") return api::DigestOf(rest);
+    if (word == "timing") {
+      const auto [name, offset] = SplitOnce(rest);
+      ASSIGN_OR_RETURN(const int64_t seconds, SecondsOf(options_.timing, name));
+      ASSIGN_OR_RETURN(const int64_t added, NumberIn(offset.empty() ? "0" : offset));
+      return absl::StrCat(seconds + added);
+    }
     if (word == "repeat") {
       ASSIGN_OR_RETURN(const int64_t count, NumberIn(SplitOnce(rest).first));
       return std::string(std::max<int64_t>(count, 0), rest.back());
@@ -195,7 +253,7 @@ class Script {
 
   // Runs a pass, or the check at startup.
   absl::Status RunManager(const std::string& what) {
-    for (const char* text : {"requeue", "events", "writes"}) state_.texts[text].clear();
+    for (const char* text : {"requeue", "warnings", "writes"}) state_.texts[text].clear();
     if (what == "start") {
       api::Client client(state_, state_.configuration.user);
       return lifecycle::dispatch::CheckStoredState(client,
@@ -241,6 +299,8 @@ class Script {
 
   const WhatIfs::Options& options_;
   const EditedState& start_;
+  const std::string& rule_;
+  Fields& found_;
   EditedState state_;
   std::vector<Hook> hooks_;
   std::map<std::string, int> requests_;
@@ -251,11 +311,11 @@ class Script {
 
 // Returns a description of the first alternative that fails, or an empty string.
 std::string FailureOf(const WhatIfs::Options& options, const EditedState& start,
-                      const std::string& text) {
+                      const std::string& rule, const std::string& text, Fields& found) {
   const absl::StatusOr<std::vector<std::string>> scripts = AlternativesOf(text);
   if (!scripts.ok()) return absl::StrCat("`", text, "`: ", scripts.status().message());
   for (const std::string& script : *scripts) {
-    const absl::Status status = Script(options, start).Run(script);
+    const absl::Status status = Script(options, start, rule, found).Run(script);
     if (!status.ok()) return absl::StrCat(status.message(), ", in `", script, "`");
   }
   return "";
@@ -263,9 +323,8 @@ std::string FailureOf(const WhatIfs::Options& options, const EditedState& start,
 
 }  // namespace
 
-std::optional<std::vector<std::string>> WhatIfs::Run(const SentWrite& write,
-                                                     absl::string_view claim, bool again) {
-  std::optional<std::vector<std::string>> failures;
+std::optional<Fields> WhatIfs::Run(const SentWrite& write, absl::string_view claim, bool again) {
+  std::optional<Fields> failures;
   const auto& all = options_.scenario.what_if();
   for (const Write one : AllWrites()) {
     if (all.empty() || !write.writes.Has(one)) continue;
@@ -279,8 +338,9 @@ std::optional<std::vector<std::string>> WhatIfs::Run(const SentWrite& write,
       if (!failures) failures.emplace();
       for (const std::string& script : what_if.script()) {
         const std::string given = what_if.given().empty() ? "" : what_if.given() + "; ";
-        const std::string failure = FailureOf(options_, start, given + script);
-        if (!failure.empty()) failures->push_back(absl::StrCat(what_if.rule(), "; at ", failure));
+        const std::string failure =
+            FailureOf(options_, start, what_if.rule(), given + script, *failures);
+        failures->Expect(absl::StrCat(what_if.rule(), "; at ", failure), failure.empty());
       }
     }
   }

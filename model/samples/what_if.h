@@ -20,6 +20,7 @@
 #include "lifecycle/api/timing.h"
 #include "lifecycle/dispatch/design.h"
 #include "model/passes/pass_record.h"
+#include "model/samples/fields.h"
 
 namespace model {
 class Scenario;
@@ -32,6 +33,7 @@ class WhatIfs {
   // The references must outlive this object.
   struct Options {
     const Scenario& scenario;
+    std::string scenario_path;
     const lifecycle::api::Admission& webhook;
     const lifecycle::api::Timing& timing;
     const lifecycle::dispatch::Design& design;
@@ -41,8 +43,7 @@ class WhatIfs {
   // Runs the scripts that start before the pass with this stored write, under a claim of this type.
   // Each runs only in the first such state, and there again if `again`. Returns a description of
   // each script that fails, or nullopt if none ran.
-  std::optional<std::vector<std::string>> Run(const SentWrite& write, absl::string_view claim,
-                                              bool again);
+  std::optional<Fields> Run(const SentWrite& write, absl::string_view claim, bool again);
 
   // Returns the starting points of the scripts that have not run.
   std::vector<std::string> Unreached() const;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "model/properties/verdict.h"
+#include "model/invariants/verdict.h"
 #include "sim/actors.h"
 
 namespace model {

@@ -1239,7 +1239,7 @@ constexpr Named kDeletionRules[] = {
      .notes = "The controller waits even if renewal fails, because losing the Lease does not stop "
               "an executor. The wait is unbounded while a Pod is neither `Succeeded` nor `Failed`. "
               "If its node is permanently gone, a user must force-delete the Pod. The run's "
-              "deadline then applies (deletion-finishes)."},
+              "deadline then applies (recovery-ends)."},
     {.name = "record-a-deleted-migrations-run",
      .schema = false,
      .part_of = "end-a-deleted-migrations-claim",

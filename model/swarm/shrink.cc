@@ -111,7 +111,8 @@ class Shrinker {
     Walk walk(bench.system(), bench.initial(), effort_);
     std::vector<NamedMove> taken;
     for (const NamedMove& move : wanted) {
-      if (walk.failure()) break;
+      if (walk.failure() && LevelOf(walk.failure()->property) <= LevelOf(best_.failure->property))
+        break;
       for (const OperatorSystem::Step& step : walk.Steps()) {
         if (StableName(bench.system(), walk.state(), step) != move.name) continue;
         if (!walk.Take({step, move.picks, move.crash_point})) walk.Take({step});

@@ -81,11 +81,11 @@ class FaultPhase {
     const int calm_steps = calm == Calm::kAnyLength
                                ? random_.Between(0, random_.OneOf({5, 15, 15, kCalmStepsMax}))
                                : kCalmStepsMax;
-    for (int at = 0; at < calm_steps && !walk_.failure() && !HasEnded(calm); ++at) TakeStep();
+    for (int at = 0; at < calm_steps && !walk_.has_harm() && !HasEnded(calm); ++at) TakeStep();
 
     is_calm_ = false;
     const int steps = random_.Between(10, random_.OneOf({25, 40, 40, 100}));
-    for (int at = 0; at < steps && !walk_.failure(); ++at) TakeStep();
+    for (int at = 0; at < steps && !walk_.has_harm(); ++at) TakeStep();
   }
 
  private:

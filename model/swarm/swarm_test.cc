@@ -118,7 +118,7 @@ TEST(RunWalkTest, TheQuietPhaseFindsAHangAndItsScheduleReplays) {
   ASSERT_TRUE(walked.failure->is_hang);
   walked.moves.resize(walked.failure->moves);
   const Violation shrunk = Shrink(std::move(walked), options);
-  EXPECT_EQ(shrunk.property, Property::kUnresolvedRunIsReadAgain);
+  EXPECT_EQ(shrunk.property, PropertyNamed(kRecoveryEnds));
   const engine::Cycle& hang = shrunk.timeline.cycle();
   ASSERT_FALSE(hang.stem().empty() || hang.loop().empty());
   EXPECT_GT(hang.steps_skipped(), 0);

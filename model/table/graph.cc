@@ -248,8 +248,9 @@ absl::StatusOr<Graph> ExploreGraph(const LoadedScenario& scenario, const CheckOp
                      " states; run `stopgap gate ", scenario.name, "`"));
   }
   Graph graph = std::move(recorder).Finish();
-  for (uint32_t property = 0; property < kPropertyCount; ++property) {
-    if (exploration.properties[property].first)
+  for (uint32_t property = 0; property < Properties().size(); ++property) {
+    if (exploration.properties[property].first &&
+        Properties()[property].level != Level::kConvention)
       graph.violated.emplace(InfoOf(static_cast<Property>(property)).name);
   }
   graph.scenario = scenario.name;

@@ -10,9 +10,9 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
 #include "lifecycle/rules/admission_snapshot.h"
+#include "model/invariants/queries.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
-#include "model/properties/checks.h"
 
 namespace model::table {
 namespace {

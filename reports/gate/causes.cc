@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "model/guarantees/spec.h"
 #include "model/properties/properties.h"
 
 namespace reports {
@@ -21,7 +22,7 @@ PlaceReport PlaceOf(const Event& event) {
   PlaceReport place;
   if (event.kind() == Event::RULE) {
     place.set_what(absl::StrCat("follows ", event.text()));
-  } else if (event.kind() == Event::READ) {
+  } else if (event.kind() == Event::READ || event.kind() == Event::END) {
     place.set_what(event.text());
   } else {
     place.set_what(event.does().empty() ? absl::StrCat("requests \"", event.text(), "\"")
@@ -56,6 +57,8 @@ std::vector<PlaceReport> PlacesOf(const Events& events, int at) {
   const int call = by_call ? at : LastOf(events, at, Event::REQUEST);
   const int rule = LastOf(events, at, Event::RULE);
   std::vector<PlaceReport> places;
+  if (const int end = LastOf(events, at, Event::END); end >= 0 && call < 0)
+    places.push_back(PlaceOf(events[end]));
   if (by_call || call > rule) places.push_back(PlaceOf(events[call]));
   if (rule >= 0) places.push_back(PlaceOf(events[rule]));
   if (places.size() < 2 && !by_call && call >= 0) places.push_back(PlaceOf(events[call]));
@@ -93,8 +96,42 @@ void AddPrecedingWrite(const engine::Timeline& timeline, int before,
   if (!known) places.push_back(*preceding);
 }
 
-// Returns the writes in a liveness cycle. Those that discard work come first, since they cause the
-// repetition. For a deadlock, returns the last write.
+// Whether the step is a pass over the resource that hangs. If the hang names none, any pass is.
+bool IsAboutTheHang(const engine::Timeline& timeline, const TimelineStep& step) {
+  const std::string& text = timeline.cycle().text();
+  return !absl::StrContains(text, '/') || absl::StartsWith(text, step.about() + " ");
+}
+
+// Returns the index of the rule at which a pass has ended, or -1. A failed pass then follows one
+// more, which only emits a Warning about the error.
+int DecidingRule(const Events& events) {
+  const int last = LastOf(events, events.size(), Event::RULE);
+  const bool has_failed = LastOf(events, events.size(), Event::END) < 0;
+  const bool only_warns = has_failed && LastOf(events, events.size(), Event::WARNING) == last + 1;
+  return only_warns ? LastOf(events, last - 1, Event::RULE) : last;
+}
+
+// Returns the last rule of the last pass over the resource that hangs, and the line that ends that
+// pass.
+std::vector<PlaceReport> PlacesOfWait(const engine::Timeline& timeline) {
+  std::vector<PlaceReport> places;
+  for (const auto* steps :
+       {&timeline.steps(), &timeline.cycle().stem(), &timeline.cycle().loop()}) {
+    for (const TimelineStep& step : *steps) {
+      const Events& events = step.events();
+      const int rule = DecidingRule(events);
+      if (rule < 0 || !IsAboutTheHang(timeline, step)) continue;
+      const int end = LastOf(events, events.size(), Event::END);
+      places = {PlaceOf(events[std::max(end, rule)])};
+      places.front().set_what("keeps waiting under the rule " + events[rule].text());
+      places.emplace_back().set_what("each pass " + events.rbegin()->text());
+    }
+  }
+  return places;
+}
+
+// Returns the writes that a hanging resource repeats. Those that discard work come first, since
+// they cause the repetition. Without any, returns where it waits.
 std::vector<PlaceReport> PlacesInCycle(const engine::Timeline& timeline) {
   constexpr size_t kPlacesMax = 3;
   constexpr absl::string_view kThrowsAway[] = {"claim-discarded", "reading-retried",
@@ -102,6 +139,7 @@ std::vector<PlaceReport> PlacesInCycle(const engine::Timeline& timeline) {
   std::vector<PlaceReport> away, others;
   std::set<std::string> sources;
   for (const TimelineStep& step : timeline.cycle().loop()) {
+    if (!IsAboutTheHang(timeline, step)) continue;
     for (const Event& event : step.events()) {
       if (!IsSignificant(event) || !sources.insert(event.source()).second) continue;
       const bool throws_away =
@@ -114,8 +152,13 @@ std::vector<PlaceReport> PlacesInCycle(const engine::Timeline& timeline) {
   }
   away.insert(away.end(), others.begin(), others.end());
   if (away.size() > kPlacesMax) away.resize(kPlacesMax);
+  if (away.empty()) away = PlacesOfWait(timeline);
   if (away.empty()) AddPrecedingWrite(timeline, timeline.steps_size(), away);
   return away;
+}
+
+std::string SignText(const std::string& message, const std::vector<PlaceReport>& where) {
+  return where.empty() ? message : absl::StrCat(message, " (", where.front().source(), ")");
 }
 
 // One violation among those of all scenarios.
@@ -216,31 +259,52 @@ class Gatherer {
     seen_[RootOf(other)].cause = first;
   }
 
-  // Sort key: violations that endanger data first and comparisons last, then specific properties
-  // before general ones, then those that risk more than a leftover or a hang, then fewest faults,
-  // then fewest steps.
-  std::tuple<bool, bool, bool, bool, uint32_t, uint32_t, size_t> Rank(size_t at) const {
-    const ViolationReport& violation = Of(at);
-    const auto property = model::PropertyByName(violation.property());
-    const bool lesser = !property || !model::EndangersData(*property);
-    const bool comparison =
-        property && model::InfoOf(*property).kind == model::PropertyKind::kComparison;
-    const bool general = !property || *property >= model::Property::kEveryVerdictIsSound;
-    const bool is_mild =
-        !property || !model::IsGraver(*property, model::Property::kNothingIsLeftInSilence);
-    return {lesser, comparison, general, is_mild, violation.faults(), violation.steps(), at};
+  model::Property PropertyOf(size_t at) const { return model::PropertyNamed(Of(at).property()); }
+
+  // Sort key: guarantees first and comparisons last, then the gravest risk, the fewest faults and
+  // the fewest steps.
+  std::tuple<model::Level, bool, model::Risk, uint32_t, uint32_t, size_t> Rank(size_t at) const {
+    const model::PropertyInfo& info = model::InfoOf(PropertyOf(at));
+    return {info.level,     info.kind == model::PropertyKind::kComparison,
+            info.risk,      Of(at).faults(),
+            Of(at).steps(), at};
   }
 
-  // Reports the most severe risk in the group, which may not be that of the simplest trace.
-  void SetWorstRisk(const std::vector<size_t>& members, CauseReport& cause) const {
-    std::optional<model::Property> worst = model::PropertyByName(cause.property());
-    for (const size_t member : members) {
-      const auto property = model::PropertyByName(Of(member).property());
-      if (!worst || !property || !model::IsGraver(*property, *worst)) continue;
-      worst = property;
-      cause.set_risk(
-          absl::StrCat(model::InfoOf(*property).risk, " (", model::InfoOf(*property).name, ")"));
+  std::string HarmOf(const model::PropertyInfo& violated) const {
+    for (const model::spec::Guarantee& guarantee : model::spec::Guarantees()) {
+      if (guarantee.name == violated.name)
+        return absl::StrCat("breaks the guarantee \"", guarantee.headline, "\"");
     }
+    for (size_t at = 0; at < seen_.size(); ++at) {
+      if (model::LevelOf(PropertyOf(at)) == model::Level::kGuarantee)
+        return "none was traced to this violation";
+    }
+    return "none was found within the search, but an invariant is broken";
+  }
+
+  // The first invariant that fails on the way to a harm is usually closer to the bug. If its trace
+  // has none, this takes one from another trace of the same cause.
+  void AddFirstSign(size_t harm, const std::vector<size_t>& members, CauseReport& cause) const {
+    for (const TimelineStep& step : Of(harm).timeline().steps()) {
+      for (const PropertyViolation& sign : step.violations()) {
+        const model::PropertyInfo& info = model::InfoOf(model::PropertyNamed(sign.property()));
+        if (info.level != model::Level::kInvariant || info.kind == model::PropertyKind::kComparison)
+          continue;
+        return cause.set_first_sign(
+            SignText(sign.text(), LocateViolation(Of(harm).timeline(), sign.property())));
+      }
+    }
+    std::optional<size_t> first;
+    const auto order = [&](size_t at) {
+      const bool is_comparison =
+          model::InfoOf(PropertyOf(at)).kind == model::PropertyKind::kComparison;
+      return std::tuple(seen_[at].scenario != seen_[harm].scenario, is_comparison, Of(at).steps());
+    };
+    for (const size_t member : members) {
+      if (model::LevelOf(PropertyOf(member)) != model::Level::kInvariant) continue;
+      if (!first || order(member) < order(*first)) first = member;
+    }
+    if (first) cause.set_first_sign(SignText(Of(*first).text(), seen_[*first].where));
   }
 
   CauseReport Report(size_t simplest, const std::vector<size_t>& members) const {
@@ -249,12 +313,18 @@ class Gatherer {
     CauseReport cause;
     cause.set_property(violation.property());
     cause.set_title(TitleOfViolation(violation.text()));
-    if (const auto property = model::PropertyByName(violation.property())) {
-      cause.set_risk(std::string(model::InfoOf(*property).risk));
-      cause.set_expected(std::string(model::InfoOf(*property).definition));
+    const model::PropertyInfo& info = model::InfoOf(PropertyOf(simplest));
+    cause.set_level(std::string(model::LevelName(info.level)));
+    cause.set_expected(std::string(info.definition));
+    cause.set_harm(HarmOf(info));
+    if (info.level == model::Level::kGuarantee) {
+      AddFirstSign(simplest, members, cause);
+    } else {
+      cause.set_risk(std::string(model::RiskText(info.risk)));
     }
-    SetWorstRisk(members, cause);
-    cause.set_actual(violation.text());
+    const size_t end_of_title = violation.text().find("; ");
+    cause.set_actual(
+        violation.text().substr(end_of_title == std::string::npos ? 0 : end_of_title + 2));
     for (const PlaceReport& place : seen_[simplest].where) *cause.add_where() = place;
     for (std::string& fault : FaultsIn(violation.timeline()))
       cause.add_injected_faults(std::move(fault));

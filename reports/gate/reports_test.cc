@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "google/protobuf/text_format.h"
 #include "model/properties/properties.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
@@ -29,7 +30,8 @@ TEST(CausesTest, OneLineThatBreaksManyScenariosIsOneCause) {
   const CauseReport& cause = report.causes(0);
   EXPECT_EQ(cause.seen_in_size(), 3);
   EXPECT_EQ(cause.scenario(), "two") << "the simplest run";
-  EXPECT_EQ(cause.expected(), model::InfoOf(model::Property::kUnmarkedApplyHasNoJob).definition);
+  EXPECT_EQ(cause.expected(),
+            model::InfoOf(model::PropertyNamed("unmarked-apply-has-no-job")).definition);
   EXPECT_EQ(cause.where(0).source(), "a.cc:5");
   EXPECT_EQ(report.causes(1).property(), "no-spin");
   EXPECT_EQ(report.scenarios(0).violations(0).cause(), 1u);
@@ -49,6 +51,27 @@ TEST(CausesTest, OneRunThatBreaksTwoPropertiesIsOneCause) {
   EXPECT_EQ(report.causes(0).property(), "unmarked-apply-has-no-job")
       << "the more specific property";
   EXPECT_EQ(report.causes(0).also_violates(0), "every-verdict-is-sound");
+}
+
+TEST(CausesTest, AHangLeadsAndNamesTheRuleThatKeepsWaiting) {
+  GateReport report;
+  ScenarioReport& scenario = *report.add_scenarios();
+  AddViolation("unmarked-apply-has-no-job", "a.cc:5", 0, scenario);
+  ViolationReport& hang = *scenario.add_violations();
+  hang.set_property("recovery-ends");
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(R"(
+      steps { about: "schema/a" events { kind: REQUEST writes: "claim-written" source: "b.cc:1" } }
+      cycle {
+        text: "schema/a never recovers"
+        loop { about: "schema/a" events { kind: RULE text: "wait" source: "b.cc:2" }
+                                 events { kind: END source: "b.cc:3" } }
+        loop { about: "schema/b" events { kind: RULE text: "rest" source: "b.cc:4" } }
+      })",
+                                                            hang.mutable_timeline()));
+  GatherCauses(report);
+  EXPECT_EQ(report.causes(0).level(), "guarantee");
+  EXPECT_EQ(report.causes(0).where(0).what(), "keeps waiting under the rule wait");
+  EXPECT_EQ(report.causes(0).where(0).source(), "b.cc:3");
 }
 
 TEST(CausesTest, TheTitleStatesTheClauseThatFailed) {

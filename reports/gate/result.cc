@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "model/guarantees/spec.h"
 #include "model/scenarios/assumptions.h"
 #include "reports/gate/summarize.h"
 #include "reports/result.h"
@@ -111,27 +112,17 @@ GuaranteeReport::Status StatusOf(const PropertyReport& guarantee, const GateRepo
   return guarantee.premises() > 0 ? GuaranteeReport::holds : GuaranteeReport::untested;
 }
 
-// Adds the guarantees, and one more that stands for all liveness properties.
 void AddGuarantees(GateReport& report) {
-  const auto add = [&](const PropertyReport& property) {
-    GuaranteeReport& guarantee = *report.add_guarantees();
-    guarantee.set_name(property.name());
-    guarantee.set_promise(property.promise());
-    guarantee.set_status(StatusOf(property, report));
-  };
-  const model::PropertyInfo& recovery_ends = model::InfoOf(model::Property::kRecoveryEnds);
-  PropertyReport liveness;
-  liveness.set_name(std::string(recovery_ends.name));
-  liveness.set_promise(std::string(recovery_ends.promise));
   report.clear_guarantees();
-  for (const PropertyReport& counted : report.properties()) {
-    const model::Property property = model::PropertyByName(counted.name()).value();
-    if (model::IsGuarantee(property)) add(counted);
-    if (model::InfoOf(property).kind != model::PropertyKind::kRecovery) continue;
-    liveness.set_premises(liveness.premises() + counted.premises());
-    liveness.set_violations(liveness.violations() + counted.violations());
+  for (const model::spec::Guarantee& specified : model::spec::Guarantees()) {
+    for (const PropertyReport& counted : report.properties()) {
+      if (counted.name() != specified.name) continue;
+      GuaranteeReport& guarantee = *report.add_guarantees();
+      guarantee.set_name(counted.name());
+      guarantee.set_promise(std::string(specified.headline));
+      guarantee.set_status(StatusOf(counted, report));
+    }
   }
-  add(liveness);
 }
 
 // Adds the check of the regression schedules. A violated one is reported as a cause.
@@ -167,6 +158,7 @@ std::string HeadlineOf(const GateReport& report) {
                         " that the design admits.");
   }
   if (report.verdict() == kReadable) return "Every window is readable.";
+  if (report.verdict() == kChanged) return "Nothing is violated, but a convention has changed.";
   if (report.verdict() == kStale) {
     return "Every window is readable, but a checked-in file is out of date.";
   }
@@ -227,6 +219,9 @@ Result ResultOf(const GateReport& report) {
     }
   }
   AddRegressions(report, result);
+  for (const ChangeReport& change : report.changes())
+    AddCheck("conventions", change.subject(), Check::changed, result)
+        .set_message(ChangeLine(change));
   *result.mutable_gate() = report;
   SumExcuses(*result.mutable_gate());
   AddGuarantees(*result.mutable_gate());

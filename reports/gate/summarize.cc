@@ -44,7 +44,7 @@ void AddProperty(model::Property property, uint64_t premises, uint64_t violation
   PropertyReport* report = into.Add();
   report->set_name(std::string(info.name));
   report->set_kind(std::string(model::PropertyKindName(info.kind)));
-  report->set_promise(std::string(info.promise));
+  report->set_level(std::string(model::LevelName(info.level)));
   report->set_premises(premises);
   report->set_violations(violations);
 }
@@ -53,7 +53,6 @@ void AddViolation(const model::Violation& violation, ScenarioReport& report) {
   const model::PropertyInfo& info = model::InfoOf(violation.property);
   ViolationReport* added = report.add_violations();
   added->set_property(std::string(info.name));
-  added->set_promise(std::string(info.promise));
   added->set_text(violation.text);
   added->set_faults(violation.faults);
   added->set_steps(static_cast<uint32_t>(violation.schedule.path.entries.size()));
@@ -154,6 +153,18 @@ const char* VerdictOf(const model::CheckResult& result) {
   return result.unreached.empty() || is_sampled ? kReadable : kUnreached;
 }
 
+void TotalChanges(GateReport& report) {
+  report.clear_changes();
+  std::set<std::string> edits;
+  const auto add = [&](const auto& changes, const std::string& seen_in) {
+    for (const ChangeReport& change : changes) {
+      if (edits.insert(change.edit()).second) (*report.add_changes() = change).set_seen_in(seen_in);
+    }
+  };
+  for (const ScenarioReport& one : report.scenarios()) add(one.changes(), one.scenario());
+  for (const RegressionReport& one : report.regressions()) add(one.changes(), one.file());
+}
+
 }  // namespace
 
 std::string CoverageText(const model::CheckResult& result) {
@@ -174,6 +185,19 @@ std::string CoverageText(const model::CheckResult& result) {
       return "stopped at the first violation";
   }
   return "";
+}
+
+google::protobuf::RepeatedPtrField<ChangeReport> ChangesOf(const model::Deviations& deviations) {
+  google::protobuf::RepeatedPtrField<ChangeReport> changes;
+  for (const auto& [property, deviation] : deviations) {
+    ChangeReport& change = *changes.Add();
+    change.set_property(std::string(model::InfoOf(property).name));
+    change.set_subject(deviation.subject);
+    change.set_was(deviation.was.empty() ? "none" : deviation.was);
+    change.set_now(deviation.now.empty() ? "none" : deviation.now);
+    change.set_edit(deviation.edit);
+  }
+  return changes;
 }
 
 ScenarioReport Summarize(const model::CheckResult& result) {
@@ -209,6 +233,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   }
   for (const model::FoundWindow& found : result.admitted) AddAdmitted(found, report);
   AddExcused(result.excused, report);
+  *report.mutable_changes() = ChangesOf(result.deviations);
   if (result.ended == engine::Ended::kBudget) {
     for (const std::string& goal : result.unreached) report.add_goals_skipped(goal);
   } else if (result.ended != engine::Ended::kFirstViolation) {
@@ -238,7 +263,8 @@ ScenarioReport Summarize(const model::CheckResult& result) {
 
 void Total(GateReport& report) {
   TotalAdmitted(report);
-  std::vector<std::pair<uint64_t, uint64_t>> totals(model::kPropertyCount);
+  TotalChanges(report);
+  std::vector<std::pair<uint64_t, uint64_t>> totals(model::Properties().size());
   for (const ScenarioReport& scenario : report.scenarios()) {
     for (int number = 0; number < scenario.properties_size(); ++number) {
       totals[static_cast<size_t>(number)].first += scenario.properties(number).premises();
@@ -253,7 +279,7 @@ void Total(GateReport& report) {
   }
   report.clear_properties();
   report.clear_vacuous();
-  for (uint32_t number = 0; number < model::kPropertyCount; ++number) {
+  for (uint32_t number = 0; number < model::Properties().size(); ++number) {
     const auto& [premises, violations] = totals[number];
     AddProperty(static_cast<model::Property>(number), premises, violations,
                 *report.mutable_properties());
@@ -270,8 +296,9 @@ bool HasThisBuildsProperties(const GateReport& report) {
       report.scenarios().begin(), report.scenarios().end(), [](const ScenarioReport& scenario) {
         // A scenario that failed to run lists no properties.
         if (!scenario.error().empty()) return scenario.properties().empty();
-        if (scenario.properties_size() != static_cast<int>(model::kPropertyCount)) return false;
-        for (uint32_t number = 0; number < model::kPropertyCount; ++number) {
+        if (scenario.properties_size() != static_cast<int>(model::Properties().size()))
+          return false;
+        for (uint32_t number = 0; number < model::Properties().size(); ++number) {
           const std::string& name = scenario.properties(static_cast<int>(number)).name();
           if (name != model::InfoOf(static_cast<model::Property>(number)).name) return false;
         }

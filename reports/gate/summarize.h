@@ -34,6 +34,9 @@ inline constexpr char kCurrentDesign[] = "current";
 // --exhaustive only.
 bool IsIncomplete(const ScenarioReport& scenario, const GateReport& report);
 
+// Returns one report for each changed convention.
+google::protobuf::RepeatedPtrField<ChangeReport> ChangesOf(const model::Deviations& deviations);
+
 }  // namespace reports
 
 #endif  // REPORTS_GATE_SUMMARIZE_H_

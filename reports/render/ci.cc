@@ -51,6 +51,10 @@ std::vector<std::string> InconclusiveLines(const Result& result) {
   return lines;
 }
 
+std::string FileToEdit(const ChangeReport& change) {
+  return change.edit().substr(0, change.edit().find(": "));
+}
+
 // --- JUnit -----------------------------------------------------------------------------------
 
 // Escapes text for XML. Control characters become spaces because XML cannot represent them.
@@ -76,7 +80,9 @@ std::string TestCase(const Result& result, const Check& check) {
     return absl::StrCat(text, ">\n      <error type=\"incomplete\" message=\"",
                         Xml(check.message()), "\"/>\n    </testcase>\n");
   }
-  std::string message = check.message(), type = check.name(), body = check.message();
+  std::string message = check.message();
+  std::string type = check.status() == Check::changed ? kChanged : check.name();
+  std::string body = check.message();
   for (const CauseReport& cause : result.causes()) {
     if (check.cause().empty() || cause.number() != check.cause(0)) continue;
     message = cause.title();
@@ -92,7 +98,7 @@ struct Counts {
   int tests = 0, failures = 0, errors = 0, skipped = 0;
   void Add(const Check& check) {
     ++tests;
-    failures += check.status() == Check::failed ? 1 : 0;
+    failures += check.status() == Check::failed || check.status() == Check::changed ? 1 : 0;
     errors += check.status() == Check::incomplete ? 1 : 0;
     skipped += check.status() == Check::skipped ? 1 : 0;
   }
@@ -245,6 +251,14 @@ std::string RenderSarif(const Result& result) {
     rule->mutable_full_description()->set_text(cause.expected());
     rule->mutable_help()->set_text(cause.explain().empty() ? cause.expected() : cause.explain());
   }
+  for (const ChangeReport& change : result.gate().changes()) {
+    sarif::Result& changed = *run->add_results();
+    changed.set_rule_id(change.property());
+    changed.set_level("warning");
+    changed.mutable_message()->set_text("Changed: " + ChangeLine(change));
+    *changed.add_locations() = LocationOf(FileToEdit(change), "");
+    if (rules.insert(change.property()).second) driver->add_rules()->set_id(change.property());
+  }
   sarif::Invocation* invocation = run->add_invocations();
   invocation->set_execution_successful(result.incomplete().empty() &&
                                        result.inconclusive().empty());
@@ -264,7 +278,7 @@ std::string RenderSarif(const Result& result) {
   std::string json;
   (void)google::protobuf::util::MessageToJsonString(log, &json, options);
   // In SARIF an absent list means that no analysis ran, but protobuf omits empty lists.
-  if (result.causes().empty()) {
+  if (run->results().empty()) {
     const size_t tool = json.find("\"invocations\"");
     json.insert(tool, "\"results\": [],\n   ");
   }
@@ -281,6 +295,9 @@ std::string RenderMarkdown(const Result& result) {
   if (!result.causes().empty()) {
     text += "\nTo replay a CI failure, download the schedule from the job's artifacts.\n";
   }
+  google::protobuf::RepeatedPtrField<std::string> changes;
+  for (const ChangeReport& change : result.gate().changes()) changes.Add(ChangeLine(change));
+  AddList("**Changed conventions**", changes, text);
   AddList("**Inconclusive**", result.inconclusive(), text);
   AddList("**Other problems**", result.problems(), text);
   AddList("**Not checked**", result.incomplete(), text);
@@ -299,6 +316,10 @@ std::string RenderGitHubAnnotations(const Result& result) {
     if (line > 0) absl::StrAppend(&where, "line=", line, ",");
     absl::StrAppend(&text, "::error ", where, "title=", CommandProperty(cause.title()),
                     "::", CommandValue(absl::StrJoin(ShortText(cause), "\n")), "\n");
+  }
+  for (const ChangeReport& change : result.gate().changes()) {
+    absl::StrAppend(&text, "::warning file=", CommandProperty(FileToEdit(change)),
+                    ",title=changed convention::", CommandValue(ChangeLine(change)), "\n");
   }
   for (const std::string& problem : result.problems()) {
     absl::StrAppend(&text, "::error title=stopgap::", CommandValue(problem), "\n");

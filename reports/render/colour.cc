@@ -25,10 +25,11 @@ struct Mark {
   const char* colour;
 };
 constexpr Mark kMarks[] = {
-    {"BUG ", "\033[1;31m"},         {"WARNING ", "\033[1;33m"},   {"VIOLATED", "\033[1;31m"},
-    {"VIOLATION", "\033[1;31m"},    {"FAULT", "\033[1;33m"},      {"UNREACHED", "\033[1;31m"},
-    {"STALE", "\033[1;33m"},        {", readable", "\033[32m"},   {"  unreadable", "\033[1;31m"},
-    {": unreadable", "\033[1;31m"}, {": readable", "\033[1;32m"}, {"  readable", "\033[32m"},
+    {"BUG ", "\033[1;31m"},         {"WARNING ", "\033[1;33m"},     {"VIOLATED", "\033[1;31m"},
+    {"VIOLATION", "\033[1;31m"},    {"FAULT", "\033[1;33m"},        {"UNREACHED", "\033[1;31m"},
+    {"CHANGED", "\033[1;33m"},      {"STALE", "\033[1;33m"},        {", readable", "\033[32m"},
+    {"  unreadable", "\033[1;31m"}, {": unreadable", "\033[1;31m"}, {": readable", "\033[1;32m"},
+    {"  readable", "\033[32m"},
 };
 constexpr char kPlain[] = "\033[0m";
 

@@ -78,6 +78,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   const auto add = [&](const char* label, const std::string& text, bool is_command = false) {
     if (!text.empty()) details.push_back({label, text, is_command});
   };
+  add("harm", cause.harm());
   add("expected", cause.expected());
   if (cause.actual() + "." != cause.title()) add("actual", cause.actual());
   constexpr int kDifferencesMax = 8;
@@ -91,6 +92,7 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
     add("where", PlaceText(place));
     for (const std::string& caller : place.callers()) add("where", "called from " + caller);
   }
+  add("first sign", cause.first_sign());
   add("faults",
       cause.injected_faults().empty() ? "none" : absl::StrJoin(cause.injected_faults(), "; then "));
   for (const std::string& trigger : cause.other_triggers()) add("also when", trigger);

@@ -99,6 +99,8 @@ std::string GateVerdict(const GateReport& report) {
   if (report.verdict() == kStale) {
     line += ": every window is readable, but a checked-in file is out of date";
   }
+  if (report.verdict() == kChanged)
+    line += "; nothing is violated, but the gate exits with 4 until the edit is made";
   if (unreadable > 0) absl::StrAppend(&line, " in ", unreadable, of_all);
   if (const size_t violated = CountRegressions(report, kViolated); violated > 0) {
     absl::StrAppend(&line, unreadable > 0 ? " and " : " in ", violated, " of ",
@@ -125,12 +127,20 @@ std::string GateVerdict(const GateReport& report) {
   return line;
 }
 
-// Counts the properties whose `count` is not 0, other than those with a line of their own.
-size_t CountSupporting(const GateReport& report, uint64_t (PropertyReport::*count)() const) {
+// Counts the properties of this level whose `count` is not 0.
+size_t CountOfLevel(const GateReport& report, const char* level,
+                    uint64_t (PropertyReport::*count)() const) {
   return absl::c_count_if(report.properties(), [&](const PropertyReport& property) {
-    const auto is_it = [&](const GuaranteeReport& one) { return one.name() == property.name(); };
-    return (property.*count)() > 0 && absl::c_none_of(report.guarantees(), is_it);
+    return property.level() == level && (property.*count)() > 0;
   });
+}
+
+// Beside a violation, a changed convention is usually one of its effects.
+std::string ChangesText(const Result& result, GateTextOptions options) {
+  if (!result.causes().empty() && !options.verbose) return "";
+  std::vector<std::string> items;
+  for (const ChangeReport& change : result.gate().changes()) items.push_back(ChangeText(change));
+  return ShortList("", items, options);
 }
 
 // Lists the causes whose trace is not shown, in a few lines each.
@@ -386,6 +396,13 @@ std::string DroppedText(const Result& result) {
 
 }  // namespace
 
+std::string ChangeText(const ChangeReport& change) {
+  return absl::StrCat("CHANGED  ", change.subject(), " (", change.property(), ")\n",
+                      "  was         ", change.was(), "\n", "  now         ", change.now(), "\n",
+                      change.seen_in().empty() ? "" : "  seen in     " + change.seen_in() + "\n",
+                      "  if intended edit ", change.edit(), "\n");
+}
+
 std::string ScenarioHeading() {
   return absl::StrFormat("%-9s  %-35s  %6s  %8s  %8s  %9s  %8s  %s\n", "family", "scenario",
                          "writes", "stops", "states", "passes", "recovery", "verdict");
@@ -417,12 +434,23 @@ std::string GuaranteesText(const GateReport& report) {
                           is_violated ? absl::AsciiStrToUpper(status) : status,
                           guarantee.promise());
   }
-  if (const size_t violated = CountSupporting(report, &PropertyReport::violations); violated > 0)
-    absl::StrAppendFormat(&text, "  %-11s%d of the supporting properties\n", "VIOLATED", violated);
+  if (const size_t violated = CountOfLevel(report, "invariant", &PropertyReport::violations);
+      violated > 0) {
+    const bool has_harm = CountOfLevel(report, "guarantee", &PropertyReport::violations) > 0;
+    absl::StrAppendFormat(&text, "  %-11s%s%s\n", "VIOLATED", Plural(violated, "invariant"),
+                          has_harm ? "" : "; no harm was found within the search");
+  }
+  if (!report.changes().empty())
+    absl::StrAppendFormat(&text, "  %-11s%s\n", "changed",
+                          Plural(report.changes_size(), "detail") + " of the conventions");
   if (!is_decided) return text;
-  absl::StrAppendFormat(&text, "  %-11s%d supporting properties",
+  absl::StrAppendFormat(&text, "  %-11s%d invariants",
                         absl::StrCat("hold", excused.empty() ? "" : kExcusedMark),
-                        CountSupporting(report, &PropertyReport::premises));
+                        CountOfLevel(report, "invariant", &PropertyReport::premises));
+  if (report.changes().empty())
+    absl::StrAppend(
+        &text, ", ",
+        Plural(CountOfLevel(report, "convention", &PropertyReport::premises), "convention"));
   if (!report.admitted().empty()) text += ", outside the admitted windows";
   if (!report.regressions().empty())
     absl::StrAppend(&text, " and ", Plural(CountRegressions(report, kHolds), "saved regression"));
@@ -432,7 +460,8 @@ std::string GuaranteesText(const GateReport& report) {
 std::string GateText(const Result& result, GateTextOptions options) {
   const GateReport& report = result.gate();
   std::string text = options.verbose ? SearchDetails(report) : "";
-  absl::StrAppend(&text, ViolationsText(result, options), "verdict: ", GateVerdict(report),
+  absl::StrAppend(&text, ViolationsText(result, options), ChangesText(result, options),
+                  "verdict: ", GateVerdict(report),
                   result.has_shard() ? "; this is only one shard\n" : "\n", GuaranteesText(report),
                   ProblemsText(result, options), AdmittedText(report), SearchedText(report),
                   DroppedText(result));

@@ -28,6 +28,9 @@ struct GateTextOptions {
 // current design passes. The gravest violation and its trace precede them.
 std::string GateText(const Result& result, GateTextOptions options = {});
 
+// Returns the lines of one changed convention.
+std::string ChangeText(const ChangeReport& change);
+
 }  // namespace reports
 
 #endif  // REPORTS_RENDER_GATE_TEXT_H_

@@ -7,11 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "model/invariants/verdict.h"
 #include "model/passes/concessions.h"
 #include "model/passes/writes.h"
 #include "model/properties/excuses.h"
 #include "model/properties/properties.h"
-#include "model/properties/verdict.h"
 #include "model/scenarios/assumptions.h"
 #include "model/scenarios/rules.h"
 #include "reports/result.h"
@@ -27,14 +27,11 @@ struct ReferencePage {
 };
 
 constexpr ReferencePage kPropertiesPage = {
-    "gate/properties.md", "Properties",
-    "`model/guarantees/spec.cc`, `model/properties/properties.cc` and `verdict.cc`",
-    "These properties must hold in every scenario. The guarantees come first: they are what the "
-    "operator promises its users, under the [assumptions](assumptions.md). The other properties "
-    "support them, and are grouped by the risk of a violation, most severe first. The "
-    "[design](../internals/design.md#properties) describes how each kind is "
-    "checked. The [verdicts](#verdicts) at the end are the conclusions that a pass implies by its "
-    "writes."};
+    "gate/properties.md", "Properties", "the declarations in `model/`",
+    "A *guarantee* says what users rely on, under the [assumptions](assumptions.md). An "
+    "*invariant* says how this design achieves it. A *convention* pins a detail, and a change of "
+    "it is no violation. See [how a run is judged](../internals/judging.md). The "
+    "[verdicts](#verdicts) at the end are the conclusions that a pass implies by its writes."};
 constexpr ReferencePage kAssumptionsPage = {
     "gate/assumptions.md", "Assumptions", "`model/scenarios/assumptions.cc`",
     "The lifecycle is safe only if its environment meets these conditions. The "
@@ -76,16 +73,10 @@ const char* OnlyFamily(const model::Named& named) {
 }
 
 void DefineProperties(std::vector<DefinedName>& names) {
-  std::vector<model::Property> properties;
-  for (uint32_t at = 0; at < model::kPropertyCount; ++at) {
-    properties.push_back(static_cast<model::Property>(at));
-  }
-  const auto supporting =
-      std::find_if_not(properties.begin(), properties.end(), model::IsGuarantee);
-  std::stable_sort(supporting, properties.end(), model::IsGraver);
-  for (const model::Property property : properties) {
-    const model::PropertyInfo& info = model::InfoOf(property);
-    std::string topic(model::IsGuarantee(property) ? "guarantees" : info.risk);
+  for (const model::PropertyInfo& info : model::Properties()) {
+    const model::Property property = model::PropertyNamed(info.name);
+    const absl::string_view level = model::LevelName(info.level);
+    std::string topic = absl::StrCat(level, "s");
     topic[0] = absl::ascii_toupper(topic[0]);
     std::vector<absl::string_view> assumptions;
     for (const model::Excuse& excuse : model::Excuses()) {
@@ -94,10 +85,11 @@ void DefineProperties(std::vector<DefinedName>& names) {
     names.push_back({.name = std::string(info.name),
                      .kind = "a property",
                      .definition = std::string(info.definition),
-                     .details = DetailsOf({{"kind", model::PropertyKindName(info.kind)},
+                     .details = DetailsOf({{"level", level},
+                                           {"kind", model::PropertyKindName(info.kind)},
                                            {"check", info.check},
                                            {"excused by", absl::StrJoin(assumptions, ", ")},
-                                           {"risk", info.risk}}),
+                                           {"risk", model::RiskText(info.risk)}}),
                      .page = kPropertiesPage.path,
                      .topic = topic});
   }
@@ -117,9 +109,10 @@ void DefineVerdicts(std::vector<DefinedName>& names) {
       {kReadable,
        "Every property holds, recovery always finishes and every goal was reached, within the "
        "bounds of the search."},
-      {kUnreadable, "A property was violated, or another check failed."},
+      {kUnreadable, "A guarantee or an invariant was violated, or another check failed."},
       {kUnreached, "No property was violated, but a goal or a coverage target was not reached."},
       {kUndecided, "The search is incomplete: it reached a limit, or a shard is missing."},
+      {kChanged, "Every guarantee and invariant holds, but a convention has changed."},
       {kStale, "Every window is readable, but a checked-in page or schedule is out of date."}};
   for (const auto& [name, definition] : kOfTheGate) {
     names.push_back({.name = name,

@@ -46,18 +46,18 @@ std::string PropertiesText(const GateReport& report) {
   }
   const int width = static_cast<int>(longest);
   std::string text = absl::StrFormat("%-*s  %-10s  %12s  %6s  %s\n", width, "property", "kind",
-                                     "premise true", "failed", "promise");
+                                     "premise true", "failed", "level");
   for (const PropertyReport& property : report.properties()) {
     absl::StrAppendFormat(&text, "%-*s  %-10s  %12d  %6d  %s%s\n", width, property.name(),
                           property.kind(), property.premises(), property.violations(),
-                          property.promise(), ProvedBy(property));
+                          property.level(), ProvedBy(property));
   }
   return text;
 }
 
 std::vector<std::string> UnprovedProperties(const ReadSource& read) {
   std::vector<std::string> problems;
-  for (uint32_t number = 0; number < model::kPropertyCount; ++number) {
+  for (uint32_t number = 0; number < model::Properties().size(); ++number) {
     const model::PropertyInfo& info = model::InfoOf(static_cast<model::Property>(number));
     if (info.kind != model::PropertyKind::kTest) continue;
     const TestsNamed proof = TestsOf(info);

@@ -338,11 +338,10 @@ TEST(PropertiesTest, ListsKindAndPremiseCount) {
   const std::string text = PropertiesText(report);
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), report.properties_size() + 1);
   EXPECT_TRUE(absl::StrContains(
-      text, "summary-never-overstates           comparison             7       0  a summary"));
+      text, "summary-never-overstates           comparison             7       0  invariant"));
   EXPECT_TRUE(absl::StrContains(
       text,
-      "names-never-repeat                 test                   0       0  Job names "
-      "are unique; proved by "
+      "names-never-repeat                 test                   0       0  invariant; proved by "
       "JobNameTest.ChangesWhenAnyOneOfItsInputsDoes"));
 }
 

@@ -186,7 +186,7 @@ base::Hash128 EntriesDigest(const std::vector<Entry>& entries, int64_t now_ms,
 base::Hash128 RequestDigest(const InFlight& one, int64_t now_ms, const DigestOptions& options);
 
 // Returns true if the operation can send SQL now, or if a Job, Pod or in-flight create could still
-// start it before its deadline ("can run" in docs/internals/design.md#properties).
+// start it before its deadline ("can run" in docs/internals/judging.md#invariants).
 bool CanRun(const World& world, const OperationTruth& operation);
 
 // Canonicalizes the World. Must be called after every step, and is idempotent. Drops unreferenced
