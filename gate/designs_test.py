@@ -139,7 +139,7 @@ class DesignFlagTest(unittest.TestCase):
         self.assertTrue(report["admitted"])
         report = self.gate("older", "migration-elsewhere-killed", code=1)
         self.assertEqual([one["property"] for one in report["scenarios"][0]["violations"]],
-                         ["unresolved-run-is-read-again"])
+                         ["recovery-ends"])
         self.gate("older-patched", "migration-job-annotated", "migration-elsewhere-killed")
 
     def test_a_release_that_fails_to_read_the_lease_is_recorded(self):

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/dispatch/claim.h"
@@ -72,8 +73,9 @@ PassResult FailUnreadablePolicy(Pass& pass) {
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
     status.set_observed_generation(moment.generation);
-    ShowFailed("the verification policy cannot be read", moment.now_ms + pass.FailureRetryMs(),
-               moment, status);
+    const std::string& name = pass.spec().artifact().verification_policy_from().name();
+    ShowFailed(absl::StrCat("the verification policy cannot be read: ", name),
+               moment.now_ms + pass.FailureRetryMs(), moment, status);
   }));
   return PassResult::After(pass.FailureRetryMs());
 }

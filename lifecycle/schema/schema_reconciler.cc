@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "lifecycle/api/errors.h"
 #include "lifecycle/api/names.h"
@@ -30,7 +31,10 @@ namespace {
 
 PassResult VerifySource(Pass& pass) {
   ASSIGN_OR_RETURN(const std::optional<PolicyIdentity> policy, ReadPolicy(pass));
-  if (!policy) return FailAndKeepClaim(pass, "the verification policy does not exist");
+  if (!policy) {
+    const std::string& name = pass.spec().desired().verification_policy_from().name();
+    return FailAndKeepClaim(pass, absl::StrCat("the verification policy does not exist: ", name));
+  }
   return ClaimVerify(pass, *policy);
 }
 

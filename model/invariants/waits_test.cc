@@ -136,7 +136,7 @@ TEST(EndStateTest, AnObstacleMustExistAndBeNamed) {
       stage.ChangeSchema([&](auto& schema) {
         schema.mutable_status()->set_phase(api::phase::kFailed);
         schema.mutable_status()->add_conditions()->set_message(
-            is_named ? "the verification policy does not exist" : "it failed");
+            is_named ? "cannot find verification-policy" : "it failed");
       });
       EXPECT_EQ(stage.Waits(), exists && is_named);
     }

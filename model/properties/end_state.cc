@@ -186,7 +186,8 @@ Obstacles ObstaclesToAnAttempt(const sim::World& world, const ResourceView& view
   }
   const api::ConfigMapKeySelector& selector = ArtifactSpecOf(view).verification_policy_from();
   const auto* policy = world.Get<api::ConfigMap>(space, selector.name());
-  if (policy == nullptr || !policy->data().contains(selector.key())) obstacles.push_back(kUnnamed);
+  if (policy == nullptr || !policy->data().contains(selector.key()))
+    obstacles.push_back(selector.name());
   if (DatabaseOfSpec(world, view) == nullptr) obstacles.push_back(sim::kNoDatabaseMessage);
   if (world.person.Left(sim::Act::kStopInjection) > 0) obstacles.push_back(kUnnamed);
   const auto is_default_class = [](const sim::Entry& entry) {
