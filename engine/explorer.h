@@ -542,7 +542,7 @@ void Explorer<System>::ReportComponents(std::optional<uint32_t> property, uint64
     const Rank rank = nodes_.RankOf(component.first);
     ledger_.EnterState(component.first, rank);
     ledger_.Violation(*property, rank.faults, [&] {
-      return std::string(text) + " (" + std::to_string(component.members.size()) + " states)";
+      return std::string(text) + " (states: " + std::to_string(component.members.size()) + ")";
     });
   }
 }

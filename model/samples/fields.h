@@ -33,7 +33,8 @@ class Fields {
     Add({.subject = std::string(name),
          .was = absl::StrCat(expected),
          .now = absl::StrCat(actual),
-         .edit = absl::StrCat(absl::StripPrefix(file, "./"), ": the pin of ", name)});
+         .edit = absl::StrCat(absl::StripPrefix(file, "./"), ": change or delete the Pin() of ",
+                              name)});
   }
   void Add(Deviation deviation) { deviations_.push_back(std::move(deviation)); }
 

@@ -62,11 +62,13 @@ std::vector<PlaceReport> PlacesOf(const Events& events, int at) {
   if (by_call || call > rule) places.push_back(PlaceOf(events[call]));
   if (rule >= 0) places.push_back(PlaceOf(events[rule]));
   if (places.size() < 2 && !by_call && call >= 0) places.push_back(PlaceOf(events[call]));
-  // Add the previous significant write of the same pass.
+  // Add the previous significant or failed write of the same pass.
   for (int before = call - 1; before >= 0; --before) {
-    if (!IsSignificant(events[before]) || events[before].source().empty()) continue;
+    const bool has_failed = !events[before].response().empty();
+    if (!(has_failed || IsSignificant(events[before])) || events[before].source().empty()) continue;
     places.push_back(PlaceOf(events[before]));
-    places.back().set_what(absl::StrCat("before that it ", places.back().what()));
+    places.back().set_what(absl::StrCat("before that it ", places.back().what(),
+                                        has_failed ? ", and goes on after the error" : ""));
     break;
   }
   return places;

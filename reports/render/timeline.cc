@@ -68,9 +68,10 @@ bool IsMinor(const Event& event) {
   });
 }
 
-// Describes a pass's writes in order, followed by its failed requests.
+// Describes a pass's writes and failed requests, in order.
 std::vector<std::string> ActionsOf(const google::protobuf::RepeatedPtrField<Event>& events) {
-  std::vector<std::string> major, minor, refused;
+  const bool has_major_write = !std::all_of(events.begin(), events.end(), IsMinor);
+  std::vector<std::string> actions;
   for (const Event& event : events) {
     if (event.kind() != Event::REQUEST) continue;
     std::string action = event.does();
@@ -79,14 +80,12 @@ std::vector<std::string> ActionsOf(const google::protobuf::RepeatedPtrField<Even
       if (event.response().empty() || absl::StrContains(event.response(), "already exists"))
         continue;
       action = absl::StrCat("gets an error for \"", event.text(), "\"");
+    } else if (has_major_write && IsMinor(event)) {
+      continue;
     }
-    std::vector<std::string>& actions =
-        event.writes().empty() ? refused : (IsMinor(event) ? minor : major);
     if (actions.empty() || actions.back() != action) actions.push_back(std::move(action));
   }
-  std::vector<std::string>& done = major.empty() ? minor : major;
-  done.insert(done.end(), refused.begin(), refused.end());
-  return done;
+  return actions;
 }
 
 struct Row {
@@ -418,7 +417,7 @@ std::string TimelineText(const Timeline& timeline, size_t rows_max) {
   if (skipped > 0 || !stem.empty()) text += "  without further faults, the run continues:\n";
   if (skipped > 0) absl::StrAppend(&text, "       (", Plural(skipped, "step"), ": not shown)\n");
   text += TextOf(stem, columns, rows_max / 2);
-  absl::StrAppend(&text, loop.empty() ? "  deadlock: work remains, but no step is scheduled\n"
+  absl::StrAppend(&text, loop.empty() ? "  deadlock: work remains, but no step changes anything\n"
                                       : "  then this cycle repeats forever:\n");
   text += TextOf(loop, columns, rows_max / 2);
   for (const std::string& line : timeline.cycle().leaves()) {
