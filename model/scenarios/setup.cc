@@ -273,6 +273,11 @@ void SeedResource(const Scenario& scenario, const Claimant& claimant, bool insta
       (*resource.mutable_metadata()->mutable_annotations())[api::kSpecAuthor] =
           absl::StrCat("spec=", sim::kPersonUser);
     }
+    if (scenario.settings() == Scenario::FULL) {
+      // The user's own metadata, which every write of the controller must preserve.
+      (*resource.mutable_metadata()->mutable_labels())["example.com/tier"] = "gold";
+      (*resource.mutable_metadata()->mutable_annotations())["example.com/ticket"] = "DB-7";
+    }
     FillTarget(scenario, claimant, *resource.mutable_spec()->mutable_target());
     FillArtifact(artifact);
     FillNonDefaultSettings(resource.mutable_spec());
