@@ -12,7 +12,7 @@ fields:
   Deployment: [minReadySeconds, paused, progressDeadlineSeconds, replicas, revisionHistoryLimit, selector,
     strategy.type, strategy.rollingUpdate.maxSurge, strategy.rollingUpdate.maxUnavailable, template]
   Job: [activeDeadlineSeconds, backoffLimit, completionMode, completions, managedBy, manualSelector, parallelism,
-    podReplacementPolicy=TerminatingOrFailed, selector, suspend, template, ttlSecondsAfterFinished]
+    podReplacementPolicy, selector, suspend, template, ttlSecondsAfterFinished]
   Namespace: [finalizers]
   Node: [podCIDR, podCIDRs, providerID, taints, unschedulable]
   PersistentVolume: [accessModes, capacity, claimRef, csi, fc, hostPath, iscsi, local, mountOptions, nfs,

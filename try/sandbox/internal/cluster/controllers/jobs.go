@@ -211,6 +211,9 @@ func (j *job) managePods() *Act {
 		}
 		return j.w.remove(pod, nil)
 	}
+	if text(j.o.spec, "podReplacementPolicy") == "Failed" {
+		wanted -= j.going()
+	}
 	if len(j.active) < wanted && j.failed <= maxRetries {
 		return j.startPod()
 	}
