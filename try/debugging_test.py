@@ -88,6 +88,8 @@ class DebuggingTest(unittest.TestCase):
         self.assertEqual([colour == colours[2] for colour in colours[:2]], [False, True])
 
     def test_every_step_has_a_panel(self):
+        self.assertEqual(self.texts("#step-0"), [])
+        self.browser.find_element("id", "unfold").click()
         self.browser.find_element("id", "step-0").click()
         for row in range(len(self.bug["comparison"]["rows"])):
             self.assertTrue(self.browser.current_url.endswith(f"#cause-1/row-{row}"))
