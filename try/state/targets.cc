@@ -36,6 +36,7 @@ std::string OperationText(const WriteTarget& write) {
   if (write.verb() == "change") return "a change to external state";
   const std::string object = absl::StrCat(write.kind(), " ", write.namespace_(),
                                           write.namespace_().empty() ? "" : "/", write.name());
+  if (write.subresource() == "eviction") return absl::StrCat("evict ", object);
   if (write.verb() == "exec") return absl::StrCat("run a command in ", object);
   if (write.verb() == "send") return absl::StrCat("send ", write.subresource(), " to ", object);
   if (write.verb() == "kill")
