@@ -251,7 +251,8 @@ absl::StatusOr<Result> MergeFiles(const std::vector<std::string>& files) {
 }
 
 void AddUp(Result& result) {
-  for (auto* figures : {result.mutable_figures(), result.mutable_campaign()->mutable_faults()}) {
+  for (auto* figures : {result.mutable_figures(), result.mutable_campaign()->mutable_faults(),
+                        result.mutable_campaign()->mutable_forgiven()}) {
     Fold(
         *figures, [](const Figure& one) { return one.name(); },
         [](const Figure& one, Figure& sum) { sum.set_value(sum.value() + one.value()); });

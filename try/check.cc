@@ -4,6 +4,7 @@
 #include <map>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
@@ -11,6 +12,7 @@
 #include "reports/render/details.h"
 #include "reports/result.h"
 #include "try/config/edit.h"
+#include "try/oracles/pod_history.h"
 #include "try/pause.h"
 #include "try/results/evidence.h"
 #include "try/results/screen.h"
@@ -67,6 +69,38 @@ absl::StatusOr<std::vector<std::string>> Confirm(Search& search, const Environme
   return added;
 }
 
+// Returns a line for the simulated Pods that have ended by themselves, and one for those of
+// `long-running`.
+Texts AssumptionsOf(Search& search) {
+  const config::Campaign& campaign = search.campaign();
+  const RunRecord& run = *search.attempt();
+  const PodHistory pods({WholeRun({.snapshot = search.opened().snapshot()}, run)},
+                        search.snapshots());
+  const auto is_real = [&](const auto& field) {
+    return absl::c_linear_search(run.observations.real_images(), field.second.text);
+  };
+  Texts succeeding, running, lines;
+  for (const Life& life : pods.lives()) {
+    const Object& pod = *life.last;
+    if (pod.kind != "Pod" || IsLongRunningPod(pod) || absl::c_any_of(pod.fields, is_real)) continue;
+    const auto names_it = [&](const std::string& pattern) {
+      return MatchesGlob(pattern, pod.name);
+    };
+    if (absl::c_any_of(campaign.long_running(), names_it)) {
+      running.insert(pod.stem.name);
+    } else if (life.HasSucceeded() && !campaign.has_pod_stub()) {
+      succeeding.insert(pod.stem.name);
+    }
+  }
+  if (!succeeding.empty())
+    lines.insert(absl::StrCat("assumed: the Pods ", absl::StrJoin(succeeding, ", "),
+                              " succeed by themselves; name any that do not in `long-running`\n"));
+  if (!running.empty())
+    lines.insert(absl::StrCat("assumed: the Pods ", absl::StrJoin(running, ", "),
+                              " run until they are deleted\n"));
+  return lines;
+}
+
 // `planned` is the number of runs in the workload's plan.
 void SetReadiness(size_t planned, reports::Result& result) {
   if (result.inconclusive().empty()) {
@@ -105,6 +139,7 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   config::Workload current;
   bool may_confirm = false;
   std::vector<PlanSummary> plans;
+  Texts assumptions;
   const auto show = [&](Search& search,
                         const Environment& environment) -> absl::StatusOr<reports::Result> {
     if (may_confirm && search.has_begun() && !search.success().IsProven()) {
@@ -120,6 +155,8 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
       if (options.test.is_verbose)
         base::Warn(current.campaign.name() + ": plan: " + plans.back().Text());
     }
+    for (const std::string& line : AssumptionsOf(search))
+      assumptions.insert(environment.Redact(line));
     reports::Result result = tester.Collect(search, environment, /*schedules=*/{});
     if (options.test.is_verbose || options.pauses)
       PrintDetails(search, environment, history, result);
@@ -147,8 +184,8 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
     ASSIGN_OR_RETURN(results.back(), check(workload, /*confirms=*/false));
   }
   for (const std::string& line : CostOf(plans, /*may_shorten=*/true)) base::Warn(line);
-  reports::Print(absl::StrCat(WorkloadsText(results), OmissionsText(results),
-                              "verdict: ", ReadinessText(results), "\n"));
+  reports::Print(absl::StrCat(WorkloadsText(results), absl::StrJoin(assumptions, ""),
+                              OmissionsText(results), "verdict: ", ReadinessText(results), "\n"));
   return ExitCodeOf(results);
 }
 

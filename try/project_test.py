@@ -750,6 +750,14 @@ class RegressionTest(ProjectTestCase):
         self.assertIn("1 saved finding is gone",
                       self.stopgap(0, "replay", self.FOUND, "--save-regression=leak"))
 
+    def test_a_replay_tells_the_saved_harm_from_another(self):
+        self.keep("two-leaks")
+        self.use("two-leaks")
+        self.assertNotIn("is gone", self.stopgap(1, "replay", self.KEPT))
+        self.write({self.KEPT: self.read(self.KEPT).replace('harm: "', 'harm: "other-')})
+        self.assertIn("the saved finding is gone, but another one shows",
+                      self.stopgap(1, "replay", self.KEPT))
+
     def test_a_finding_is_gone_only_if_the_triggers_of_all_workloads_are(self):
         self.keep("two-leaks")
         for controller, count in ("half-fixed", 2), ("other-half", 1):

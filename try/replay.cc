@@ -164,7 +164,8 @@ class ReplayCommand {
     if (has_diverged && exit_code_ == base::kExitIncomplete) exit_code_ = base::kExitDiverged;
     // A warning that is still there does not change the exit code.
     const bool fails = absl::c_any_of(published.all.campaign().triggers(), [](const auto& one) {
-      return one.outcome() == TriggerReport::fails;
+      return one.outcome() == TriggerReport::fails ||
+             one.outcome() == TriggerReport::fails_otherwise;
     });
     if (may_save && !fails && exit_code_ == base::kExitOk) {
       RETURN_IF_ERROR(SaveRegression(search.campaign()));

@@ -40,9 +40,10 @@ schedule::Arguments ArgumentsOf(const TryOptions& options) {
 // Returns the text of the schedule of a cause's history. Publish adds the finding.
 std::string ScheduleTextOf(Search& search, const Cause& cause, const Environment& environment,
                            const TryOptions& options) {
-  const History& history = search.results()[cause.results[0]].history;
+  const RunResult& run = search.results()[cause.results[0]];
   schedule::Schedule schedule =
-      RecordedScheduleOf(history, search.reference(), search.pool(), search.snapshots());
+      RecordedScheduleOf(run.history, search.reference(), search.pool(), search.snapshots());
+  schedule.set_harm(search.HarmIdOf(run.Leading()));
   HideSecrets(WithSecretsOf(search, environment), *schedule.mutable_runs());
   config::Campaign& campaign = *schedule.mutable_campaign();
   campaign = search.campaign();

@@ -81,7 +81,9 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   add("expected", cause.expected());
   if (cause.actual() + "." != cause.title()) add("actual", cause.actual());
   constexpr int kDifferencesMax = 8;
-  for (int at = 0; at < std::min(cause.differences_size(), kDifferencesMax); ++at) {
+  // The title and `actual` describe the first difference.
+  for (int at = cause.actual().empty() ? 0 : 1;
+       at < std::min(cause.differences_size(), kDifferencesMax); ++at) {
     add("actual", cause.differences(at).text());
   }
   if (cause.differences_size() > kDifferencesMax) {
@@ -140,6 +142,8 @@ std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) 
     lines.push_back("warning: " +
                     (cause.differences().empty() ? cause.title() : cause.differences(0).text()));
   }
+  for (const Figure& rule : result.campaign().forgiven())
+    lines.push_back(absl::StrCat("forgiven in ", Plural(rule.value(), "run"), ": ", rule.name()));
   for (const RuleUse& rule : result.rules()) {
     lines.push_back(
         rule.runs() == 0

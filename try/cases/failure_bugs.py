@@ -115,6 +115,25 @@ def fix_blocked(app):
         delete(broken[0])
 
 
+@case("Pod")
+def rolls_past_unready(app):
+    """Replaces one Pod at a time, but looks only at the readiness of those that it has replaced."""
+    pods = run_bare_pods(app)
+    old = [pod for pod in pods if pod["spec"]["containers"][0]["image"] != app["spec"]["image"]]
+    report(app, are_ready(pods) and not old)
+    if old and all(is_ready(pod) for pod in pods if pod not in old):
+        delete(min(old, key=is_ready) if FIXED else old[-1])
+
+
+@case("Pod", "Job")
+def worker_lost(app):
+    """Starts a worker that serves its Job, and never starts another."""
+    if FIXED or not app["status"]:
+        ensure("Pod", "worker", owned_by(app), spec=pod_spec(restartPolicy="Never"))
+    job = ensure("Job", "step", owned_by(app), spec=job_spec())
+    report(app, job["status"].get("succeeded") and get("Pod", "worker"))
+
+
 @case("Deployment")
 def rollback_ignored(app):
     """Never edits its Deployment during a rollout. The old Pods keep the App ready."""
@@ -149,7 +168,7 @@ def obsolete_job(app):
 
 @case("Pod")
 def needs_a_survivor(app):
-    """Removes Failed Pods only while another is ready. A terminating Pod counts as a member."""
+    """Removes Failed Pods only while another is ready."""
     pods = list_objects("Pod")
     if len(pods) < SIZE:
         create("Pod", "db-", owned_by(app), spec=pod_spec())

@@ -43,6 +43,7 @@ extern const FaultAction kShutdown;
 extern const FaultAction kSlowList;
 extern const FaultAction kStaleState;
 extern const FaultAction kUndoneWrite;
+extern const FaultAction kUnreadyPod;
 
 // In the order in which the search starts them: the most productive and the cheapest first.
 inline constexpr std::array kFaultActions = {
@@ -52,7 +53,7 @@ inline constexpr std::array kFaultActions = {
     &kConflict,        &kRejectedWrite,     &kDeletedChild, &kUndoneWrite,   &kSecondProcess,
     &kSlowList,        &kFailedPod,         &kFailedJob,    &kLostJob,       &kDeletedInputs,
     &kLostPods,        &kLostNode,          &kApiOutage,    &kBrokenRollout, &kPendingPods,
-    &kPrunedJob,       &kBusyCluster};
+    &kUnreadyPod,      &kPrunedJob,         &kBusyCluster};
 
 // The number of races without --thorough. The oracles use the same runs to find values that vary.
 // If half of all orders show a bug, six orders miss that bug with a probability of 1/64.

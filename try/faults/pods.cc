@@ -49,6 +49,20 @@ bool ControllerAwaits(const Object& pod, size_t creation, const PlanInput& input
   return false;
 }
 
+// Returns whether the Pod runs for some time, and stops before the step converges.
+bool RunsForAWhile(const Object& pod, size_t creation, const PlanInput& input) {
+  const std::vector<WriteRecord>& writes = input.reference.writes;
+  std::optional<int64_t> started_ms;
+  for (size_t i = creation; i < writes.size() && writes[i].step() == writes[creation].step(); ++i) {
+    if (writes[i].snapshot().empty()) continue;
+    const Object* now = input.snapshots.Get(writes[i].snapshot()).FindUid(pod.uid);
+    const bool is_running = now != nullptr && now->Text("status.phase") == "Running";
+    if (started_ms && !is_running) return writes[i].ms() > *started_ms;
+    if (!started_ms && is_running) started_ms = writes[i].ms();
+  }
+  return false;
+}
+
 }  // namespace
 
 Faults ForVictims(const Fault& fault, Victims victims,
@@ -142,6 +156,7 @@ Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput
     const bool is_of_job = pod->owner && pod->owner->kind == "Job";
     if (!is_of_job && (which == OneOffPods::kOfAwaitedJobs || !pod->is_one_off)) continue;
     if (which == OneOffPods::kOfAwaitedJobs && !ControllerAwaits(*pod, i, input)) continue;
+    if (which == OneOffPods::kRunningForAWhile && !RunsForAWhile(*pod, i, input)) continue;
     const Object* work = is_of_job ? input.snapshots.Get(write.snapshot()).Find(*pod->owner) : pod;
     if (work == nullptr || (!stems.insert(work->stem).second && !input.options.thorough)) continue;
     Fault fault = action.At(BeforeStep(write.step()));
@@ -169,6 +184,20 @@ std::string OneOffPodWithNewImage(const protocol::Converged& before, const PlanI
       return PodPatternOf(input.snapshots.SubjectOf(input.reference.writes[i]));
   }
   return "";
+}
+
+bool EditStopsPod(const protocol::Converged& before, const RunRecord& reference) {
+  bool deletes_pod = false, is_edit = false;
+  for (const WriteRecord& write : reference.writes) {
+    if (write.by() == WriteRecord::USER && write.step() == before.step())
+      is_edit = write.verb() == "apply" || write.verb() == "patch";
+    if (write.step() != before.step() + 1 || write.verb() != "delete" || KindOf(write) != "/Pod")
+      continue;
+    const std::string name = write.namespace_() + "/" + write.name();
+    deletes_pod |=
+        absl::c_any_of(before.running_pods(), [&](const auto& pod) { return pod.name() == name; });
+  }
+  return is_edit && deletes_pod;
 }
 
 std::set<int32_t> StepsWithNewPods(const PlanInput& input) {

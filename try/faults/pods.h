@@ -11,6 +11,7 @@
 namespace try_ {
 
 inline constexpr char kNoRunningPod[] = "no long-running Pod starts";
+inline constexpr char kNoPodRuns[] = "no Pod runs for any time";
 
 // Which of the running Pods an action hits. With --thorough, it hits all that it can.
 enum class Victims : uint8_t {
@@ -42,12 +43,15 @@ std::string OmittedVictims(const PlanInput& input);
 // Returns a fault for each Pod that runs to completion, before the step that creates the Pod. Of
 // Pods whose names differ only in numbers, the first stands for all. A Job is awaited if the
 // controller makes a change in the same step after the Job's success.
-enum class OneOffPods : uint8_t { kAll, kOfAwaitedJobs };
+enum class OneOffPods : uint8_t { kAll, kOfAwaitedJobs, kRunningForAWhile };
 Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput& input);
 
 // Returns the first Pod of a step that runs to completion, and whose image has a value that the
 // step has changed. `before` is the point before the step. The result is a Fault.pod, or "".
 std::string OneOffPodWithNewImage(const protocol::Converged& before, const PlanInput& input);
+
+// Returns whether the step after `before` edits an object, and a running Pod is then deleted.
+bool EditStopsPod(const protocol::Converged& before, const RunRecord& reference);
 
 // Returns the steps in which a Pod is created.
 std::set<int32_t> StepsWithNewPods(const PlanInput& input);

@@ -5,12 +5,10 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "try/oracles/rules.h"
 
 namespace try_ {
 namespace {
@@ -173,21 +171,6 @@ TEST_F(AvailabilityTest, ReportsAnAbandonedLockThatTheReferenceRunRenews) {
             "Lease shop/leader");
   run.converged[0].add_renewed_locks("Lease shop/leader-of-a-new-process");
   EXPECT_EQ(Finding(run), "");
-}
-
-TEST_F(AvailabilityTest, TheDefaultRulesBlameOnlyTheController) {
-  const Rules rules;
-  const auto is_reported = [&](const FaultAction& action) {
-    Difference outage = {.kind = Difference::Kind::kOutage};
-    const InjectedFaults faults = {{action.At(AtStart())}};
-    std::set<size_t> used;
-    return rules.Apply(outage, {faults}, used);
-  };
-  EXPECT_TRUE(is_reported(kCrash));
-  EXPECT_TRUE(is_reported(kDelayedWatch));
-  EXPECT_FALSE(is_reported(kDeletedChild));
-  EXPECT_FALSE(is_reported(kUndoneWrite));
-  EXPECT_FALSE(is_reported(kStaleState));
 }
 
 }  // namespace

@@ -1,8 +1,9 @@
 # The rules that follow those of stopgap.yaml. The first one that matches a difference decides, and a
 # difference without a rule is a bug. They name only Kubernetes' own kinds and conventions.
-# docs/internals/try-oracles.md defines the checks and the values of `when`.
+# docs/internals/try-oracles.md defines the checks and the values of `when`. Each rule needs an
+# example in rules_test.cc.
 rules:
-  # Other runs without this fault.
+  # Other runs without this fault, and later steps.
   - match: {check: [verify], when: [never-repaired]}
     action: warn
     reason: The other actor's write has this result even in a converged cluster.
@@ -19,14 +20,20 @@ rules:
   - match: {check: [field, omitted, keeps-changing, stops-changing], when: [varies]}
     action: warn
     reason: The value also differs between runs without faults.
+  - match:
+      check: [effects]
+      when: [unfinished]
+      fault: [{kind: [early-step, upgrade]}]
+    action: ignore
+    reason: A later step or version has superseded this unfinished work.
 
   # Faults that can take Pods down by themselves.
   - match:
       check: [outage, disruption-budget]
       fault: [{kind: [deleted-child, undone-write, killed-container, evicted-pod, failed-pod,
-                      lost-pods, lost-node]}]
+                      lost-pods, lost-node, unready-pod, stale-state]}]
     action: ignore
-    reason: The fault may be the cause.
+    reason: The fault may have caused the outage. The deletions of Pods are checked by themselves.
   - match:
       check: [field]
       object: [Pod]
@@ -34,22 +41,22 @@ rules:
     action: warn
     reason: A container may exit while it waits for another.
 
-  # Faults of Pods and nodes. The controller is not to blame for the fault itself.
-  - match: {check: [recovery, missing, extra, field, kept, blocked, verify], when: [reported-failure]}
-    action: note
-    reason: After a fault of its Pod, one-off work has ended with a status that says so.
-  - match: {check: [verify, blocked], when: [no-copy]}
-    action: note
-    reason: "`verify` or a client fails once all Pods of a group are lost, but no Pod has a persistent volume."
-  - match: {check: [repeated], when: [no-copy]}
+  # Faults of the cluster.
+  - match: {when: [fault-effect]}
     action: ignore
-    reason: The earlier result was lost with the Pods.
-  - match: {check: [no-failover], object: [Pod]}
+    reason: It is the fault's own effect, or a part of one repair of that.
+  - match: {when: [reported-failure]}
+    action: ignore
+    reason: After a fault of its Pod, one-off work has ended with the condition Failed.
+  - match: {check: [verify, blocked, repeated], when: [no-copy]}
+    action: ignore
+    reason: Data is gone once all Pods of a group are lost, but no Pod has a persistent volume.
+  - match: {when: [unrelated]}
+    action: ignore
+    reason: A live resource may keep records of a repair.
+  - match: {when: [kept-data]}
     action: warn
-    reason: A controller may wait until the lost member has surely stopped, as a StatefulSet does.
-  - match: {check: [deleted], when: [other-copy]}
-    action: warn
-    reason: The fault has hit this claim's Pod, and the claim of another member remains.
+    reason: The member that has failed is rebuilt, while a volume still has the data.
   - match: {check: [extra], when: [names-pod], fault: &pod-faults [{kind: [pods, nodes]}]}
     action: warn
     reason: It may be a record of the Pod's replacement, or be left over from the old Pod.
@@ -57,27 +64,31 @@ rules:
     action: ignore
     reason: The work for a Pod is undone and done again when Pods fail.
   - match:
-      check: [deleted, rolled]
-      object: [Pod, Job, Deployment, StatefulSet, DaemonSet, Service, ConfigMap, PodDisruptionBudget,
-               Lease, Node, PersistentVolume]
-      fault: *pod-faults
+      check: [deleted]
+      when: [unclear]
+      object: [Pod, Service, ConfigMap, PodDisruptionBudget, Lease, Node, external]
+    action: warn
+    reason: The fault has not hit it, but a repair may restart or withdraw it.
+  - match:
+      check: [state, recovery, availability, repeated, omitted, kept, blocked, verify]
+      when: [unclear]
+    action: warn
+    reason: The facts do not show whether this is intended. A rule of yours can decide.
+  - match:
+      check: [missing, omitted]
+      object: [Pod, ReplicaSet, Node, PersistentVolume, Endpoints, EndpointSlice, command, call]
+      fault: [{kind: [pods, nodes, api-outage]}]
     action: ignore
-    reason: A repair may replace objects that hold no data.
-  - match: {check: [repeated], when: [kept-data]}
-    action: warn
-    reason: It names the Pod that has failed, but that Pod's successor still has the data.
-  - match: {check: [deleted], object: [external], fault: *pod-faults}
-    action: warn
-    reason: An entry such as a DNS record may be withdrawn while Pods are down.
-  - match: {check: [replaced], object: [Secret], field: [data], fault: *pod-faults}
+    reason: It depends on which Pods run. The ready Pods and the Services are checked by themselves.
+  - match: {check: [replaced], object: [Secret], field: [data], fault: [{kind: [pods, nodes, upgrade]}]}
     action: fail
     reason: &relied-on Clients and stored data depend on these values.
   - match: {check: [replaced], object: [external], fault: *pod-faults}
     action: fail
     reason: *relied-on
-  - match: {check: [replaced], fault: *pod-faults}
+  - match: {check: [replaced, rolled], fault: *pod-faults}
     action: ignore
-    reason: The value may be derived from a Pod that was replaced.
+    reason: A value or a template may be derived from a Pod that was replaced.
   - match: {check: [replaced], field: [status, metadata.annotations], fault: [{kind: [api-outage]}]}
     action: ignore
     reason: The controller may have restarted. The runs with a crash check what a restart replaces.
@@ -92,7 +103,7 @@ rules:
 
   # A role may move to another Pod. It must not get lost, even if each failover loses it.
   - match: {when: [moved]}
-    action: note
+    action: ignore
     reason: Roles that have only moved to another Pod, as in a healthy failover, are not compared.
   - match: {check: [field, order, copy], when: [failover], field: [status, metadata.annotations]}
     action: warn
@@ -103,18 +114,12 @@ rules:
 
   # Unfinished work, which a controller may redo.
   - match:
-      check: [effects]
-      when: [unfinished]
-      fault: [{kind: [early-step, upgrade]}]
-    action: ignore
-    reason: A later step or version has superseded it.
-  - match:
       check: [deleted]
       when: [unfinished]
       owner: [Deployment, ReplicaSet, StatefulSet, DaemonSet, Job]
     action: ignore
     reason: Pods may start before their template is final.
-  - match: {when: [started-pods], fault: [{kind: [restarts, api, leaders, concurrency]}]}
+  - match: {when: [started-pods], fault: [{kind: [restarts, api, leaders, concurrency, pods, nodes]}]}
     action: warn
     reason: The controller has removed this duplicate, but only after it had started a Pod.
   - match: {when: [duplicate], fault: [{kind: [crash, shutdown]}]}
@@ -125,7 +130,10 @@ rules:
       object: &acting [PersistentVolumeClaim, Namespace, Deployment, StatefulSet, DaemonSet, Pod]
       fault: [{kind: [watches]}]
     action: fail
-    reason: A process can remember what it has created until its cache shows it.
+    reason: &remember A process can remember what it has created until its cache shows it.
+  - match: {when: [started-pods], fault: [{kind: [watches]}]}
+    action: fail
+    reason: *remember
   - match: {when: [duplicate]}
     action: ignore
     reason: *not-found
@@ -146,12 +154,9 @@ rules:
   - match: {check: [kept], object: *storage, when: [early-deletion]}
     action: fail
     reason: A new resource must not inherit the data of a deleted one. A finalizer prevents that.
-  - match: {check: [kept], object: *storage, when: [skipped-steps]}
+  - match: {check: [kept], object: *storage, when: [other-path], fault: [{kind: [early-step]}]}
     action: warn
     reason: No controller can react to a size that it never saw.
-  - match: {check: [replaced], when: [upgraded], object: [Secret], field: [data]}
-    action: fail
-    reason: Clients and stored data depend on credentials.
   - match:
       object: [Deployment, StatefulSet]
       field: [spec.replicas]
@@ -162,7 +167,7 @@ rules:
   - match:
       check: [missing, extra, field, order, copy, omitted, deleted, replaced, rolled, kept, late,
               keeps-changing, stops-changing]
-      when: [skipped-steps, upgraded]
+      when: [other-path]
     action: ignore
     reason: It depends on the path to this state.
   - match:
@@ -175,30 +180,17 @@ rules:
     reason: An upgrade may leave the old version's stateless objects behind.
 
   # Stale caches, which no controller can rule out.
-  - match: {check: [outage, disruption-budget], fault: [{kind: [stale-state]}]}
-    action: ignore
-    reason: A previous spec may have no Pods. The deletions of Pods are checked by themselves.
   - match: {check: [extra, field], when: [resurrected]}
     action: warn
     reason: The cache showed a deleted parent, and no finalizer remains to remove its new child.
   - match: {check: [deleted], fault: [{kind: [stale-state]}], object: *stateless}
     action: warn
-    reason: A stateless object briefly follows a previous spec.
-  - match:
-      check: [rolled]
-      fault: [{kind: [stale-state]}]
-      when: [no-claims]
-      object: [Deployment, DaemonSet]
-    action: note
-    reason: &stale-spec After a restart with stale state, stateless Pods briefly follow a previous spec.
-  - match: {check: [deleted], fault: [{kind: [stale-state]}], when: [no-claims], object: [Pod]}
-    action: note
+    reason: &stale-spec A stateless object briefly follows a previous spec.
+  - match: {check: [deleted, rolled], fault: [{kind: [stale-state]}], when: [stateless]}
+    action: warn
     reason: *stale-spec
 
   # Records of history. A spec, a Secret's data and the external state are always results.
-  - match: {check: [field, order], when: [reordered]}
-    action: warn
-    reason: The same words come in a random order, as from a Go map.
   - match: {when: [revision, cumulative], object: [external]}
     action: fail
     reason: A dump may have any paths.
@@ -236,13 +228,13 @@ rules:
   - match: {check: [order], field: [status, "lines[#order]"]}
     action: warn
     reason: A status or a dump often lists a set.
-  - match: {check: [field], field: [status], when: [exchanged]}
+  - match: {check: [field, order], when: [reordered]}
     action: warn
-    reason: Objects were served in another order, and have only exchanged their new values.
+    reason: The same values come in another order, as from a Go map.
   - match: {check: [stops-changing], object: [Secret, Lease]}
     action: fail
     reason: It expires unless it is renewed.
-  - match: {check: [keeps-changing, stops-changing], when: [timestamp, command]}
+  - match: {check: [keeps-changing, stops-changing], when: [heartbeat]}
     action: warn
     reason: A heartbeat or a poll has no other effect.
   - match: {check: [repeated], object: *stateless}

@@ -11,13 +11,12 @@ namespace try_ {
 
 const char* NameOf(Qualifier qualifier) {
   static constexpr const char* kNames[] = {
-      "varies",      "longer-run", "skipped-steps", "upgraded",        "never-repaired",
-      "unfinished",  "duplicate",  "established",   "early-deletion",  "no-claims",
-      "resurrected", "exchanged",  "timestamp",     "false-condition", "command",
-      "revision",    "cumulative", "reordered",     "failover",        "moved",
-      "names-pod",   "kept-data",  "other-copy",    "no-copy",         "reported-failure",
-      "started-pods"};
-  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kStartedPods) + 1);
+      "varies",      "longer-run",   "other-path",      "never-repaired", "unfinished",
+      "duplicate",   "started-pods", "established",     "early-deletion", "stateless",
+      "resurrected", "heartbeat",    "false-condition", "revision",       "cumulative",
+      "reordered",   "failover",     "moved",           "fault-effect",   "unclear",
+      "unrelated",   "names-pod",    "kept-data",       "no-copy",        "reported-failure"};
+  static_assert(std::size(kNames) == static_cast<size_t>(Qualifier::kReportedFailure) + 1);
   return kNames[static_cast<size_t>(qualifier)];
 }
 
@@ -37,6 +36,8 @@ const Check& CheckOf(Difference::Kind kind) {
       {"replaced", OracleKind::kEffects, "$field is replaced needlessly"},
       {"outage", OracleKind::kAvailability, "has an outage$detail"},
       {"disruption-budget", OracleKind::kAvailability, "is exceeded$detail"},
+      {"disruption", OracleKind::kAvailability,
+       "loses a healthy Pod while another is unready$detail"},
       {"leaderless", OracleKind::kAvailability, "is left without a leader$detail"},
       {"deposed", OracleKind::kProgress, "writes after losing its leader election lock$detail"},
       {"crash-loop", OracleKind::kProgress, "is in a crash loop$detail"},
@@ -45,11 +46,13 @@ const Check& CheckOf(Difference::Kind kind) {
       {"no-convergence", OracleKind::kProgress, "never converges$detail"},
       {"terminating", OracleKind::kState, "is stuck in deletion$detail"},
       {"no-failover", OracleKind::kRecovery, "$field while a node is lost$detail"},
+      {"stuck-rollout", OracleKind::kRecovery, "is not replaced while it is unready$detail"},
       {"unrecovered", OracleKind::kRecovery, "$field $expected$detail"},
       {"stale-address", OracleKind::kRecovery,
        "$field keeps the address of a Pod that is gone$detail"},
-      {"missing", OracleKind::kState, "is missing"},
-      {"extra", OracleKind::kState, "is extra"},
+      {"early-success", OracleKind::kRecovery, "reports success while its Pods are unready$detail"},
+      {"missing", OracleKind::kState, "is missing$detail"},
+      {"extra", OracleKind::kState, "is extra$detail"},
       {"rolled", OracleKind::kEffects, "has its Pods rolled needlessly$counts"},
       {"copy", OracleKind::kState, "$field does not match $expected"},
       {"kept", OracleKind::kEffects, "$field is not replaced"},
@@ -87,7 +90,8 @@ void Append(const Differences& more, Differences& differences) {
 
 const Difference* FindAlike(const Differences& differences, const Difference& wanted) {
   for (const Difference& one : differences) {
-    if (one.kind == wanted.kind && one.object == wanted.object && one.field == wanted.field)
+    if (one.kind == wanted.kind && one.object == wanted.object && one.field == wanted.field &&
+        one.expectation == wanted.expectation)
       return &one;
   }
   return nullptr;

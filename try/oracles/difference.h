@@ -25,30 +25,29 @@ inline bool IsAtLeast(Severity severity, Severity threshold) {
 enum class Qualifier : uint8_t {
   kVaries,
   kLongerRun,
-  kSkippedSteps,
-  kUpgraded,
+  kOtherPath,
   kNeverRepaired,
   kUnfinished,
   kDuplicate,
+  kStartedPods,
   kEstablished,
   kEarlyDeletion,
-  kNoClaims,
+  kStateless,
   kResurrected,
-  kExchanged,
-  kTimestamp,
+  kHeartbeat,
   kFalseCondition,
-  kCommand,
   kRevision,
   kCumulative,
   kReordered,
   kFailover,
   kMoved,
+  kFaultEffect,
+  kUnclear,
+  kUnrelated,
   kNamesPod,
   kKeptData,
-  kOtherCopy,
   kNoCopy,
   kReportedFailure,
-  kStartedPods,
 };
 
 // A group of checks. kHealth examines the reference run itself.
@@ -78,6 +77,7 @@ struct Difference {
     kReplaced,
     kOutage,
     kDisruptionBudget,
+    kDisruption,
     kLeaderless,
     kDeposed,
     kCrashLoop,
@@ -86,8 +86,10 @@ struct Difference {
     kNoConvergence,
     kTerminating,
     kNoFailover,
+    kStuckRollout,
     kUnrecovered,
     kStaleAddress,
+    kEarlySuccess,
     kMissing,
     kExtra,
     kRolled,
@@ -113,9 +115,10 @@ struct Difference {
   std::optional<Subject> stem = {};  // See Object::stem. Set if a compared state has the object.
   std::set<Qualifier> when = {};
   Severity severity = Severity::kError;
-  std::string reason = {};            // Of the rule that has made it a warning.
+  std::string reason = {};            // Of the rule that forgives it or makes it a warning.
   int64_t step = 0;                   // Workload steps applied when the difference first appeared.
   std::string condition_status = {};  // If `field` is a whole condition, its status in the history.
+  std::string expectation = {};       // The `expect` that does not hold, if it is about one.
 };
 using Differences = std::vector<Difference>;
 
@@ -138,7 +141,7 @@ bool HasError(const Differences& differences);
 
 void Append(const Differences& more, Differences& differences);
 
-// Returns the element with the kind, object and field of `wanted`, or null if there is none.
+// Returns the element with the kind, object, field and expectation of `wanted`, or null.
 const Difference* FindAlike(const Differences& differences, const Difference& wanted);
 
 // Returns whether a field of an object of this kind holds the values of a Secret.

@@ -66,10 +66,45 @@ bool Follows(const Difference& effect, const Difference& cause) {
   return PodsOrStatusFollow(effect, cause);
 }
 
-bool MountsClaim(const Object& object) {
-  return absl::c_any_of(object.fields, [](const auto& field) {
-    return field.first.ends_with(".persistentVolumeClaim.claimName");
-  });
+bool MayHoldData(const Object* object) {
+  return IsOneOf(object->kind, {"PersistentVolumeClaim", "Secret"}) ||
+         MountsClaimNamed(*object, "*");
+}
+
+// Returns whether the object runs Pods, and nothing that it owns may hold data.
+bool RunsStatelessPods(const Object& object, const Snapshot& state) {
+  const std::vector<const Object*> all = state.WithDependents(object);
+  return absl::c_none_of(all, MayHoldData) &&
+         absl::c_any_of(all, [](const Object* one) { return one->kind == "Pod"; });
+}
+
+bool UserDeletesIn(const Segment& segment) {
+  return std::any_of(segment.record->writes.begin(),
+                     segment.record->writes.begin() + segment.writes, [](const WriteRecord& write) {
+                       return write.by() == WriteRecord::USER && write.verb() == "delete";
+                     });
+}
+
+// Marks the stateless objects that are rolled or deleted, and the dependents that go with them.
+void MarkStateless(const History& history, const Snapshot& state, Differences& differences) {
+  // The controller may then mistake a new resource for the deleted one, whatever their specs say.
+  const bool follows_deletion = absl::c_any_of(history, UserDeletesIn);
+  std::set<Subject> deleted;
+  for (Difference& one : differences) {
+    const Object* object = state.Find(one.object);
+    if (OracleOf(one) != OracleKind::kEffects || object == nullptr ||
+        !RunsStatelessPods(*object, state))
+      continue;
+    if (one.kind == kRolled) one.when.insert(Qualifier::kStateless);
+    const bool has_identity =
+        object->kind == "StatefulSet" || (follows_deletion && object->kind != "Pod");
+    if (one.kind != kDeleted || has_identity) continue;
+    for (const Object* part : state.WithDependents(*object)) deleted.insert(part->family);
+  }
+  for (Difference& one : differences) {
+    if (one.kind == kDeleted && deleted.contains(one.object))
+      one.when.insert(Qualifier::kStateless);
+  }
 }
 
 // Adds the step, the owners and the stems.
@@ -78,20 +113,17 @@ Differences Completed(Differences all, const Stage& expected, const Stage& stage
     one.step = stage.last;
     if (stage.before->Find(one.object) != nullptr) one.when.insert(Qualifier::kEstablished);
     if (stage.after_early_deletion) one.when.insert(Qualifier::kEarlyDeletion);
-    bool has_claims = false;
     for (const Snapshot* snapshot : {stage.before, expected.state, stage.state}) {
       const Object* object = snapshot->Find(one.object);
       if (object == nullptr) continue;
       one.stem = object->stem;
       if (object->owner) one.owner = object->owner;
-      has_claims |= MountsClaim(*object);
     }
-    if (!has_claims) one.when.insert(Qualifier::kNoClaims);
   }
   return all;
 }
 
-// Marks the fields in which objects of one kind have only exchanged values that are new.
+// Marks the status fields in which objects of one kind have only exchanged values that are new.
 void MarkExchanged(const Stage& reference, const Stage& stage, Differences& differences) {
   const auto field_of_kind = [](const Difference& one) {
     return Place{{.type = one.object.type, .kind = one.object.kind}, one.field};
@@ -111,7 +143,7 @@ void MarkExchanged(const Stage& reference, const Stage& stage, Differences& diff
   }
   for (Difference& one : differences) {
     const Place place = field_of_kind(one);
-    if (expected[place] == found[place]) one.when.insert(Qualifier::kExchanged);
+    if (IsInStatus(one) && expected[place] == found[place]) one.when.insert(Qualifier::kReordered);
   }
 }
 
@@ -359,6 +391,7 @@ Differences Oracle::CompareWithOtherRuns(const Stage& stage, const History& hist
       one.when.insert(Qualifier::kNamesPod);
   }
   MarkExchanged(*expected, stage, differences);
+  MarkStateless(history, *expected->state, differences);
   MarkResurrected(history, snapshots_, differences);
   // Other runs are executed only while they can change the verdict.
   const auto is_open = [&](Severity severity) {
@@ -511,8 +544,11 @@ Verdict Oracle::Decide(std::vector<std::pair<Difference, Circumstances>> all) {
   Differences reported, accepted;  // The latter by the user.
   for (auto& [one, around] : all) {
     std::set<size_t> used;
-    if (rules_.Apply(one, around, used)) reported.push_back(one);
-    if (const auto note = rules_.NoteFor(one, around)) notes_.insert(*note);
+    if (rules_.Apply(one, around, used)) {
+      reported.push_back(one);
+    } else if (used.empty()) {
+      verdict.forgiven.insert(one.reason);
+    }
     if (!used.empty()) accepted.push_back(one);
     verdict.rules.merge(used);
   }

@@ -32,6 +32,7 @@ struct Verdict {
   std::set<size_t> rules;   // The indexes of the user's rules that matched.
   // After a fault of the cluster: how the states differ from those of the reference run.
   Differences tolerated = {};
+  Texts forgiven = {};  // The reasons of the default rules that have ignored a difference.
 };
 
 class Oracle {
@@ -60,9 +61,6 @@ class Oracle {
 
   // Commands that ran more often in a step than in the reference run, with the highest count.
   const std::map<Subject, int64_t>& repeated() const { return repeated_; }
-
-  // The reasons of the rules with the action `note` that have matched.
-  const std::set<std::string>& notes() const { return notes_; }
 
  private:
   Differences Compare(const Stage& expected, const Stage& stage, const History& history,
@@ -97,7 +95,6 @@ class Oracle {
   std::vector<RunRequest> failovers_;
   Trace usual_;  // Of the reference run.
   std::map<Subject, int64_t> repeated_;
-  std::set<std::string> notes_;
   std::set<Place> records_;  // The places that Bookkeeping has recognized so far.
 };
 

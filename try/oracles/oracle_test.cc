@@ -321,7 +321,7 @@ TEST_F(OracleTest, OnlyAStatelessObjectMayBeReplacedAfterAStaleRestart) {
   }
 }
 
-TEST_F(OracleTest, StatelessPodsThatFollowAStaleSpecAreOneNote) {
+TEST_F(OracleTest, StatelessPodsThatFollowAStaleSpecAreAWarning) {
   const auto pods = [](int uid, const std::string& body) {
     return State{Make("Pod", body, uid, "a"), Make("Pod", body, uid, "b")};
   };
@@ -331,9 +331,49 @@ TEST_F(OracleTest, StatelessPodsThatFollowAStaleSpecAreOneNote) {
     fault_ = kStaleState.At(AtStart());
     fault_.set_snapshot(start_);
     EXPECT_EQ(Errors({{pods(1, body)}, {pods(2, body)}}), Kinds(body.empty() ? 0 : 2, kDeleted));
-    EXPECT_TRUE(warnings_.empty());
-    EXPECT_EQ(oracle_->notes().size(), body.empty() ? 1u : 0u);
+    EXPECT_EQ(warnings_.size(), body.empty() ? 2u : 0u);
   }
+}
+
+// Returns an object with a generated name, and a Pod that it owns.
+State OwnerWithPod(const std::string& kind, const std::string& digit) {
+  const std::string name = "'name':'a-" + digit + "'";
+  const std::string uid = "'uid':'00000000-0000-0000-0000-00000000000" + digit + "'";
+  return {
+      absl::StrCat("{'kind':'", kind, "','metadata':{'generateName':'a-',", name, ",", uid, "}}"),
+      absl::StrCat("{'kind':'Pod','metadata':{", name, ",'ownerReferences':[{", uid, "}]}}")};
+}
+
+TEST_F(OracleTest, AnOwnerOfStatelessPodsMayFollowAStaleSpecUnlessItIsAStatefulSet) {
+  for (const std::string kind : {"Deployment", "Slot", "StatefulSet"}) {
+    const State first = OwnerWithPod(kind, "1");
+    Learn({{first}, {first}});
+    fault_ = kStaleState.At(AtStart());
+    fault_.set_snapshot(start_);
+    EXPECT_EQ(Errors({{first}, {OwnerWithPod(kind, "2")}}),
+              kind == "StatefulSet" ? Kinds{kDeleted} : Kinds());
+  }
+}
+
+TEST_F(OracleTest, ASurplusObjectOfAnyKindMustNotStartPods) {
+  const State one = OwnerWithPod("Slot", "1"), other = OwnerWithPod("Slot", "2");
+  Learn(Script{{one}});
+  fault_ = kDelayedWatch.At(AtStart());
+  const State idle = {one[0], one[1], other[0]}, started = {one[0], one[1], other[0], other[1]},
+              orphan = {one[0], one[1], other[1]};
+  EXPECT_EQ(Errors(Script{{idle, one}}), Kinds());
+  EXPECT_EQ(Errors(Script{{started, orphan, one}}), Kinds{kDeleted});
+}
+
+TEST_F(OracleTest, ComparesOrdersAndCountsRollouts) {
+  const auto with = [](const std::string& args) {
+    return State{Make("Deployment", "'spec':{'template':{'args':[" + args + "]}}")};
+  };
+  const State right = with("'a','b'"), swapped = with("'b','a'");
+  Learn({{right}, {right}});
+  EXPECT_EQ(Errors(reference_), Kinds());
+  EXPECT_EQ(Errors({{swapped}, {swapped}}), Kinds{Difference::Kind::kOrder});
+  EXPECT_EQ(Errors({{right}, {swapped, right}}), Kinds{kRolled});
 }
 
 TEST_F(OracleTest, CleanUpgradeMustKeepPasswordsAndClaims) {
@@ -541,11 +581,20 @@ TEST_F(OracleTest, ReportsViolationsAndProcessFailures) {
   EXPECT_EQ(Errors(script), Kinds{kDeposed});
   edit_ = [](RunRecord& run) { run.end = RunRecord::End::kExited; };
   EXPECT_EQ(Errors(script), Kinds{kCrashLoop});
-  edit_ = [](RunRecord& run) {
+  edit_ = [](RunRecord& run) { run.end = RunRecord::End::kTimeout; };
+  EXPECT_EQ(Errors(script), Kinds{kNoConvergence});
+  edit_ = [](RunRecord& run) { run.observations.mutable_hot_loop(); };
+  EXPECT_EQ(Errors(script), Kinds{kHotLoop});
+  edit_ = [](RunRecord& run) { run.converged[0].set_verify_failure("a key is lost"); };
+  EXPECT_EQ(Errors(script), Kinds{kVerify});
+  const auto lasting = [](RunRecord& run) {
     run.observations.add_refused_requests()->set_last_ns(60'000'000'000);
   };
+  edit_ = lasting;
   EXPECT_EQ(Errors(script), Kinds{kRejected});
+  edit_ = [](RunRecord& run) { run.observations.add_refused_requests(); };  // Only once.
   Learn(script);
+  edit_ = lasting;
   EXPECT_EQ(Errors(script), Kinds());
 }
 

@@ -101,7 +101,7 @@ Permitted Alternatives::SkippedSteps(const Trace& trace, int64_t step) {
         ways.insert(StepRanges{{first, last}});
     }
   }
-  Permitted permitted = {Qualifier::kSkippedSteps};
+  Permitted permitted = {Qualifier::kOtherPath};
   for (const StepRanges& ranges : ways) {
     if (const auto history = Coalesce(ranges)) permitted.histories.push_back(*history);
   }
@@ -112,8 +112,8 @@ Permitted Alternatives::SkippedSteps(const Trace& trace, int64_t step) {
 Permitted Alternatives::Upgrades(const History& history) {
   History old;
   if (!history[0].request.old_version || !Extend({.snapshot = start_, .old_version = true}, old))
-    return {Qualifier::kUpgraded};
-  Permitted permitted = {Qualifier::kUpgraded, {old}, old};
+    return {Qualifier::kOtherPath};
+  Permitted permitted = {Qualifier::kOtherPath, {old}, old};
   const auto next = static_cast<int64_t>(history[0].converged);
   for (const int64_t step : {next - 1, next}) {
     History clean = old;

@@ -4,6 +4,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "try/faults/action.h"
 #include "try/state/entries.h"
 #include "try/state/text.h"
 
@@ -11,10 +12,6 @@ namespace try_ {
 namespace {
 
 constexpr char kAnyPodAddress[] = "<address of Pod ";  // See AddressSymbolOf.
-
-bool IsLongRunningPod(const Object& object) {
-  return object.kind == "Pod" && object.Text("spec.restartPolicy") == "Always";
-}
 
 std::string Unescaped(const std::string& path) { return absl::StrReplaceAll(path, {{"\\.", "."}}); }
 
@@ -25,26 +22,6 @@ bool HasAddressOf(const Object& pod, const Snapshot& state, const std::string& t
     if (object->uid == pod.uid) return absl::StrContains(text, AddressSymbolOf(subject));
   }
   return HasWord(Unescaped(text), pod.address) || HasWord(text, Dashed(pod.address));
-}
-
-// Returns a text that is equal for the attempts at one piece of work.
-std::string ProgramOf(const Object& pod) {
-  std::string program;
-  for (const auto& [path, value] : pod.fields) {
-    const bool names_program =
-        path.ends_with("].image") || path.ends_with("].command") || path.ends_with("].args");
-    if (IsWithin(path, "spec.containers") && names_program)
-      absl::StrAppend(&program, path, value.text);
-  }
-  return FamilyOfEntry(program);
-}
-
-// Returns a text that is equal for the fields that hold the same for different Pods.
-std::string PlaceOfAddress(const std::string& path) {
-  std::string place = Unescaped(path);
-  for (size_t at; (at = place.find(kAnyPodAddress)) != place.npos;)
-    place.replace(at, place.find('>', at) + 1 - at, "0.0.0.0");
-  return FamilyOfEntry(WithoutNumbers(place));
 }
 
 std::set<Place> PlacesWithAddresses(const Snapshot& state) {
@@ -68,10 +45,58 @@ bool NamesPodOf(const Snapshot& state, const std::string& text) {
   });
 }
 
-PodHistory::PodHistory(const History& history, const protocol::Impact& impact,
-                       SnapshotStore& snapshots)
-    : states_{&snapshots.Get(history[0].request.snapshot)} {
+bool IsLongRunningPod(const Object& object) {
+  return object.kind == "Pod" && object.Text("spec.restartPolicy") == "Always";
+}
+
+std::string ProgramOf(const Object& pod) {
+  std::string program;
+  for (const auto& [path, value] : pod.fields) {
+    const bool names_program =
+        path.ends_with("].image") || path.ends_with("].command") || path.ends_with("].args");
+    if (IsWithin(path, "spec.containers") && names_program)
+      absl::StrAppend(&program, path, value.text);
+  }
+  return FamilyOfEntry(program);
+}
+
+std::string PlaceOfAddress(const std::string& path) {
+  std::string place = Unescaped(path);
+  for (size_t at; (at = place.find(kAnyPodAddress)) != place.npos;)
+    place.replace(at, place.find('>', at) + 1 - at, "0.0.0.0");
+  return FamilyOfEntry(WithoutNumbers(place));
+}
+
+bool IsReadyPod(const Object& object) {
+  return object.kind == "Pod" && !object.is_deleting &&
+         object.Text("status.conditions[Ready].status") == "True";
+}
+
+bool MountsClaimNamed(const Object& pod, const std::string& pattern) {
+  return absl::c_any_of(pod.fields, [&](const auto& field) {
+    return field.first.ends_with(".persistentVolumeClaim.claimName") &&
+           MatchesGlob(pattern, field.second.text);
+  });
+}
+
+bool Life::IsPartOf(const Life& other) const {
+  return this == &other ||
+         absl::c_any_of(owners, [&](const Object* one) { return one->uid == other.last->uid; });
+}
+
+bool Life::HasSucceeded() const {
+  if (last->kind == "Pod") return last->Text("status.phase") == "Succeeded";
+  return last->kind == "Job" && !IsOneOf(last->Text("status.succeeded"), {"", "0"}) &&
+         last->Text("status.conditions[Failed].status") != "True";
+}
+
+PodHistory::PodHistory(const History& history, SnapshotStore& snapshots) {
+  const Segment* failure = ClusterFailureIn(history);
+  const protocol::Impact impact =
+      failure == nullptr ? protocol::Impact() : failure->record->observations.impact();
+  AddState(snapshots.Get(history[0].request.snapshot));
   for (const Segment& segment : history) {
+    if (&segment == failure) fault_begin_ = writes_.size();
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
       if (!write.changed() || write.snapshot().empty()) continue;
@@ -80,38 +105,47 @@ PodHistory::PodHistory(const History& history, const protocol::Impact& impact,
         for (const std::string& path : EntriesOnlyIn(after, *states_.back()))
           creators_[PlaceOfAddress(path)] = &write;
       }
-      states_.push_back(&after);
+      writes_.push_back(&write);
+      AddState(after);
+      if (&segment == failure && i < impact.writes()) fault_begin_ = writes_.size();
+      if (&segment == failure && i < impact.writes_at_end()) fault_end_ = writes_.size();
     }
   }
-  std::map<std::string, size_t> indexes;  // By UID.
-  for (const Snapshot* state : states_) {
-    for (const auto& [subject, object] : state->objects) {
-      if (subject.kind != "Pod") continue;
-      const auto [entry, is_new] = indexes.emplace(object->uid, pods_.size());
-      (is_new ? pods_.emplace_back() : pods_[entry->second]) = object;
-    }
-  }
-  for (const Object* pod : pods_) {
-    if (absl::c_linear_search(impact.pod_uids(), pod->uid)) victims_.push_back(pod);
+  for (Life& life : lives_) {
+    life.is_victim = absl::c_linear_search(impact.pod_uids(), life.last->uid);
+    if (life.last->kind == "Pod") pods_.push_back(&life);
+    if (life.is_victim) victims_.push_back(&life);
   }
 }
 
-const Object* PodHistory::UnfinishedWork() const {
-  for (const Object* victim : victims_) {
-    const auto completes_it = [&](const Object* pod) {
-      return pod->Text("status.phase") == "Succeeded" && ProgramOf(*pod) == ProgramOf(*victim);
-    };
-    if (!IsLongRunningPod(*victim) &&
-        std::none_of(absl::c_find(pods_, victim), pods_.end(), completes_it))
-      return victim;
+void PodHistory::AddState(const Snapshot& state) {
+  const size_t now = states_.size();
+  states_.push_back(&state);
+  std::set<size_t> alive;
+  for (const auto& [subject, object] : state.objects) {
+    const auto [index, is_new] = indexes_.emplace(object->uid, lives_.size());
+    if (is_new) lives_.push_back({.created = now});
+    if (!object->is_deleting) alive.insert(index->second);
+    Life& life = lives_[index->second];
+    if (std::exchange(life.last, object) == object || (object->is_garbage && !is_new)) continue;
+    life.family = object->family;
+    life.lineage = LineageOf(*object);
+    life.owners = state.OwnersOf(*object);
   }
-  return nullptr;
+  for (size_t i = 0; i < lives_.size(); ++i) {
+    if (!lives_[i].deleted && !alive.contains(i)) lives_[i].deleted = now;
+  }
 }
 
-bool PodHistory::NamesOneOf(const std::vector<const Object*>& pods, const Difference& one) const {
+bool PodHistory::Has(const Lineage& lineage) const {
+  return absl::c_any_of(lives_, [&](const Life& life) { return life.lineage == lineage; });
+}
+
+bool PodHistory::NamesOneOf(const std::vector<const Life*>& pods, const Difference& one) const {
   const auto names_pod = [&](const std::string& text) {
     const std::string plain = WithoutNumbers(Unescaped(text));
-    return absl::c_any_of(pods, [&](const Object* pod) {
+    return absl::c_any_of(pods, [&](const Life* life) {
+      const Object* pod = life->last;
       const bool has_address = !pod->address.empty() && HasWord(plain, pod->address);
       return IsLongRunningPod(*pod) &&
              (has_address || HasWord(plain, pod->name) || HasWord(plain, pod->family.name));
@@ -151,7 +185,8 @@ bool PodHistory::IsOwnEntry(const Subject& holder, const std::string& path, cons
 
 Differences PodHistory::StaleAddresses(const Snapshot& expected, const Snapshot& found) const {
   std::vector<const Object*> vanished;
-  for (const Object* pod : pods_) {
+  for (const Life* life : pods_) {
+    const Object* pod = life->last;
     const Object* now = found.FindUid(pod->uid);
     if (IsLongRunningPod(*pod) && (now == nullptr || now->Text("status.phase") == "Failed"))
       vanished.push_back(pod);

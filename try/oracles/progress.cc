@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
-#include "try/faults/action.h"
 #include "try/oracles/errors.h"
 #include "try/oracles/health.h"
 #include "try/oracles/state.h"
@@ -27,27 +26,13 @@ Subject ViolatorOf(const protocol::InvariantResult& violation, const SnapshotSto
   return snapshots.SubjectOf(parts[0], parts.size() > 2 ? parts[1] : "", parts.back());
 }
 
-// `Point` is a WriteRecord or a Converged.
-template <class Point>
-void AddViolations(const Point& point, SnapshotStore& snapshots, Differences& differences) {
-  for (const protocol::InvariantResult& violation : point.violations()) {
-    differences.push_back({.kind = kInvariant,
-                           .object = ViolatorOf(violation, snapshots),
-                           .field = violation.invariant(),
-                           .found = violation.error(),
-                           .step = point.step()});
-  }
-}
-
-// A failing cluster may violate an invariant by itself, for example by taking two Pods down. Only a
-// violation that another writer adds counts before the next convergence point. `previous` may be
-// null.
-bool BeginsViolation(const WriteRecord& write, const WriteRecord* previous) {
-  if (write.by() == WriteRecord::CLUSTER) return false;
-  return absl::c_any_of(write.violations(), [&](const protocol::InvariantResult& one) {
-    const auto is_same = [&](const auto& other) { return other.invariant() == one.invariant(); };
-    return previous == nullptr || absl::c_none_of(previous->violations(), is_same);
-  });
+Difference ViolationAt(int64_t step, const protocol::InvariantResult& violation,
+                       const SnapshotStore& snapshots) {
+  return {.kind = kInvariant,
+          .object = ViolatorOf(violation, snapshots),
+          .field = violation.invariant(),
+          .found = violation.error(),
+          .step = step};
 }
 
 Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_steps_left) {
@@ -68,9 +53,9 @@ Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_
     const std::optional<Problem> step = BlockedStepIn(run.observations);
     add(kBlocked, "", step ? step->text : "");
   }
-  const Problems usual = LastingRefusals(reference.observations);
+  const auto& usual = reference.observations.refused_requests();
   for (const Problem& refusal : LastingRefusals(run.observations)) {
-    const auto is_same = [&](const Problem& other) { return other.request == refusal.request; };
+    const auto is_same = [&](const auto& other) { return other.request() == refusal.request; };
     if (absl::c_none_of(usual, is_same)) add(kRejected, refusal.request, refusal.text);
   }
   return differences;
@@ -141,8 +126,8 @@ std::optional<Difference> CheckNotLate(const Stage& expected, const Stage& stage
 
 }  // namespace
 
-Differences CheckRuns(const History& history, const RunRecord& reference,
-                      SnapshotStore& snapshots) {
+Differences CheckRuns(const History& history, const RunRecord& reference, SnapshotStore& snapshots,
+                      const std::vector<const WriteRecord*>& fault_effects) {
   Differences differences;
   if (!history.back().crashed) {
     const int64_t step = snapshots.Get(history.back().snapshot).steps_done;
@@ -153,19 +138,25 @@ Differences CheckRuns(const History& history, const RunRecord& reference,
       Append(CrashLoopsOfPods(*history.back().record, snapshots), differences);
     for (Difference& one : differences) one.step = step;
   }
-  const bool has_cluster_failed = ClusterFailureIn(history) != nullptr;
-  const WriteRecord* previous = nullptr;
+  std::map<std::string, bool> violated;  // For each such invariant, whether the fault began that.
   for (const Segment& segment : history) {
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
-      if (!has_cluster_failed || BeginsViolation(write, previous))
-        AddViolations(write, snapshots, differences);
-      previous = &write;
+      const std::map<std::string, bool> earlier = std::exchange(violated, {});
+      for (const protocol::InvariantResult& violation : write.violations()) {
+        const std::string& invariant = violation.invariant();
+        violated[invariant] = earlier.contains(invariant)
+                                  ? earlier.at(invariant)
+                                  : absl::c_linear_search(fault_effects, &write);
+        differences.push_back(ViolationAt(write.step(), violation, snapshots));
+        if (violated[invariant]) differences.back().when = {Qualifier::kFaultEffect};
+      }
       CheckNotDeposed(write, snapshots, differences);
     }
     for (size_t i = 0; i < segment.converged; ++i) {
       const protocol::Converged& point = segment.record->converged[i];
-      AddViolations(point, snapshots, differences);
+      for (const protocol::InvariantResult& violation : point.violations())
+        differences.push_back(ViolationAt(point.step(), violation, snapshots));
       if (point.verify_failure().empty()) continue;
       differences.push_back({.kind = kVerify,
                              .object = {Subject::Type::kCluster},
@@ -189,10 +180,9 @@ Differences RecurringIn(const Stage& stage, Difference::Kind kind, const Snapsho
     if (change.paths().empty()) all.push_back({.kind = kind, .object = subject});
     for (const std::string& path : change.paths()) {
       all.push_back({.kind = kind, .object = subject, .field = path});
-      if (object != nullptr && absl::StrContains(ValueAt(*object, path), kTime))
-        all.back().when = {Qualifier::kTimestamp};
-      if (path.starts_with("exec:") || path.starts_with("call:"))
-        all.back().when = {Qualifier::kCommand};
+      const bool is_time = object != nullptr && absl::StrContains(ValueAt(*object, path), kTime);
+      if (is_time || path.starts_with("exec:") || path.starts_with("call:"))
+        all.back().when = {Qualifier::kHeartbeat};
     }
   }
   return all;

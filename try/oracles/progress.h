@@ -10,7 +10,9 @@ namespace try_ {
 
 // Returns the violated invariants and a former leader's writes. Unless the history ends in a crash,
 // it also returns why its last run did not finish, and the rejections that `reference` lacks.
-Differences CheckRuns(const History& history, const RunRecord& reference, SnapshotStore& snapshots);
+// A violation that one of `fault_effects` begins has that qualifier until the cluster converges.
+Differences CheckRuns(const History& history, const RunRecord& reference, SnapshotStore& snapshots,
+                      const std::vector<const WriteRecord*>& fault_effects = {});
 
 // Returns the periodic changes that only one of two converged stages has. Also returns kLate if
 // `stage` took a minute more than twice as long, and no rule accepts the state until then.

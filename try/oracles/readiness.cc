@@ -199,6 +199,7 @@ std::optional<std::string> FailureOf(const ObjectView& object, const ClusterView
 Problem UnmetProblem(const protocol::InvariantResult& result) {
   std::string text = absl::StrCat("expect '", result.invariant(), "' does not hold");
   if (!result.object().empty()) absl::StrAppend(&text, ": ", result.object());
+  if (!result.values().empty()) absl::StrAppend(&text, ": ", result.values());
   if (!result.error().empty()) absl::StrAppend(&text, ": ", result.error());
   return {.kind = Problem::Kind::kUnmet, .text = text};
 }
@@ -231,6 +232,10 @@ std::string ConditionText(const ObjectView& object, const Condition& condition) 
   const size_t first = why.find_first_not_of(": ");
   if (first == std::string::npos) return text;
   return absl::StrCat(text, " (", why.substr(first, why.find_last_not_of(": ") + 1 - first), ")");
+}
+
+bool StatesFailure(const ObjectView& object) {
+  return IsTrueAndCurrent(object, FindCondition(object, "Failed"));
 }
 
 Subject SubjectOf(const ObjectView& object) {

@@ -28,6 +28,14 @@ const protocol::Condition* SuccessConditionOf(const protocol::ObjectView& object
 // observedGeneration, or else that of the status, is set and differs from the object's generation.
 bool StatesSuccess(const protocol::ObjectView& object);
 
+// Returns whether the object has a true condition `Failed`.
+bool StatesFailure(const protocol::ObjectView& object);
+
+// Returns whether the object is a custom resource of the user.
+inline bool IsSample(const protocol::ObjectView& object) {
+  return object.is_given() && object.is_custom();
+}
+
 // Returns a text such as "Ready=False (Creating: waiting for a Pod)".
 std::string ConditionText(const protocol::ObjectView& object, const protocol::Condition& condition);
 

@@ -3,12 +3,15 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "try/oracles/availability.h"
 #include "try/oracles/effects.h"
 #include "try/oracles/outcome.h"
 #include "try/oracles/progress.h"
 #include "try/oracles/readiness.h"
+#include "try/oracles/repair.h"
 #include "try/oracles/state.h"
+#include "try/oracles/unready.h"
 #include "try/state/entries.h"
 #include "try/state/targets.h"
 #include "try/state/text.h"
@@ -30,8 +33,6 @@ const Stage* StageAfter(int64_t step, const Trace& trace) {
   return last;
 }
 
-bool IsSample(const ObjectView& object) { return object.is_given() && object.is_custom(); }
-
 const ObjectView* SameObjectIn(const ClusterView& view, const ObjectView& wanted) {
   for (const ObjectView& object : view.objects()) {
     if (SubjectOf(object) == SubjectOf(wanted)) return &object;
@@ -51,13 +52,45 @@ Subject ServiceNamed(const ServiceView& service) {
   return ObjectNamed("Service", service.namespace_(), service.name());
 }
 
-// A repair may give a group another name, so only the total counts.
-uint32_t ReadyPodCountOf(const ClusterView& view) {
-  uint32_t count = 0;
-  for (const protocol::PodGroup& group : view.pod_groups()) {
-    if (group.group_kind() != "policy/PodDisruptionBudget") count += group.ready();
+// The ready Pods of one owner that can succeed each other.
+struct ReadyPods {
+  int64_t wanted = 0;  // In the reference run.
+  Texts uids = {};     // In the history.
+
+  int64_t surplus() const { return std::ssize(uids) - wanted; }
+};
+
+// By the owner, or else the stem, and the name of the lineage, both as in the reference run.
+using ReadyGroups = std::map<std::pair<Subject, Subject>, ReadyPods>;
+
+ReadyGroups ReadyGroupsOf(const Snapshot& expected, const Snapshot& found) {
+  const auto group_of = [](const Object& pod) {
+    return std::pair(FamilyOf(pod.owner.value_or(pod.stem)), LineageOf(pod).name);
+  };
+  const Succession succession(expected, found);
+  ReadyGroups groups;
+  for (const auto& [subject, pod] : expected.objects) {
+    if (IsReadyPod(*pod)) ++groups[group_of(*pod)].wanted;
   }
-  return count;
+  for (const auto& [subject, pod] : found.objects) {
+    if (!IsReadyPod(*pod)) continue;
+    const auto predecessor = succession.PartnerOf(subject);
+    groups[group_of(predecessor ? *expected.Find(predecessor->object) : *pod)].uids.insert(
+        pod->uid);
+  }
+  return groups;
+}
+
+Differences CheckReadyPods(const ReadyGroups& groups) {
+  Differences differences;
+  for (const auto& [group, pods] : groups) {
+    if (pods.surplus() >= 0) continue;
+    differences.push_back({.kind = kUnrecovered,
+                           .object = group.first,
+                           .field = "keeps too few ready Pods",
+                           .found = absl::StrCat(pods.uids.size(), " instead of ", pods.wanted)});
+  }
+  return differences;
 }
 
 // Returns a difference for each condition and each expectation that holds only in `usual`.
@@ -80,16 +113,17 @@ Differences LostEvidence(const ClusterView& usual, const ClusterView& view, cons
     Difference one = {.kind = kUnrecovered,
                       .object = {Subject::Type::kCluster},
                       .field = "never meets `expect`",
-                      .found = result.invariant()};
+                      .found = result.values().empty() ? result.error() : result.values(),
+                      .expectation = result.invariant()};
     for (const ObjectView& object : view.objects()) {
       if (!IsSample(object) ||
           JoinPath({object.kind(), object.namespace_(), object.name()}) != result.object())
         continue;
       one.object = SubjectOf(object);
-      one.found =
-          absl::StrCat("it has ", DescribeOutcome(object, view, run), "; expected ", one.found);
+      if (one.found.empty()) one.found = "it has " + DescribeOutcome(object, view, run);
     }
-    one.found = OneLine(one.found);
+    one.found = OneLine(
+        absl::StrCat(one.found, one.found.empty() ? "" : ", in ", "'", one.expectation, "'"));
     differences.push_back(one);
   };
   for (int at = 0; at < std::min(usual.final_expectations_size(), view.final_expectations_size());
@@ -101,22 +135,24 @@ Differences LostEvidence(const ClusterView& usual, const ClusterView& view, cons
   return differences;
 }
 
-// Checks that as many Pods are ready as in `usual`, and that each Service leads to as many. A
-// Service for the primary then has neither none nor two.
-Differences CompareServing(const ClusterView& usual, const ClusterView& view) {
-  const uint32_t wanted = ReadyPodCountOf(usual), ready = ReadyPodCountOf(view);
-  if (ready < wanted) {
-    return {{.kind = kUnrecovered,
-             .object = {Subject::Type::kCluster},
-             .field = "keeps too few ready Pods",
-             .found = absl::StrCat(ready, " instead of ", wanted)}};
-  }
+// Checks that each Service leads to as many Pods as in `usual`, apart from surplus Pods, which are
+// extra by themselves. A Service for the primary then has neither none nor two.
+Differences CheckServices(const ClusterView& usual, const ClusterView& view,
+                          const ReadyGroups& groups) {
   Differences differences;
   for (const ServiceView& expected : usual.services()) {
     const ServiceView* service = SameServiceIn(view, expected);
     if (service == nullptr) continue;
     const int surplus = service->pod_uids_size() - expected.pod_uids_size();
-    if (surplus >= 0 && std::cmp_less_equal(surplus, ready - wanted)) continue;
+    int64_t surplus_pods = 0;
+    for (const auto& [group, pods] : groups) {
+      const auto is_selected = [&](const std::string& uid) {
+        return absl::c_linear_search(service->pod_uids(), uid);
+      };
+      if (absl::c_all_of(pods.uids, is_selected))
+        surplus_pods += std::max<int64_t>(pods.surplus(), 0);
+    }
+    if (surplus >= 0 && surplus <= surplus_pods) continue;
     const char* harm = surplus > 0 ? "keeps too many endpoints" : "keeps too few endpoints";
     differences.push_back(
         {.kind = kUnrecovered,
@@ -126,10 +162,6 @@ Differences CompareServing(const ClusterView& usual, const ClusterView& view) {
              absl::StrCat(service->pod_uids_size(), " instead of ", expected.pod_uids_size())});
   }
   return differences;
-}
-
-bool IsReadyPod(const Object& object) {
-  return object.kind == "Pod" && object.Text("status.conditions[Ready].status") == "True";
 }
 
 // Returns the paths of the labels that all ready Pods with alike names have, whatever their values.
@@ -161,60 +193,6 @@ Differences CompareLabels(const Snapshot& expected, const Snapshot& found) {
   return differences;
 }
 
-// Returns what `state` has in the place of a difference: the objects of its kind, or the entries of
-// its family. A repair may choose other names.
-int64_t CountLike(const Difference& one, const Snapshot& state) {
-  if (!IsAboutEntry(one))
-    return absl::c_count_if(state.objects,
-                            [&](const auto& entry) { return entry.first.kind == one.object.kind; });
-  return absl::c_count_if(EntriesIn(state), [&](const std::string& path) {
-    return ParentEntryOf(path) == ParentEntryOf(one.field);
-  });
-}
-
-bool IsCleanup(const Stage& stage) {
-  return stage.view->follows_deletion() && absl::c_none_of(stage.view->objects(), IsSample);
-}
-
-// Returns whether the deletion of the last sample leaves a kind of thing that it usually removes.
-bool IsLeftAfterCleanup(const Difference& one, const Stage& expected) {
-  return one.kind == kExtra && IsCleanup(expected) && CountLike(one, *expected.state) == 0;
-}
-
-// Returns whether a missing or extra object or entry is more than a change of its name.
-bool HasWrongCount(const Difference& one, const Stage& expected, const Stage& stage,
-                   const FaultAction& action) {
-  if (one.object.kind == "Pod")
-    return one.kind == kExtra && ReadyPodCountOf(*stage.view) > ReadyPodCountOf(*expected.view);
-  const bool follows_pods =
-      IsOneOf(one.object.kind,
-              {"Job", "ReplicaSet", "Node", "PersistentVolume", "Endpoints", "EndpointSlice"});
-  if (follows_pods) return false;
-  const int64_t usual = CountLike(one, *expected.state), count = CountLike(one, *stage.state);
-  if (one.kind == kMissing) return count < usual;
-  // A live resource may keep records of a repair. A step that was taken back may leave its work.
-  const bool is_second_entry = IsAboutEntry(one) && usual > 0 && !action.undoes_step;
-  return count > usual && (IsCleanup(expected) || is_second_entry);
-}
-
-// Returns whether a field of a sample's status is a part of its evidence of success.
-bool IsEvidence(const std::string& path, const ObjectView& sample, const ClusterView& view) {
-  if (StatesSuccess(sample) &&
-      path == absl::StrCat("status.conditions[", SuccessConditionOf(sample)->type(), "].status"))
-    return true;
-  return IsWithin(path, "status") &&
-         absl::c_any_of(view.final_expectations(), [&](const auto& one) {
-           return one.holds() && HasWord(one.invariant(), path);
-         });
-}
-
-bool MountsClaimNamed(const Object& pod, const std::string& name) {
-  return absl::c_any_of(pod.fields, [&](const auto& field) {
-    return field.first.ends_with(".persistentVolumeClaim.claimName") &&
-           MatchesGlob(name, field.second.text);
-  });
-}
-
 bool ControllerActsIn(int64_t step, const Segment& segment) {
   return std::any_of(segment.record->writes.begin(),
                      segment.record->writes.begin() + segment.writes,
@@ -224,17 +202,28 @@ bool ControllerActsIn(int64_t step, const Segment& segment) {
                      });
 }
 
-// Returns the texts in the status of an object, each after its path. All numbers but 0
-// are alike.
-Texts StatusTextsOf(const Object* object) {
-  Texts texts;
+// Returns the fields of an object's status as "PATH: VALUE", by a key in which all numbers but 0
+// are alike. `object` may be null.
+std::map<std::string, std::string> StatusTextsOf(const Object* object) {
+  std::map<std::string, std::string> texts;
   if (object == nullptr) return texts;
   for (const auto& [path, value] : object->fields) {
-    const std::string text = FamilyOfEntry(value.text);
     if (IsWithin(path, "status") && !IsOneOf(value.text, {"0", kTime, kRandom}))
-      texts.insert(absl::StrCat(GenericPath(path), "=", text));
+      texts[GenericPath(path) + "=" + FamilyOfEntry(value.text)] = path + ": " + value.text;
   }
   return texts;
+}
+
+// Returns whether a difference can follow from a step that has ended early. The loss of earlier
+// work cannot, and neither can a leak.
+bool FollowsFromFailure(const Difference& one, const Stage& failed, bool is_cleanup) {
+  if (one.kind == kMissing || one.kind == kDeleted) {
+    if (IsAboutEntry(one)) return !EntriesIn(*failed.before).contains(one.field);
+    return failed.before->Find(one.object) == nullptr;
+  }
+  if (one.kind == kExtra) return !is_cleanup;
+  return absl::c_linear_search(std::array{kUnrecovered, kField, kKept, kOmitted, kBlocked, kVerify},
+                               one.kind);
 }
 
 }  // namespace
@@ -249,37 +238,62 @@ Recovery::Recovery(const History& history, const Trace& trace, const RunRecord& 
       failure_(*ClusterFailureIn(history)),
       fault_(*ClusterFaultIn(failure_.request.fault)),
       impact_(failure_.record->observations.impact()),
-      pods_(history, impact_, snapshots),
-      reports_failure_(ReportsFailure()) {}
+      pods_(history, snapshots),
+      usual_pods_({WholeRun({.snapshot = history[0].request.snapshot}, reference)}, snapshots) {
+  ReadFailureReport();
+}
 
-// No word means "failed" to Stopgap. A status reports the failure of one-off work if it has a text
-// that it never has in the reference run. A status that stays "Running" has none.
-bool Recovery::ReportsFailure() const {
-  const Stage* stage = StageAfter(StepOf(fault_), trace_);
-  if (stage == nullptr || pods_.UnfinishedWork() == nullptr || ActionOf(fault_).undoes_step)
-    return false;
+// Returns how many Pods like `victim` succeed in `run` up to the end of the fault's step. A retry
+// under a name that the reference run lacks counts if it has the same program.
+int64_t Recovery::SuccessesLike(const Life& victim, const PodHistory& run) const {
+  return absl::c_count_if(run.lives(), [&](const Life& pod) {
+    if (pod.last->kind != "Pod" || !pod.HasSucceeded() ||
+        run.states()[pod.created]->steps_done > StepOf(fault_))
+      return false;
+    return pod.lineage == victim.lineage ||
+           (!usual_pods_.Has(pod.lineage) && ProgramOf(*pod.last) == ProgramOf(*victim.last));
+  });
+}
+
+// Returns whether the victim's work succeeds only in the reference run.
+bool Recovery::IsUnfinished(const Life& victim) const {
+  return !victim.HasSucceeded() &&
+         SuccessesLike(victim, pods_) < SuccessesLike(victim, usual_pods_);
+}
+
+// Sets `states_failure_` and `new_status_`, if the fault has ended one-off work for good.
+void Recovery::ReadFailureReport() {
+  const Stage *stage = StageAfter(StepOf(fault_), trace_),
+              *usual = StageAfter(StepOf(fault_), usual_);
+  const bool ends_work = absl::c_any_of(pods_.victims(), [&](const Life* pod) {
+    return !IsLongRunningPod(*pod->last) && (IsUnfinished(*pod) || SuccessesLike(*pod, pods_) == 0);
+  });
+  if (stage == nullptr || usual == nullptr || !ends_work || ActionOf(fault_).undoes_step) return;
   for (const ObjectView& sample : stage->view->objects()) {
-    if (!IsSample(sample)) continue;
-    Texts news = StatusTextsOf(stage->state->Find(SubjectOf(sample)));
-    for (const WriteRecord& write : reference_.writes) {
-      if (write.kind() != sample.kind() || write.snapshot().empty()) continue;
-      for (const std::string& text :
-           StatusTextsOf(snapshots_.Get(write.snapshot()).Find(SubjectOf(sample))))
-        news.erase(text);
+    const ObjectView* without_fault = SameObjectIn(*usual->view, sample);
+    if (!IsSample(sample) || (without_fault != nullptr && StatesFailure(*without_fault))) continue;
+    states_failure_ |= StatesFailure(sample);
+    auto texts = StatusTextsOf(stage->state->Find(SubjectOf(sample)));
+    for (const Snapshot* state : usual_pods_.states()) {
+      for (const auto& [key, text] : StatusTextsOf(state->Find(SubjectOf(sample))))
+        texts.erase(key);
     }
-    if (!news.empty()) return true;
+    for (const auto& [key, text] : texts) new_status_.push_back(text);
   }
-  return false;
 }
 
-const Snapshot& Recovery::StateBeforeFault() const {
-  return snapshots_.Get(StateBefore(failure_, std::min<size_t>(impact_.writes(), failure_.writes)));
-}
-
-Differences Recovery::Qualified(Differences differences) const {
+Differences Recovery::Qualified(Differences differences, bool is_cleanup) const {
   for (Difference& one : differences) {
     if (one.kind == kUnrecovered) one.expected = ActionOf(fault_).aftermath;
-    if (reports_failure_) one.when.insert(Qualifier::kReportedFailure);
+    const bool may_report_failure = states_failure_ || !new_status_.empty();
+    if (may_report_failure &&
+        FollowsFromFailure(one, *StageAfter(StepOf(fault_), trace_), is_cleanup)) {
+      one.when.insert(states_failure_ ? Qualifier::kReportedFailure : Qualifier::kUnclear);
+      if (one.kind == kUnrecovered && !states_failure_)
+        one.found =
+            OneLine(absl::StrCat(one.found, "; no condition is Failed, but only this run has ",
+                                 absl::StrJoin(new_status_, ", ")));
+    }
     // A stub's files outlast its Pods, so a check of their data still counts.
     const bool checks_stub = one.kind != kRepeated && reference_.observations.real_images().empty();
     if (impact_.loses_all_copies() && !checks_stub) one.when.insert(Qualifier::kNoCopy);
@@ -288,7 +302,7 @@ Differences Recovery::Qualified(Differences differences) const {
 }
 
 Differences Recovery::CheckEvents() const {
-  Differences differences = CheckRuns(history_, reference_, snapshots_);
+  Differences differences = CheckRuns(history_, reference_, snapshots_, EffectsOfFault(pods_));
   if (ActionOf(fault_).removes_inputs) {  // A controller that cannot run finishes no deletion.
     std::erase_if(differences, [](const Difference& one) {
       return one.kind != kCrashLoop && one.kind != kNoConvergence;
@@ -296,33 +310,34 @@ Differences Recovery::CheckEvents() const {
     return differences;
   }
   Append(CheckAvailability(history_, reference_, snapshots_), differences);
-  Append(CheckWithoutNode(), differences);
-  return Qualified(std::move(differences));
+  for (Difference one : CheckBeforeRecovery()) {
+    one.step = StepOf(fault_);
+    differences.push_back(std::move(one));
+  }
+  return Qualified(std::move(differences), /*is_cleanup=*/false);
 }
 
-// Returns the lost Pods that the controller itself could have replaced while their node was away:
-// the successor needs neither the name nor a volume of the lost Pod. `after` follows the node's
-// return.
-Differences Recovery::CheckReplacements(const Snapshot& after) const {
+Differences Recovery::CheckBeforeRecovery() const {
+  const FaultAction& action = ActionOf(fault_);
+  const Stage* step = StageAfter(StepOf(fault_) + (action.undoes_step ? 1 : 0), usual_);
+  if (step == nullptr) return {};
+  if (action.stops_pod) return impact_.has_idle_view() ? CheckWithoutNode(*step) : Differences();
   Differences differences;
-  for (const Object* pod : pods_.victims()) {
-    const bool keeps_name = absl::c_any_of(after.objects, [&](const auto& entry) {
-      return entry.first.kind == "Pod" && entry.second->name == pod->name;
-    });
-    if (keeps_name || MountsClaimNamed(*pod, "*")) return {};  // That explains the missing Pod.
-    if (pod->owner && ManagesPods(pod->owner->kind)) continue;
-    differences.push_back({.kind = kNoFailover, .object = pod->family, .field = "is not replaced"});
-  }
+  if (action.fails_probes) differences = CheckHealthyPodsStay(pods_, usual_pods_, *step);
+  if (impact_.has_idle_view()) Append(CheckVictimsAreReplaced(pods_, *step), differences);
+  if (pods_.fault_end()) Append(CheckSuccessWaits(pods_, *step), differences);
   return differences;
 }
 
 // The Pods of the lost node are deleted when it returns. A Pod that was ready all along, and that
 // takes over only then, could have taken over before.
-Differences Recovery::CheckWithoutNode() const {
-  const Stage *usual = StageAfter(StepOf(fault_), usual_),
-              *after = StageAfter(StepOf(fault_), trace_);
-  if (!impact_.has_view_without_node() || usual == nullptr || after == nullptr) return {};
-  const ClusterView& during = impact_.view_without_node();
+Differences Recovery::CheckWithoutNode(const Stage& usual) const {
+  const Stage* after = StageAfter(StepOf(fault_), trace_);
+  // Nobody knows the result of one-off work on that node, so the step cannot go on.
+  const bool awaits_work = absl::c_any_of(
+      pods_.victims(), [&](const Life* pod) { return !IsLongRunningPod(*pod->last); });
+  if (after == nullptr || awaits_work) return {};
+  const ClusterView& during = impact_.idle_view();
   Differences differences;
   for (const ServiceView& service : during.services()) {
     const ServiceView* later = SameServiceIn(*after->view, service);
@@ -339,9 +354,10 @@ Differences Recovery::CheckWithoutNode() const {
              TitleOf(snapshots_.SubjectOf("Pod", successor->namespace_(), successor->name())),
              " is ready, but takes over only when the lost Pod is gone")});
   }
-  if (ReadyPodCountOf(during) >= ReadyPodCountOf(*usual->view)) {
-    const Differences lasting = LostEvidence(*usual->view, *after->view, *failure_.record);
-    for (const Difference& one : LostEvidence(*usual->view, during, *failure_.record)) {
+  if (CheckReadyPods(ReadyGroupsOf(*usual.state, *pods_.states()[pods_.fault_end().value()]))
+          .empty()) {
+    const Differences lasting = LostEvidence(*usual.view, *after->view, *failure_.record);
+    for (const Difference& one : LostEvidence(*usual.view, during, *failure_.record)) {
       // An expectation about all Pods may be false for the lost one.
       if (one.object.type != Subject::Type::kObject || FindAlike(lasting, one) != nullptr) continue;
       differences.push_back({.kind = kNoFailover,
@@ -350,80 +366,59 @@ Differences Recovery::CheckWithoutNode() const {
                              .found = "all wanted Pods are ready; " + one.found});
     }
   }
-  if (ReadyPodCountOf(during) < ReadyPodCountOf(*usual->view))
-    Append(CheckReplacements(*after->state), differences);
-  for (Difference& one : differences) one.step = StepOf(fault_);
   return differences;
 }
 
-// Returns whether the fault has hit the Pod of a claim, and another member has kept its own claim.
-bool Recovery::HasOtherCopy(const Subject& claim, const Stage& stage) const {
-  const Snapshot& before = StateBeforeFault();
-  const Object* lost = before.Find(claim);
-  const auto mounts_it = [&](const Object* pod) { return MountsClaimNamed(*pod, claim.name); };
-  if (lost == nullptr || absl::c_none_of(pods_.victims(), mounts_it)) return false;
-  return absl::c_any_of(before.objects, [&](const auto& entry) {
-    const Object* kept =
-        entry.second->stem == lost->stem ? stage.state->FindUid(entry.second->uid) : nullptr;
-    return kept != nullptr && !kept->is_deleting;
-  });
+// Returns the reference run's stage for the step that the fault takes back in `stage`, or null.
+const Stage* Recovery::StepUndoneIn(const Stage& stage) const {
+  const bool is_undone = ActionOf(fault_).undoes_step && stage.last == StepOf(fault_);
+  return is_undone ? StageAfter(stage.last + 1, usual_) : nullptr;
 }
 
-// Checks that no data is lost, and that no work is repeated.
+// Checks that no data is lost, and that no work is repeated or left out.
 Differences Recovery::CheckEffects(Stage expected, const Stage& stage) const {
-  const Stage* undone = ActionOf(fault_).undoes_step && stage.last == StepOf(fault_)
-                            ? StageAfter(stage.last + 1, usual_)
-                            : nullptr;
-  for (const auto& [effect, tally] :
-       undone != nullptr ? undone->effects : decltype(stage.effects)()) {
-    expected.effects[effect].all += 2 * tally.all;
-    expected.effects[effect].established += tally.established;
-  }
-  // One-off work whose Pod the fault has hit may be retried, also under another name.
-  const bool hits_one_off_work = absl::c_any_of(pods_.victims(), [](const Object* pod) {
-    return pod->Text("spec.restartPolicy") != "Always" && pod->Text("status.phase") != "Succeeded";
-  });
-  const bool victims_keep_data = absl::c_any_of(
-      pods_.victims(), [](const Object* pod) { return MountsClaimNamed(*pod, "*"); });
-  Differences differences;
-  for (Difference one : CompareEffects(expected, stage, trace_, /*is_upgrade=*/false)) {
-    const bool is_object = one.object.type == Subject::Type::kObject;
-    const bool is_retry =
-        one.kind == kRepeated && is_object && hits_one_off_work && stage.last == StepOf(fault_);
-    if ((one.kind == kKept && one.field != "spec.template") || one.kind == kOmitted || is_retry)
-      continue;
-    if (one.object.kind == "PersistentVolumeClaim") {
-      if (HasOtherCopy(one.object, stage)) one.when.insert(Qualifier::kOtherCopy);
-    } else if (is_object && one.kind == kRepeated) {
-      if (pods_.NamesVictim(one))
-        one.when.insert(victims_keep_data ? Qualifier::kKeptData : Qualifier::kNamesPod);
-    } else if (is_object || one.object == ExternalState()) {
-      if (pods_.NamesPod(one)) one.when.insert(Qualifier::kNamesPod);
-    } else if (!victims_keep_data && NamesPodOf(*stage.state, TitleOf(one.object))) {
-      one.when.insert(Qualifier::kNamesPod);  // An `at-most-once` command, whose result is gone.
+  Differences differences = CompareEffects(expected, stage, trace_, /*is_upgrade=*/false);
+  if (const Stage* undone = StepUndoneIn(stage)) {  // Its effects may occur in both directions.
+    for (const auto& [effect, tally] : undone->effects) {
+      expected.effects[effect].all += 2 * tally.all;
+      expected.effects[effect].established += tally.established;
     }
-    differences.push_back(std::move(one));
+    const Differences beyond = CompareEffects(expected, stage, trace_, /*is_upgrade=*/false);
+    for (Difference& one : differences) {
+      const Difference* same = FindAlike(beyond, one);
+      if (same != nullptr) {
+        one = *same;
+      } else {
+        one.when.insert(Qualifier::kFaultEffect);
+      }
+    }
   }
+  const Repair repair(pods_, usual_pods_, expected, stage);
+  for (Difference& one : differences) repair.QualifyEffect(one);
   return differences;
 }
 
-// Checks that no deletion is stuck, that nothing lacks a replacement, and that nothing is leaked.
+// Checks that no deletion is stuck, that nothing lacks a successor, and that nothing is leaked.
 Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) const {
-  const bool has_sample = absl::c_any_of(expected.view->objects(), IsSample);
-  Differences differences;
-  for (Difference one : CompareStates(*expected.state, *stage.state)) {
-    if (ActionOf(fault_).removes_inputs) {
+  Differences differences = CompareStates(*expected.state, *stage.state);
+  if (ActionOf(fault_).removes_inputs) {
+    const bool has_sample = absl::c_any_of(expected.view->objects(), IsSample);
+    std::erase_if(differences, [&](const Difference& one) {
       const bool may_be_in_use = has_sample && expected.state->Find(one.object) != nullptr;
-      if (one.kind == kTerminating && !may_be_in_use) differences.push_back(one);
-      continue;
-    }
-    if (one.kind == kTerminating) differences.push_back(one);
-    if (one.kind != kMissing && one.kind != kExtra) continue;
-    if (IsLeftAfterCleanup(one, expected) && !IsAboutEntry(one)) {
-      differences.push_back(std::move(one));
-    } else if (HasWrongCount(one, expected, stage, ActionOf(fault_))) {
-      if (pods_.NamesPod(one)) one.when.insert(Qualifier::kNamesPod);
-      differences.push_back(std::move(one));
+      return one.kind != kTerminating || may_be_in_use;
+    });
+    return differences;
+  }
+  std::erase_if(differences, [](const Difference& one) {
+    return one.kind != kTerminating && one.kind != kMissing && one.kind != kExtra;
+  });
+  Repair(pods_, usual_pods_, expected, stage).QualifyExistence(differences);
+  if (const Stage* undone = StepUndoneIn(stage)) {  // Its work may remain.
+    const Differences beyond = CompareStates(*undone->state, *stage.state);
+    for (Difference& one : differences) {
+      if (one.kind != kExtra) continue;
+      one.when.insert(FindAlike(beyond, one) == nullptr ? Qualifier::kFaultEffect
+                                                        : Qualifier::kUnclear);
     }
   }
   return differences;
@@ -464,12 +459,13 @@ Differences Recovery::CheckStepIsDone(const Stage& expected, const Stage& stage)
 // Checks that a sample does not go on to claim success for work that has never succeeded. A sample
 // that claimed success before the fault has not waited for that work.
 Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage) const {
-  const Object* pod = pods_.UnfinishedWork();
-  if (pod == nullptr || ActionOf(fault_).undoes_step ||
+  const auto pod =
+      absl::c_find_if(pods_.victims(), [&](const Life* one) { return IsUnfinished(*one); });
+  if (pod == pods_.victims().end() || ActionOf(fault_).undoes_step ||
       &stage != StageAfter(StepOf(fault_), trace_))
     return {};
   if (!LostEvidence(*expected.view, *stage.view, *history_.back().record).empty()) return {};
-  const Snapshot& before = StateBeforeFault();
+  const Snapshot& before = *pods_.states()[pods_.fault_begin()];
   for (const ObjectView& sample : stage.view->objects()) {
     if (!IsSample(sample)) continue;
     const Object *old = before.Find(SubjectOf(sample)), *now = stage.state->Find(SubjectOf(sample));
@@ -483,7 +479,7 @@ Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage)
              .object = SubjectOf(sample),
              .field = "falsely reports success",
              .expected = ActionOf(fault_).aftermath,
-             .found = TitleOf(pod->family) + " never succeeds"}};
+             .found = TitleOf((*pod)->family) + " never succeeds"}};
   }
   return {};
 }
@@ -491,10 +487,9 @@ Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage)
 // The old Pods of a Deployment keep the sample ready, even if the controller ignores the rollback.
 Differences Recovery::CheckRollback(const Stage& stage) const {
   if (!ActionOf(fault_).undoes_step) return {};
-  for (const Object* victim : pods_.victims()) {
-    const Object* pod = stage.state->FindUid(victim->uid);
-    const bool is_broken =
-        pod != nullptr && pod->Text("spec.restartPolicy") == "Always" && !IsReadyPod(*pod);
+  for (const Life* victim : pods_.victims()) {
+    const Object* pod = stage.state->FindUid(victim->last->uid);
+    const bool is_broken = pod != nullptr && IsLongRunningPod(*pod) && !IsReadyPod(*pod);
     if (is_broken)
       return {{.kind = kUnrecovered, .object = pod->family, .field = "keeps the broken revision"}};
   }
@@ -509,19 +504,17 @@ Differences Recovery::CheckStage(const Stage& expected, const Stage& stage) cons
   if (has_converged) {
     Append(CheckStepIsDone(expected, stage), differences);
     Append(LostEvidence(*expected.view, *stage.view, *history_.back().record), differences);
-    Append(CompareServing(*expected.view, *stage.view), differences);
+    const ReadyGroups groups = ReadyGroupsOf(*expected.state, *stage.state);
+    Append(CheckReadyPods(groups), differences);
+    Append(CheckServices(*expected.view, *stage.view, groups), differences);
     Append(CompareLabels(*expected.state, *stage.state), differences);
     Append(CheckRollback(stage), differences);
     Append(CheckObjects(expected, stage), differences);
     Append(pods_.StaleAddresses(*expected.state, *stage.state), differences);
   }
-  differences = Qualified(std::move(differences));
-  if (!has_converged) return differences;
-  // A reported failure excuses neither a leak nor a claim of success beside it.
-  for (Difference& one : differences) {
-    if (one.kind == kExtra && IsCleanup(expected)) one.when.erase(Qualifier::kReportedFailure);
-  }
-  Append(CheckFailedWork(expected, stage), differences);
+  differences = Qualified(std::move(differences), has_converged && IsCleanup(expected));
+  // No report of a failure qualifies a claim of success beside it.
+  if (has_converged) Append(CheckFailedWork(expected, stage), differences);
   return differences;
 }
 

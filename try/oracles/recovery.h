@@ -19,24 +19,25 @@ class Recovery {
            const Trace& usual, SnapshotStore& snapshots);
 
   // Checks what belongs to no convergence point: the end of the run, the invariants, `verify`, the
-  // availability, and the state before the return of a lost node.
+  // availability, and the time before the fault ends.
   Differences CheckEvents() const;
 
   // Checks a stage of the history against the same step of a run without faults.
   Differences CheckStage(const Stage& expected, const Stage& stage) const;
 
  private:
-  Differences CheckWithoutNode() const;
-  Differences CheckReplacements(const Snapshot& after) const;
+  Differences CheckBeforeRecovery() const;
+  Differences CheckWithoutNode(const Stage& usual) const;
   Differences CheckEffects(Stage expected, const Stage& stage) const;
   Differences CheckObjects(const Stage& expected, const Stage& stage) const;
   Differences CheckStepIsDone(const Stage& expected, const Stage& stage) const;
   Differences CheckFailedWork(const Stage& expected, const Stage& stage) const;
   Differences CheckRollback(const Stage& stage) const;
-  const Snapshot& StateBeforeFault() const;
-  bool ReportsFailure() const;
-  bool HasOtherCopy(const Subject& claim, const Stage& stage) const;
-  Differences Qualified(Differences differences) const;
+  const Stage* StepUndoneIn(const Stage& stage) const;
+  int64_t SuccessesLike(const Life& victim, const PodHistory& run) const;
+  bool IsUnfinished(const Life& victim) const;
+  void ReadFailureReport();
+  Differences Qualified(Differences differences, bool is_cleanup) const;
 
   const History& history_;
   const Trace& trace_;
@@ -46,8 +47,9 @@ class Recovery {
   const Segment& failure_;
   const Fault& fault_;
   const protocol::Impact& impact_;
-  const PodHistory pods_;
-  const bool reports_failure_;
+  const PodHistory pods_, usual_pods_;
+  bool states_failure_ = false;          // Whether a sample has the condition Failed.
+  std::vector<std::string> new_status_;  // The samples' fields that the reference run never has.
 };
 
 }  // namespace try_

@@ -56,17 +56,20 @@ bool Matches(const config::Match& match, const Difference& one, const Circumstan
 
 Action ActionOf(const config::Rule& rule) {
   if (rule.action() == "ignore") return Action::kIgnore;
-  if (rule.action() == "note") return Action::kNote;
   if (rule.action() == "warn") return Action::kWarn;
   STOPGAP_CHECK(rule.action() == "fail", "a rule has the unknown action " + rule.action());
   return Action::kFail;
 }
 
-Rules::Rules(std::vector<config::Rule> own) : rules_(std::move(own)), own_(rules_.size()) {
+std::vector<config::Rule> DefaultRules() {
   const absl::StatusOr<config::File> defaults =
       config::ParseFile(kDefaultRules, "default_rules.yaml");
   STOPGAP_CHECK(defaults.ok(), std::string(defaults.status().message()));
-  rules_.insert(rules_.end(), defaults->campaign.rules().begin(), defaults->campaign.rules().end());
+  return {defaults->campaign.rules().begin(), defaults->campaign.rules().end()};
+}
+
+Rules::Rules(std::vector<config::Rule> own) : rules_(std::move(own)), own_(rules_.size()) {
+  absl::c_move(DefaultRules(), std::back_inserter(rules_));
 }
 
 bool Rules::Apply(Difference& difference, const Circumstances& circumstances,
@@ -81,22 +84,11 @@ bool Rules::Apply(Difference& difference, const Circumstances& circumstances,
                           Matches(rules_[same].match(), difference, circumstances);
       if (agrees) used.insert(same);
     }
-    if (action == Action::kWarn) {
-      difference.severity = Severity::kWarning;
-      difference.reason = rules_[i].reason();
-    }
+    if (action == Action::kWarn) difference.severity = Severity::kWarning;
+    if (action != Action::kFail) difference.reason = rules_[i].reason();
     return action == Action::kWarn || action == Action::kFail;
   }
   return true;
-}
-
-std::optional<std::string> Rules::NoteFor(const Difference& difference,
-                                          const Circumstances& circumstances) const {
-  const auto rule = absl::c_find_if(rules_, [&](const config::Rule& one) {
-    return Matches(one.match(), difference, circumstances);
-  });
-  if (rule == rules_.end() || ActionOf(*rule) != Action::kNote) return std::nullopt;
-  return rule->reason();
 }
 
 bool Rules::Fails(Difference difference, const Circumstances& circumstances) const {

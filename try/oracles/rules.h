@@ -5,7 +5,6 @@
 #define TRY_ORACLES_RULES_H_
 
 #include <cstdint>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,7 +22,7 @@ struct Circumstances {
   std::set<std::string> ids = {};  // Of the run's roots. They are known only after the other rules.
 };
 
-enum class Action : uint8_t { kIgnore, kNote, kWarn, kFail };
+enum class Action : uint8_t { kIgnore, kWarn, kFail };
 
 // Returns the action of a rule that has been validated.
 Action ActionOf(const config::Rule& rule);
@@ -36,19 +35,19 @@ inline bool IsForKnownBug(const config::Rule& rule) {
 // Returns whether the difference fits each key of `match`.
 bool Matches(const config::Match& match, const Difference& one, const Circumstances& around);
 
+// Returns the rules of default_rules.yaml.
+std::vector<config::Rule> DefaultRules();
+
 class Rules {
  public:
   // The default rules follow `own`.
   explicit Rules(std::vector<config::Rule> own = {});
 
-  // Sets the severity of `difference`, and returns false if it is no finding. If one of the own
-  // rules decides, adds its index to `used`, and those of the later ones that would do the same.
+  // Sets the severity and the reason of `difference`, and returns false if it is no finding. If one
+  // of the own rules decides, adds its index to `used`, and those of the later ones that would do
+  // the same.
   bool Apply(Difference& difference, const Circumstances& circumstances,
              std::set<size_t>& used) const;
-
-  // Returns the reason of the rule that decides, if its action is to print that.
-  std::optional<std::string> NoteFor(const Difference& difference,
-                                     const Circumstances& circumstances) const;
 
   // Returns whether the difference is an error.
   bool Fails(Difference difference, const Circumstances& circumstances) const;

@@ -73,11 +73,9 @@ Changes ChangesBetween(const Snapshot& before, const Snapshot& after,
 }
 
 bool HasStartedPod(const Object& object, const Snapshot& state) {
-  return absl::c_any_of(state.objects, [&](const auto& entry) {
-    const Object& pod = *entry.second;
-    if (pod.kind != "Pod" || pod.address.empty()) return false;
-    return &pod == &object || (pod.owner && state.Find(*pod.owner) == &object);
-  });
+  if (object.kind == "Pod") return !object.address.empty();
+  return absl::c_any_of(state.WithDependents(object),
+                        [](const Object* one) { return one->kind == "Pod"; });
 }
 
 void CountChange(const Tracer::Change& change, const Snapshot& established, Stage& stage) {

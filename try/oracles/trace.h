@@ -50,7 +50,7 @@ struct Effect {
 struct Tally {
   int64_t all = 0, established = 0;
   Subject last = {};      // The last object or command.
-  bool had_pods = false;  // Whether a deleted object was a Pod that had started, or owned one.
+  bool had_pods = false;  // Whether a deleted object was a Pod that had started, or owned a Pod.
 };
 
 // The part of a history from a workload step to a convergence point. It covers several steps if

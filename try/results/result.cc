@@ -74,6 +74,7 @@ reports::CauseReport SummaryOf(Search& search, const Cause& cause) {
   const auto lead = differences.begin() + static_cast<std::ptrdiff_t>(run.lead.index);
   std::rotate(differences.begin(), lead, lead + 1);
   report.set_title(TitleOf(differences[0]));
+  report.set_actual(ActualOf(differences[0]));
   report.set_severity(cause.IsBug() ? reports::CauseReport::error : reports::CauseReport::warning);
   report.set_property(NameOf(OracleOf(differences[0])));
   report.set_expected(RequirementOf(OracleOf(differences[0])));
@@ -91,8 +92,8 @@ reports::CauseReport SummaryOf(Search& search, const Cause& cause) {
   const bool has_waited_a_horizon =
       search.opened().virtual_clock() && search.reference().horizon_ms == 0;
   if (cause.IsBug() && OracleOf(differences[0]) == OracleKind::kState && has_waited_a_horizon) {
-    absl::StrAppend(report.mutable_differences(0)->mutable_text(),
-                    "; not repaired within the horizon of ", search.campaign().horizon());
+    absl::StrAppend(report.mutable_actual(), "; not repaired within the horizon of ",
+                    search.campaign().horizon());
   }
   for (const std::string& fault : FaultsIn(run.history)) report.add_injected_faults(fault);
   AddPlaces(run, search, report);
@@ -131,6 +132,7 @@ void AddTriggers(Search& search, const Cause& cause, const Environment& redactor
     schedule::Trigger trigger =
         TriggerOf(ScheduleOf(run.history, search.snapshots()), search.campaign());
     trigger.set_faults(redactor.Redact(Describe(run.history)));
+    trigger.set_harm(search.HarmIdOf(run.Leading()));
     HideSecrets(redactor, *trigger.mutable_runs());
     reports::ShardFinding::Trigger& added = *finding.add_triggers();
     added.set_key(TriggerKeyOf(run, search.campaign(), redactor));
@@ -289,7 +291,6 @@ void AddNotes(Search& search, reports::Result& result) {
     result.add_notes(absl::StrCat("the controller changes nothing after step ", step, " (",
                                   config::LabelOf(steps.at(step - 1)), ")"));
   }
-  for (const std::string& note : search.oracle().notes()) result.add_notes(note);
   for (const auto& [command, times] : search.oracle().repeated()) {
     result.add_notes(absl::StrCat("command ran up to ", times, " times: ", TitleOf(command)));
   }
@@ -392,6 +393,18 @@ void AddRules(const Search& search, reports::Result& result) {
   }
 }
 
+void AddForgiven(const Search& search, reports::Result& result) {
+  std::map<std::string, uint64_t> runs;
+  for (const RunResult& run : search.results()) {
+    for (const std::string& reason : run.forgiven) ++runs[reason];
+  }
+  for (const auto& [reason, count] : runs) {
+    reports::Figure& figure = *result.mutable_campaign()->add_forgiven();
+    figure.set_name(reason);
+    figure.set_value(count);
+  }
+}
+
 // Reports the unusable samples, which the verdict does not cover.
 void AddSkipped(const Search& search, reports::Result& result) {
   size_t count = 0;
@@ -453,6 +466,7 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   AddRestrictions(search, result);
   AddSkipped(search, result);
   AddRules(search, result);
+  AddForgiven(search, result);
   if (search.late_write()) AddLateWrite(*search.late_write(), result);
   return result;
 }

@@ -255,7 +255,8 @@ void AddFindingToSchedule(reports::CauseReport& finding) {
 
   google::protobuf::FieldMask description;
   FieldMaskUtil::FromString(
-      "title,id,severity,property,expected,differences,injected_faults,faults,logged_error,where",
+      "title,id,severity,property,expected,actual,differences,injected_faults,faults,"
+      "logged_error,where",
       &description);
   schedule.clear_finding();
   FieldMaskUtil::MergeMessageTo(finding, description, {}, schedule.mutable_finding());

@@ -40,8 +40,7 @@ std::string BugText(const reports::CauseReport& bug) {
   std::string text = absl::StrCat("BUG ", bug.number(), "  ", bug.title(), "\n");
   if (!bug.differences().empty()) {
     const int more = bug.differences_size() - 1;
-    text += Row("actual", bug.differences(0).text() +
-                              (more == 0 ? "" : "; " + Plural(more, "more difference")));
+    text += Row("actual", bug.actual() + (more == 0 ? "" : "; " + Plural(more, "more difference")));
   }
   text +=
       Row("faults",
@@ -101,7 +100,8 @@ std::string FindingsText(const Result& result) {
   std::string text;
   for (const reports::CauseReport& bug : result.causes()) text += BugText(bug) + "\n";
   for (int at = 0; at < std::min(result.warnings_size(), kWarningsMax); ++at)
-    absl::StrAppend(&text, "WARNING ", at + 1, "  ", result.warnings(at).title(), "\n");
+    absl::StrAppend(&text, "WARNING ", at + 1, "  ", result.warnings(at).title(), "\n",
+                    Row("actual", result.warnings(at).actual()));
   if (result.warnings_size() > kWarningsMax)
     absl::StrAppend(&text, "and ", Plural(result.warnings_size() - kWarningsMax, "more warning"),
                     "\n");
@@ -133,6 +133,9 @@ std::string TriggersText(const Result& result, const std::string& config) {
                       "\n");
     } else if (reasons.contains(TriggerReport::undecided)) {
       absl::StrAppend(&text, file, " has no verdict for ", share(TriggerReport::undecided));
+    } else if (reasons.contains(TriggerReport::fails_otherwise)) {
+      absl::StrAppend(&text, file, ": the saved finding is gone, but another one shows with ",
+                      share(TriggerReport::fails_otherwise));
     } else if (!reasons.contains(TriggerReport::skipped)) {
       ++gone;
       passed += reasons.size();
@@ -167,7 +170,7 @@ std::string WorkloadsText(const std::vector<Result>& workloads) {
 }
 
 std::string OmissionsText(const std::vector<Result>& workloads) {
-  size_t runs = 0;
+  size_t runs = 0, forgiven = 0;
   std::set<std::string> masked, notes;
   for (const Result& workload : workloads) {
     const reports::CampaignReport& campaign = workload.campaign();
@@ -175,14 +178,16 @@ std::string OmissionsText(const std::vector<Result>& workloads) {
     runs += absl::c_count_if(workload.checks(), [](const auto& check) { return check.untested(); });
     for (const reports::MaskedField& one : workload.masked_fields())
       masked.insert(one.object() + " " + one.field());
+    for (const reports::Figure& rule : campaign.forgiven()) forgiven += rule.value();
     notes.insert(workload.notes().begin(), workload.notes().end());
     notes.insert(campaign.unplanned().begin(), campaign.unplanned().end());
   }
-  if (runs == 0 && masked.empty() && notes.empty()) return "";
+  if (runs == 0 && forgiven == 0 && masked.empty() && notes.empty()) return "";
   return MissingFeaturesText(notes) +
          absl::StrCat("skipped: ", Plural(CountUnplannedKinds(workloads), "kind"), " of fault, ",
                       Plural(runs, "planned run"), "; masked: ", Plural(masked.size(), "field"),
-                      "; ", Plural(notes.size(), "note"), "\n");
+                      forgiven == 0 ? "" : "; forgiven: " + Plural(forgiven, "case"), "; ",
+                      Plural(notes.size(), "note"), "\n");
 }
 
 }  // namespace try_

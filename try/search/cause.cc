@@ -70,6 +70,27 @@ std::string TitleOf(const Difference& difference) {
   return absl::StrCat(TitleOf(family), ": ", WrongValueText(difference));
 }
 
+std::string ActualOf(const Difference& difference) {
+  using Kind = Difference::Kind;
+  const Difference one = Redacted(difference);
+  std::string text = one.found;
+  if (one.kind == Kind::kField || one.kind == Kind::kOrder) {
+    text = absl::StrCat(one.found.empty() ? "not set" : one.found, ", expected ",
+                        one.expected.empty() ? "no value" : one.expected);
+  } else if (one.kind == Kind::kCopy) {
+    text = "it differs from " + one.expected;
+  } else if (OracleOf(one) == OracleKind::kEffects && !text.empty()) {
+    text = absl::StrCat(text, text == "1" ? " time" : " times", ", expected ", one.expected);
+  } else if (text.empty() && (one.kind == Kind::kMissing || one.kind == Kind::kExtra)) {
+    text =
+        one.kind == Kind::kMissing ? "only the reference run has it" : "the reference run lacks it";
+  }
+  const std::string step =
+      one.step == 0 ? "before the first step" : absl::StrCat("after step ", one.step);
+  if (text.empty()) return "first seen " + step;
+  return one.step == 0 ? text : absl::StrCat(text, " (", step, ")");
+}
+
 std::vector<uint32_t> ComplexityOf(const RunResult& result) {
   const History& history = result.history;
   size_t faults = 0;

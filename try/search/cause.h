@@ -27,6 +27,7 @@ struct RunResult {
   Lead lead = {};
   bool is_unconfirmed = false;  // Whether a limit has prevented a verdict.
   Differences tolerated = {};   // As in Verdict.
+  Texts forgiven = {};          // As in Verdict.
 
   // Returns the difference that gives the title. There must be one.
   const Difference& Leading() const { return differences.at(lead.index); }
@@ -49,6 +50,9 @@ std::string SubjectTitleOf(const Difference& one);
 
 // Returns a one-line title that states the wrong result, without the numbers of generated names.
 std::string TitleOf(const Difference& difference);
+
+// Returns the facts about a difference that its title lacks, such as the values and the step.
+std::string ActualOf(const Difference& difference);
 
 // Returns a sort key that puts the history to show first: fewest faults, then the gravest
 // harm, then the earliest crash, then the order of the plan.

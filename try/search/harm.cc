@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "try/oracles/readiness.h"
+#include "try/state/entries.h"
 #include "try/state/mask.h"
 #include "try/state/text.h"
 
@@ -61,7 +62,8 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
     return absl::c_linear_search(kinds, one.kind);
   };
   if (one.kind == kVerify) return Harm::kFailedVerification;
-  if (is_one_of({kInvariant, kRepeated, kDeleted, kReplaced, kOutage, kDisruptionBudget}))
+  if (is_one_of(
+          {kInvariant, kRepeated, kDeleted, kReplaced, kOutage, kDisruptionBudget, kDisruption}))
     return Harm::kIrreversible;
   if (is_one_of(
           {kDeposed, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating, kLeaderless}))
@@ -94,8 +96,17 @@ bool LosesSuccess(const History& history, const Differences& differences) {
   return absl::c_any_of(differences, [&](const Difference& one) {
     const Harm harm = HarmOf(one, context);
     return one.severity == Severity::kError &&
-           (harm == Harm::kUnmetCondition || harm == Harm::kUnmetEvidence);
+           (one.kind == kUnrecovered || harm == Harm::kUnmetCondition ||
+            harm == Harm::kUnmetEvidence);
   });
+}
+
+std::string HarmKeyOf(const Difference& one) {
+  // The numbers in a path count members or items, but those in an expression are the user's.
+  const std::string field =
+      one.kind == kInvariant ? one.field : FamilyOfEntry(WithoutNumbers(GenericPath(one.field)));
+  return absl::StrCat(CheckOf(one.kind).name, " ", KindNameOf(one.object), " ", field, " ",
+                      one.expectation);
 }
 
 Lead LeadOf(const History& history, const Differences& differences) {

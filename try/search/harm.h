@@ -33,8 +33,11 @@ struct Lead {
 // it is the first difference. `differences` are those of `history`, in the order of Verdict.
 Lead LeadOf(const History& history, const Differences& differences);
 
-// Returns whether an error is in a condition that states success, or in what an unmet `expect`
-// names.
+// Returns a text that is equal for differences with the same check, kind and field.
+std::string HarmKeyOf(const Difference& difference);
+
+// Returns whether an error is a failed recovery, in a condition that states success, or in what an
+// unmet `expect` names.
 bool LosesSuccess(const History& history, const Differences& differences);
 
 }  // namespace try_

@@ -41,5 +41,17 @@ TEST(HarmTest, TheTitleIsTheGravestDifference) {
   EXPECT_EQ(title(), "App a: status.run.state is FAILED instead of COMPLETED");
 }
 
+TEST(HarmTest, TheKeyHasTheCheckTheKindAndTheFieldButNoNameOrValue) {
+  const Difference one = {.object = ObjectNamed("App", "shop", "a"), .field = "status.phase"};
+  Differences others(5, one);
+  others[0].object.name = others[0].found = "b";
+  others[1].kind = Difference::Kind::kReplaced;
+  others[2].object.kind = "Job";
+  others[3].field = "status.size";
+  others[4].expectation = "object.status.size == 3";
+  for (size_t i = 0; i < others.size(); ++i)
+    EXPECT_EQ(HarmKeyOf(others[i]) == HarmKeyOf(one), i == 0) << i;
+}
+
 }  // namespace
 }  // namespace try_

@@ -410,20 +410,37 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
   const bool loses_success =
       !fails_verification && HasError(others) && LosesSuccess(history, others);
   for (Root root : RootsOfDeparture(history, others, reference, snapshots)) {
-    if (loses_success && !root.is_link()) {
-      Root graver = root;
-      graver.loses_success = true;
-      roots.insert(graver);
+    if (!fails_verification && !root.is_link()) {
+      Root with_harm = root;
+      with_harm.harm = HarmKeyOf(differences[LeadOf(history, differences).index]);
+      with_harm.loses_success = loses_success;
+      roots.insert(with_harm);
     }
-    root.only_connects = !root.is_link() && (fails_verification || loses_success);
+    root.only_connects = true;
     roots.insert(root);
   }
   // An informer that has ended leaves objects missing in the first step, and outdated in a later
   // one.
   for (const Difference& one : differences) {
     const bool is_unrecovered = one.kind == kUnrecovered && one.severity == Severity::kError;
-    if (is_unrecovered && !KindOfFailure(history).empty())
+    if (is_unrecovered &&
+        ClusterFailureIn(history)->record->observations.impact().pod_uids().empty())
       roots.insert({.check = one.kind, .fault = KindOfFailure(history), .only_connects = true});
+  }
+  return roots;
+}
+
+Roots WithGraverEffects(const Root& root, const Difference& lead) {
+  Roots roots = {root};
+  for (const Difference::Kind kind : {lead.kind, kRepeated, kDeleted, kReplaced}) {
+    if (kind != lead.kind && OracleOf(lead) != OracleKind::kState) break;
+    Difference graver = lead;
+    graver.kind = kind;
+    Root other = root;
+    other.harm = HarmKeyOf(graver);
+    roots.insert(other);
+    other.loses_success = true;
+    roots.insert(other);
   }
   return roots;
 }
@@ -456,13 +473,13 @@ std::optional<HarmfulWrite> HarmfulWriteOf(const Difference& difference, const H
 
 std::string IdOf(const Root& root) {
   constexpr size_t kDigits = 8;
-  const auto& [type, subject, path, check, value, write, calls, fault, loses_success,
+  const auto& [type, subject, path, check, value, write, calls, fault, harm, loses_success,
                only_connects] = root;
   const std::string kind = KindNameOf(subject);
   std::string encoded = absl::StrCat(static_cast<int>(type), " ", loses_success);
   for (const std::string& member :
        {kind, subject.name_space, subject.name, subject.receiver, path,
-        std::string(check ? CheckOf(*check).name : ""), value, write, fault})
+        std::string(check ? CheckOf(*check).name : ""), value, write, fault, harm})
     absl::StrAppend(&encoded, " ", member.size(), ":", member);
   return absl::StrCat(absl::AsciiStrToLower(kind.substr(0, kind.find('.'))), "-",
                       base::Sha256Hex(encoded + calls).substr(0, kDigits));
@@ -471,7 +488,7 @@ std::string IdOf(const Root& root) {
 std::string IdOf(Root root, absl::FunctionRef<std::string(const std::string&)> redact) {
   Subject& subject = root.subject;
   for (std::string* text : {&subject.name_space, &subject.name, &subject.receiver, &root.path,
-                            &root.value, &root.write})
+                            &root.value, &root.write, &root.harm})
     *text = redact(*text);
   return IdOf(root);
 }

@@ -36,6 +36,7 @@ struct Root {
   // The functions on the stack of the harmful write, if it has one. It omits lines, which move.
   std::string calls = {};
   std::string fault = {};  // Set only if no write tells the causes of this harm apart.
+  std::string harm = {};   // HarmKeyOf the difference that gives the title. Empty in a link.
 
   // Whether a resource also ends without its evidence of success. Accepting a milder effect of a
   // cause must not accept this one.
@@ -52,6 +53,10 @@ using Roots = std::set<Root>;
 // and `reference` is the reference run as a history.
 Roots RootsOf(const History& history, const Differences& differences, const History& reference,
               SnapshotStore& snapshots);
+
+// Returns `root`, and its forms for graver harm to the kind and field of its leading difference.
+// A rule for a graver effect of a cause also accepts the milder one.
+Roots WithGraverEffects(const Root& root, const Difference& lead);
 
 struct HarmfulWrite {
   const Segment* segment;  // Of the history, or of the reference run if `is_omitted`.

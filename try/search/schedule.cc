@@ -54,6 +54,7 @@ schedule::Trigger TriggerOf(const schedule::Schedule& runs, const config::Campai
   trigger.set_workload(campaign.name());
   const std::vector<std::string> steps = config::StepNamesOf(campaign);
   trigger.mutable_steps()->Assign(steps.begin() + 1, steps.end());
+  trigger.set_harm(runs.harm());
   *trigger.mutable_runs() = runs.runs();
   for (schedule::Run& run : *trigger.mutable_runs()) run.clear_recording();
   return trigger;

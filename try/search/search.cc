@@ -701,11 +701,10 @@ void Search::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
     const config::Match& match = campaign().rules(at).match();
     if (match.id().empty() || absl::c_linear_search(match.id(), shown_id)) continue;
     Circumstances around = {.faults = run.faults};
-    for (Root root : run.roots) {
+    const Difference& lead = run.differences[LeadOf(run.history, run.differences).index];
+    for (const Root& root : run.roots) {
       if (root.is_link()) continue;
-      around.ids.insert(options_.id_of(root));
-      root.loses_success = true;  // A rule for the graver effect also accepts the milder one.
-      around.ids.insert(options_.id_of(root));
+      for (const Root& one : WithGraverEffects(root, lead)) around.ids.insert(options_.id_of(one));
     }
     const auto is_accepted = [&](const Difference& one) { return Matches(match, one, around); };
     if (std::erase_if(run.differences, is_accepted) == 0) continue;
@@ -726,7 +725,8 @@ RunResult Search::ResultOf(const History& history, const std::string& shown_id) 
                    .differences = verdict.differences,
                    .rules = verdict.rules,
                    .faults = faults,
-                   .tolerated = verdict.tolerated};
+                   .tolerated = verdict.tolerated,
+                   .forgiven = verdict.forgiven};
   AcceptKnownBugs(shown_id, run);
   const bool is_known_bug = HasError(verdict.differences) && !HasError(run.differences);
   // A missing run may have excused a difference, or have failed to.
@@ -779,6 +779,21 @@ absl::Status Search::Repeat(const schedule::Schedule& schedule) {
   return absl::OkStatus();
 }
 
+std::string Search::HarmIdOf(const Difference& difference) const {
+  return options_.id_of(
+      {.subject = {.type = difference.object.type, .kind = difference.object.kind},
+       .harm = HarmKeyOf(difference)});
+}
+
+// Returns whether a failing run has gone through the whole workload without the trigger's harm.
+bool Search::LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const {
+  const bool has_converged = run.history.back().record->end == RunRecord::End::kConverged;
+  return has_converged && success_.IsProven() && !saved.trigger.harm().empty() &&
+         absl::c_none_of(run.differences, [&](const Difference& one) {
+           return one.kind == Difference::Kind::kBlocked || HarmIdOf(one) == saved.trigger.harm();
+         });
+}
+
 // Sets the trigger's outcome. Returns its first execution that does not pass, or else its first.
 std::optional<RunResult> Search::Follow(SavedTrigger& saved) {
   using reports::TriggerReport;
@@ -787,23 +802,31 @@ std::optional<RunResult> Search::Follow(SavedTrigger& saved) {
   schedule::Schedule schedule;
   *schedule.mutable_runs() = saved.trigger.runs();
   absl::Status error;
-  std::optional<RunResult> first;
+  std::optional<RunResult> first, other_failure;
   for (uint32_t seed = 0; seed < saved.seeds; ++seed) {
     const auto histories = replayer.Follow(schedule, seed, /*any_occurrence=*/seed == 0);
-    if (!histories.ok() && !absl::IsFailedPrecondition(histories.status())) return first;
+    if (!histories.ok() && !absl::IsFailedPrecondition(histories.status()))
+      return other_failure ? other_failure : first;
     error.Update(histories.status());
     for (const History& history : histories.value_or(std::vector<History>())) {
       judge_.Allow(campaign().judging_runs_max());
       const RunResult result = ResultOf(history, saved.finding_id);
-      if (result.is_unconfirmed) return result;
+      if (result.is_unconfirmed) return other_failure.value_or(result);
       if (!result.differences.empty() &&
           IsAtLeast(result.differences[0].severity, saved.severity)) {
-        saved.report.set_outcome(TriggerReport::fails);
         saved.report.set_reason(Describe(history));
-        return result;
+        if (!LacksHarmOf(saved, result)) {
+          saved.report.set_outcome(TriggerReport::fails);
+          return result;
+        }
+        other_failure = result;
       }
       if (!first) first = result;
     }
+  }
+  if (other_failure) {
+    saved.report.set_outcome(TriggerReport::fails_otherwise);
+    return other_failure;
   }
   if (!first) {
     saved.report.set_outcome(TriggerReport::unreached);

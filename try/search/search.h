@@ -137,6 +137,9 @@ class Search {
   // each trigger that was reached.
   void Replay();
 
+  // Returns the value of schedule::Trigger::harm for a history with this leading difference.
+  std::string HarmIdOf(const Difference& difference) const;
+
   // Returns the oracles' verdict about a history of this search. It may execute other runs, and
   // requires a successful Begin. The rules that accept the finding `shown_id` do not apply.
   RunResult ResultOf(const History& history, const std::string& shown_id = "");
@@ -217,6 +220,7 @@ class Search {
   Success EvidenceIn(const RunRecord& without_faults);
   bool Check(const History& history, const std::vector<uint32_t>& position);
   void AcceptKnownBugs(const std::string& shown_id, RunResult& run);
+  bool LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const;
   std::optional<RunResult> Follow(SavedTrigger& saved);
   void AddResult(RunResult result);
   void Finish();

@@ -94,6 +94,24 @@ const Object* Snapshot::FindUid(const std::string& uid) const {
   return nullptr;
 }
 
+std::vector<const Object*> Snapshot::OwnersOf(const Object& object) const {
+  std::vector<const Object*> owners;
+  for (const Object* at = &object; at->owner;) {
+    at = Find(*at->owner);
+    if (at == nullptr || absl::c_linear_search(owners, at)) break;
+    owners.push_back(at);
+  }
+  return owners;
+}
+
+std::vector<const Object*> Snapshot::WithDependents(const Object& object) const {
+  std::vector<const Object*> all = {&object};
+  for (const auto& [subject, other] : objects) {
+    if (absl::c_linear_search(OwnersOf(*other), &object)) all.push_back(other);
+  }
+  return all;
+}
+
 Texts Snapshot::SymbolsAt(const Subject& family, const std::string& path) const {
   Texts all;
   for (const auto& [subject, object] : objects) {

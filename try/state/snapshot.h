@@ -60,6 +60,11 @@ struct Snapshot {
   const Object* Find(const Subject& subject) const;
   const Object* FindUid(const std::string& uid) const;
 
+  // Returns the existing owners of an object, direct or not, the nearest first.
+  std::vector<const Object*> OwnersOf(const Object& object) const;
+  // Returns the object and all that it owns, directly or not.
+  std::vector<const Object*> WithDependents(const Object& object) const;
+
   // Returns the fresh values that the objects of `family` hold at a generic path.
   Texts SymbolsAt(const Subject& family, const std::string& path) const;
 };

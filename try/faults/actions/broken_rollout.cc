@@ -1,5 +1,4 @@
 // The Pods of a new revision never become ready, and the user takes the step back.
-#include "absl/algorithm/container.h"
 #include "try/faults/actions.h"
 #include "try/faults/pods.h"
 
@@ -8,20 +7,6 @@ namespace {
 
 // Taking back a step that only adds Pods would be a scale-down, which a controller need not
 // support.
-bool ReplacesRunningPod(const protocol::Converged& before, const RunRecord& reference) {
-  bool deletes_pod = false, is_edit = false;
-  for (const WriteRecord& write : reference.writes) {
-    if (write.by() == WriteRecord::USER && write.step() == before.step())
-      is_edit = write.verb() == "apply" || write.verb() == "patch";
-    if (write.step() != before.step() + 1 || write.verb() != "delete" || KindOf(write) != "/Pod")
-      continue;
-    const std::string name = write.namespace_() + "/" + write.name();
-    deletes_pod |=
-        absl::c_any_of(before.running_pods(), [&](const auto& pod) { return pod.name() == name; });
-  }
-  return is_edit && deletes_pod;
-}
-
 Faults PlanBrokenRollouts(const PlanInput& input) {
   const std::set<int32_t> steps = StepsWithNewPods(input);
   Faults faults;
@@ -31,7 +16,7 @@ Faults PlanBrokenRollouts(const PlanInput& input) {
     fault.set_steps(1);
     fault.set_seconds(720);  // Beyond the usual deadline for the progress of a rollout.
     fault.set_step_labels(StepLabelsOf(fault, input.options.workload));
-    if (ReplacesRunningPod(point, input.reference)) faults.push_back(fault);
+    if (EditStopsPod(point, input.reference)) faults.push_back(fault);
     fault.set_pod(OneOffPodWithNewImage(point, input));
     if (!fault.pod().empty()) faults.push_back(fault);
   }

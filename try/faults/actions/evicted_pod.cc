@@ -6,7 +6,10 @@ namespace try_ {
 namespace {
 
 Faults PlanEvictions(const PlanInput& input) {
-  return AtIdleAndBusyPods(kEvictedPod, Victims::kEachRole, input);
+  Faults faults = AtIdleAndBusyPods(kEvictedPod, Victims::kEachRole, input);
+  for (const Fault& fault : AtOneOffPods(kEvictedPod, OneOffPods::kRunningForAWhile, input))
+    faults.push_back(fault);
+  return faults;
 }
 
 // A drain may also hit the controller, which then sees no event of the Pod's replacement.
@@ -22,6 +25,8 @@ Faults PlanUnseenEvictions(const RestartInput& input) {
 }
 
 std::string DescribeEviction(const Fault& fault) {
+  if (fault.trigger().moment() == Trigger::BEFORE_STEP)
+    return "Pod $pod $stage is evicted while it runs";
   if (fault.trigger().moment() != Trigger::START) return "Pod $pod is evicted after $write";
   return "Pod $pod is evicted while the controller is down for $duration";
 }
@@ -35,7 +40,7 @@ const FaultAction kEvictedPod = {
     .aftermath = "after an eviction",
     .plan = PlanEvictions,
     .plan_restart = PlanUnseenEvictions,
-    .why_unplanned = kNoRunningPod,
+    .why_unplanned = kNoPodRuns,
     .omission = OmittedVictims,
     .is_excluded_by_focus = true,
     .ends_at_convergence = true,

@@ -14,10 +14,14 @@ Faults PlanLostNodes(const PlanInput& input) {
     for (const Fault& fault : AtIdlePods(kLostNode, Victims::kEachNode, input))
       faults.emplace_back(fault).set_seconds(seconds);
   }
+  for (const Fault& fault : AtOneOffPods(kLostNode, OneOffPods::kRunningForAWhile, input))
+    faults.emplace_back(fault).set_seconds(kLongLossSeconds);
   return faults;
 }
 
 std::string DescribeLostNode(const Fault& fault) {
+  if (fault.trigger().moment() == Trigger::BEFORE_STEP)
+    return "the node of Pod $pod $stage is lost while that Pod runs";
   if (fault.seconds() >= kLongLossSeconds) return "the node of Pod $pod is lost after $write";
   return "the node of Pod $pod is unreachable for $duration after $write";
 }
@@ -30,7 +34,7 @@ const FaultAction kLostNode = {
     .describe = DescribeLostNode,
     .aftermath = "after a node's return",
     .plan = PlanLostNodes,
-    .why_unplanned = kNoRunningPod,
+    .why_unplanned = kNoPodRuns,
     .omission = OmittedVictims,
     .lasts = true,
     .is_excluded_by_focus = true,

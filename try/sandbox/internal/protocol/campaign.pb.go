@@ -285,6 +285,12 @@ type Campaign struct {
 	//
 	// Otherwise its last line of output leads the finding.
 	Verify *Client `protobuf:"bytes,67,opt,name=verify" json:"verify,omitempty"`
+	// Patterns for the names of Pods that run until they are deleted, although their `restartPolicy`
+	// lets them end, such as `'*-worker-*'`.
+	//
+	// Other such Pods succeed after 30 s. `pod-stub` does not run for these Pods, and containers from
+	// `images` end when their programs do.
+	LongRunning []string `protobuf:"bytes,68,rep,name=long_running,json=longRunning" json:"long_running,omitempty"`
 	// A shell command that runs in place of the containers of each Pod that has none from `images`.
 	//
 	// It reads the Pod as JSON, and its output and exit code become the Pod's. A Pod that always
@@ -612,6 +618,13 @@ func (x *Campaign) GetImages() []*Image {
 func (x *Campaign) GetVerify() *Client {
 	if x != nil {
 		return x.Verify
+	}
+	return nil
+}
+
+func (x *Campaign) GetLongRunning() []string {
+	if x != nil {
+		return x.LongRunning
 	}
 	return nil
 }
@@ -1474,7 +1487,7 @@ type Rule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The differences that it applies to.
 	Match *Match `protobuf:"bytes,1,opt,name=match" json:"match,omitempty"`
-	// A warning is reported, but does not change the exit code. A note prints only the reason, once.
+	// A warning is reported, but does not change the exit code.
 	Action *string `protobuf:"bytes,2,opt,name=action" json:"action,omitempty"`
 	// Why. Reports name your rules by it.
 	Reason        *string `protobuf:"bytes,3,opt,name=reason" json:"reason,omitempty"`
@@ -1843,7 +1856,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\xde\x11\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\x97\x12\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1901,7 +1914,8 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x0fservice_account\x183 \x01(\tB\x1a\x82\xb5\x18\x16B\x14^(none|[^/]+/[^/]+)$R\x0eserviceAccount\x12H\n" +
 	"\x13cluster_controllers\x184 \x03(\tB\x17\x82\xb5\x18\x13B\x11^(real|-[a-z-]+)$R\x12clusterControllers\x122\n" +
 	"\x06images\x18B \x03(\v2\x12.try_.config.ImageB\x06\x82\xb5\x18\x02\x10\x01R\x06images\x12+\n" +
-	"\x06verify\x18C \x01(\v2\x13.try_.config.ClientR\x06verify\x12\x19\n" +
+	"\x06verify\x18C \x01(\v2\x13.try_.config.ClientR\x06verify\x127\n" +
+	"\flong_running\x18D \x03(\tB\x14\x82\xb5\x18\x10B\x0e^[a-z0-9.*-]+$R\vlongRunning\x12\x19\n" +
 	"\bpod_stub\x18< \x01(\tR\apodStub\x12\x1b\n" +
 	"\texec_stub\x18= \x01(\tR\bexecStub\x12\x19\n" +
 	"\bapp_stub\x18> \x01(\tR\aappStub\x12\x1e\n" +
@@ -1962,27 +1976,28 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x06object\x18\x01 \x01(\tB\x1e\x82\xb5\x18\x1a\x18\x01B\x16^[^/]+/[^/]+(/[^/]+)?$R\x06object\x12\x1e\n" +
 	"\x05merge\x18\x02 \x01(\tB\x06\x82\xb5\x18\x020\x01H\x00R\x05merge\x12\x1c\n" +
 	"\x04file\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02(\x01H\x00R\x04fileB\b\n" +
-	"\x06source\"\x92\x01\n" +
+	"\x06source\"\x8c\x01\n" +
 	"\x04Rule\x120\n" +
-	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x128\n" +
-	"\x06action\x18\x02 \x01(\tB \x82\xb5\x18\x1c\x18\x01R\x06ignoreR\x04noteR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xcc\a\n" +
+	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x122\n" +
+	"\x06action\x18\x02 \x01(\tB\x1a\x82\xb5\x18\x16\x18\x01R\x06ignoreR\x04warnR\x04failR\x06action\x12\x1e\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xeb\a\n" +
 	"\x05Match\x12\x0e\n" +
-	"\x02id\x18\t \x03(\tR\x02id\x12\x8e\x03\n" +
-	"\x05check\x18\x01 \x03(\tB\xf7\x02\x82\xb5\x18\xf2\x02R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
-	"leaderlessR\brecoveryR\vunrecoveredR\vno-failoverR\rstale-addressR\bprogressR\n" +
+	"\x02id\x18\t \x03(\tR\x02id\x12\xb8\x03\n" +
+	"\x05check\x18\x01 \x03(\tB\xa1\x03\x82\xb5\x18\x9c\x03R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
+	"disruptionR\n" +
+	"leaderlessR\brecoveryR\vunrecoveredR\vno-failoverR\rstuck-rolloutR\rstale-addressR\rearly-successR\bprogressR\n" +
 	"crash-loopR\bhot-loopR\x0eno-convergenceR\ablockedR\adeposedR\brejectedR\x04lateR\x0ekeeps-changingR\x0estops-changingR\tinvariantR\x06verifyR\aunreadyR\x05errorR\x05check\x12)\n" +
 	"\x06object\x18\x02 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12'\n" +
 	"\x05owner\x18\x03 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x05owner\x12 \n" +
 	"\x05field\x18\x04 \x03(\tB\n" +
 	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
 	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
-	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xd0\x02\n" +
-	"\x04when\x18\a \x03(\tB\xbb\x02\x82\xb5\x18\xb6\x02R\x06variesR\n" +
-	"longer-runR\rskipped-stepsR\bupgradedR\x0enever-repairedR\n" +
-	"unfinishedR\tduplicateR\vestablishedR\x0eearly-deletionR\tno-claimsR\vresurrectedR\texchangedR\ttimestampR\x0ffalse-conditionR\acommandR\brevisionR\n" +
-	"cumulativeR\treorderedR\bfailoverR\x05movedR\tnames-podR\tkept-dataR\n" +
-	"other-copyR\ano-copyR\x10reported-failureR\fstarted-podsR\x04when\x12\x14\n" +
+	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xc5\x02\n" +
+	"\x04when\x18\a \x03(\tB\xb0\x02\x82\xb5\x18\xab\x02R\x06variesR\n" +
+	"longer-runR\n" +
+	"other-pathR\x0enever-repairedR\n" +
+	"unfinishedR\tduplicateR\fstarted-podsR\vestablishedR\x0eearly-deletionR\tstatelessR\vresurrectedR\theartbeatR\x0ffalse-conditionR\brevisionR\n" +
+	"cumulativeR\treorderedR\bfailoverR\x05movedR\ffault-effectR\aunclearR\tunrelatedR\tnames-podR\tkept-dataR\ano-copyR\x10reported-failureR\x04when\x12\x14\n" +
 	"\x05state\x18\b \x03(\tR\x05state\"\xed\x03\n" +
 	"\n" +
 	"FaultMatch\x12\x1a\n" +

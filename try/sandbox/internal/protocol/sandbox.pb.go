@@ -1910,7 +1910,7 @@ func (x *Trigger) GetDuring() string {
 	return ""
 }
 
-// A Pod of the application that always restarts, has started and is not terminating.
+// A long-running Pod of the application that has started and is not terminating.
 type RunningPod struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // NAMESPACE/NAME.
@@ -2212,7 +2212,7 @@ type WriteRecord struct {
 	// The groups in which it leaves one ready Pod fewer, as they are after it. Empty for the user's
 	// writes, for injected ones, and for the replacement of Pods that a workload's spec declares.
 	Disrupted   []*PodGroup   `protobuf:"bytes,60,rep,name=disrupted,proto3" json:"disrupted,omitempty"`
-	AwaitsPod   bool          `protobuf:"varint,61,opt,name=awaits_pod,json=awaitsPod,proto3" json:"awaits_pod,omitempty"`      // Whether a Pod is in its start-up or termination period.
+	AwaitsPod   bool          `protobuf:"varint,61,opt,name=awaits_pod,json=awaitsPod,proto3" json:"awaits_pod,omitempty"`      // Whether a Pod is starting, running to completion or terminating.
 	RunningPods []*RunningPod `protobuf:"bytes,62,rep,name=running_pods,json=runningPods,proto3" json:"running_pods,omitempty"` // As in Converged.
 	// The calls in the controller's own Go module that have led to the write, innermost first. Empty
 	// for a leader election lock, and if they cannot be read with certainty.
@@ -3142,10 +3142,12 @@ type Impact struct {
 	PodUids []string               `protobuf:"bytes,2,rep,name=pod_uids,json=podUids,proto3" json:"pod_uids,omitempty"` // The Pods that it has stopped, cut off or kept from starting.
 	// Whether it has replaced every Pod of a PodGroup, and no Pod of `pod_uids` mounts a claim.
 	LosesAllCopies bool `protobuf:"varint,3,opt,name=loses_all_copies,json=losesAllCopies,proto3" json:"loses_all_copies,omitempty"`
-	// The idle cluster just before the return of a node whose Pods have been evicted.
-	ViewWithoutNode *ClusterView `protobuf:"bytes,4,opt,name=view_without_node,json=viewWithoutNode,proto3" json:"view_without_node,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The cluster just before the end of a fault that lasts until nothing changes any more.
+	IdleView *ClusterView `protobuf:"bytes,4,opt,name=idle_view,json=idleView,proto3" json:"idle_view,omitempty"`
+	// The number of WriteRecords that precede the end of a fault that keeps Pods unready; else 0.
+	WritesAtEnd   uint32 `protobuf:"varint,5,opt,name=writes_at_end,json=writesAtEnd,proto3" json:"writes_at_end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Impact) Reset() {
@@ -3199,11 +3201,18 @@ func (x *Impact) GetLosesAllCopies() bool {
 	return false
 }
 
-func (x *Impact) GetViewWithoutNode() *ClusterView {
+func (x *Impact) GetIdleView() *ClusterView {
 	if x != nil {
-		return x.ViewWithoutNode
+		return x.IdleView
 	}
 	return nil
+}
+
+func (x *Impact) GetWritesAtEnd() uint32 {
+	if x != nil {
+		return x.WritesAtEnd
+	}
+	return 0
 }
 
 // A kind, a field or a container that a run has used. A real cluster may act on it, but the sandbox
@@ -4595,11 +4604,13 @@ func (x *Ended) GetLog() string {
 }
 
 type InvariantResult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Invariant     string                 `protobuf:"bytes,1,opt,name=invariant,proto3" json:"invariant,omitempty"`
-	Holds         bool                   `protobuf:"varint,2,opt,name=holds,proto3" json:"holds,omitempty"`
-	Object        string                 `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"` // KIND/NAMESPACE/NAME of the first violating object, if there is one.
-	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`   // The CEL evaluation error, if any.
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Invariant string                 `protobuf:"bytes,1,opt,name=invariant,proto3" json:"invariant,omitempty"`
+	Holds     bool                   `protobuf:"varint,2,opt,name=holds,proto3" json:"holds,omitempty"`
+	Object    string                 `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"` // KIND/NAMESPACE/NAME of the first violating object, if there is one.
+	Error     string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`   // The CEL evaluation error, if any.
+	// For an unmet expectation, the values that it has read: "status.size is 4, expected 3".
+	Values        string `protobuf:"bytes,5,opt,name=values,proto3" json:"values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4658,6 +4669,13 @@ func (x *InvariantResult) GetObject() string {
 func (x *InvariantResult) GetError() string {
 	if x != nil {
 		return x.Error
+	}
+	return ""
+}
+
+func (x *InvariantResult) GetValues() string {
+	if x != nil {
+		return x.Values
 	}
 	return ""
 }
@@ -6009,12 +6027,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x10simulated_images\x18\x10 \x03(\tR\x0fsimulatedImages\x12#\n" +
 	"\runused_images\x18\x11 \x03(\tR\funusedImages\x12H\n" +
 	"\x10missing_features\x18\x1e \x03(\v2\x1d.try_.protocol.MissingFeatureR\x0fmissingFeatures\x12-\n" +
-	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\"\xad\x01\n" +
+	"\x06impact\x18\x1f \x01(\v2\x15.try_.protocol.ImpactR\x06impact\"\xc2\x01\n" +
 	"\x06Impact\x12\x16\n" +
 	"\x06writes\x18\x01 \x01(\rR\x06writes\x12\x19\n" +
 	"\bpod_uids\x18\x02 \x03(\tR\apodUids\x12(\n" +
-	"\x10loses_all_copies\x18\x03 \x01(\bR\x0elosesAllCopies\x12F\n" +
-	"\x11view_without_node\x18\x04 \x01(\v2\x1a.try_.protocol.ClusterViewR\x0fviewWithoutNode\"<\n" +
+	"\x10loses_all_copies\x18\x03 \x01(\bR\x0elosesAllCopies\x127\n" +
+	"\tidle_view\x18\x04 \x01(\v2\x1a.try_.protocol.ClusterViewR\bidleView\x12\"\n" +
+	"\rwrites_at_end\x18\x05 \x01(\rR\vwritesAtEnd\"<\n" +
 	"\x0eMissingFeature\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06remedy\x18\x02 \x01(\tR\x06remedy\"g\n" +
@@ -6170,12 +6189,13 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\n" +
 	"\x06EXITED\x10\x03\x12\v\n" +
 	"\aTIMEOUT\x10\x04\x12\a\n" +
-	"\x03CUT\x10\x05\"s\n" +
+	"\x03CUT\x10\x05\"\x8b\x01\n" +
 	"\x0fInvariantResult\x12\x1c\n" +
 	"\tinvariant\x18\x01 \x01(\tR\tinvariant\x12\x14\n" +
 	"\x05holds\x18\x02 \x01(\bR\x05holds\x12\x16\n" +
 	"\x06object\x18\x03 \x01(\tR\x06object\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05error\"\xfc\x03\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\x12\x16\n" +
+	"\x06values\x18\x05 \x01(\tR\x06values\"\xfc\x03\n" +
 	"\x0eControlRequest\x12;\n" +
 	"\x05start\x18\x01 \x01(\v2#.try_.protocol.ControlRequest.StartH\x00R\x05start\x12\x1b\n" +
 	"\bkill_all\x18\x02 \x01(\bH\x00R\akillAll\x120\n" +
@@ -6436,7 +6456,7 @@ var file_try_sandbox_sandbox_proto_depIdxs = []int32{
 	34, // 47: try_.protocol.Observations.hot_loop:type_name -> try_.protocol.HotLoop
 	33, // 48: try_.protocol.Observations.missing_features:type_name -> try_.protocol.MissingFeature
 	32, // 49: try_.protocol.Observations.impact:type_name -> try_.protocol.Impact
-	35, // 50: try_.protocol.Impact.view_without_node:type_name -> try_.protocol.ClusterView
+	35, // 50: try_.protocol.Impact.idle_view:type_name -> try_.protocol.ClusterView
 	24, // 51: try_.protocol.HotLoop.write:type_name -> try_.protocol.WriteRecord
 	38, // 52: try_.protocol.ClusterView.objects:type_name -> try_.protocol.ObjectView
 	49, // 53: try_.protocol.ClusterView.unmet:type_name -> try_.protocol.InvariantResult

@@ -192,8 +192,9 @@ func (c *Cluster) Control(q *protocol.ControlRequest_Cluster) (logs map[string][
 	if options.Disabled, err = controllers.SelectOthers(q.Controllers...); err != nil {
 		return nil, protocol.InputErrorf("%v", err)
 	}
-	options.PodsKeepRunning = q.PodStub == ""
-	if q.PodStub != "" {
+	if q.PodStub == "" {
+		options.KeepsRunning = controllers.IsPod
+	} else {
 		options.Programs, options.StartsPrograms = stubForJobs{c.config.Kubelet}, true
 	}
 	logs, options.Denied = map[string][]byte{}, map[string]bool{}

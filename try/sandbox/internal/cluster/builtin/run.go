@@ -162,7 +162,7 @@ func (r *Run) Options() controllers.Options {
 	return options
 }
 
-// AwaitsPod reports whether a Pod is starting or terminating. It may miss that while IsPending holds.
+// AwaitsPod reports whether a Pod is starting, running to completion or terminating. It may miss that while IsPending holds.
 func (r *Run) AwaitsPod() bool {
 	r.isImitationPending()
 	return r.outlook.awaitsPod

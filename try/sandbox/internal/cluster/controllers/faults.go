@@ -15,6 +15,8 @@ type Faults struct {
 	PodFails func(pod *unstructured.Unstructured) bool
 	// PodWaits selects Pending Pods that are neither scheduled nor started.
 	PodWaits func(pod *unstructured.Unstructured) bool
+	// PodIsUnready selects running Pods whose readiness probe fails.
+	PodIsUnready func(pod *unstructured.Unstructured) bool
 	// PruneJobs deletes finished Jobs regardless of their TTL, as a cleanup tool would.
 	PruneJobs bool
 
@@ -38,6 +40,10 @@ const (
 
 func (w *state) mustWait(pod *object) bool {
 	return w.options.PodWaits != nil && w.options.PodWaits(pod.stored)
+}
+
+func (w *state) failsProbe(pod *object) bool {
+	return w.options.PodIsUnready != nil && w.options.PodIsUnready(pod.stored)
 }
 
 func (w *state) isCutOff(pod *object) bool {
@@ -147,6 +153,12 @@ func Failure(stored *unstructured.Unstructured, options Options) *Act {
 // IsPod reports whether an object is one of Kubernetes' own Pods.
 func IsPod(o *unstructured.Unstructured) bool {
 	return o.GetKind() == "Pod" && o.GetAPIVersion() == "v1"
+}
+
+// IsRunning reports whether a Pod's containers have started, and the Pod has neither ended nor been deleted.
+func IsRunning(stored *unstructured.Unstructured) bool {
+	pod := newObject(stored)
+	return !pod.deleting && !ended(pod) && text(pod.status, "podIP") != ""
 }
 
 // HasRestarted reports whether the first container of a Pod has been restarted.

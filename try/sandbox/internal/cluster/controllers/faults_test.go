@@ -78,3 +78,14 @@ func TestAPodStaysPendingUntilTheFaultEnds(t *testing.T) {
 	s.settle()
 	s.expect("Pod/", "status: {phase: Running}")
 }
+
+func TestAPodIsUnreadyUntilTheFaultEnds(t *testing.T) {
+	s := newStore(t, podWith("restartPolicy: Always"))
+	s.settle()
+	s.options.Faults = Faults{PodIsUnready: IsPod}
+	s.settle()
+	s.expect("Pod/", "status: {containerStatuses: [{ready: false, restartCount: 0}], conditions: [{}, {}, {}, {}, {type: Ready, status: 'False'}]}")
+	s.options.Faults = Faults{}
+	s.settle()
+	s.expect("Pod/", readyPod)
+}

@@ -47,14 +47,14 @@ func Services(objects []*unstructured.Unstructured) (views []*protocol.ServiceVi
 	return views
 }
 
-// AsRunningPod describes a Pod that always restarts, has started and is not terminating. It returns nil for any
-// other object. The caller sets the fields containers and is_given.
-func AsRunningPod(stored *unstructured.Unstructured) *protocol.RunningPod {
-	if !IsPod(stored) {
+// AsRunningPod describes a long-running Pod for which IsRunning holds. It returns nil for any other object. The
+// caller sets the fields containers and is_given.
+func AsRunningPod(stored *unstructured.Unstructured, options Options) *protocol.RunningPod {
+	if !IsPod(stored) || !IsRunning(stored) {
 		return nil
 	}
-	pod := newObject(stored)
-	if !runsForever(pod) || pod.deleting || ended(pod) || text(pod.status, "podIP") == "" {
+	w, pod := &state{options: options}, newObject(stored)
+	if !runsForever(pod) && !w.keepsRunning(pod) {
 		return nil
 	}
 	return &protocol.RunningPod{

@@ -73,6 +73,7 @@ type Options struct {
 
 	// PodPeriod is the time that a scheduled Pod takes to run, that its probes then take to succeed,
 	// and that its containers take to terminate. It is rounded down to seconds, as timestamps are.
+	// A simulated Pod that runs to completion does so in periodsOfWork of them.
 	PodPeriod time.Duration
 
 	// OnPodWait, if not nil, is called for each Pod that is within such a period.
@@ -98,8 +99,8 @@ type Options struct {
 	Programs       Programs
 	StartsPrograms bool
 
-	// PodsKeepRunning prevents simulated Pods from ending, unless they are deleted.
-	PodsKeepRunning bool
+	// KeepsRunning, if not nil, selects Pods that run until they are deleted, whatever their restartPolicy.
+	KeepsRunning func(pod *unstructured.Unstructured) bool
 
 	Faults
 

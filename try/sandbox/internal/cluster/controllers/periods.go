@@ -28,6 +28,14 @@ func passesProbes(w *state, pod *object) bool {
 	return w.podHasWaited(cmp.Or(runningSince(pod), w.now()), 0, w.podSeconds())
 }
 
+// periodsOfWork lets one-off work outlast the start or the termination of another Pod.
+const periodsOfWork = 3
+
+// hasWorked reports whether the running containers of a one-off Pod have had the time to finish.
+func hasWorked(w *state, pod *object) bool {
+	return w.podHasWaited(cmp.Or(runningSince(pod), text(pod.metadata, "creationTimestamp")), 0, periodsOfWork*w.podSeconds())
+}
+
 // hasStopped reports whether the containers of a terminating Pod have exited, or have been killed at
 // the end of the grace period. That end is the Pod's deletionTimestamp.
 func hasStopped(w *state, pod *object) bool {

@@ -61,13 +61,11 @@ func TestAPodIsPendingAndThenWaitsForItsProbes(t *testing.T) {
 }
 
 func TestAPodWithoutProbesTakesOnePeriod(t *testing.T) {
-	for policy, phase := range map[string]string{"Always": "Running", "Never": "Succeeded"} {
-		s := newTimedStore(t, podWith("restartPolicy: "+policy))
-		if waits := s.settleOverTime(s.do); !slices.Equal(waits, []int{10}) {
-			t.Errorf("%s: %v", policy, waits)
-		}
-		s.expect("Pod/", "status: {phase: "+phase+"}")
+	s := newTimedStore(t, podWith("restartPolicy: Always"))
+	if waits := s.settleOverTime(s.do); !slices.Equal(waits, []int{10}) {
+		t.Error(waits)
 	}
+	s.expect("Pod/", "status: {phase: Running}")
 }
 
 func TestATerminatingPodLastsAtMostItsGracePeriod(t *testing.T) {
@@ -93,4 +91,30 @@ func TestATerminatingPodStaysReadyButGetsNoTraffic(t *testing.T) {
 	s.settle()
 	s.expect("Pod/", "status: {phase: Running, conditions: [{}, {}, {}, {}, {type: Ready, status: 'True'}]}")
 	s.expect("EndpointSlice/", "endpoints: [{conditions: {ready: false, serving: true, terminating: true}}]")
+}
+
+func TestAOneOffPodRunsForAWhileUnlessItKeepsRunning(t *testing.T) {
+	s := newTimedStore(t, podWith("restartPolicy: Never"))
+	if seconds := s.settleOverTime(s.do); !slices.Equal(seconds, []int{10, 40}) {
+		t.Error(seconds)
+	}
+	s.expect("Pod/", "status: {phase: Succeeded}")
+
+	s = newTimedStore(t, podWith("restartPolicy: Never"))
+	s.options.KeepsRunning = IsPod
+	s.settleOverTime(s.do)
+	s.expect("Pod/", readyPod)
+}
+
+func TestAJobReplacesATerminatingPodAsItsPolicySays(t *testing.T) {
+	for policy, want := range map[string]int{"TerminatingOrFailed": 2, "Failed": 1} {
+		s := newTimedStore(t, jobWith("podReplacementPolicy: "+policy, "Never"))
+		s.options.KeepsRunning = IsPod
+		s.settleOverTime(s.do)
+		s.remove(s.keys("Pod/")[0])
+		s.settle()
+		if pods := s.keys("Pod/"); len(pods) != want {
+			t.Error(policy, pods)
+		}
+	}
 }

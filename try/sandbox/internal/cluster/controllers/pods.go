@@ -26,6 +26,10 @@ func runsForever(pod *object) bool {
 // RunsForever is runsForever for a stored Pod.
 func RunsForever(pod *unstructured.Unstructured) bool { return runsForever(newObject(pod)) }
 
+func (w *state) keepsRunning(pod *object) bool {
+	return w.options.KeepsRunning != nil && w.options.KeepsRunning(pod.stored)
+}
+
 // runPod acts as the kubelet: it starts Pods, reports their termination and removes deleted ones.
 func runPod(w *state, pod *object) *Act {
 	if w.isCutOff(pod) {
@@ -48,7 +52,7 @@ func runPod(w *state, pod *object) *Act {
 		return w.patchStatus(pod, startedStatus(w, pod))
 	case w.runtimeOf(pod) != Simulated:
 		return startPrograms(w, pod)
-	case !runsForever(pod):
+	case !runsForever(pod) && (!w.keepsRunning(pod) || fails(w, pod)):
 		return endPod(w, pod)
 	case ready(pod) != shouldBeReady(w, pod), isTrue(pod, "ContainersReady") != containersAreReady(w, pod):
 		return w.patchStatus(pod, startedStatus(w, pod))
@@ -72,10 +76,12 @@ func stopPod(w *state, pod *object) *Act {
 // endPod reports the termination of a simulated Pod.
 func endPod(w *state, pod *object) *Act {
 	switch {
-	case number(0, firstStatus(pod), "restartCount") >= maxRetries || w.options.PodsKeepRunning:
+	case number(0, firstStatus(pod), "restartCount") >= maxRetries:
 		return nil
 	case fails(w, pod):
 		return failPod(w, pod)
+	case !hasWorked(w, pod):
+		return nil
 	}
 	return w.patchStatus(pod, endedStatus(w, pod, 0))
 }

@@ -68,6 +68,9 @@ func admitted(pod *object) bool {
 // containersAreReady reports whether the containers of a Pod that has started are ready now. For one
 // that runs for ever, a stub decides that once it has started.
 func containersAreReady(w *state, pod *object) bool {
+	if w.failsProbe(pod) {
+		return false
+	}
 	return !runsForever(pod) || (w.runtimeOf(pod) == Simulated && !fails(w, pod) && passesProbes(w, pod))
 }
 

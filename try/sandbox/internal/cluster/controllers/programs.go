@@ -2,6 +2,7 @@ package controllers
 
 import (
 	"fmt"
+	"slices"
 
 	core "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -52,7 +53,11 @@ func (w *state) runtimeOf(pod *object) Runtime {
 	if keepsCrashing := runsForever(pod) && fails(w, pod); keepsCrashing || w.options.Programs == nil {
 		return Simulated
 	}
-	return w.options.Programs.RuntimeOf(pod.stored)
+	programs := w.options.Programs.RuntimeOf(pod.stored)
+	if programs == Stub && w.keepsRunning(pod) {
+		return Simulated
+	}
+	return programs
 }
 
 func (w *state) reportOf(pod *object) *Report {
@@ -99,11 +104,15 @@ func reportedStatus(w *state, pod *object, report *Report) fields {
 	if report.HasStopped {
 		conditions = endedConditions(w, conditions, report.Phase == core.PodSucceeded)
 	} else {
-		conditions = readiness(w, conditions, report.IsReady, admitted(pod))
+		conditions = readiness(w, conditions, report.IsReady && !w.failsProbe(pod), admitted(pod))
+	}
+	statuses := slices.Clone(report.Containers)
+	for i := range statuses {
+		statuses[i].Ready = statuses[i].Ready && !w.failsProbe(pod)
 	}
 	return merged(placement(w, pod, report.Address), fields{
 		"phase": string(report.Phase), "conditions": conditions,
-		"initContainerStatuses": w.statusList(report.InitContainers), "containerStatuses": w.statusList(report.Containers),
+		"initContainerStatuses": w.statusList(report.InitContainers), "containerStatuses": w.statusList(statuses),
 	})
 }
 

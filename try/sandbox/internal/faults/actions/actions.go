@@ -54,6 +54,7 @@ var all = map[string]func() action{
 	"slow-list":          func() action { return new(slowList) },
 	"stale-state":        func() action { return new(staleState) },
 	"undone-write":       func() action { return new(undoneWrite) },
+	"unready-pod":        func() action { return new(unreadyPod) },
 }
 
 // action is one action in one run. An action embeds base, which implements every method but inject.

@@ -13,7 +13,7 @@ import (
 )
 
 // brokenRollout makes the requests of the next step, but the Pods of each new revision keep crashing. After
-// Fault.seconds, and once nothing changes any more, it undoes those requests.
+// Fault.seconds, it undoes those requests, whatever the controller is doing.
 // The step does not count as applied, and the run ends before it.
 //
 // With Fault.pod, that Pod stays Pending instead, and so does each later Pod with the same images.
@@ -79,29 +79,40 @@ func (a *brokenRollout) waits(pod *unstructured.Unstructured) bool {
 }
 
 func (a *brokenRollout) beforeConvergence() bool {
-	if a.isRolledBack || a.whySkipped != "" {
-		return false
-	}
-	if len(a.impact.PodUids) == 0 {
+	if !a.isRolledBack && a.whySkipped == "" {
 		a.skip("the step started no Pod of a new revision")
-		return false
 	}
+	return false
+}
+
+func (a *brokenRollout) rollBack() {
+	a.noteEnd()
 	a.isRolledBack = true
 	for _, q := range slices.Backward(a.rollback) {
 		if refusal := a.send(q, true); refusal != "" {
 			a.skip("the API server refused the rollback: %s", refusal)
-			return false
+			return
 		}
 	}
 	a.awaitBackOffs(a.began)
-	return true
 }
 
-// act deletes a broken Pod for which its StatefulSet would wait forever, as Kubernetes tells its users to.
 func (a *brokenRollout) act() bool {
-	if !a.isRolledBack || a.whySkipped != "" {
+	if a.whySkipped != "" {
 		return false
 	}
+	if a.isRolledBack {
+		return a.forceRollback()
+	}
+	isDue := len(a.impact.PodUids) > 0 && !a.World.Now().Before(a.deadline())
+	if isDue {
+		a.rollBack()
+	}
+	return isDue
+}
+
+// forceRollback deletes a broken Pod for which its StatefulSet would wait forever, as Kubernetes tells its users to.
+func (a *brokenRollout) forceRollback() bool {
 	for _, pod := range a.pods() {
 		if !a.hasHit(pod) || !controllers.AwaitsForcedRollback(pod, a.Objects()) {
 			continue

@@ -26,9 +26,15 @@ type clusterFault struct {
 const longestBackOff = 1000 * time.Second
 
 func (a *clusterFault) hasFired() bool      { return a.impact != nil && a.whySkipped == "" }
-func (a *clusterFault) obstacle() string    { return a.whySkipped }
 func (a *clusterFault) endsRun() bool       { return a.whySkipped != "" }
 func (a *clusterFault) deadline() time.Time { return a.recoveredAt }
+
+func (a *clusterFault) obstacle() string {
+	if a.awaitsOneOffPod() {
+		return fmt.Sprintf("Pod %s did not run", a.fault.Pod)
+	}
+	return a.whySkipped
+}
 
 // skip says what was observed to make the fault impossible. The oracles then do not judge the run.
 func (a *clusterFault) skip(format string, values ...any) {
@@ -66,8 +72,8 @@ func (a *clusterFault) lose(pods ...*unstructured.Unstructured) {
 	a.impact.LosesAllCopies = losesGroup && !slices.ContainsFunc(pods, mountsClaim)
 }
 
-// loseAll calls lose for all running Pods but those that the user has created, and returns them.
-func (a *clusterFault) loseAll() (pods []*unstructured.Unstructured) {
+// allTargets returns all running Pods but those that the user has created. Without any, it skips the fault.
+func (a *clusterFault) allTargets() (pods []*unstructured.Unstructured) {
 	for _, running := range a.RunningPods() {
 		if !running.IsGiven {
 			pods = append(pods, a.podNamed(running.Name))
@@ -76,9 +82,18 @@ func (a *clusterFault) loseAll() (pods []*unstructured.Unstructured) {
 	if len(pods) == 0 {
 		a.skip("no Pod was running")
 	}
+	return pods
+}
+
+// loseAll calls lose for allTargets, and returns them.
+func (a *clusterFault) loseAll() []*unstructured.Unstructured {
+	pods := a.allTargets()
 	a.lose(pods...)
 	return pods
 }
+
+// noteEnd precedes the end of a fault that keeps Pods unready.
+func (a *clusterFault) noteEnd() { a.impact.WritesAtEnd = a.Journal.Count() }
 
 // awaitBackOffs follows the end of a fault that has lasted since began. A back-off that doubles has then grown to
 // at most the length of the fault, which may be longer than the horizon.
@@ -134,4 +149,22 @@ func (a *clusterFault) target() (*protocol.RunningPod, *unstructured.Unstructure
 	}
 	running := matches[a.fault.PodIndex]
 	return running, a.podNamed(running.Name)
+}
+
+// awaitsOneOffPod reports whether the fault precedes the step that starts Fault.pod, and has yet to hit that Pod.
+func (a *clusterFault) awaitsOneOffPod() bool {
+	return a.fault.Trigger.GetMoment() == protocol.Trigger_BEFORE_STEP && a.fault.Pod != "" && a.impact == nil && a.whySkipped == ""
+}
+
+// oneOffTarget returns the awaited Pod once it runs and its Job has reported that. Otherwise it returns nil.
+func (a *clusterFault) oneOffTarget() *unstructured.Unstructured {
+	if !a.awaitsOneOffPod() || a.BuiltIn.IsPending() {
+		return nil
+	}
+	for _, pod := range a.pods() {
+		if a.matches(pod) && controllers.IsRunning(pod) && !controllers.RunsForever(pod) {
+			return pod
+		}
+	}
+	return nil
 }

@@ -7,10 +7,13 @@ import (
 )
 
 // evictedPod evicts the Pod that Fault.pod and Fault.pod_index name. At the START, the controller then stays down
-// for Fault.seconds.
+// for Fault.seconds. BEFORE_STEP, it waits until a one-off Pod of that name runs.
 type evictedPod struct{ clusterFault }
 
 func (a *evictedPod) inject(*proxy.Write) {
+	if a.awaitsOneOffPod() {
+		return
+	}
 	if _, pod := a.target(); pod != nil {
 		a.lose(pod)
 		a.perform(controllers.Eviction(pod))
@@ -18,4 +21,13 @@ func (a *evictedPod) inject(*proxy.Write) {
 	if a.fault.Trigger.GetMoment() == protocol.Trigger_START {
 		a.passDowntime()
 	}
+}
+
+func (a *evictedPod) act() bool {
+	pod := a.oneOffTarget()
+	if pod != nil {
+		a.lose(pod)
+		a.perform(controllers.Eviction(pod))
+	}
+	return pod != nil
 }

@@ -12,10 +12,11 @@ import (
 )
 
 // lostNode cuts off the node of the Pod that Fault.pod and Fault.pod_index name. The node's containers run on. The
-// controller's own Pods and the Pods that the user has created are spared.
+// controller's own Pods and the Pods that the user has created are spared. BEFORE_STEP, it waits until a one-off
+// Pod of that name runs.
 //
 // The node returns after Fault.seconds. If that is long enough for its Pods to be evicted, the node stays away
-// until nothing changes any more, and that state becomes Impact.view_without_node.
+// until nothing changes any more, and that state becomes Impact.idle_view.
 type lostNode struct {
 	clusterFault
 	node   string // "" unless it is lost now
@@ -29,18 +30,27 @@ const defaultToleration = 5 * time.Minute
 func (a *lostNode) isLong() bool { return a.duration() > defaultToleration }
 
 func (a *lostNode) inject(*proxy.Write) {
-	target, _ := a.target()
-	if target == nil {
+	if a.awaitsOneOffPod() {
 		return
 	}
-	a.node, a.began = target.Node, a.World.Now()
+	if _, pod := a.target(); pod != nil {
+		a.cutOff(nodeOf(pod))
+	}
+}
+
+func nodeOf(pod *unstructured.Unstructured) string {
+	node, _, _ := unstructured.NestedString(pod.Object, "spec", "nodeName")
+	return node
+}
+
+func (a *lostNode) cutOff(node string) {
+	a.node, a.began = node, a.World.Now()
 	var pods []*unstructured.Unstructured
 	var addresses []netip.Addr
-	for _, running := range a.RunningPods() {
-		if running.Node != a.node || running.IsGiven {
+	for _, pod := range a.pods() {
+		if nodeOf(pod) != node || !controllers.IsRunning(pod) || a.isSpared(pod) {
 			continue
 		}
-		pod := a.podNamed(running.Name)
 		pods, a.claims = append(pods, pod), append(a.claims, controllers.ClaimsOf(pod)...)
 		text, _, _ := unstructured.NestedString(pod.Object, "status", "podIP")
 		if address, err := netip.ParseAddr(text); err == nil {
@@ -70,6 +80,10 @@ func (a *lostNode) deadline() time.Time {
 }
 
 func (a *lostNode) act() bool {
+	if pod := a.oneOffTarget(); pod != nil {
+		a.cutOff(nodeOf(pod))
+		return true
+	}
 	isDue := a.node != "" && !a.isLong() && !a.World.Now().Before(a.deadline())
 	if isDue {
 		a.bringBack()
@@ -82,12 +96,13 @@ func (a *lostNode) beforeConvergence() bool {
 		a.BuiltIn.SetFaults(controllers.Faults{}) // a later step may change the node
 		return false
 	}
-	a.impact.ViewWithoutNode = a.View()
+	a.impact.IdleView = a.View()
 	a.bringBack()
 	return true
 }
 
 func (a *lostNode) bringBack() {
+	a.noteEnd()
 	if err := a.Router.Heal(); err != nil {
 		a.skip("the partition could not be ended: %v", err)
 	}

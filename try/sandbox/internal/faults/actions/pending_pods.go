@@ -41,6 +41,7 @@ func (a *pendingPods) act() bool {
 	if a.began.IsZero() || a.World.Now().Before(a.deadline()) {
 		return false
 	}
+	a.noteEnd()
 	a.BuiltIn.SetFaults(controllers.Faults{})
 	a.awaitBackOffs(a.began)
 	a.began = time.Time{}

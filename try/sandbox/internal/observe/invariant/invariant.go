@@ -22,6 +22,8 @@ type Invariant struct {
 	Text    string
 	Kind    string
 	program cel.Program
+	env     *cel.Env
+	checked *cel.Ast
 }
 
 // State holds the values of an expression's variables.
@@ -94,6 +96,7 @@ func (r *Invariant) compile(expression string, result *cel.Type, noun string) er
 	if checked.OutputType() != result && checked.OutputType() != cel.DynType {
 		return protocol.InputErrorf("expected a %s expression, got %s", noun, checked.OutputType())
 	}
+	r.env, r.checked = env, checked
 	r.program, err = env.Program(checked)
 	return err
 }

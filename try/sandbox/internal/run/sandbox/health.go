@@ -40,7 +40,7 @@ func (r *run) view() *protocol.ClusterView {
 	state := r.expressionState()
 	r.achievements.Reached(state)
 	for _, one := range s.expectationsAfter(step) {
-		if result := one.Require(state); result.Holds {
+		if result := one.Explain(state); result.Holds {
 			view.Met = append(view.Met, &protocol.MetExpectation{
 				Text: one.Text, Kind: one.Kind, IsAchieved: r.achievements.Has(one), VacuousUids: r.achievements.VacuousUIDs(one, state),
 			})
@@ -56,7 +56,7 @@ func (r *run) view() *protocol.ClusterView {
 		}
 	}
 	for _, one := range s.checks.Expectations {
-		view.FinalExpectations = append(view.FinalExpectations, one.Require(state))
+		view.FinalExpectations = append(view.FinalExpectations, one.Explain(state))
 	}
 	return view
 }

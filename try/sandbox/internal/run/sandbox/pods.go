@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
@@ -197,6 +198,13 @@ func (s *sandbox) beat() {
 	}
 }
 
+// podsNamed returns a function that selects the Pods whose names match one of the patterns.
+func podsNamed(patterns []string) func(*unstructured.Unstructured) bool {
+	return func(pod *unstructured.Unstructured) bool {
+		return slices.ContainsFunc(patterns, func(pattern string) bool { return proxy.MatchesPattern(pattern, pod.GetName()) })
+	}
+}
+
 // runningPods returns the value of protocol.Converged.running_pods.
 func (r *run) runningPods() (pods []*protocol.RunningPod) {
 	s := r.sandbox
@@ -204,8 +212,9 @@ func (r *run) runningPods() (pods []*protocol.RunningPod) {
 	for _, real := range s.kubelet.RunningPods() {
 		containers[real.Name] = real.Containers
 	}
+	options := r.builtIn.Options()
 	for _, o := range s.snapshots.Objects() {
-		if pod := controllers.AsRunningPod(o); pod != nil && !s.kubelet.IsOwn(o) {
+		if pod := controllers.AsRunningPod(o, options); pod != nil && !s.kubelet.IsOwn(o) {
 			pod.Containers, pod.IsGiven = containers[pod.Name], s.given.Has(o)
 			pods = append(pods, pod)
 		}

@@ -156,6 +156,7 @@ func (u *setUp) prepareStubs() error {
 			RootCertificate: string(s.authority.Certificate),
 			Minor:           s.server.Minor,
 			Disabled:        setting.Disabled,
+			KeepsRunning:    podsNamed(c.GetLongRunning()),
 		},
 		Now:     s.world.Now,
 		Store:   s.snapshots,

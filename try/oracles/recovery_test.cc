@@ -1,0 +1,607 @@
+// Tests the checks after a fault of the cluster on scripted runs. Each script has a reference, a
+// faulty and a fixed form, and no unrelated change may hide its finding.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_replace.h"
+#include "try/oracles/json.h"
+#include "try/oracles/oracle.h"
+#include "try/testing/fake_facts.h"
+
+namespace try_::recovery_test {
+namespace {
+
+enum class Form : uint8_t { kReference, kFaulty, kFixed };
+enum class Noise : uint8_t { kNone, kConfigMap, kMessage, kDeployment };
+
+constexpr auto kBuiltIn = WriteRecord::CLUSTER;
+constexpr char kReady[] = "'status':{'conditions':[{'type':'Ready','status':'True'}]}";
+constexpr char kNotReady[] = "'status':{'conditions':[{'type':'Ready','status':'False'}]}";
+
+std::string Directory() { return testing::TempDir() + "/recovery"; }
+
+// Records a run. Objects are named KIND/NAME, and fields are JSON with single quotes.
+class Cluster {
+ public:
+  Cluster(Form form, Noise noise) : form_(form), noise_(noise) {
+    std::filesystem::create_directories(Directory() + "/snapshots");
+    start = Save();
+    Put("App/main", kNotReady);
+  }
+
+  bool has_fault() const { return form_ != Form::kReference; }
+  bool has_bug() const { return form_ == Form::kFaulty; }
+
+  // Creates or patches an object.
+  void Put(const std::string& key, const std::string& fields,
+           WriteRecord::Writer by = WriteRecord::CONTROLLER,
+           const std::string& owner = "App/main") {
+    if (!objects_.contains(key)) {
+      const Key parts = absl::StrSplit(key, '/');
+      Json metadata = {{"name", parts.second}, {"uid", absl::StrCat("uid", run.writes.size())}};
+      if (objects_.contains(owner)) metadata["ownerReferences"][0]["uid"] = UidOf(owner);
+      objects_[key] = {{"kind", parts.first}, {"metadata", metadata}};
+    }
+    objects_[key].merge_patch(
+        ParseJson(absl::StrReplaceAll("{" + fields + "}", {{"'", "\""}})).value());
+    Record(key, by);
+    if (fields.starts_with("'status'")) run.writes.back().set_subresource("status");
+  }
+
+  void Delete(const std::string& key, WriteRecord::Writer by = WriteRecord::CONTROLLER) {
+    objects_.erase(key);
+    Record(key, by);
+  }
+
+  void StartPod(const std::string& name, const std::string& owner = "App/main",
+                const std::string& image = "db") {
+    Put("Pod/" + name,
+        absl::StrCat("'spec':{'restartPolicy':'Always','containers':[{'image':'", image, "'}]},",
+                     kReady),
+        kBuiltIn, owner);
+  }
+
+  void ReplacePod(const std::string& name, WriteRecord::Writer by = WriteRecord::CONTROLLER,
+                  const std::string& owner = "App/main") {
+    Delete("Pod/" + name, by);
+    StartPod(name, owner);
+  }
+
+  // Starts db-0 and db-1, and converges.
+  void Install(const std::string& owner = "App/main") {
+    StartPod("db-0", owner);
+    StartPod("db-1", owner);
+    Put("App/main", kReady);
+    Converge();
+  }
+
+  // Replaces any earlier attempt.
+  void RunJob(const std::string& name, bool succeeds = true) {
+    if (objects_.contains("Job/" + name)) {
+      Delete("Pod/" + name);
+      Delete("Job/" + name);
+    }
+    Put("Job/" + name, "");
+    Put("Pod/" + name, "'spec':{'restartPolicy':'Never'}", kBuiltIn, "Job/" + name);
+    if (!succeeds) Hit(name);
+    Put("Pod/" + name, succeeds ? "'status':{'phase':'Succeeded'}" : "'status':{'phase':'Failed'}",
+        kBuiltIn);
+    if (succeeds) Put("Job/" + name, "'status':{'succeeded':1}", kBuiltIn);
+  }
+
+  // Begins the fault, and adds a victim unless `pod` is empty. Returns false in the reference run.
+  bool Hit(const std::string& pod) {
+    if (!has_fault()) return false;
+    if (!run.observations.has_impact()) {
+      impact().set_writes(run.writes.size());
+      AddNoise();
+    }
+    if (!pod.empty()) impact().add_pod_uids(UidOf("Pod/" + pod));
+    return true;
+  }
+
+  // Replaces db-0 by the fault. Returns false in the reference run.
+  bool Evict() {
+    if (Hit("db-0")) ReplacePod("db-0", kBuiltIn);
+    return has_fault();
+  }
+
+  void FailProbe(const std::string& pod) {
+    if (Hit(pod)) Put("Pod/" + pod, kNotReady, kBuiltIn);
+  }
+
+  void EndFault(bool is_idle = true) {
+    if (!has_fault()) return;
+    impact().set_writes_at_end(run.writes.size());
+    if (is_idle) *impact().mutable_idle_view() = View();
+  }
+
+  void Step() {
+    ++step_;
+    Put("App/main", "'spec':{'image':'new'}", WriteRecord::USER);
+    run.writes.back().set_step(step_ - 1);
+  }
+
+  void Violate() { run.writes.back().add_violations()->set_invariant("safe"); }
+
+  protocol::ClusterView& Converge() {
+    protocol::Converged& point = run.converged.emplace_back();
+    point.set_snapshot(run.snapshot);
+    point.set_step(step_);
+    point.set_writes(run.writes.size());
+    point.set_view(run.observations.views_size());
+    return *run.observations.add_views() = View();
+  }
+
+  // Converges, unless the script has just done so.
+  void Finish() {
+    if (run.converged.empty() || run.converged.back().writes() < run.writes.size()) Converge();
+  }
+
+  std::string start;
+  RunRecord run = {.end = RunRecord::End::kConverged};
+  std::vector<std::string> endpoints;  // The Pods behind the Service db.
+
+ private:
+  using Key = std::pair<std::string, std::string>;
+
+  protocol::Impact& impact() { return *run.observations.mutable_impact(); }
+  std::string UidOf(const std::string& key) const { return objects_.at(key)["metadata"]["uid"]; }
+
+  void AddNoise() {
+    if (noise_ == Noise::kConfigMap) Put("ConfigMap/last-incident", "'data':{'seen':'yes'}");
+    if (noise_ == Noise::kMessage) Put("App/main", "'status':{'message':'still running'}");
+    if (noise_ != Noise::kDeployment) return;
+    Put("Deployment/metrics", "'spec':{'replicas':1}");
+    StartPod("metrics-0", "Deployment/metrics");
+  }
+
+  // Files are named by their content, so the runs share most of them.
+  std::string Save() const {
+    protocol::Snapshot snapshot;
+    snapshot.set_steps_done(step_);
+    std::string content = absl::StrCat(step_);
+    for (const auto& [key, object] : objects_) {
+      const std::string text = PrintJson(object),
+                        digest = absl::StrCat(base::Hasher().Text(text).Finish().lo);
+      if (!std::filesystem::exists(Directory() + "/facts/" + digest))
+        protocol::SaveFakeObject(Directory(), digest, text);
+      (*snapshot.mutable_objects())[key] = digest;
+      content += digest;
+    }
+    const std::string id = absl::StrCat(base::Hasher().Text(content).Finish().lo),
+                      file = Directory() + "/snapshots/" + id;
+    if (!std::filesystem::exists(file)) std::ofstream(file) << snapshot.SerializeAsString();
+    return id;
+  }
+
+  void Record(const std::string& key, WriteRecord::Writer by) {
+    const Key parts = absl::StrSplit(key, '/');
+    WriteRecord& write = run.writes.emplace_back();
+    write.set_by(by);
+    write.set_kind(parts.first);
+    write.set_name(parts.second);
+    write.set_step(step_);
+    write.set_changed(true);
+    write.set_snapshot(run.snapshot = Save());
+  }
+
+  protocol::ClusterView View() const {
+    protocol::ClusterView view;
+    view.set_follows_deletion(!objects_.contains("App/main"));
+    for (const auto& [key, json] : objects_) {
+      protocol::ObjectView& object = *view.add_objects();
+      object.set_kind(StringField(json, "kind"));
+      object.set_name(StringField(json["metadata"], "name"));
+      object.set_uid(UidOf(key));
+      object.set_is_custom(key == "App/main");
+      object.set_is_given(key == "App/main");
+      for (const Json& one : json.value("/status/conditions"_json_pointer, Json::array())) {
+        protocol::Condition& condition = *object.add_conditions();
+        condition.set_type(StringField(one, "type"));
+        condition.set_status(StringField(one, "status"));
+      }
+    }
+    view.add_services()->set_name("db");
+    for (const std::string& pod : endpoints)
+      view.mutable_services(0)->add_pod_uids(UidOf("Pod/" + pod));
+    return view;
+  }
+
+  const Form form_;
+  const Noise noise_;
+  std::map<std::string, Json> objects_;
+  int32_t step_ = 0;
+};
+
+class RecoveryTest : public testing::Test, public Runner {
+ protected:
+  using Play = std::function<void(Cluster&)>;
+
+  void Prefetch(const RunRequest&, uint32_t) override {}
+  const RunRecord* Run(const RunRequest&) override { return nullptr; }
+
+  // Returns a line for each difference.
+  std::string Judge(const Fault& fault, const Play& play, Form form, Noise noise = Noise::kNone) {
+    Cluster reference(Form::kReference, noise), cluster(form, noise);
+    for (Cluster* one : {&reference, &cluster}) {
+      play(*one);
+      one->Finish();
+    }
+    Oracle oracle(reference.run, *this, snapshots_, {.start = reference.start});
+    const Verdict verdict = oracle.Check(
+        {WholeRun({.snapshot = cluster.start, .fault = fault}, cluster.run)}, {{fault}});
+    forgiven_ = verdict.forgiven;
+    std::string text;
+    for (const Difference& one : verdict.differences)
+      absl::StrAppend(&text,
+                      one.severity == Severity::kError ? "bug: " : "warning: ", TitleOf(one.object),
+                      " ", Describe(one), "\n");
+    return text;
+  }
+
+  // Expects `finding` in the faulty form with any noise, and nothing in the fixed form.
+  void Expect(const std::string& finding, const Fault& fault, const Play& play) {
+    for (const Noise noise :
+         {Noise::kNone, Noise::kConfigMap, Noise::kMessage, Noise::kDeployment}) {
+      const std::string found = Judge(fault, play, Form::kFaulty, noise);
+      EXPECT_THAT(found, testing::HasSubstr(finding)) << "noise " << static_cast<int>(noise);
+      EXPECT_EQ(found.starts_with("bug"), finding.starts_with("bug")) << found;
+    }
+    EXPECT_EQ(Judge(fault, play, Form::kFixed), "");
+  }
+
+  const Fault eviction_ = kEvictedPod.At(WhileIdle(0)), lost_node_ = kLostNode.At(WhileIdle(0));
+  const Fault failed_job_ = kFailedJob.At(BeforeStep(0)), unready_ = kUnreadyPod.At(BeforeStep(1));
+  const Fault outage_ = kApiOutage.At(WhileIdle(0));
+  SnapshotStore snapshots_{Directory()};
+  Texts forgiven_;
+};
+
+TEST_F(RecoveryTest, OnlyASuccessorReplacesAMissingObject) {
+  Expect("bug: ConfigMap settings-1 is missing", outage_, [](Cluster& c) {
+    c.Hit("");
+    if (!c.has_bug())
+      c.Put(c.has_fault() ? "ConfigMap/settings-2" : "ConfigMap/settings-1", "'data':{'size':'2'}");
+    c.Install();
+  });
+}
+
+TEST_F(RecoveryTest, AReplacementWithAnUnrelatedNameIsAWarning) {
+  Expect("warning: Pod db-0 is missing: Pod spare may have replaced it", eviction_, [](Cluster& c) {
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.StartPod(c.has_bug() ? "spare" : "db-2");
+  });
+}
+
+TEST_F(RecoveryTest, ReadyPodsAreCountedForEachOwner) {
+  Expect("bug: App main keeps too few ready Pods", eviction_, [](Cluster& c) {
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    if (!c.has_bug()) c.StartPod("db-0");
+  });
+}
+
+TEST_F(RecoveryTest, TheHealthyReplacementMustStay) {
+  Expect("bug: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
+    c.Install();
+    if (c.Evict() && c.has_bug()) c.ReplacePod("db-0");
+  });
+  EXPECT_THAT(forgiven_, testing::ElementsAre(testing::HasSubstr("one repair")));
+}
+
+TEST_F(RecoveryTest, RestartingAnotherMemberIsAWarning) {
+  Expect("warning: Pod db-1 is deleted needlessly", eviction_, [](Cluster& c) {
+    c.Install();
+    if (c.Evict() && c.has_bug()) c.ReplacePod("db-1");
+  });
+}
+
+TEST_F(RecoveryTest, ARepairMayWithdrawAnObjectOnlyOnce) {
+  Expect("bug: Service db is deleted needlessly", eviction_, [](Cluster& c) {
+    c.Put("Service/db", "");
+    c.Install();
+    if (!c.Evict() || !c.has_bug()) return;
+    for (int i = 0; i < 2; ++i) {
+      c.Delete("Service/db");
+      c.Put("Service/db", "");
+    }
+  });
+}
+
+TEST_F(RecoveryTest, ASurplusPodIsAWarningButAFailedVictimIsNot) {
+  Expect("warning: Pod db-2 is extra", lost_node_, [](Cluster& c) {
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.FailProbe("db-0");
+    c.StartPod("db-2");
+    c.Put("Pod/db-0", c.has_bug() ? kReady : "'status':{'phase':'Failed'}", kBuiltIn);
+  });
+}
+
+TEST_F(RecoveryTest, OnlyTheVictimsWorkMayBeRepeated) {
+  Expect("bug: Job step-1 was run more than once", failed_job_, [](Cluster& c) {
+    c.RunJob("step-1");
+    if (c.has_fault()) c.RunJob("step-2", /*succeeds=*/false);
+    if (c.has_bug()) c.RunJob("step-1");
+    c.RunJob("step-2");
+  });
+}
+
+TEST_F(RecoveryTest, ARetryThatHasSucceededMustNotRunAgain) {
+  Expect("bug: Job step was run more than once", failed_job_, [](Cluster& c) {
+    if (c.has_fault()) c.RunJob("step", /*succeeds=*/false);
+    c.RunJob("step");
+    if (c.has_bug()) c.RunJob("step");
+  });
+}
+
+TEST_F(RecoveryTest, AFailureDoesNotExcuseTheLossOfEarlierWork) {
+  Expect("bug: ConfigMap settings is missing", kFailedJob.At(BeforeStep(1)), [](Cluster& c) {
+    c.Put("ConfigMap/settings", "");
+    c.Install();
+    c.Step();
+    c.RunJob("step", !c.has_fault());
+    if (c.has_fault())
+      c.Put("App/main", "'status':{'conditions':[{'type':'Failed','status':'True'}]}");
+    if (c.has_bug()) c.Delete("ConfigMap/settings");
+  });
+}
+
+TEST_F(RecoveryTest, SuccessNeedsTheWorkThatSucceedsWithoutFaults) {
+  Expect("bug: App main falsely reports success", failed_job_, [](Cluster& c) {
+    c.RunJob("step", !c.has_fault());
+    if (c.has_fault() && !c.has_bug()) c.RunJob("step-2");
+    c.RunJob("other");
+    c.Put("Pod/worker", "'spec':{'restartPolicy':'Never'}");  // It never succeeds in any run.
+    c.Hit("worker");
+    c.Put("App/main", kReady);
+  });
+}
+
+TEST_F(RecoveryTest, TheSampleMustBecomeReadyAgain) {
+  Expect("bug: App main never becomes Ready", eviction_, [](Cluster& c) {
+    c.Install();
+    if (c.Evict() && c.has_bug()) c.Put("App/main", kNotReady);
+  });
+}
+
+TEST_F(RecoveryTest, AnUnmetExpectationShowsItsValues) {
+  Expect("bug: the cluster never meets `expect` after an API outage: found 4, expected 3", outage_,
+         [](Cluster& c) {
+           c.Hit("");
+           protocol::InvariantResult& result = *c.Converge().add_final_expectations();
+           result.set_holds(!c.has_bug());
+           result.set_values("found 4, expected 3");
+         });
+}
+
+TEST_F(RecoveryTest, AServiceKeepsItsNumberOfEndpoints) {
+  Expect("bug: Service db keeps too many endpoints", eviction_, [](Cluster& c) {
+    c.endpoints = {"db-0"};
+    c.Install();
+    if (c.Evict()) c.endpoints = {"db-1"};
+    if (c.has_bug()) c.endpoints.emplace_back("db-0");
+  });
+}
+
+TEST_F(RecoveryTest, AReplacementGetsTheUsualLabels) {
+  Expect("bug: Pod db-0 never gets metadata.labels.role", eviction_, [](Cluster& c) {
+    c.Put("Pod/db-0", "'metadata':{'labels':{'role':'primary'}}");
+    c.Install();
+    if (c.Evict() && !c.has_bug()) c.Put("Pod/db-0", "'metadata':{'labels':{'role':'replica'}}");
+  });
+}
+
+TEST_F(RecoveryTest, NoFieldKeepsTheAddressOfALostPod) {
+  Expect("bug: ConfigMap peers data.host keeps the address", eviction_, [](Cluster& c) {
+    c.Put("Pod/db-0", "'status':{'podIP':'10.0.0.1'}");
+    c.Put("ConfigMap/peers", "'data':{'host':'10.0.0.1'}");
+    c.Install();
+    if (!c.Evict()) return;
+    c.Put("Pod/db-0", "'status':{'podIP':'10.0.0.2'}");
+    if (!c.has_bug()) c.Put("ConfigMap/peers", "'data':{'host':'10.0.0.2'}");
+  });
+}
+
+TEST_F(RecoveryTest, TheControllerReactsToALaterStep) {
+  Expect("bug: the controller no longer reacts", outage_, [](Cluster& c) {
+    c.Install();
+    c.Hit("");
+    c.Step();
+    if (!c.has_bug()) c.Put("App/main", "'status':{'steps':1}");
+  });
+}
+
+TEST_F(RecoveryTest, TheValuesOfALaterStepArrive) {
+  Expect("bug: ConfigMap settings data.image is", outage_, [](Cluster& c) {
+    c.Put("App/main", "'spec':{'image':'old'}");
+    c.Put("ConfigMap/settings", "'data':{'image':'old'}");
+    c.Install();
+    c.Hit("");
+    c.Step();
+    c.Put("App/main", "'status':{'steps':1}");
+    if (!c.has_bug()) c.Put("ConfigMap/settings", "'data':{'image':'new'}");
+  });
+}
+
+TEST_F(RecoveryTest, ARecordOfARepairGoesWithItsResource) {
+  Expect("bug: Secret incident is extra", eviction_, [](Cluster& c) {
+    c.Install();
+    if (c.Evict()) c.Put("Secret/incident", "");
+    c.Finish();
+    c.Step();
+    c.Delete("App/main", kBuiltIn);
+    if (!c.has_bug()) c.Delete("Secret/incident", kBuiltIn);
+  });
+}
+
+TEST_F(RecoveryTest, ADeletionEndsWithoutTheUsersInputs) {
+  Expect("bug: App main is stuck in deletion", kDeletedInputs.At(BeforeStep(1)), [](Cluster& c) {
+    c.Install();
+    c.Hit("");
+    c.Step();
+    c.Put("App/main", "'metadata':{'deletionTimestamp':'now'}");
+    if (!c.has_bug()) c.Delete("App/main");
+  });
+}
+
+TEST_F(RecoveryTest, ARollbackRemovesTheBrokenPods) {
+  Expect("bug: Pod db-2 keeps the broken revision", kBrokenRollout.At(WhileIdle(0)),
+         [](Cluster& c) {
+           c.Install();
+           if (!c.Hit("")) return;
+           c.StartPod("db-2");
+           c.FailProbe("db-2");
+           if (!c.has_bug()) c.Delete("Pod/db-2");
+         });
+}
+
+TEST_F(RecoveryTest, AReadyPodTakesOverWhileTheNodeIsLost) {
+  Expect("bug: Service db has no endpoint while a node is lost", lost_node_, [](Cluster& c) {
+    c.endpoints = {"db-0"};
+    c.Install();
+    c.FailProbe("db-0");
+    c.endpoints.assign(c.has_bug() ? 0 : 1, "db-1");
+    c.EndFault();
+    c.Evict();
+    c.endpoints = {"db-1"};
+  });
+}
+
+TEST_F(RecoveryTest, ALostPodWithASuccessorDoesNotKeepTheSampleUnready) {
+  Expect("bug: App main stays unready while a node is lost", lost_node_, [](Cluster& c) {
+    c.Install();
+    if (!c.has_fault()) return;
+    c.FailProbe("db-0");
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.StartPod("db-2");
+    if (c.has_bug()) c.Put("App/main", kNotReady);
+    c.EndFault();
+    c.Put("App/main", kReady);
+  });
+}
+
+TEST_F(RecoveryTest, AnInvariantCountsIfAStatefulSetStopsAnotherPod) {
+  Expect("bug: the cluster violates the invariant", unready_, [](Cluster& c) {
+    c.Put("StatefulSet/db", "");
+    c.Install("StatefulSet/db");
+    c.FailProbe("db-0");
+    c.Put("StatefulSet/db", "'status':{'readyReplicas':1}", kBuiltIn);
+    if (c.has_fault()) c.Violate();
+    c.Step();
+    c.ReplacePod("db-0", kBuiltIn, "StatefulSet/db");
+    c.Delete("Pod/db-1", kBuiltIn);
+    if (c.has_bug()) c.Violate();
+    c.StartPod("db-1", "StatefulSet/db");
+  });
+}
+
+TEST_F(RecoveryTest, AnInvariantCountsIfTheVictimsSuccessorDiffers) {
+  Expect("bug: the cluster violates the invariant", eviction_, [](Cluster& c) {
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.StartPod("db-0", "App/main", c.has_bug() ? "newer" : "db");
+    c.Violate();
+  });
+}
+
+TEST_F(RecoveryTest, ARolloutReplacesTheUnreadyPodFirst) {
+  Expect(
+      "bug: App main loses a healthy Pod while another is unready: stopping Pod db-1 leaves 0 "
+      "ready",
+      unready_, [](Cluster& c) {
+        c.Install();
+        c.FailProbe("db-0");
+        c.Step();
+        c.ReplacePod(c.has_bug() ? "db-1" : "db-0");
+        c.ReplacePod(c.has_bug() ? "db-0" : "db-1");
+      });
+}
+
+TEST_F(RecoveryTest, AStatefulSetsRolloutCountsOnlyIfTheControllerPacesIt) {
+  Expect("bug: App main loses a healthy Pod", unready_, [](Cluster& c) {
+    c.Put("StatefulSet/db", "");
+    c.Install("StatefulSet/db");
+    c.FailProbe("db-0");
+    c.Step();
+    if (c.has_bug())
+      c.Put("StatefulSet/db", "'spec':{'updateStrategy':{'rollingUpdate':{'partition':1}}}");
+    c.ReplacePod("db-1", kBuiltIn, "StatefulSet/db");
+    c.ReplacePod("db-0", kBuiltIn, "StatefulSet/db");
+  });
+}
+
+TEST_F(RecoveryTest, AScaleDownMayRemoveOnlyItsOwnPods) {
+  Expect("bug: App main loses a healthy Pod while another is unready: stopping Pod db-1", unready_,
+         [](Cluster& c) {
+           c.StartPod("db-2");
+           c.Install();
+           c.FailProbe("db-0");
+           c.Step();
+           c.Delete("Pod/db-2");
+           if (c.has_bug()) c.ReplacePod("db-1");
+           c.EndFault();
+           c.Put("Pod/db-0", kReady, kBuiltIn);
+         });
+}
+
+TEST_F(RecoveryTest, OnlyAStatefulSetItselfMayWaitForAnUnreadyPod) {
+  Expect("bug: Pod db-0 is not replaced while it is unready", unready_, [](Cluster& c) {
+    c.Put("StatefulSet/db", "");
+    c.Install("StatefulSet/db");
+    c.FailProbe("db-0");
+    c.Step();
+    const std::string changed = "'spec':{'template':{'image':'new'}}";
+    if (!c.has_bug()) c.Put("StatefulSet/db", changed);
+    c.EndFault();
+    c.Put("StatefulSet/db", changed);
+    c.ReplacePod("db-0", kBuiltIn, "StatefulSet/db");
+  });
+}
+
+TEST_F(RecoveryTest, ANewClaimOfSuccessWaitsForThePods) {
+  Expect("warning: App main reports success while its Pods are unready",
+         kPendingPods.At(BeforeStep(0)), [](Cluster& c) {
+           c.StartPod("db-0");
+           c.FailProbe("db-0");
+           if (c.has_bug()) c.Put("App/main", kReady);
+           c.EndFault(/*is_idle=*/false);
+           c.Install();
+         });
+}
+
+TEST_F(RecoveryTest, AClaimOfSuccessWaitsForTheLastPodToo) {
+  Expect("warning: App main reports success", kPendingPods.At(BeforeStep(0)), [](Cluster& c) {
+    c.StartPod("db-0");
+    c.FailProbe("db-0");
+    c.EndFault(/*is_idle=*/false);
+    c.StartPod("db-0");
+    c.Put("Pod/db-1", "'spec':{'restartPolicy':'Always'}");
+    if (c.has_bug()) c.Put("App/main", kReady);
+    c.Install();
+  });
+}
+
+TEST_F(RecoveryTest, OnlyTheConditionFailedReportsAFailure) {
+  const Play play = [](Cluster& c) {
+    c.RunJob("step", !c.has_fault());
+    if (c.has_bug()) return;
+    c.Put("App/main",
+          c.has_fault() ? "'status':{'conditions':[{'type':'Failed','status':'True'}]}" : kReady);
+  };
+  EXPECT_EQ(Judge(failed_job_, play, Form::kFixed), "");
+  for (const Noise noise : {Noise::kNone, Noise::kConfigMap, Noise::kDeployment})
+    EXPECT_THAT(Judge(failed_job_, play, Form::kFaulty, noise),
+                testing::StartsWith("bug: App main never becomes Ready"));
+  EXPECT_THAT(Judge(failed_job_, play, Form::kFaulty, Noise::kMessage),
+              testing::ContainsRegex("^warning: App main never.*status.message: still running"));
+}
+
+}  // namespace
+}  // namespace try_::recovery_test

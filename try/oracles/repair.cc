@@ -1,0 +1,309 @@
+#include "try/oracles/repair.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/numbers.h"
+#include "base/check.h"
+#include "try/oracles/readiness.h"
+#include "try/state/entries.h"
+
+namespace try_ {
+namespace {
+
+using enum Difference::Kind;
+
+// Returns the object of a write, in the state after it or else in that before it, or null.
+const Object* ObjectWrittenAt(size_t state, const PodHistory& run) {
+  const WriteRecord& write = run.WriteBefore(state);
+  for (const size_t at : {state, state - 1}) {
+    for (const auto& [subject, object] : run.states()[at]->objects) {
+      if (object->kind == write.kind() && object->name == write.name() &&
+          MatchesGlob(object->family.name_space, write.namespace_()))
+        return object;
+    }
+  }
+  return nullptr;
+}
+
+// Returns whether a built-in controller's write takes a victim down, or starts an equal Pod for a
+// long-running one.
+bool FollowsFromVictim(const Object& pod, size_t state, const PodHistory& run) {
+  const Life& life = run.LifeOf(pod);
+  if (life.is_victim) {
+    const Object* before = run.states()[state - 1]->FindUid(pod.uid);
+    // One that is deleted while it is ready has recovered.
+    return before != nullptr && !IsReadyPod(life.deleted == state ? *before : pod);
+  }
+  if (life.created <= run.fault_begin() || life.deleted.value_or(state + 1) <= state) return false;
+  return absl::c_any_of(run.victims(), [&](const Life* victim) {
+    const bool is_lost =
+        victim->deleted.value_or(state) < state || victim->last->Text("status.phase") == "Failed";
+    return is_lost && IsLongRunningPod(pod) && victim->family == life.family &&
+           HaveSameContent(*victim->last, *life.last);
+  });
+}
+
+// Returns how often a stage has an effect on the objects of a lineage in `run`.
+int64_t CountInLineage(Effect::Type type, const Lineage& lineage, const Stage& stage,
+                       const PodHistory& run) {
+  std::set<Subject> families;
+  for (const Life& life : run.lives()) {
+    if (life.lineage == lineage) families.insert(life.family);
+  }
+  int64_t count = 0;
+  for (const Subject& family : families) count += stage.Count({type, family}).all;
+  return count;
+}
+
+// Marks each missing entry together with one extra entry that holds the same for another member.
+void PairEntries(Differences& differences) {
+  for (Difference& missing : differences) {
+    if (missing.kind != kMissing || !IsAboutEntry(missing)) continue;
+    const auto extra = absl::c_find_if(differences, [&](const Difference& one) {
+      return one.kind == kExtra && IsAboutEntry(one) && one.when.empty() &&
+             PlaceOfAddress(one.field) == PlaceOfAddress(missing.field);
+    });
+    if (extra != differences.end()) missing.when = extra->when = {Qualifier::kFaultEffect};
+  }
+}
+
+}  // namespace
+
+// A status or an endpoint reflects the fault until something else has changed its object or Pods.
+std::vector<const WriteRecord*> EffectsOfFault(const PodHistory& run) {
+  std::vector<const WriteRecord*> effects;
+  bool is_last_loss = !run.victims().empty();  // No other Pod has stopped since.
+  Texts edited;                                // The UIDs that others have written since.
+  for (size_t at = run.fault_begin() + 1; at < run.states().size(); ++at) {
+    const WriteRecord& write = run.WriteBefore(at);
+    const Object* object = ObjectWrittenAt(at, run);
+    const bool is_built_in = write.by() == WriteRecord::CLUSTER;
+    const bool is_pod = object != nullptr && object->kind == "Pod";
+    const bool is_derived =
+        !is_pod && (write.subresource() == "status" ||
+                    IsOneOf(write.kind(), {"Endpoints", "EndpointSlice", "Node"}));
+    if (is_built_in && (write.faulted() || (is_pod && FollowsFromVictim(*object, at, run)))) {
+      effects.push_back(&write);
+      is_last_loss = true;
+      edited.clear();
+    } else if (is_built_in && is_derived) {
+      if (is_last_loss && (object == nullptr || !edited.contains(object->uid)))
+        effects.push_back(&write);
+    } else if (object != nullptr) {
+      edited.insert(object->uid);
+      const Life& life = run.LifeOf(*object);
+      if (is_pod && life.deleted == at) is_last_loss = false;
+    }
+  }
+  return effects;
+}
+
+bool IsCleanup(const Stage& stage) {
+  return stage.view->follows_deletion() && absl::c_none_of(stage.view->objects(), IsSample);
+}
+
+Repair::Repair(const PodHistory& run, const PodHistory& usual, const Stage& expected,
+               const Stage& stage)
+    : run_(run), usual_(usual), expected_(expected), stage_(stage) {}
+
+// Returns whether the object is a victim, owns one, or belongs to one.
+bool Repair::IsHit(const Life& life) const {
+  return absl::c_any_of(run_.victims(), [&](const Life* victim) {
+    return victim->IsPartOf(life) || life.IsPartOf(*victim);
+  });
+}
+
+bool Repair::IsDeletedInStage(const Life& life) const {
+  if (!life.deleted) return false;
+  const int64_t step = run_.states()[*life.deleted]->steps_done;
+  return *life.deleted > life.created && step >= stage_.first && step <= stage_.last;
+}
+
+bool Repair::RunsPods(const Subject& family) const {
+  const auto is_it = [&](const Object* owner) { return owner->family == family; };
+  return family.kind == "Pod" || absl::c_any_of(run_.lives(), [&](const Life& life) {
+           return life.last->kind == "Pod" && absl::c_any_of(life.owners, is_it);
+         });
+}
+
+bool Repair::VictimsKeepData() const {
+  return absl::c_any_of(run_.victims(),
+                        [](const Life* pod) { return MountsClaimNamed(*pod->last, "*"); });
+}
+
+// Returns whether the fault has hit the Pod of a claim, and another member has kept its own claim.
+bool Repair::HasOtherCopy(const Subject& claim) const {
+  const Snapshot& before = *run_.states()[run_.fault_begin()];
+  const Object* lost = before.Find(claim);
+  const auto mounts_it = [&](const Life* pod) { return MountsClaimNamed(*pod->last, claim.name); };
+  if (lost == nullptr || absl::c_none_of(run_.victims(), mounts_it)) return false;
+  return absl::c_any_of(before.objects, [&](const auto& entry) {
+    const Object* kept = LineageOf(*entry.second).name == LineageOf(*lost).name
+                             ? stage_.state->FindUid(entry.second->uid)
+                             : nullptr;
+    return kept != nullptr && !kept->is_deleting;
+  });
+}
+
+// Judges the deletions in the lineage of a Pod, or of an owner of Pods. The step may delete as many
+// healthy ones as it does without faults, and a victim that recovers makes one more superfluous.
+std::optional<Qualifier> Repair::OfStoppedPods(const Life& example) const {
+  int64_t allowed = CountInLineage(Effect::Type::kDeletion, example.lineage, expected_, usual_);
+  int64_t healthy = 0, replacements = 0;
+  int64_t hit = 0, recovered = 0;
+  bool is_involved = false;  // Whether the example's family has one of the replacements or victims.
+  for (const Life& life : run_.lives()) {
+    if (life.lineage != example.lineage) continue;
+    const bool is_new = life.created > run_.fault_begin();
+    if (IsHit(life)) {
+      ++hit;
+      const Object* kept = stage_.state->FindUid(life.last->uid);
+      if (kept != nullptr && kept->Text("status.phase") != "Failed") ++recovered;
+      is_involved |= life.family == example.family;
+    } else if (IsDeletedInStage(life) && *life.deleted <= run_.fault_begin()) {
+      --allowed;
+    } else if (IsDeletedInStage(life)) {
+      const Snapshot& before = *run_.states()[*life.deleted - 1];
+      const auto is_ready = [](const Object* one) { return IsReadyPod(*one); };
+      if (absl::c_none_of(before.WithDependents(*before.FindUid(life.last->uid)), is_ready))
+        continue;
+      ++healthy;
+      if (is_new) ++replacements;
+      is_involved |= is_new && life.family == example.family;
+    }
+  }
+  allowed = std::max<int64_t>(allowed, 0) + recovered;
+  if (hit > 0 && replacements > allowed && is_involved) return std::nullopt;
+  // The Pods of an owner are judged by themselves.
+  return healthy > allowed && example.last->kind == "Pod" ? Qualifier::kUnclear
+                                                          : Qualifier::kFaultEffect;
+}
+
+std::optional<Qualifier> Repair::OfDeletion(const Difference& one) const {
+  if (one.object.kind == "PersistentVolumeClaim")
+    return HasOtherCopy(one.object) ? std::optional(Qualifier::kKeptData) : std::nullopt;
+  if (one.object == ExternalState()) return Qualifier::kUnclear;
+  std::vector<const Life*> deleted;
+  for (const Life& life : run_.lives()) {
+    if (life.family == one.object && IsDeletedInStage(life) && *life.deleted > run_.fault_begin())
+      deleted.push_back(&life);
+  }
+  if (deleted.empty()) return std::nullopt;
+  const int64_t new_ones = absl::c_count_if(
+      deleted, [&](const Life* life) { return life->created > run_.fault_begin(); });
+  if (new_ones == std::ssize(deleted) && !usual_.Has(deleted[0]->lineage))
+    return Qualifier::kUnrelated;
+  if (RunsPods(one.object)) return OfStoppedPods(*deleted[0]);
+  if (absl::c_all_of(deleted, [&](const Life* life) { return IsHit(*life); }))
+    return Qualifier::kFaultEffect;
+  // An object that has outlasted a convergence point is not deleted "again" by a later step.
+  const bool is_again = stage_.before->FindUid(deleted.back()->last->uid) == nullptr &&
+                        new_ones > expected_.Count({Effect::Type::kDeletion, one.object}).all;
+  if (is_again || one.when.contains(Qualifier::kUnfinished)) return std::nullopt;
+  return Qualifier::kUnclear;
+}
+
+// Each attempt that the fault has ended may be made once more. So may, perhaps, one that the
+// controller has cancelled with it. Work that has succeeded may not.
+std::optional<Qualifier> Repair::OfRepeatedWork(const Difference& one) const {
+  int64_t ended = 0, cancelled = 0;
+  for (const Life& life : run_.lives()) {
+    const bool is_past =
+        life.deleted && (*life.deleted <= run_.fault_begin() || !IsDeletedInStage(life));
+    if (life.family != one.object || life.HasSucceeded()) continue;
+    if (IsHit(life) && run_.states()[run_.fault_begin()]->steps_done + 1 >= stage_.first) {
+      ++ended;
+    } else if (life.deleted && !is_past) {
+      ++cancelled;
+    }
+  }
+  int64_t allowed = 0, count = 0;
+  STOPGAP_CHECK(absl::SimpleAtoi(one.expected, &allowed) && absl::SimpleAtoi(one.found, &count),
+                "repeated work has no counts");
+  if (count <= allowed + ended) return Qualifier::kFaultEffect;
+  if (run_.NamesVictim(one)) return VictimsKeepData() ? Qualifier::kKeptData : Qualifier::kNamesPod;
+  if (count <= allowed + ended + cancelled) return Qualifier::kUnclear;
+  return std::nullopt;
+}
+
+// Returns whether other members of its lineage make up for a Job that is omitted or an object that
+// is kept, as when another member is the primary.
+bool Repair::IsDoneBySuccessor(const Difference& one) const {
+  const auto wanted =
+      absl::c_find_if(usual_.lives(), [&](const Life& life) { return life.family == one.object; });
+  if (wanted == usual_.lives().end() || !one.field.empty()) return false;
+  const Effect::Type type = one.kind == kOmitted ? Effect::Type::kJob : Effect::Type::kDeletion;
+  return CountInLineage(type, wanted->lineage, stage_, run_) >=
+         CountInLineage(type, wanted->lineage, expected_, usual_);
+}
+
+void Repair::QualifyEffect(Difference& one) const {
+  const auto add = [&](std::optional<Qualifier> qualifier) {
+    if (qualifier) one.when.insert(*qualifier);
+  };
+  if ((one.kind == kOmitted || one.kind == kKept) && IsDoneBySuccessor(one))
+    add(Qualifier::kFaultEffect);
+  if (run_.victims().empty()) return;
+  if (one.kind == kDeleted) add(OfDeletion(one));
+  const bool is_object = one.object.type == Subject::Type::kObject;
+  if (is_object && one.kind == kRepeated) {
+    add(OfRepeatedWork(one));
+  } else if (is_object || one.object == ExternalState()) {
+    const bool is_more_than_work =
+        one.object.kind == "PersistentVolumeClaim" || RunsPods(one.object);
+    if (!is_more_than_work && run_.NamesPod(one)) add(Qualifier::kNamesPod);
+  } else if (!VictimsKeepData() && NamesPodOf(*stage_.state, TitleOf(one.object))) {
+    add(Qualifier::kNamesPod);  // An `at-most-once` command, whose result is gone.
+  }
+}
+
+std::optional<Qualifier> Repair::OfExtraObject(const Difference& one) const {
+  const Object& object = *stage_.state->Find(one.object);
+  const Lineage lineage = LineageOf(object);
+  if (IsCleanup(expected_)) {
+    const bool others_remain = absl::c_any_of(expected_.state->objects, [&](const auto& entry) {
+      return LineageOf(*entry.second) == lineage;
+    });
+    return others_remain && run_.NamesPod(one) ? std::optional(Qualifier::kNamesPod) : std::nullopt;
+  }
+  const bool serves = absl::c_any_of(stage_.state->WithDependents(object),
+                                     [](const Object* part) { return IsReadyPod(*part); });
+  if (!usual_.Has(lineage)) return serves ? Qualifier::kUnclear : Qualifier::kUnrelated;
+  if (run_.victims().empty()) return std::nullopt;
+  // Generated names do not tell the remains of a victim from their successor, so they are counted.
+  int64_t surplus = 0;
+  for (const auto& [subject, other] : expected_.state->objects)
+    surplus -= LineageOf(*other) == lineage ? 1 : 0;
+  for (const Life& life : run_.lives()) {
+    const Object* other = life.lineage == lineage ? stage_.state->FindUid(life.last->uid) : nullptr;
+    if (other == nullptr) continue;
+    const bool has_ended = other->kind == "Job" || other->Text("status.phase") == "Failed";
+    if (!has_ended || !IsHit(life)) ++surplus;
+  }
+  return surplus <= 0 ? Qualifier::kFaultEffect : Qualifier::kUnclear;
+}
+
+std::optional<Qualifier> Repair::OfExtraEntry(const Difference& one) const {
+  const bool is_in_collection = absl::c_any_of(
+      EntriesIn(*expected_.state),
+      [&](const std::string& path) { return ParentEntryOf(path) == ParentEntryOf(one.field); });
+  if (!is_in_collection && !IsCleanup(expected_)) return Qualifier::kUnrelated;
+  return run_.NamesPod(one) ? std::optional(Qualifier::kNamesPod) : std::nullopt;
+}
+
+void Repair::QualifyExistence(Differences& differences) const {
+  PairEntries(differences);
+  const Succession succession(*expected_.state, *stage_.state);
+  for (Difference& one : differences) {
+    if ((one.kind != kMissing && one.kind != kExtra) || !one.when.empty()) continue;
+    if (const auto partner = succession.PartnerOf(one.object)) {
+      one.when = {partner->is_certain ? Qualifier::kFaultEffect : Qualifier::kUnclear};
+      one.found = TitleOf(partner->object) +
+                  (one.kind == kMissing ? " may have replaced it" : " may be its predecessor");
+    } else if (one.kind == kExtra) {
+      if (const auto qualifier = IsAboutEntry(one) ? OfExtraEntry(one) : OfExtraObject(one))
+        one.when = {*qualifier};
+    }
+  }
+}
+
+}  // namespace try_

@@ -1,0 +1,54 @@
+// Relates the differences of a history to its fault of the cluster. It only adds qualifiers; the
+// rules decide what they mean.
+// See: "Recovery" in docs/internals/try-oracles.md
+#ifndef TRY_ORACLES_REPAIR_H_
+#define TRY_ORACLES_REPAIR_H_
+
+#include <optional>
+#include <vector>
+
+#include "try/oracles/pod_history.h"
+#include "try/oracles/trace.h"
+
+namespace try_ {
+
+// Returns the writes that are the fault itself, or Kubernetes' own reaction to it.
+std::vector<const WriteRecord*> EffectsOfFault(const PodHistory& run);
+
+// Returns whether a converged stage follows the deletion of the last sample.
+bool IsCleanup(const Stage& stage);
+
+// One stage of a history, and the same step of a run without faults.
+class Repair {
+ public:
+  // `usual` is the reference run. All arguments must outlive this object.
+  Repair(const PodHistory& run, const PodHistory& usual, const Stage& expected, const Stage& stage);
+
+  // Qualifies a difference of the effects oracle.
+  void QualifyEffect(Difference& one) const;
+
+  // Qualifies the missing and extra objects and entries of a converged stage.
+  void QualifyExistence(Differences& differences) const;
+
+ private:
+  std::optional<Qualifier> OfDeletion(const Difference& one) const;
+  std::optional<Qualifier> OfStoppedPods(const Life& example) const;
+  std::optional<Qualifier> OfRepeatedWork(const Difference& one) const;
+  std::optional<Qualifier> OfExtraObject(const Difference& one) const;
+  std::optional<Qualifier> OfExtraEntry(const Difference& one) const;
+  bool HasOtherCopy(const Subject& claim) const;
+  bool IsDoneBySuccessor(const Difference& one) const;
+  bool IsHit(const Life& life) const;
+  bool IsDeletedInStage(const Life& life) const;
+  bool RunsPods(const Subject& family) const;
+  bool VictimsKeepData() const;
+
+  const PodHistory& run_;
+  const PodHistory& usual_;
+  const Stage& expected_;
+  const Stage& stage_;
+};
+
+}  // namespace try_
+
+#endif  // TRY_ORACLES_REPAIR_H_
