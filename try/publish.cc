@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/command.h"
 #include "reports/render/colour.h"
+#include "reports/render/details.h"
 #include "reports/render/terminal.h"
 #include "reports/result.h"
 #include "try/results/schedule_file.h"
@@ -44,8 +45,9 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
     reports::Print(absl::StrCat(triggers, WorkloadsText(workloads), report, "\n",
                                 reports::RenderTerminal(all)));
   } else {
+    const std::string coverage = reports::CoverageLine(all.campaign());
     reports::Print(absl::StrCat(FindingsText(all), triggers, WorkloadsText(workloads),
-                                OmissionsText(workloads), report, "verdict: ", all.headline(),
+                                coverage, coverage.empty() ? "" : "\n", OmissionsText(workloads), report, "verdict: ", all.headline(),
                                 "\n"));
   }
 

@@ -107,15 +107,13 @@ void ExpandPatterns(const Environment& environment, config::Match& match) {
   for (config::FaultMatch& fault : *match.mutable_fault()) ExpandPatterns(environment, fault);
 }
 
-// Deals out at most `runs` runs in turn, to the plans that have any left.
-std::vector<size_t> SharesOf(size_t runs, const std::vector<size_t>& plan_sizes) {
-  std::vector<size_t> shares(plan_sizes.size());
-  for (size_t at = 0; runs > 0 && shares != plan_sizes; at = (at + 1) % shares.size()) {
-    if (shares[at] == plan_sizes[at]) continue;
-    ++shares[at];
-    --runs;
+// Returns the runs of one plan among the first `count` of `order`.
+std::vector<size_t> RunsOfPlan(size_t plan, const std::vector<RunIndex>& order, size_t count) {
+  std::vector<size_t> runs;
+  for (size_t at = 0; at < std::min(count, order.size()); ++at) {
+    if (order[at].plan == plan) runs.push_back(order[at].run);
   }
-  return shares;
+  return runs;
 }
 
 absl::Status NoDirectory() {
@@ -139,7 +137,6 @@ struct Tester::Trial {
   std::optional<Search> search = {};
   std::optional<Result> result = {};  // Set if nothing is left to test or to report.
   bool has_failed = false;            // Whether invalid input or the controller is the reason.
-  PlanSummary plan = {};
   std::string prefix = {};  // Starts its lines of progress, if there are several workloads.
 };
 
@@ -265,16 +262,6 @@ void Tester::ReportReference(const config::Workload& workload, const absl::Statu
     if (skipped.unusable() && status.ok()) continue;  // The report lists it.
     WarnOnce(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
   }
-  const bool is_generated = !workload.entry.empty() && workload.entry != workload.campaign.name();
-  const bool changes_sample =
-      absl::c_any_of(workload.campaign.steps(), std::mem_fn(&config::Step::has_patch));
-  const bool ignores_change =
-      !search.success().IsProven() && !search.success().ignored_steps.empty();
-  if (is_generated && changes_sample && (!status.ok() || ignores_change)) {
-    WarnOnce(
-        "to leave out a change that the controller does not support, list the other workloads: "
-        "`generate: [create, delete, recreate]`");
-  }
   if (!status.ok()) {
     const std::string message =
         WithSecretsOf(search, environment).Redact(std::string(status.message()));
@@ -304,12 +291,39 @@ absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
   return *trial->result;
 }
 
+// Queues the runs of `planned_`, prints their cost, and returns their order.
+std::vector<RunIndex> Tester::QueuePlans() {
+  std::vector<RatedPlan> rated;
+  for (const Trial* trial : planned_) rated.push_back(trial->search->rated());
+  const bool is_limited = options_.runs_max.has_value();
+  std::vector<RunIndex> order = ExecutionOrder(rated, is_limited ? *options_.runs_max : SIZE_MAX);
+  std::vector<PlanSummary> plans;
+  for (size_t at = 0; at < planned_.size(); ++at) {
+    Trial& trial = *planned_[at];
+    plans.push_back(trial.search->Queue(RunsOfPlan(at, order, order.size()), is_limited));
+    if (options_.is_verbose) base::Warn(trial.prefix + "plan: " + plans.back().Text());
+  }
+  for (const std::string& line : CostOf(plans, !is_limited && !shard_)) base::Warn(line);
+  return order;
+}
+
+// Executes ever longer prefixes of `order`, and leaves the last part to Search::Explore. Each
+// change of the workload takes a new set-up, so following the order run by run would be slow.
+void Tester::TakeTurns(const std::vector<RunIndex>& order) {
+  for (size_t count = kPullRequestRuns; count < order.size(); count *= 2) {
+    for (size_t at = 0; at < planned_.size(); ++at) {
+      planned_[at]->search->ExploreFirst(RunsOfPlan(at, order, count).size());
+      planned_[at]->search->Suspend();
+    }
+  }
+  ClearProgress();
+}
+
 absl::StatusOr<std::vector<Result>> Tester::TestAll(Body finish) {
   const std::vector<config::Workload>& workloads = project_.workloads();
   const bool takes_turns = workloads.size() > 1;
   std::vector<std::unique_ptr<Trial>> trials;
   planned_.clear();
-  std::vector<size_t> plan_sizes;
   for (const config::Workload& workload : workloads) {
     const std::string prefix = takes_turns ? workload.campaign.name() + ": " : "";
     ASSIGN_OR_RETURN(trials.emplace_back(), Begin(workload, prefix, nullptr));
@@ -317,32 +331,12 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(Body finish) {
     if (!trial.result && trial.search->has_begun()) {
       trial.search->Prepare();
       planned_.push_back(&trial);
-      plan_sizes.push_back(trial.search->plan_size());
       ClearProgress();
     }
     if (takes_turns) trial.search->Suspend();
   }
-  const std::vector<size_t> shares = SharesOf(options_.runs_max.value_or(0), plan_sizes);
-  std::vector<PlanSummary> plans;
-  for (size_t at = 0; at < planned_.size(); ++at) {
-    Trial& trial = *planned_[at];
-    trial.plan = options_.runs_max ? trial.search->Queue(shares[at]) : trial.search->Queue();
-    plans.push_back(trial.plan);
-    if (options_.is_verbose) base::Warn(trial.prefix + "plan: " + trial.plan.Text());
-  }
-  for (const std::string& line : CostOf(plans, !options_.runs_max && !shard_)) base::Warn(line);
-  absl::c_stable_sort(planned_, [](const Trial* a, const Trial* b) {
-    return a->plan.highest_risk > b->plan.highest_risk;
-  });
-  if (planned_.size() > 1) {
-    for (const Risk risk : {Risk::kHighest, Risk::kHigh}) {
-      for (Trial* trial : planned_) {
-        trial->search->ExploreDownTo(risk);
-        trial->search->Suspend();
-      }
-    }
-    ClearProgress();
-  }
+  const std::vector<RunIndex> order = QueuePlans();
+  if (planned_.size() > 1) TakeTurns(order);
   std::vector<Result> results;
   for (size_t i = 0; i < trials.size(); ++i) {
     const std::unique_ptr<Trial> trial = std::move(trials[i]);

@@ -43,8 +43,8 @@ class Tester {
   // fails or is inconclusive is saved, unless `schedule_dir` is empty.
   absl::StatusOr<reports::Result> Test(const config::Workload& workload, Body body,
                                        const Shortcut& shortcut = nullptr);
-  // Tests all workloads: first their reference runs, then the riskiest faults of each, and then the
-  // rest. For each workload in the project's order, calls `finish`, which must
+  // Tests all workloads: first their reference runs, and then their faults, by ExecutionOrder.
+  // For each workload in the project's order, calls `finish`, which must
   // explore what is left. As with Test, some workloads end without `finish`.
   absl::StatusOr<std::vector<reports::Result>> TestAll(Body finish);
   // Makes each search call `save` before it announces a bug.
@@ -69,6 +69,8 @@ class Tester {
   struct Trial;
 
   std::shared_ptr<Installation> InstallationFor(const config::Campaign& campaign);
+  std::vector<RunIndex> QueuePlans();
+  void TakeTurns(const std::vector<RunIndex>& order);
   void WarnOnce(const std::string& line);
   int64_t RemainingMsExcept(const Trial& current) const;
   absl::StatusOr<std::unique_ptr<Trial>> Begin(const config::Workload& workload,

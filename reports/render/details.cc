@@ -71,6 +71,17 @@ void AddImpossible(const Result& result, std::vector<std::string>& lines) {
   }
 }
 
+void AddCoverage(const CampaignReport& campaign, std::vector<std::string>& lines) {
+  const std::string summary = CoverageLine(campaign);
+  if (summary.empty()) return;
+  lines.push_back(summary);
+  for (const auto* figures : {&campaign.call_sites(), &campaign.steps()}) {
+    for (const Figure& one : *figures) {
+      if (one.value() == 0) lines.push_back("not covered: " + one.name());
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<Detail> DetailsOf(const CauseReport& cause) {
@@ -118,6 +129,15 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   return details;
 }
 
+std::string CoverageLine(const CampaignReport& campaign) {
+  if (campaign.planned_runs() == 0 && campaign.untested().empty()) return "";
+  const auto share = [](const auto& figures, const char* noun) {
+    const auto covered = std::count_if(figures.begin(), figures.end(), [](const Figure& one) { return one.value() > 0; });
+    return absl::StrCat(covered, " of ", Plural(figures.size(), noun));
+  };
+  return absl::StrCat("covered: ", share(campaign.call_sites(), "call site"), ", ", share(campaign.steps(), "step"), ", ", share(campaign.fault_kinds(), "kind"), " of fault");
+}
+
 std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) {
   std::vector<std::string> lines;
   if (const CampaignReport& campaign = result.campaign(); !campaign.writes().empty()) {
@@ -132,6 +152,7 @@ std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) 
   AddMasked(result, lines);
   for (const std::string& line : result.campaign().unplanned())
     lines.push_back("not planned: " + line);
+  AddCoverage(result.campaign(), lines);
   AddImpossible(result, lines);
   const auto& untested = result.campaign().untested();
   for (int at = 0; at < std::min(untested.size(), kListedMax); ++at)

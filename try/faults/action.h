@@ -58,8 +58,9 @@ struct FaultAction {
   bool lasts = false;
   // --focus turns the action off, because its effect is not tied to one write.
   bool is_excluded_by_focus = false;
-  // The action's run precedes those of other actions at the same write, because it finds most bugs.
-  bool is_basic = false;
+  // The action's runs in each round of the order. More turns go to the actions that have found more
+  // of the bugs in docs/found.md. See try/search/order.h.
+  uint32_t turns = 1;
   // The action is over at the first convergence point after its trigger. If the state is then that
   // of the reference run, the search can skip the remaining steps.
   bool ends_at_convergence = false;

@@ -351,9 +351,36 @@ void AddLateWrite(const LateWrite& write, reports::Result& result) {
   result.mutable_campaign()->add_limits("writes beyond the horizon were not tested");
 }
 
+// Counts the runs whose fault has fired, by what they test.
+void AddCoverage(const Search& search, reports::CampaignReport& campaign) {
+  std::set<size_t> tested;  // Indexes in Search::rated.
+  for (const RunResult& run : search.results()) {
+    if (!run.position.empty()) tested.insert(search.order().at(run.position[0]));
+  }
+  std::map<std::string, uint32_t> call_sites, steps, kinds;
+  for (size_t at = 0; at < search.rated().size(); ++at) {
+    const RatedRun& run = search.rated()[at];
+    const uint32_t runs = tested.count(at);
+    if (!run.call_site.empty()) call_sites[run.call_site] += runs;
+    if (run.step) steps[absl::StrCat("step ", *run.step, " of ", search.campaign().name())] += runs;
+    kinds[kFaultActions.at(run.kind.rank)->name] += runs;
+  }
+  const auto copy = [](const auto& counts, auto& figures) {
+    for (const auto& [name, runs] : counts) {
+      reports::Figure& figure = *figures.Add();
+      figure.set_name(name);
+      figure.set_value(runs);
+    }
+  };
+  copy(call_sites, *campaign.mutable_call_sites());
+  copy(steps, *campaign.mutable_steps());
+  copy(kinds, *campaign.mutable_fault_kinds());
+}
+
 // Reports how far the settings and the machine have narrowed the checks.
 void AddRestrictions(const Search& search, reports::Result& result) {
   reports::CampaignReport& campaign = *result.mutable_campaign();
+  AddCoverage(search, campaign);
   if (search.options().runs_max) {
     campaign.set_selected_runs(search.planned().size());
     campaign.set_planned_runs(search.plan_size());

@@ -327,6 +327,21 @@ TEST_F(SearchResultTest, VerdictStatesAPrefixAndNondeterminism) {
   EXPECT_THAT(result_.headline(), testing::MatchesRegex("no bugs; the first 5 of [0-9]+ runs"));
 }
 
+TEST_F(SearchResultTest, ALimitedCampaignSaysWhatItCovered) {
+  Run("good");
+  EXPECT_THAT(text_, testing::Not(HasSubstr("covered:")));
+  options_.runs_max = 1;
+  Run("good");
+  EXPECT_THAT(text_, HasSubstr("covered: 1 of 2 call sites, 1 of 1 step, 1 of "));
+  EXPECT_THAT(text_, HasSubstr("not covered: update Task"));
+}
+
+TEST_F(SearchResultTest, AFaultThatNeverFiresCoversNothing) {
+  options_.runs_max = 3;  // A crash, a lost response and a lost request.
+  Run("misses");
+  EXPECT_THAT(text_, HasSubstr("1 of 1 step, 1 of "));
+}
+
 TEST_F(SearchResultTest, ABugDoesNotHideThatTheSearchIsIncomplete) {
   options_.is_out_of_time = [runs = 0]() mutable { return ++runs > 10; };
   Run("random-name");

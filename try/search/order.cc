@@ -1,11 +1,14 @@
 #include "try/search/order.h"
 
+#include <compare>
 #include <map>
 #include <optional>
-#include <set>
+#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "try/faults/actions.h"
 #include "try/state/targets.h"
 
@@ -83,79 +86,172 @@ Risk RiskOfStaleState(const Segment& past, size_t index, SnapshotStore& snapshot
   return borders_on_step ? Risk::kHigh : Risk::kLow;
 }
 
-Risk Lowered(Risk risk) {
-  return risk == Risk::kLow ? risk : static_cast<Risk>(static_cast<int>(risk) - 1);
+bool IsOwnChange(const WriteRecord& write) {
+  return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
 }
 
-// Returns whether the run waits for a failing cluster, or for watches that lag by a minute.
-bool IsSlow(const PlannedRun& run) {
-  const bool lags_long = run.before.empty() && run.request.fault.seconds() >= kLongDelaySeconds;
-  return ActionOf(run).fails_cluster || lags_long;
+// Returns whether the controller changes nothing more in the write's step. If it drops the error of
+// such a write, no later reconcile is likely to repair that.
+bool IsLastOfStep(const RunRecord& run, size_t index) {
+  return std::none_of(run.writes.begin() + index + 1, run.writes.end(), [&](const auto& later) {
+    return IsOwnChange(later) && later.step() == run.writes[index].step();
+  });
+}
+
+// The risk of a cache that lags for one kind. A controller that does not see its own object creates
+// the object again, and with a generated name that succeeds.
+Risk RiskOfKind(const std::string& kind, const RunRecord& reference) {
+  Risk risk = Risk::kLow;
+  for (const WriteRecord& write : reference.writes) {
+    if (!IsOwnChange(write) || !IsCreation(write) || KindOf(write) != kind) continue;
+    risk = std::max(risk, write.generate_name().empty() ? Risk::kMedium : Risk::kHigh);
+  }
+  return risk;
+}
+
+// Returns the value of RatedRun::call_site.
+std::string CallSiteTitleOf(const WriteRecord& write) {
+  if (write.by() != WriteRecord::CONTROLLER) return "";
+  if (write.stack().empty()) {
+    const std::string& subresource = write.subresource();
+    return absl::StrCat(write.verb(), " ", write.kind(),
+                        subresource.empty() ? "" : " (" + subresource + ")");
+  }
+  return absl::StrJoin(write.stack(), " < ", [](std::string* text, const protocol::Frame& frame) {
+    absl::StrAppend(text, frame.file(), ":", frame.line());
+  });
+}
+
+void RateByWrite(const Segment& run, size_t index, SnapshotStore& snapshots, RatedRun& rated) {
+  const WriteRecord& write = run.record->writes[index];
+  rated.call_site = CallSiteTitleOf(write);
+  rated.object = write.by() == WriteRecord::CLUSTER ? "" : KindOf(write);
+  rated.risk = RiskOfWrite(run, index, snapshots);
 }
 
 // `target` is the index of the reference run's write that the run's fault names, if it names one.
-Risk RiskOf(const PlannedRun& run, std::optional<size_t> target, const Segment& reference,
-            SnapshotStore& snapshots) {
+RatedRun RatingOf(const PlannedRun& run, std::optional<size_t> target, const Segment& reference,
+                  SnapshotStore& snapshots) {
+  const Fault& fault = run.request.fault;
   const FaultAction& action = ActionOf(run);
-  if (action.serves_old_state)
-    return RiskOfStaleState(run.before.back(), target.value(), snapshots);
-  if (IsSlow(run)) return Risk::kLow;  // The first run of each kind is early anyway.
-  Risk risk = Risk::kMedium;  // Of an idle restart, and of a fault that lasts for the whole run.
+  RatedRun rated = {.kind = KindOf(run), .step = StepOf(fault), .risk = Risk::kMedium};
+  if (action.serves_old_state) {
+    rated.object = fault.group_kind();
+    rated.risk = RiskOfStaleState(run.before.back(), target.value(), snapshots);
+    return rated;
+  }
   if (!run.before.empty()) {
     const Segment& crash = run.before.back();
-    if (!EndsConverged(crash)) risk = RiskOfWrite(crash, crash.writes - 1, snapshots);
-  } else if (target) {
-    risk = RiskOfWrite(reference, *target, snapshots);
-  } else {
-    const bool only_reorders = run.request.fault.order() != 0;
-    return only_reorders ? Risk::kLow : risk;
+    rated.step = snapshots.Get(crash.snapshot).steps_done;
+    if (!EndsConverged(crash)) RateByWrite(crash, crash.writes - 1, snapshots, rated);
+  } else if (fault.trigger().moment() == Trigger::START && fault.steps() == 0) {
+    rated.step.reset();
   }
-  return action.is_basic ? risk : Lowered(risk);
-}
-
-// Returns a key for each run. Smaller ones come first.
-std::vector<uint64_t> KeysOf(const std::vector<RatedRun>& runs) {
-  constexpr int kRoundBits = 32;
-  std::vector<uint64_t> keys;
-  std::map<std::pair<RunKind, Risk>, uint64_t> rounds;
-  for (const RatedRun& run : runs) {
-    const auto level = static_cast<uint64_t>(run.risk);
-    const uint64_t rank = static_cast<uint64_t>(Risk::kHighest) - level + (run.is_slow ? 1 : 0);
-    keys.push_back(rank << kRoundBits | rounds[{run.kind, run.risk}]++);
-  }
-  return keys;
-}
-
-}  // namespace
-
-std::vector<RatedRun> Rate(const std::vector<PlannedRun>& runs, const Segment& reference,
-                           SnapshotStore& snapshots) {
-  std::map<WriteTarget, size_t> indexes;
-  const std::vector<WriteTarget> targets = TargetsOf(*reference.record, snapshots);
-  for (size_t i = 0; i < targets.size(); ++i) indexes.emplace(targets[i], i);
-  std::vector<RatedRun> rated;
-  for (const PlannedRun& run : runs) {
-    const auto found = indexes.find(run.request.fault.trigger().write());
-    const auto target = found == indexes.end() ? std::nullopt : std::optional(found->second);
-    rated.push_back({KindOf(run), RiskOf(run, target, reference, snapshots), IsSlow(run)});
+  if (!fault.group_kind().empty()) {
+    rated.object = fault.group_kind();
+    rated.risk = RiskOfKind(fault.group_kind(), *reference.record);
+  } else if (target && !action.fails_cluster) {
+    RateByWrite(reference, *target, snapshots, rated);
+    const bool loses_write = action.fails_write && !action.hides_success;
+    if (loses_write && IsLastOfStep(*reference.record, *target)) rated.risk = Risk::kHighest;
   }
   return rated;
 }
 
-std::vector<size_t> ExecutionOrder(const std::vector<RatedRun>& runs) {
-  const std::vector<uint64_t> keys = KeysOf(runs);
+// Decides which run is next: the lowest. Each field counts the runs that are already in the order.
+struct Priority {
+  bool workload_has_run;
+  double round;  // Those of the run's kind, divided by the kind's turns.
+  size_t kind_rank;
+  int of_kind_at_target;  // A target is a call site together with an object.
+  int of_kind_in_step;
+  int in_step;
+  int at_call_site;  // Less one for each level of risk.
+  friend auto operator<=>(const Priority&, const Priority&) = default;
+};
 
-  std::vector<size_t> order(runs.size());
-  absl::c_iota(order, 0);
-  absl::c_stable_sort(order, [&](size_t a, size_t b) {
-    return std::pair(keys[a], runs[a].kind) < std::pair(keys[b], runs[b].kind);
-  });
-  std::vector<size_t> firsts, others;
-  std::set<RunKind> kinds;
-  for (const size_t i : order) (kinds.insert(runs[i].kind).second ? firsts : others).push_back(i);
-  absl::c_sort(firsts, [&](size_t a, size_t b) { return runs[a].kind < runs[b].kind; });
-  firsts.insert(firsts.end(), others.begin(), others.end());
-  return firsts;
+// A run that is not yet in the order, and its counters, which it shares with other runs.
+struct Candidate {
+  RunIndex index;
+  const RatedRun* run;
+  int *in_workload, *of_kind, *of_kind_at_target, *of_kind_in_step, *in_step, *at_call_site;
+
+  Priority priority() const {
+    return {.workload_has_run = *in_workload > 0,
+            .round = static_cast<double>(*of_kind) / kFaultActions.at(run->kind.rank)->turns,
+            .kind_rank = run->kind.rank,
+            .of_kind_at_target = *of_kind_at_target,
+            .of_kind_in_step = *of_kind_in_step,
+            .in_step = *in_step,
+            .at_call_site = *at_call_site - static_cast<int>(run->risk)};
+  }
+
+  void Count() const {
+    for (int* counter : {in_workload, of_kind, of_kind_at_target, of_kind_in_step, in_step})
+      ++*counter;
+    if (!run->call_site.empty()) ++*at_call_site;
+  }
+};
+
+// Owns the counters of all candidates.
+class Counters {
+ public:
+  Candidate CandidateFor(const RatedRun& run, RunIndex index) {
+    const Step step = {index.plan, run.step};
+    return {.index = index,
+            .run = &run,
+            .in_workload = &in_workload_[index.plan],
+            .of_kind = &of_kind_[run.kind],
+            .of_kind_at_target = &of_kind_at_target_[{run.kind, run.call_site, run.object}],
+            .of_kind_in_step = &of_kind_in_step_[{run.kind, step}],
+            .in_step = &in_step_[step],
+            .at_call_site = &at_call_site_[run.call_site]};
+  }
+
+ private:
+  using Step = std::pair<size_t, std::optional<int32_t>>;  // With the index of its plan.
+
+  std::map<size_t, int> in_workload_;
+  std::map<RunKind, int> of_kind_;
+  std::map<std::tuple<RunKind, std::string, std::string>, int> of_kind_at_target_;
+  std::map<std::pair<RunKind, Step>, int> of_kind_in_step_;
+  std::map<Step, int> in_step_;
+  std::map<std::string, int> at_call_site_;
+};
+
+}  // namespace
+
+RatedPlan Rate(const std::vector<PlannedRun>& runs, const Segment& reference,
+               SnapshotStore& snapshots) {
+  std::map<WriteTarget, size_t> indexes;
+  const std::vector<WriteTarget> targets = TargetsOf(*reference.record, snapshots);
+  for (size_t i = 0; i < targets.size(); ++i) indexes.emplace(targets[i], i);
+  RatedPlan rated;
+  for (const PlannedRun& run : runs) {
+    const auto found = indexes.find(run.request.fault.trigger().write());
+    const auto target = found == indexes.end() ? std::nullopt : std::optional(found->second);
+    rated.push_back(RatingOf(run, target, reference, snapshots));
+  }
+  return rated;
+}
+
+std::vector<RunIndex> ExecutionOrder(const std::vector<RatedPlan>& plans, size_t count) {
+  Counters counters;
+  std::vector<Candidate> candidates;
+  for (size_t plan = 0; plan < plans.size(); ++plan) {
+    for (size_t run = 0; run < plans[plan].size(); ++run)
+      candidates.push_back(counters.CandidateFor(plans[plan][run], {plan, run}));
+  }
+  std::vector<RunIndex> order;
+  while (order.size() < count && !candidates.empty()) {
+    const auto next = absl::c_min_element(candidates, [](const Candidate& a, const Candidate& b) {
+      return a.priority() < b.priority();
+    });
+    next->Count();
+    order.push_back(next->index);
+    candidates.erase(next);
+  }
+  return order;
 }
 
 }  // namespace try_

@@ -1,5 +1,5 @@
-// Orders the runs of a plan so that the likeliest bugs come first. The order follows from what the
-// writes of the reference run do, and never from a name.
+// Orders the runs of a campaign, so that a short prefix covers many kinds of fault, steps and call
+// sites. The order follows from what the writes of the reference runs do, and never from a name.
 // See: "Order" in docs/internals/try-search.md
 
 #ifndef TRY_SEARCH_ORDER_H_
@@ -7,29 +7,45 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "try/search/planner.h"
 
 namespace try_ {
 
-// How likely a run is to show a bug. The levels follow the bugs of docs/found.md.
+// How likely a run is to show a bug, among the runs of its kind. The levels follow the bugs of
+// docs/found.md.
 enum class Risk : uint8_t { kLow, kMedium, kHigh, kHighest };
 
+// What a planned run tests.
 struct RatedRun {
   RunKind kind;  // See KindOf.
-  Risk risk;
-  bool is_slow = false;  // Its risk is low, and it follows the other runs of that risk.
+  // The number of workload steps that precede the fault. None if the fault lasts for the whole run.
+  std::optional<int32_t> step = {};
+  // Of the controller's write that the fault hits, such as "job.go:12 < main.go:40". Without a
+  // stack it is like "update App (status)". Empty if the fault hits no such write.
+  std::string call_site = {};
+  std::string object = {};  // The kind that is written, read or watched; may be empty.
+  Risk risk = Risk::kLow;
 };
+using RatedPlan = std::vector<RatedRun>;
 
 // Rates each of `runs`, which are the first faults of a plan for `reference`.
-std::vector<RatedRun> Rate(const std::vector<PlannedRun>& runs, const Segment& reference,
-                           SnapshotStore& snapshots);
+RatedPlan Rate(const std::vector<PlannedRun>& runs, const Segment& reference,
+               SnapshotStore& snapshots);
 
-// Returns the indexes of `runs` in the order in which to execute them. The riskiest run of each
-// kind comes first, so that a prefix covers all kinds. The others follow by risk, with the kinds in
-// turn.
-std::vector<size_t> ExecutionOrder(const std::vector<RatedRun>& runs);
+struct RunIndex {
+  size_t plan, run;
+};
+
+// Returns the first `count` runs of `plans`, or all if there are fewer. There is one plan for each
+// workload. The order begins with one run of each plan that has any.
+//
+// The kinds of fault take turns in proportion to FaultAction::turns, by Adams's method, which gives
+// each kind one run before any kind gets a second. See: Balinski and Young, "Fair Representation".
+std::vector<RunIndex> ExecutionOrder(const std::vector<RatedPlan>& plans, size_t count);
 
 }  // namespace try_
 

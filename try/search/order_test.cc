@@ -3,19 +3,63 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <string>
 #include <vector>
+
+#include "absl/strings/str_cat.h"
 
 namespace try_ {
 namespace order_test {
 
-using enum Risk;
+using ::testing::ElementsAre;
 
-TEST(ExecutionOrderTest, CoversEachKindAndThenFollowsTheRisk) {
-  const RunKind crash = {0}, stale = {1}, race = {2};
-  const std::vector<RatedRun> runs = {{race, kLow},      {crash, kLow},  {crash, kHigh},
-                                      {crash, kHigh},    {crash, kHigh}, {stale, kHighest},
-                                      {stale, kHighest}, {stale, kHigh}};
-  EXPECT_THAT(ExecutionOrder(runs), testing::ElementsAre(2, 5, 0, 6, 7, 3, 4, 1));
+RatedRun At(const char* action, int32_t step, const char* call_site, Risk risk = Risk::kLow) {
+  return {.kind = {RankOf(action)}, .step = step, .call_site = call_site, .risk = risk};
+}
+
+// Returns "ACTION STEP CALL_SITE" for each of the first runs.
+std::vector<std::string> First(size_t count, const std::vector<RatedPlan>& plans) {
+  std::vector<std::string> texts;
+  for (const RunIndex& index : ExecutionOrder(plans, count)) {
+    const RatedRun& run = plans[index.plan][index.run];
+    texts.push_back(
+        absl::StrCat(kFaultActions[run.kind.rank]->name, " ", *run.step, " ", run.call_site));
+  }
+  return texts;
+}
+
+TEST(ExecutionOrderTest, EachKindRunsOnceAndThenProductiveKindsMoreOften) {
+  const RatedPlan plan = {At("lost-node", 0, "x"), At("lost-node", 0, "y"), At("crash", 0, "a"),
+                          At("crash", 0, "b"), At("crash", 0, "c")};
+  EXPECT_THAT(First(9, {plan}), ElementsAre("crash 0 a", "lost-node 0 x", "crash 0 b", "crash 0 c",
+                                            "lost-node 0 y"));
+}
+
+TEST(ExecutionOrderTest, TakesStepsInTurn) {
+  const RatedPlan plan = {At("crash", 0, "a", Risk::kHigh), At("crash", 0, "b", Risk::kHigh),
+                          At("crash", 1, "c"), At("crash", 2, "d")};
+  EXPECT_THAT(First(3, {plan}), ElementsAre("crash 0 a", "crash 1 c", "crash 2 d"));
+}
+
+TEST(ExecutionOrderTest, ARiskyCallSiteIsFirstButDoesNotTakeAllRuns) {
+  RatedPlan plan;
+  for (const char* action : {"crash", "lost-response", "lost-request"}) {
+    plan.push_back(At(action, 0, "status"));
+    plan.push_back(At(action, 0, "certificate", Risk::kHigh));
+  }
+  EXPECT_THAT(First(3, {plan}), ElementsAre("crash 0 certificate", "lost-response 0 certificate",
+                                            "lost-request 0 status"));
+}
+
+TEST(ExecutionOrderTest, WorkloadsDoNotRepeatEachOthersFirstRuns) {
+  const RatedPlan plan = {At("crash", 0, "a", Risk::kHigh), At("crash", 0, "b"),
+                          At("lost-node", 0, "x")};
+  EXPECT_THAT(First(3, {plan, plan, plan}), ElementsAre("crash 0 a", "lost-node 0 x", "crash 0 b"));
+}
+
+TEST(ExecutionOrderTest, EachWorkloadGetsARun) {
+  const RatedPlan large = {At("crash", 0, "a"), At("lost-request", 0, "a")};
+  EXPECT_THAT(First(2, {large, {}, {At("crash", 0, "b")}}), ElementsAre("crash 0 a", "crash 0 b"));
 }
 
 }  // namespace order_test

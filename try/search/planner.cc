@@ -107,7 +107,8 @@ std::vector<RunRequest> Planner::RunsBeside(const Segment& failure,
   const PlanInput input = InputFor(*failure.record);
   std::vector<RunRequest> runs;
   for (const FaultAction* action : ActionsFor(*failure.record)) {
-    if (!action->fails_write || (!action->is_basic && !options_.thorough)) continue;
+    const bool applies = options_.thorough ? action->fails_write : action == &kLostRequest;
+    if (!applies) continue;
     for (Fault fault : action->plan(input)) {
       const auto is_target = [&](size_t i) { return input.targets[i] == fault.trigger().write(); };
       if (absl::c_none_of(writes, is_target)) continue;

@@ -191,7 +191,7 @@ std::string PlanSummary::Size() const {
 }
 
 std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_shorten) {
-  constexpr int64_t kShortMs = 120'000;
+  constexpr int64_t kLongMs = 240'000;
   if (plans.empty()) return {};
   PlanSummary all;
   for (const PlanSummary& plan : plans) {
@@ -202,10 +202,10 @@ std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_
   }
   std::vector<std::string> lines = {absl::StrCat(
       "plan: ", all.Size(), "; judging a difference adds up to ", Approximately(all.judging_ms))};
-  if (may_shorten && all.estimate_ms > 2 * kShortMs) {
-    const size_t runs = (all.runs - all.shared) * kShortMs / all.estimate_ms;
-    lines.push_back(absl::StrCat("for the riskiest runs in about 2m: stopgap try --max-runs ",
-                                 std::max(runs, plans.size())));
+  if (may_shorten && all.estimate_ms > kLongMs && all.runs - all.shared > kPullRequestRuns) {
+    lines.push_back(absl::StrCat("for a first result in about ",
+                                 Approximately(all.estimate_ms * kPullRequestRuns / (all.runs - all.shared)),
+                                 ": stopgap try --max-runs ", kPullRequestRuns));
   }
   return lines;
 }
@@ -466,26 +466,32 @@ void Search::ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& s
   if (old_version_ == nullptr) unplanned_.emplace_back("upgrade: `upgrade-from` is not set");
 }
 
-// Queues this shard's part of the plan or of its prefix.
-PlanSummary Search::Select(const Plan& plan) {
-  plan_size_ = plan.first().size();
-  const Segment reference = WholeRun({.snapshot = opened_.snapshot()}, *reference_);
-  const std::vector<RatedRun> rated = Rate(plan.first(), reference, snapshots_);
+void Search::MakePlan() {
+  planner_.emplace(snapshots_, PlannerOptionsOf());
+  plan_.emplace(*planner_, *oracle_, snapshots_, *reference_, old_version_);
+  rated_ = Rate(plan_->first(), WholeRun(RunWithoutFaults(), *reference_), snapshots_);
+}
+
+PlanSummary Search::Queue() {
+  std::vector<size_t> order;
+  for (const RunIndex& index : ExecutionOrder({rated_}, options_.runs_max.value_or(SIZE_MAX)))
+    order.push_back(index.run);
+  return Queue(order, /*is_limited=*/options_.runs_max.has_value());
+}
+
+PlanSummary Search::Queue(const std::vector<size_t>& order, bool is_limited) {
+  STOPGAP_CHECK(plan_.has_value(), "runs are queued before the search is prepared");
+  if (is_limited) options_.runs_max = order.size();
+  order_ = order;
   std::vector<PlannedRun> runs;
-  std::vector<Risk> risks;
-  for (const size_t i : ExecutionOrder(rated)) {
-    runs.push_back(plan.first()[i]);
-    risks.push_back(rated[i].risk);
-  }
-  runs.resize(std::min(runs.size(), options_.runs_max.value_or(runs.size())));
-  ExplainUnplanned(plan, runs);
+  for (const size_t i : order) runs.push_back(plan_->first().at(i));
+  ExplainUnplanned(*plan_, runs);
   // Dealing the runs out by kind gives each shard its part of the slow and the fast ones.
   std::vector<uint32_t> by_kind(runs.size()), shards(runs.size());
   absl::c_iota(by_kind, 0);
   absl::c_stable_sort(by_kind,
                       [&](size_t a, size_t b) { return KindOf(runs[a]) < KindOf(runs[b]); });
   for (size_t i = 0; i < runs.size(); ++i) shards[by_kind[i]] = i % options_.shard.count + 1;
-  std::set<RunKind> kinds;
   std::map<size_t, size_t> counts;  // By the rank of the action.
   PlanSummary summary;
   for (uint32_t i = 0; i < runs.size(); ++i) {
@@ -493,14 +499,12 @@ PlanSummary Search::Select(const Plan& plan) {
     judge_.AddPlanned(runs[i].request);
     if (shards[i] != options_.shard.number) continue;
     taken_.push_back(planned_.back());
-    const bool is_first_of_kind = kinds.insert(KindOf(runs[i])).second;
     ++counts[KindOf(runs[i]).rank];
     const RunRequest& request = runs[i].request;
     const bool ends_before_steps = request.may_be_cut() && StepOfRecovery(request, snapshots_) == 0;
     if (ends_before_steps && first_step_ != nullptr && !first_step_->Claim(request))
       ++summary.shared;
-    summary.highest_risk = std::max(summary.highest_risk, risks[i]);
-    Enqueue({std::move(runs[i]), {i}, is_first_of_kind ? Risk::kHighest : risks[i]});
+    Enqueue({std::move(runs[i]), {i}});
   }
   std::vector<std::string> parts;
   for (const auto& [rank, count] : counts)
@@ -525,9 +529,8 @@ size_t Search::ExtraRunsForLongFaults() const {
 }
 
 PlanSummary Search::Preview() {
-  const Planner planner(snapshots_, PlannerOptionsOf());
-  const PlanSummary summary =
-      Select(Plan(planner, *oracle_, snapshots_, *reference_, old_version_));
+  MakePlan();
+  const PlanSummary summary = Queue();
   pending_.clear();
   pool_.DropQueued();
   return summary;
@@ -541,7 +544,7 @@ void Search::Enqueue(Pending next) {
 // Returns whether to inject further faults into a history. In one with a new or known bug, they
 // would only find that bug again. A prefix of the plan has only first faults.
 bool Search::MayExtend(const RunResult& result) const {
-  const bool is_prefix = planned_.size() != plan_size_;
+  const bool is_prefix = planned_.size() != plan_size();
   const bool has_known_bug = absl::c_any_of(result.rules, [&](size_t rule) {
     return IsForKnownBug(campaign().rules(static_cast<int>(rule)));
   });
@@ -566,8 +569,7 @@ bool Search::NeedsWholeRun(const History& history) {
 void Search::Prepare() {
   STOPGAP_CHECK(has_begun() && !plan_, "a search is prepared once, after it has begun");
   CheckDeterminism();
-  planner_.emplace(snapshots_, PlannerOptionsOf());
-  plan_.emplace(*planner_, *oracle_, snapshots_, *reference_, old_version_);
+  MakePlan();
   Check({WholeRun({.snapshot = opened_.snapshot()}, *reference_)}, {});
   for (SavedTrigger& saved : options_.triggers) {
     const std::optional<RunResult> result = Follow(saved);
@@ -575,21 +577,20 @@ void Search::Prepare() {
   }
   if (old_version_ != nullptr)
     upgrade_effects_ = EffectsOfUpgrade(*old_version_, pool_, snapshots_);
-  plan_size_ = plan_->first().size();
-  if (plan_size_ == 0)
+  if (rated_.empty())
     incomplete_.push_back("none of the selected faults applies to this workload");
 }
 
-PlanSummary Search::Queue(std::optional<size_t> runs_max) {
-  if (runs_max) options_.runs_max = runs_max;
-  return Select(plan_.value());
+void Search::ExploreFirst(size_t count) {
+  ExploreWhile([&](const Pending& next) {
+    const bool is_first_fault = next.position.size() == 1;
+    return is_first_fault && next.position[0] < count;
+  });
 }
 
-void Search::ExploreDownTo(Risk risk) {
+void Search::ExploreWhile(absl::FunctionRef<bool(const Pending&)> is_due) {
   STOPGAP_CHECK(plan_.has_value(), "a search is explored before it is prepared");
-  const auto has_runs_left = [&] {
-    return absl::c_any_of(pending_, [&](const Pending& one) { return one.risk >= risk; });
-  };
+  const auto has_runs_left = [&] { return !pending_.empty() && is_due(pending_.front()); };
   while (has_runs_left() && !was_interrupted() && plan_->states() <= campaign().states_max()) {
     Inject(pending_.front());
     pending_.pop_front();
@@ -631,7 +632,7 @@ void Search::Explore() {
     Prepare();
     Queue();
   }
-  ExploreDownTo(Risk::kLow);
+  ExploreWhile([](const Pending&) { return true; });
   if (!pending_.empty() && !was_interrupted()) {
     incomplete_.push_back(absl::StrCat("the search reached its limit of ", campaign().states_max(),
                                        " states; raise states-max in stopgap.yaml"));
@@ -855,9 +856,9 @@ int64_t Search::RemainingMs() const {
 std::string Search::Progress(int64_t others_ms) const {
   if (opened_.snapshot().empty()) return "starting the API server and installing the objects";
   std::string text;
-  if (plan_size_ == 0 && !results_.empty() && !triggers().empty()) {
+  if (order_.empty() && !results_.empty() && !triggers().empty()) {
     text = absl::StrCat("replaying the saved triggers; run ", pool_.runs_done() + 1);
-  } else if (plan_size_ == 0) {
+  } else if (order_.empty()) {
     text = absl::StrCat("executing reference run ", pool_.runs_done() + 1);
     if (const RunRecord* run = pool_.current(); run != nullptr && !run->writes.empty()) {
       const WriteRecord& last = run->writes.back();

@@ -1,7 +1,7 @@
 // The search for bugs in one workload: injects faults, and groups the failing runs by cause.
 //
 // Call Open and Begin, then Explore or Replay, then read the results through the accessors. To
-// take turns with other searches, call Prepare, Queue, ExploreDownTo and Suspend before Explore.
+// take turns with other searches, call Prepare, Queue, ExploreFirst and Suspend before Explore.
 
 #ifndef TRY_SEARCH_SEARCH_H_
 #define TRY_SEARCH_SEARCH_H_
@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "try/oracles/health.h"
 #include "try/oracles/oracle.h"
@@ -81,12 +82,14 @@ struct PlanSummary {
   size_t shared = 0;        // Those of them that an earlier workload has planned too.
   int64_t estimate_ms = 0;  // The real time for the others.
   int64_t judging_ms = 0;   // The most that the oracles add to judge the differences of one run.
-  Risk highest_risk = Risk::kLow;
   std::string kinds = {};  // "crash (3), race (9)".
 
   std::string Size() const;  // "12 runs, about 5s".
   std::string Text() const { return kinds.empty() ? Size() : Size() + ": " + kinds; }
 };
+
+// The value of --max-runs that docs/try/ci.md recommends.
+inline constexpr size_t kPullRequestRuns = 60;
 
 // Returns a line with the size of the workloads' plans together, unless there is no plan. If they
 // take long and `may_shorten` is set, a second line suggests --max-runs.
@@ -115,14 +118,17 @@ class Search {
   PlanSummary Preview();
 
   // Checks that the reference run repeats, executes the saved triggers, and makes the plan, whose
-  // size is then plan_size(). Call it at most once.
+  // runs are then rated(). Call it at most once.
   void Prepare();
 
-  // Queues and returns the plan, or its first `runs_max` runs. Call it once, after Prepare.
-  PlanSummary Queue(std::optional<size_t> runs_max = {});
+  // Queues the runs with these indexes in rated(), and returns their summary. `is_limited` says
+  // that --max-runs has selected them. Call it once, after Prepare.
+  PlanSummary Queue(const std::vector<size_t>& order, bool is_limited);
+  // The same for a campaign without other workloads, and with the `runs_max` of the options.
+  PlanSummary Queue();
 
-  // Executes the plan up to its last run of at least this risk, and one run of each kind.
-  void ExploreDownTo(Risk risk);
+  // Executes those of the first `count` runs of that order that are still queued.
+  void ExploreFirst(size_t count);
 
   // Lets other searches use the sandboxes until the next run.
   void Suspend() { pool_.Suspend(); }
@@ -187,9 +193,12 @@ class Search {
   // Why equal requests may give different runs; empty if they do not.
   const std::string& nondeterminism() const { return nondeterminism_; }
   // The size of the whole plan, the first faults of all shards, and those of this one.
-  size_t plan_size() const { return plan_size_; }
+  size_t plan_size() const { return rated_.size(); }
   const std::vector<std::string>& planned() const { return planned_; }
   const std::vector<std::string>& taken() const { return taken_; }
+  // The whole plan, and the index in it of each of planned().
+  const RatedPlan& rated() const { return rated_; }
+  const std::vector<size_t>& order() const { return order_; }
   // After Preview or Explore, the kinds of fault that no shard injects: "KIND, KIND: REASON".
   const std::vector<std::string>& unplanned() const { return unplanned_; }
   const std::vector<std::string>& unplanned_kinds() const { return unplanned_kinds_; }
@@ -201,14 +210,14 @@ class Search {
   struct Pending {
     PlannedRun run;
     std::vector<uint32_t> position;
-    Risk risk = Risk::kLow;  // The first run of each kind counts as the highest.
   };
 
   PlannerOptions PlannerOptionsOf() const;
   absl::Status CheckOldVersion();
   void CheckDeterminism();
   absl::Status CheckReference(const RunRecord* reference);
-  PlanSummary Select(const Plan& plan);
+  void MakePlan();
+  void ExploreWhile(absl::FunctionRef<bool(const Pending&)> is_due);
   void ExplainUnplanned(const Plan& plan, const std::vector<PlannedRun>& selected);
   size_t ExtraRunsForLongFaults() const;
   void Enqueue(Pending next);
@@ -245,7 +254,8 @@ class Search {
   std::optional<Planner> planner_;  // Both from Prepare on.
   std::optional<Plan> plan_;
   std::string nondeterminism_;
-  size_t plan_size_ = 0;
+  RatedPlan rated_;
+  std::vector<size_t> order_;
   std::vector<std::string> planned_, taken_, unplanned_, unplanned_kinds_;
   std::optional<UpgradeEffects> upgrade_effects_;
   std::deque<Pending> pending_;

@@ -100,7 +100,7 @@ TEST(CostOfTest, AddsUpThePlansAndSuggestsAPrefixOnlyForALongCampaign) {
   const PlanSummary second = {.runs = 300, .shared = 100, .estimate_ms = 200'000};
   const char* total = "plan: 500 runs (100 shared), about 7m; judging a difference adds up to 16s";
   EXPECT_THAT(CostOf({first, second}, /*may_shorten=*/true),
-              ElementsAre(total, "for the riskiest runs in about 2m: stopgap try --max-runs 120"));
+              ElementsAre(total, "for a first result in about 1m: stopgap try --max-runs 60"));
   EXPECT_THAT(CostOf({first, second}, /*may_shorten=*/false), ElementsAre(total));
   EXPECT_THAT(CostOf({first}, /*may_shorten=*/true), testing::SizeIs(1));
 }
@@ -668,7 +668,7 @@ TEST_F(SearchTest, TakingTurnsChangesNoResult) {
   ASSERT_TRUE(Begin(search).ok());
   search.Prepare();
   search.Queue();
-  search.ExploreDownTo(Risk::kHighest);
+  search.ExploreFirst(5);
   search.Suspend();
   EXPECT_EQ(spares.idle.size(), 2u);
   EXPECT_THAT(search.results().size(), testing::AllOf(testing::Gt(1u), testing::Lt(alone.size())));

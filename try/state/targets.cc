@@ -89,6 +89,12 @@ bool IsFaultTarget(const WriteRecord& write) {
   return IsSignificant(write) && !write.out_of_focus();
 }
 
+bool IsCreation(const WriteRecord& write) {
+  constexpr int kCreated = 201;
+  const bool creates = write.verb() == "create" || (write.verb() == "apply" && write.code() == kCreated);
+  return creates && write.changed() && write.subresource().empty();
+}
+
 std::string GroupOf(const WriteRecord& write) {
   return absl::StrCat(write.by(), " ", write.verb(), " ", KindOf(write), "/", write.subresource(),
                       " ", write.namespace_(), "/", write.shape());

@@ -21,6 +21,9 @@ bool IsSignificant(const WriteRecord& write);
 // container. It is a crash point although it is not significant: nothing shows that it only reads.
 bool IsPoll(const WriteRecord& write);
 
+// Returns whether the write has created an object, also by a server-side apply.
+bool IsCreation(const WriteRecord& write);
+
 // Returns whether the write is significant and --focus does not exclude it.
 bool IsFaultTarget(const WriteRecord& write);
 

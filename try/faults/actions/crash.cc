@@ -40,7 +40,7 @@ const FaultAction kCrash = {
     .name = "crash",
     .family = Family::kRestarts,
     .describe = DescribeCrash,
-    .is_basic = true,
+    .turns = 8,
     .ends_at_convergence = true,
     .stops_controller = true,
 };

@@ -35,6 +35,7 @@ const FaultAction kDelayedWatch = {
     .plan = PlanDelayedWatches,
     .why_unplanned = "no watched object changes",
     .is_excluded_by_focus = true,
+    .turns = 4,
 };
 
 }  // namespace try_

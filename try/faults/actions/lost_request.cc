@@ -16,7 +16,7 @@ const FaultAction kLostRequest = {
     .family = Family::kApi,
     .description = "the request $write is lost",
     .plan = PlanLostRequests,
-    .is_basic = true,
+    .turns = 8,
     .ends_at_convergence = true,
     .fails_write = true,
 };

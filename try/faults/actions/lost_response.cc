@@ -16,6 +16,7 @@ const FaultAction kLostResponse = {
     .family = Family::kApi,
     .description = "the response to $write is lost",
     .plan = PlanLostResponses,
+    .turns = 4,
     .ends_at_convergence = true,
     .fails_write = true,
     .hides_success = true,
