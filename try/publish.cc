@@ -46,9 +46,9 @@ Published Publish(std::vector<reports::Result> workloads, const PublishOptions& 
                                 reports::RenderTerminal(all)));
   } else {
     const std::string coverage = reports::CoverageLine(all.campaign());
-    reports::Print(absl::StrCat(FindingsText(all), triggers, WorkloadsText(workloads),
-                                coverage, coverage.empty() ? "" : "\n", OmissionsText(workloads), report, "verdict: ", all.headline(),
-                                "\n"));
+    reports::Print(absl::StrCat(FindingsText(all), triggers, WorkloadsText(workloads), coverage,
+                                coverage.empty() ? "" : "\n", OmissionsText(workloads), report,
+                                "verdict: ", all.headline(), "\n"));
   }
 
   if (!options.shard) {

@@ -86,7 +86,8 @@ void AddTry(const Parser& parser, Invocation& parsed) {
                "Run only shard K of N; combine the --json files with `stopgap merge`")
       .Excludes("--accept");
   command.AddNumber("--max-runs", options.runs_max, 1, 1'000'000,
-                    "Execute only this many of the planned runs, such as 60 for a pull request; no finding is a pass");
+                    "Execute only this many of the planned runs, such as 60 for a pull request; no "
+                    "finding is a pass");
   command.AddDuration(
       "--time-budget", options.time_budget, absl::Seconds(1), absl::Hours(300),
       "Inject no more faults after this much real time, and list those left untested");

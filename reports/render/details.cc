@@ -132,10 +132,13 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
 std::string CoverageLine(const CampaignReport& campaign) {
   if (campaign.planned_runs() == 0 && campaign.untested().empty()) return "";
   const auto share = [](const auto& figures, const char* noun) {
-    const auto covered = std::count_if(figures.begin(), figures.end(), [](const Figure& one) { return one.value() > 0; });
+    const auto covered = std::count_if(figures.begin(), figures.end(),
+                                       [](const Figure& one) { return one.value() > 0; });
     return absl::StrCat(covered, " of ", Plural(figures.size(), noun));
   };
-  return absl::StrCat("covered: ", share(campaign.call_sites(), "call site"), ", ", share(campaign.steps(), "step"), ", ", share(campaign.fault_kinds(), "kind"), " of fault");
+  return absl::StrCat("covered: ", share(campaign.call_sites(), "call site"), ", ",
+                      share(campaign.steps(), "step"), ", ", share(campaign.fault_kinds(), "kind"),
+                      " of fault");
 }
 
 std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) {

@@ -173,13 +173,18 @@ struct Levels {
   int64_t generation = 0;
 };
 
-// Returns nothing if the sample is gone before the final deletions.
-std::optional<Levels> LevelsOf(const Subject& subject, const RunRecord& run) {
-  const ClusterView* view = ViewBeforeFinalDeletions(run);
-  if (view == nullptr) return std::nullopt;
-  const auto sample = absl::c_find_if(
+// Returns null if there is no view, or if the view lacks the object.
+const ObjectView* ObjectInView(const Subject& subject, const ClusterView* view) {
+  if (view == nullptr) return nullptr;
+  const auto found = absl::c_find_if(
       view->objects(), [&](const ObjectView& object) { return SubjectOf(object) == subject; });
-  if (sample == view->objects().end()) return std::nullopt;
+  return found == view->objects().end() ? nullptr : &*found;
+}
+
+// Returns nothing if ObjectInView is null.
+std::optional<Levels> LevelsOf(const Subject& subject, const ClusterView* view, const RunRecord& run) {
+  const ObjectView* sample = ObjectInView(subject, view);
+  if (sample == nullptr) return std::nullopt;
   const StatusFacts status = StatusFactsOf(*sample);
   return Levels{status.states, Joined(status.values, ChildOrNamesakeFactsOf(*sample, *view, run)),
                 status.currency, sample->generation()};
@@ -189,16 +194,20 @@ std::optional<Levels> LevelsOf(const Subject& subject, const RunRecord& run) {
 std::vector<std::string> ExpressionsAbout(const Subject& subject,
                                           const std::vector<const RunRecord*>& runs,
                                           const RunRecord& without_controller) {
-  const std::optional<Levels> unaided = LevelsOf(subject, without_controller);
+  const std::optional<Levels> unaided = LevelsOf(subject, ViewBeforeFinalDeletions(without_controller), without_controller);
   const bool has_all_steps = unaided && !without_controller.observations.has_blocked_step();
   std::vector<Levels> all;
   for (const RunRecord* run : runs) {
-    std::optional<Levels> levels = LevelsOf(subject, *run);
+    std::vector<const ClusterView*> views = ViewsBeforeRecreation(subject, *run);
+    views.push_back(ViewBeforeFinalDeletions(*run));
+    for (const ClusterView* view : views) {
+    std::optional<Levels> levels = LevelsOf(subject, view, *run);
     if (!levels) return {};
     if (has_all_steps && levels->generation > unaided->generation)
       levels->others.push_back(
           {"", absl::StrCat("object.metadata.generation > ", unaided->generation)});
     all.push_back(*std::move(levels));
+}
   }
   OutcomeFacts common;
   const auto add_common = [&](OutcomeFacts Levels::* level) {
@@ -232,6 +241,24 @@ std::string DescribeOutcome(const ObjectView& sample, const ClusterView& view,
   if (sample.status().empty() && sample.conditions().empty()) texts.emplace_back("no status");
   for (const OutcomeFact& fact : facts) texts.push_back(fact.text);
   return texts.empty() ? "status: " + sample.status() : absl::StrJoin(texts, ", ");
+}
+
+std::vector<const ClusterView*> ViewsBeforeRecreation(const Subject& sample, const RunRecord& run) {
+  const ObjectView* last = ObjectInView(sample, ViewBeforeFinalDeletions(run));
+  if (last == nullptr) return {};
+  std::vector<const ClusterView*> views;
+  std::optional<std::string> predecessor_uid;
+  for (const ClusterView& view : run.observations.views()) {
+    const ObjectView* object = ObjectInView(sample, &view);
+    if (object == nullptr || object->uid() == last->uid() || view.follows_deletion()) continue;
+    if (object->uid() == predecessor_uid) {
+      views.back() = &view;
+    } else if (object->spec() == last->spec()) {
+      predecessor_uid = object->uid();
+      views.push_back(&view);
+    }
+  }
+  return views;
 }
 
 std::vector<std::string> ExpectationsOf(const std::set<Subject>& samples,

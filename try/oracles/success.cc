@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "try/oracles/outcome.h"
 #include "try/oracles/readiness.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {
@@ -146,6 +147,23 @@ GivenObjects TouchedSamples(const GivenObjects& given, const std::set<Subject>& 
   return custom.empty() ? built_in : custom;
 }
 
+// Returns the samples that only serve another one, such as a template: another given resource names
+// them, and no given object of their kind ever has a status. Returns none if all are like that.
+std::set<Subject> AuxiliarySamples(const GivenObjects& samples, const GivenObjects& given) {
+  const auto has_status = [](const Generation& one) {
+    return !IsOneOf(one.object->status(), {"", "{}"}) || !one.object->conditions().empty();
+  };
+  std::set<std::string> kinds_with_status;
+  for (const auto& [subject, generations] : given) {
+    if (absl::c_any_of(generations, has_status)) kinds_with_status.insert(subject.kind);
+  }
+  std::set<Subject> auxiliary;
+  for (const auto& [subject, generations] : samples) {
+    if (!kinds_with_status.contains(subject.kind) && IsReferredTo(subject, given)) auxiliary.insert(subject);
+  }
+  return auxiliary.size() < samples.size() ? auxiliary : std::set<Subject>();
+}
+
 // An expectation that holds after `step` because of the controller.
 struct Achievement {
   int32_t step;
@@ -194,10 +212,19 @@ Achievements AchievementsOf(const RunRecord& run, const RunRecord& without_contr
 }
 
 // An expectation speaks for the steps up to its own. One about the kind of a sample speaks only for
-// the objects of that kind for which it has been false.
+// the objects of that kind for which it has been false. A sample that starts afresh says
+// nothing about its predecessor, so the expectation must also have held for the predecessor.
 bool IsExpected(const Generation& generation, const GivenObjects& samples,
-                const Achievements& achievements) {
+                const Achievements& achievements, const RunRecord& run) {
+  const auto fails_for_it = [&](const protocol::InvariantResult& result) {
+    const ObjectView& object = *generation.object;
+    return !result.holds() && result.object() == JoinPath({object.kind(), object.namespace_(), object.name()});
+  };
+  const bool fails_before_recreation =
+      absl::c_linear_search(ViewsBeforeRecreation(SubjectOf(*generation.object), run), generation.view) &&
+      absl::c_any_of(generation.view->final_expectations(), fails_for_it);
   return absl::c_any_of(achievements.expectations, [&](const Achievement& met) {
+    if (fails_before_recreation && met.step > generation.view->step()) return false;
     const std::string& kind = met.expectation->kind();
     const bool is_about_sample =
         absl::c_any_of(samples, [&](const auto& one) { return one.first.kind == kind; });
@@ -262,7 +289,7 @@ void AddSample(const std::vector<Generation>& generations, const GivenObjects& s
     if (has_condition) success.evidence.insert(SuccessConditionOf(*one.object)->type() + "=True");
     if (has_condition && !changes.statuses.contains(SubjectOf(*one.object)))
       success.may_hold_without_controller = true;
-    if (has_condition || achievements.has_verify || IsExpected(one, samples, achievements))
+    if (has_condition || achievements.has_verify || IsExpected(one, samples, achievements, run))
       continue;
     if (outcomes.insert(DescribeOutcome(*one.object, *one.view, run)).second)
       unproven.push_back(
@@ -285,8 +312,10 @@ Success SuccessOf(const RunRecord& run, const RunRecord& without_controller) {
   if (!achievements.expectations.empty()) success.evidence.insert(kExpectEvidence);
   success.may_hold_without_controller = !achievements.expectations.empty();
   if (achievements.has_verify) success.evidence.insert(kVerifyEvidence);
-  for (const auto& [subject, generations] : samples)
-    AddSample(generations, samples, run, changes, achievements, success);
+  success.auxiliary = AuxiliarySamples(samples, given);
+  for (const auto& [subject, generations] : samples) {
+    if (!success.auxiliary.contains(subject)) AddSample(generations, samples, run, changes, achievements, success);
+  }
   success.vacuous.assign(vacuous.begin(), vacuous.end());
   const std::set<int32_t> ignored(success.ignored_steps.begin(), success.ignored_steps.end());
   success.ignored_steps.assign(ignored.begin(), ignored.end());

@@ -33,6 +33,8 @@ struct Success {
   // A problem of the kind kUnready for each sample that the controller never touches.
   Problems untouched = {};
   std::vector<Unproven> unproven = {};  // By object and step.
+  // The samples that need no evidence, because they have no status and serve another sample.
+  std::set<Subject> auxiliary = {};
   // The kinds of evidence: conditions such as "Ready=True", kExpectEvidence and kVerifyEvidence.
   // There may be none even without a sample.
   std::set<std::string> evidence = {};

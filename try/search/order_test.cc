@@ -31,8 +31,8 @@ std::vector<std::string> First(size_t count, const std::vector<RatedPlan>& plans
 TEST(ExecutionOrderTest, EachKindRunsOnceAndThenProductiveKindsMoreOften) {
   const RatedPlan plan = {At("lost-node", 0, "x"), At("lost-node", 0, "y"), At("crash", 0, "a"),
                           At("crash", 0, "b"), At("crash", 0, "c")};
-  EXPECT_THAT(First(9, {plan}), ElementsAre("crash 0 a", "lost-node 0 x", "crash 0 b", "crash 0 c",
-                                            "lost-node 0 y"));
+  EXPECT_THAT(First(9, {plan}),
+              ElementsAre("crash 0 a", "lost-node 0 x", "crash 0 b", "crash 0 c", "lost-node 0 y"));
 }
 
 TEST(ExecutionOrderTest, TakesStepsInTurn) {

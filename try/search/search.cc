@@ -203,9 +203,10 @@ std::vector<std::string> CostOf(const std::vector<PlanSummary>& plans, bool may_
   std::vector<std::string> lines = {absl::StrCat(
       "plan: ", all.Size(), "; judging a difference adds up to ", Approximately(all.judging_ms))};
   if (may_shorten && all.estimate_ms > kLongMs && all.runs - all.shared > kPullRequestRuns) {
-    lines.push_back(absl::StrCat("for a first result in about ",
-                                 Approximately(all.estimate_ms * kPullRequestRuns / (all.runs - all.shared)),
-                                 ": stopgap try --max-runs ", kPullRequestRuns));
+    lines.push_back(
+        absl::StrCat("for a first result in about ",
+                     Approximately(all.estimate_ms * kPullRequestRuns / (all.runs - all.shared)),
+                     ": stopgap try --max-runs ", kPullRequestRuns));
   }
   return lines;
 }
@@ -577,8 +578,7 @@ void Search::Prepare() {
   }
   if (old_version_ != nullptr)
     upgrade_effects_ = EffectsOfUpgrade(*old_version_, pool_, snapshots_);
-  if (rated_.empty())
-    incomplete_.push_back("none of the selected faults applies to this workload");
+  if (rated_.empty()) incomplete_.push_back("none of the selected faults applies to this workload");
 }
 
 void Search::ExploreFirst(size_t count) {

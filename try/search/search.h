@@ -82,7 +82,7 @@ struct PlanSummary {
   size_t shared = 0;        // Those of them that an earlier workload has planned too.
   int64_t estimate_ms = 0;  // The real time for the others.
   int64_t judging_ms = 0;   // The most that the oracles add to judge the differences of one run.
-  std::string kinds = {};  // "crash (3), race (9)".
+  std::string kinds = {};   // "crash (3), race (9)".
 
   std::string Size() const;  // "12 runs, about 5s".
   std::string Text() const { return kinds.empty() ? Size() : Size() + ": " + kinds; }

@@ -91,7 +91,8 @@ bool IsFaultTarget(const WriteRecord& write) {
 
 bool IsCreation(const WriteRecord& write) {
   constexpr int kCreated = 201;
-  const bool creates = write.verb() == "create" || (write.verb() == "apply" && write.code() == kCreated);
+  const bool creates =
+      write.verb() == "create" || (write.verb() == "apply" && write.code() == kCreated);
   return creates && write.changed() && write.subresource().empty();
 }
 
