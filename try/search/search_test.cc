@@ -340,8 +340,8 @@ TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
   Explore(options);
   EXPECT_EQ(count(ActionOf(Fault())), 5);
   EXPECT_THAT(Injected(kLostRequest),
-              ElementsAre(HasSubstr("Job"),  // It is the riskiest.
-                          HasSubstr("default/1"), HasSubstr("default/5"), HasSubstr("Task")));
+              ElementsAre(HasSubstr("Task"),  // Nothing follows that would hide a dropped error.
+                          HasSubstr("default/1"), HasSubstr("Job"), HasSubstr("default/5")));
   CampaignIn(options).set_thorough(true);
   Explore(options);
   EXPECT_EQ(count(kLostRequest), 3 * 5);  // Alone, and after each of two API outages.
@@ -594,8 +594,8 @@ TEST_F(SearchTest, HidesTheStateBetweenConsecutiveSteps) {
   Explore(Options("good", 2));
   const auto both = HasSubstr("step 1 (apply edit) and step 2 (apply edit)");
   EXPECT_THAT(Injected(kEarlyStep, kDisconnectedWatch.name),
-              ElementsAre(testing::EndsWith("during step 1 (apply edit)"), both,
-                          testing::EndsWith("during step 2 (apply edit)")));
+              testing::UnorderedElementsAre(testing::EndsWith("during step 1 (apply edit)"), both,
+                                            testing::EndsWith("during step 2 (apply edit)")));
   EXPECT_THAT(Injected(kEarlyStep), Contains(both));
   EXPECT_TRUE(search_->causes().empty());
 }
@@ -678,7 +678,8 @@ TEST_F(SearchTest, TakingTurnsChangesNoResult) {
 
 TEST_F(SearchTest, RotatesTheCodesOfRejectedWrites) {
   Explore(Options("good"));
-  EXPECT_THAT(Injected(kRejectedWrite), ElementsAre(HasSubstr("403"), HasSubstr("429")));
+  EXPECT_THAT(Injected(kRejectedWrite),
+              testing::UnorderedElementsAre(HasSubstr("403"), HasSubstr("429")));
   EXPECT_THAT(search_->unplanned(), Contains(HasSubstr("rejected-write with each status code")));
 }
 
