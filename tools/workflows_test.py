@@ -48,6 +48,17 @@ class SchemaTest(unittest.TestCase):
         self.assertRaises(jsonschema.ValidationError, validate, workflow, "github-workflows")
 
 
+class RecipeTest(unittest.TestCase):
+    def test_all_examples_have_the_same_limit_and_a_nightly_campaign(self):
+        for name in ("ci/github.yml", "ci/gitlab.yml", "ci/job.yml", "try/ci.md",
+                     "try/tutorial.md"):
+            text = (TREE / "docs" / name).read_text()
+            self.assertEqual(set(re.findall(r"--max-runs (\d+)", text)), {"60"}, name)
+        self.assertIn("schedule", load(TREE / "docs/ci/github.yml")["on"])
+        self.assertIn({"if": '$CI_PIPELINE_SOURCE == "schedule"'},
+                      load(TREE / "docs/ci/gitlab.yml")["crash-test"]["rules"])
+
+
 class NightlyTest(unittest.TestCase):
     def test_the_matrix_has_every_stage(self):
         step = load(WORKFLOWS / "nightly.yml")["jobs"]["list"]["steps"][-1]

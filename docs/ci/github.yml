@@ -1,5 +1,5 @@
-# Crash-tests the controller of this repository with the riskiest runs in each pull request, and
-# with all of them each night.
+# Crash-tests the controller of this repository with its regressions and 60 runs in each pull
+# request, and with all runs each night.
 #
 # It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
 # `install`, the job also needs kustomize or Helm on PATH.

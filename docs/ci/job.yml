@@ -1,4 +1,5 @@
-# Runs `stopgap try` in four Pods, then merges their results:
+# Runs the whole, nightly campaign in four Pods, then merges their results. A pull request needs only
+# one Pod, with `stopgap try --max-runs 60`.
 #
 #   kubectl apply -f job.yml
 #   kubectl wait --for=condition=complete --timeout=2h job/stopgap-shards
