@@ -23,14 +23,21 @@ std::string GetEnv(const char* name, const std::string& fallback) {
   return value == nullptr || value[0] == '\0' ? fallback : value;
 }
 
-std::string ReplayCommand(const std::string& file) {
-  if (file.empty()) return "";
+std::string ShellCommand(const std::vector<std::string>& words) {
   constexpr char kPlain[] =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+=:,@%";
-  const bool plain = file.find_first_not_of(kPlain) == std::string::npos;
-  const std::string quoted =
-      plain ? file : absl::StrCat("'", absl::StrReplaceAll(file, {{"'", "'\\''"}}), "'");
-  return absl::StrCat(Program(), " replay ", quoted);
+  std::string line;
+  for (const std::string& word : words) {
+    const bool is_plain = !word.empty() && word.find_first_not_of(kPlain) == std::string::npos;
+    absl::StrAppend(
+        &line, line.empty() ? "" : " ",
+        is_plain ? word : absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'"));
+  }
+  return line;
+}
+
+std::string ReplayCommand(const std::string& file) {
+  return file.empty() ? "" : absl::StrCat(Program(), " replay ", ShellCommand({file}));
 }
 
 }  // namespace base

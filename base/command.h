@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -48,6 +49,9 @@ inline std::string Revision() { return GetEnv("STOPGAP_REVISION", "unknown"); }
 
 // Returns the shell command that replays the schedule `file`; empty if `file` is empty.
 std::string ReplayCommand(const std::string& file);
+
+// Joins words with spaces, and quotes those that a shell would interpret.
+std::string ShellCommand(const std::vector<std::string>& words);
 
 }  // namespace base
 

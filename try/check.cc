@@ -1,7 +1,6 @@
 #include "try/check.h"
 
 #include <cstdio>
-#include <map>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_join.h"
@@ -14,6 +13,7 @@
 #include "try/config/edit.h"
 #include "try/oracles/pod_history.h"
 #include "try/pause.h"
+#include "try/results/diagnosis.h"
 #include "try/results/evidence.h"
 #include "try/results/screen.h"
 #include "try/results/verdict.h"
@@ -133,20 +133,19 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   const std::vector<config::Workload>& workloads = tester.project().workloads();
   if (options.pauses && workloads.size() > 1)
     return base::UsageError("--pause needs one workload; select it with --workload");
-  // The first workload of a sample that lacks evidence gives the expectations, and its later ones
-  // must meet them.
-  std::map<std::string, std::vector<std::string>> confirmed;  // By entry.
+  std::vector<std::string> confirmed;  // For the current workload.
   config::Workload current;
   bool may_confirm = false;
   std::vector<PlanSummary> plans;
   Texts assumptions;
   const auto show = [&](Search& search,
                         const Environment& environment) -> absl::StatusOr<reports::Result> {
-    if (may_confirm && search.has_begun() && !search.success().IsProven()) {
-      ASSIGN_OR_RETURN(const std::vector<std::string> added,
+    const bool has_worked = search.has_begun() && search.success().IsProven();
+    if (!has_worked) PrintDiagnosis(search, WithSecretsOf(search, environment), has_worked);
+    if (may_confirm && search.has_begun() && !has_worked) {
+      ASSIGN_OR_RETURN(confirmed,
                        Confirm(search, environment, tester.project().file().name, current.entry));
-      absl::c_copy(added, std::back_inserter(confirmed[current.entry]));
-      if (!added.empty()) return reports::Result();  // The workload is checked again.
+      if (!confirmed.empty()) return reports::Result();  // The workload is checked again.
       base::Warn("found no state to confirm; write `expect` yourself");
     }
     const History history = {WholeRun({.snapshot = search.opened().snapshot()}, *search.attempt())};
@@ -172,14 +171,14 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   const auto check = [&](const config::Workload& workload, bool confirms) {
     current = workload;
     may_confirm = confirms;
-    for (const std::string& one : confirmed[workload.entry]) current.campaign.add_expect(one);
+    for (const std::string& one : confirmed) current.campaign.add_expect(one);
     return tester.Test(current, show);
   };
   std::vector<reports::Result> results;
   for (const config::Workload& workload : workloads) {
-    const size_t known = confirmed[workload.entry].size();
+    confirmed.clear();
     ASSIGN_OR_RETURN(results.emplace_back(), check(workload, options.confirms));
-    if (confirmed[workload.entry].size() == known) continue;
+    if (confirmed.empty()) continue;
     // The verdict is the one that `try` will reach with the new expectations.
     ASSIGN_OR_RETURN(results.back(), check(workload, /*confirms=*/false));
   }

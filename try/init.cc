@@ -1,27 +1,29 @@
 #include "try/init.h"
 
-#include <unistd.h>
-
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
 #include <optional>
-#include <set>
-#include <tuple>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/interruption.h"
 #include "base/status_macros.h"
+#include "reports/render/colour.h"
 #include "reports/result.h"
 #include "try/config/edit.h"
-#include "try/config/survey.h"
+#include "try/config/program.h"
+#include "try/config/samples.h"
 #include "try/question.h"
+#include "try/results/diagnosis.h"
 #include "try/results/evidence.h"
 #include "try/state/targets.h"
 #include "try/tester.h"
@@ -30,29 +32,115 @@ namespace try_ {
 namespace {
 
 using config::kDefaultFile;
+using config::Program;
 using config::Sample;
 using config::Survey;
+using config::Words;
 using config::YamlScalar;
 
-// An attempt takes about ten seconds.
-constexpr size_t kAttemptsMax = 10;
-constexpr size_t kAttemptsPerKindMax = 3;
 constexpr size_t kBundlesMax = 3;
+
+// A program or a sample that the user can choose.
+struct Choice {
+  Words words;
+  std::string remark = {};
+};
+
+// A question, and the argument of `init` that answers it.
+struct Question {
+  const char* subject;  // "sample".
+  Words InitOptions::* argument;
+  const char* placeholder;  // Of that argument.
+  std::vector<Choice> choices = {};
+};
+
+std::string CommandLineOf(const InitOptions& options) {
+  Words words = {"init"};
+  if (options.force) words.emplace_back("--force");
+  if (options.no_check) words.emplace_back("--no-check");
+  if (options.allow_host_network) words.emplace_back("--allow-host-network");
+  absl::c_copy(options.samples, std::back_inserter(words));
+  if (!options.command.empty()) words.emplace_back("--");
+  absl::c_copy(options.command, std::back_inserter(words));
+  return absl::StrCat(base::Program(), " ", base::ShellCommand(words));
+}
+
+// On a terminal the choices have numbers. Otherwise each is the command that selects it.
+void ListChoices(const Question& question, InitOptions options) {
+  constexpr size_t kListedMax = 15;
+  const std::vector<Choice>& all = question.choices;
+  std::string text = absl::StrCat("Found ", reports::Plural(all.size(), question.subject),
+                                  all.empty() ? ".\n" : ":\n");
+  for (size_t at = 0; at < std::min(all.size(), kListedMax); ++at) {
+    options.*question.argument = all[at].words;
+    const std::string line =
+        CanAsk() ? absl::StrFormat("%2d  %s", at + 1, base::ShellCommand(all[at].words))
+                 : CommandLineOf(options);
+    absl::StrAppend(&text, "  ", line, all[at].remark.empty() ? "" : "  # ", all[at].remark, "\n");
+  }
+  if (all.size() > kListedMax) absl::StrAppend(&text, "  and ", all.size() - kListedMax, " more\n");
+  std::fputs(reports::Printable(text).c_str(), stderr);
+}
+
+// Returns the only choice or the user's, or no words if there is no answer.
+Words Choose(const Question& question, const InitOptions& options) {
+  if (question.choices.size() == 1) return question.choices[0].words;
+  ListChoices(question, options);
+  while (true) {
+    const std::string answer = AskForLine(
+        absl::StrCat("Which ", question.subject, " is to be tested? [",
+                     question.choices.empty() ? "" : "NUMBER or ", question.placeholder, "]"));
+    size_t number = 0;
+    if (!absl::SimpleAtoi(answer, &number)) return absl::StrSplit(answer, ' ', absl::SkipEmpty());
+    if (number >= 1 && number <= question.choices.size()) return question.choices[number - 1].words;
+  }
+}
+
+Question ProgramQuestion(const config::Repository& files, const Survey& survey) {
+  Question question = {"program", &InitOptions::command, "COMMAND"};
+  for (const Words& command : config::FindCommands(files, survey.container))
+    question.choices.push_back({command});
+  return question;
+}
+
+Question SampleQuestion(const config::Repository& files, const Survey& survey) {
+  constexpr size_t kRejectedMax = 3;
+  Question question = {"sample", &InitOptions::samples, "FILE..."};
+  std::vector<std::string> rejected;
+  for (const Sample& sample : config::FindSamples(files, survey, rejected)) {
+    const std::string lack = sample.missing.empty() ? "" : "; no file has " + sample.missing[0];
+    question.choices.push_back({{sample.file}, sample.kind() + lack});
+  }
+  for (size_t at = 0; at < std::min(rejected.size(), kRejectedMax); ++at)
+    base::Warn("skipped " + rejected[at]);
+  if (rejected.size() > kRejectedMax)
+    base::Warn("skipped " + reports::Plural(rejected.size() - kRejectedMax, "more file"));
+  return question;
+}
+
+// Returns `options` with a command and samples.
+absl::StatusOr<InitOptions> WithChoices(InitOptions options, const config::Repository& files,
+                                        const Survey& survey) {
+  const InitOptions given = options;
+  if (options.command.empty()) options.command = Choose(ProgramQuestion(files, survey), given);
+  if (options.samples.empty()) options.samples = Choose(SampleQuestion(files, survey), given);
+  if (!options.command.empty() && !options.samples.empty()) return options;
+  if (options.command.empty()) options.command = {"COMMAND"};
+  if (options.samples.empty()) options.samples = {"SAMPLE..."};
+  return base::UsageError("nothing was written; name what to test: ", CommandLineOf(options));
+}
 
 std::string FlowList(const auto& items) {
   const auto format = [](std::string* out, const std::string& one) { *out += YamlScalar(one); };
   return absl::StrCat("[", absl::StrJoin(items, ", ", format), "]");
 }
 
-std::string ProcessesText(const Survey& survey) {
-  const auto& [build, process, doubts] = survey.program;
+std::string ProcessesText(const Program& program, const Survey& survey) {
+  const auto& [build, process, doubts] = program;
   std::string text;
   for (const std::string& doubt : doubts) absl::StrAppend(&text, "# Uncertain: ", doubt, ".\n");
-  if (process.command().empty())
-    absl::StrAppend(&text, "# Uncertain: no program was found; set `command`.\n");
   if (!build.empty()) absl::StrAppend(&text, "build: ", YamlScalar(build), "\n");
-  absl::StrAppend(&text, "processes:\n  - command: ",
-                  process.command().empty() ? "[bin/manager]" : FlowList(process.command()), "\n");
+  absl::StrAppend(&text, "processes:\n  - command: ", FlowList(process.command()), "\n");
   if (process.has_args())
     absl::StrAppend(&text, "    args: ", FlowList(process.args().words()), "\n");
   if (!process.env().empty()) absl::StrAppend(&text, "    env: ", FlowList(process.env()), "\n");
@@ -84,21 +172,11 @@ std::string InstallText(const Survey& survey) {
   return text;
 }
 
-// Returns the project file without workloads.
-std::string HeadText(const Survey& survey) {
-  return absl::StrCat("# Read by `stopgap try`. `stopgap init --reference` describes all keys.\n",
-                      ProcessesText(survey), InstallText(survey), "\n");
-}
-
-// The reference run of a sample's creation.
+// The reference run of the workload.
 struct Attempt {
-  const Sample* sample;
-  size_t changes = 0;                 // By the controller.
-  size_t children = 0;                // The objects that the sample owns in the end.
   std::string problem = "not tried";  // Empty if the run has none. It may have several lines.
-  bool is_final = false;              // Whether another sample would fail in the same way.
+  bool has_started = true;            // False if the controller would fail with any sample.
   bool has_opened = true;             // Whether the sandbox has accepted the bundle and the sample.
-  bool is_touched = false;            // Whether the controller has acted on the sample.
 
   // These are empty if the run shows success. The first two also are if it has a problem.
   std::vector<std::string> unproven = {};      // See MissingEvidence.
@@ -106,25 +184,6 @@ struct Attempt {
   std::string stub = {};                       // Names a stub that it may lack, and why.
 
   bool Works() const { return problem.empty() && unproven.empty(); }
-
-  // Returns whether no other sample would test more. One that lacks a stub is kept, because one
-  // that needs none skips the controller's real work.
-  bool IsGoodEnough() const {
-    const bool does_work = children > 0 || sample->describes_pods;
-    return is_touched && does_work && (problem.empty() || !stub.empty());
-  }
-
-  // A controller also writes when it starts, or to say that it waits for another object. Children
-  // show that it has done its work. Higher is better.
-  auto Rank() const {
-    return std::tuple(IsGoodEnough(), is_touched, children > 0, problem.empty(), changes);
-  }
-};
-
-// The attempts for one bundle, and the one to keep. The others are in order.
-struct Attempts {
-  Attempt best;
-  std::vector<Attempt> dropped = {};
 };
 
 // Returns the value of Attempt::stub for a run that does not show success.
@@ -151,55 +210,22 @@ std::string CommentText(const std::string& text) {
   return line;
 }
 
-std::string WhyDropped(const Attempt& attempt) {
-  if (!attempt.problem.empty()) return CommentText(attempt.problem);
-  return attempt.children == 0 ? "it owns no object" : "the controller does more for another one";
-}
-
-std::string WorkloadText(const Sample& sample, const std::string& margin) {
-  std::string text = absl::StrCat(margin, absl::AsciiStrToLower(sample.kind), ":\n", margin,
-                                  "  sample: ", YamlScalar(sample.file), "\n");
-  if (!sample.needs.empty())
-    absl::StrAppend(&text, margin, "  apply: ", FlowList(sample.needs), "\n");
-  if (!sample.scale.empty()) absl::StrAppend(&text, margin, "  scale: ", sample.scale, "\n");
-  if (!sample.version.empty()) absl::StrAppend(&text, margin, "  version: ", sample.version, "\n");
-  return text;
-}
-
-// The other kinds are commented out, because each takes its own campaigns.
-std::string WorkloadsText(const Survey& survey, const Attempts& attempts) {
-  const Attempt& best = attempts.best;
-  std::string text =
-      "# Each sample is created, deleted and recreated. It is also scaled, switched and given a "
-      "new\n"
-      "# version if it has such fields, or if `scale:`, `toggle:` and `version:` name "
-      "them.\nworkloads:\n";
-  if (best.sample == nullptr)
-    return text +
-           "  # Uncertain: no sample was found; write one.\n  basic:\n    sample: sample.yaml\n";
-  if (!best.problem.empty()) {
-    const std::string reason = best.problem.substr(0, best.problem.find('\n'));
-    absl::StrAppend(&text, "  # Uncertain: this sample is not verified: ", reason, "\n");
-  } else if (!best.unproven.empty()) {
-    text += "  # Uncertain: no condition shows success. `stopgap check --confirm` adds `expect`.\n";
-  } else if (best.children == 0) {
-    absl::StrAppend(&text, "  # Uncertain: the sample owns no object, and the controller makes ",
-                    reports::Plural(best.changes, "change"), ".\n");
+std::string FileText(const Program& program, const Survey& survey, const Sample& sample,
+                     const Attempt& attempt) {
+  std::string doubts;
+  if (!attempt.problem.empty()) {
+    absl::StrAppend(&doubts,
+                    "  # Uncertain: this sample is not verified: ", CommentText(attempt.problem),
+                    "\n");
+  } else if (!attempt.unproven.empty()) {
+    doubts +=
+        "  # Uncertain: no condition shows success. `stopgap check --confirm` adds `expect`.\n";
   }
-  if (!best.stub.empty()) absl::StrAppend(&text, "  # Uncertain: it may need ", best.stub, ".\n");
-  text += WorkloadText(*best.sample, "  ");
-  std::set<std::string> tried_kinds = {best.sample->kind};
-  for (const Attempt& attempt : attempts.dropped) {
-    absl::StrAppend(&text, "  # Dropped ", attempt.sample->file, ": ", WhyDropped(attempt), "\n");
-    if (tried_kinds.insert(attempt.sample->kind).second)
-      text += WorkloadText(*attempt.sample, "  # ");
-  }
-  for (const std::vector<Sample>& samples : survey.samples) {
-    if (tried_kinds.contains(samples[0].kind)) continue;
-    absl::StrAppend(&text, "  # Not tried, because each kind takes its own campaigns:\n",
-                    WorkloadText(samples[0], "  # "));
-  }
-  return text;
+  if (!attempt.stub.empty())
+    absl::StrAppend(&doubts, "  # Uncertain: it may need ", attempt.stub, ".\n");
+  return absl::StrCat("# Read by `stopgap try`. `stopgap init --reference` describes all keys.\n",
+                      ProcessesText(program, survey), InstallText(survey), "workloads:\n", doubts,
+                      config::WorkloadText(sample, survey));
 }
 
 // Fills `attempt` from the first reference run.
@@ -208,35 +234,29 @@ void Examine(Search& search, const Environment& environment, Attempt& attempt) {
   ClearProgress();
   const Environment redactor = WithSecretsOf(search, environment);
   attempt.problem = redactor.Redact(std::string(status.message()));
+  if (!status.ok())
+    std::fprintf(stderr, "stopgap: %s\n", reports::Printable(attempt.problem).c_str());
   WarnOfUnreachable(search, environment);
   const RunRecord* run = search.attempt();
   if (run == nullptr || run->end == RunRecord::End::kError) return;
-  attempt.changes = absl::c_count_if(run->writes, [](const WriteRecord& write) {
+  const bool has_written = absl::c_any_of(run->writes, [](const WriteRecord& write) {
     return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
   });
-  const Snapshot& end = search.snapshots().Get(run->snapshot);
-  const std::string& kind = attempt.sample->kind;
-  attempt.children = absl::c_count_if(end.objects, [&](const auto& entry) {
-    return entry.second->owner && entry.second->owner->kind == kind;
-  });
-  const auto is_sample = [&](const Problem& one) { return one.object.kind == kind; };
-  const bool has_converged = run->end == RunRecord::End::kConverged;
-  attempt.is_touched =
-      has_converged ? absl::c_none_of(search.success().untouched, is_sample) : attempt.children > 0;
-  attempt.is_final = !has_converged && attempt.changes == 0;
+  attempt.has_started = has_written || run->end == RunRecord::End::kConverged;
   if (status.ok()) {
     for (const std::string& line : MissingEvidence(search.success()))
       attempt.unproven.push_back(redactor.Redact(line));
   }
-  if (!attempt.Works()) attempt.stub = MissingStubOf(*run, end);
+  PrintDiagnosis(search, redactor, /*has_worked=*/attempt.Works());
+  if (!attempt.Works()) attempt.stub = MissingStubOf(*run, search.snapshots().Get(run->snapshot));
   if (!attempt.unproven.empty() && CanAsk())
     attempt.expectations = ExpectationsToConfirm(search, environment);
 }
 
-// `head` is the project file without workloads.
-Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOptions& init) {
+// `text` is the project file. Its program must be built.
+Attempt RunAttempt(const std::string& text, const Sample& sample, const InitOptions& init) {
   base::Warn("trying " + sample.file);
-  Attempt attempt = {&sample};
+  Attempt attempt;
   const auto probe = [&](Search& search,
                          const Environment& environment) -> absl::StatusOr<reports::Result> {
     Examine(search, environment, attempt);
@@ -245,67 +265,24 @@ Attempt RunAttempt(const std::string& head, const Sample& sample, const InitOpti
   const TryOptions options = {.allow_host_network = init.allow_host_network, .schedule_dir = ""};
   Tester tester(options);
   const auto test = [&]() -> absl::StatusOr<reports::Result> {
-    ASSIGN_OR_RETURN(
-        config::File file,
-        config::ParseFile(head + "workloads:\n" + WorkloadText(sample, "  "), kDefaultFile));
+    ASSIGN_OR_RETURN(config::File file, config::ParseFile(text, kDefaultFile));
     file.campaign.clear_build();
     RETURN_IF_ERROR(tester.Prepare(std::move(file)));
     return tester.Test(tester.project().workloads()[0], probe, probe);
   };
   if (const absl::StatusOr<reports::Result> result = test(); !result.ok()) {
     attempt.problem = std::string(result.status().message());
-    attempt.is_final = true;
+    attempt.has_started = false;
+    base::Warn(attempt.problem);
   } else if (!result->headline().empty()) {  // The sandbox has not opened, and that is printed.
     attempt.problem = result->headline();
     attempt.has_opened = false;
     const auto is_named = [&](const std::string& file) {
       return absl::StrContains(attempt.problem, file);
     };
-    attempt.is_final = !is_named(sample.file) && absl::c_none_of(sample.needs, is_named);
-    return attempt;
+    attempt.has_started = is_named(sample.file) || absl::c_any_of(sample.needs, is_named);
   }
-  if (!attempt.problem.empty()) std::fprintf(stderr, "stopgap: %s\n", attempt.problem.c_str());
   return attempt;
-}
-
-// Tries samples until one is good enough. It does not go beyond a kind that describes Pods and that
-// the controller acts on, because a pass of a minor kind would say little about the operator.
-std::vector<Attempt> RunAttempts(const Survey& survey, const InitOptions& options) {
-  const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
-  std::vector<Attempt> all;
-  for (const std::vector<Sample>& samples : survey.samples) {
-    bool is_main_kind = false;
-    for (size_t i = 0; i < std::min(samples.size(), kAttemptsPerKindMax); ++i) {
-      const Attempt attempt = RunAttempt(HeadText(survey), samples[i], options);
-      if (*interrupted != 0) return all;
-      all.push_back(attempt);
-      if (attempt.is_final || attempt.IsGoodEnough() || all.size() == kAttemptsMax) return all;
-      is_main_kind |= attempt.is_touched && samples[i].describes_pods;
-    }
-    if (is_main_kind) break;
-  }
-  return all;
-}
-
-// Builds the program and tries samples. Keeps the best attempt, or the first of equal ones.
-Attempts BestAttempt(const Survey& survey, const InitOptions& options) {
-  const Attempts none = {{survey.samples.empty() ? nullptr : &survey.samples[0][0]}};
-  if (options.no_check || survey.samples.empty() || survey.program.process.command().empty())
-    return none;
-  if (const std::string& build = survey.program.build; !build.empty()) {
-    base::Warn("building: " + build);
-    if (!config::RunShell(build)) {
-      base::Warn("the build failed");
-      return none;
-    }
-  }
-  std::vector<Attempt> all = RunAttempts(survey, options);
-  if (all.empty()) return none;
-  const auto best = absl::c_max_element(
-      all, [](const Attempt& a, const Attempt& b) { return a.Rank() < b.Rank(); });
-  const Attempt kept = *best;
-  all.erase(best);
-  return {.best = kept, .dropped = std::move(all)};
 }
 
 // Prints the state of a sample without evidence. Returns whether the user says that it is success.
@@ -321,43 +298,56 @@ struct ProjectFile {
   bool lacks_only_evidence = false;
 };
 
-absl::StatusOr<ProjectFile> FileOf(const Survey& survey, Attempts attempts) {
-  Attempt& best = attempts.best;
-  const bool is_confirmed = !best.unproven.empty() && AskForConfirmation(best);
+absl::StatusOr<ProjectFile> FileOf(const Program& program, const Survey& survey,
+                                   const Sample& sample, Attempt attempt) {
+  const bool is_confirmed = !attempt.unproven.empty() && AskForConfirmation(attempt);
   if (is_confirmed) {
-    best.unproven.clear();
-    best.stub.clear();
+    attempt.unproven.clear();
+    attempt.stub.clear();
   }
-  ProjectFile file = {.text = HeadText(survey) + WorkloadsText(survey, attempts),
-                      .works = best.Works(),
-                      .lacks_only_evidence = !best.unproven.empty()};
+  ProjectFile file = {.text = FileText(program, survey, sample, attempt),
+                      .works = attempt.Works(),
+                      .lacks_only_evidence = !attempt.unproven.empty()};
   if (is_confirmed) {
-    const std::string entry = absl::AsciiStrToLower(best.sample->kind);
     ASSIGN_OR_RETURN(file.text,
-                     config::WithExpectations(file.text, kDefaultFile, entry, best.expectations));
+                     config::WithExpectations(file.text, kDefaultFile, sample.workload_name(),
+                                              attempt.expectations));
   }
   return file;
 }
 
+// Returns whether the program is ready to run.
+bool Build(const Program& program) {
+  if (program.build.empty()) return true;
+  base::Warn("building: " + program.build);
+  return config::RunShell(program.build);
+}
+
 // If the controller does not even start, the bundle may be left over from scaffolding, so it tries
 // others. If none can be installed, it tries the CRDs alone. If all fail, it keeps the first.
-absl::StatusOr<ProjectFile> BestFile(Survey survey, const std::string& scratch,
-                                     const InitOptions& options) {
+absl::StatusOr<ProjectFile> BestFile(const config::Repository& files, Survey survey,
+                                     const std::string& scratch, const InitOptions& options) {
   std::optional<ProjectFile> first;
   std::string dropped;  // Comments.
   bool has_installed_one = false;
   for (size_t tried = 1;; ++tried) {
-    const Attempts attempts = BestAttempt(survey, options);
-    const Attempt& best = attempts.best;
-    ASSIGN_OR_RETURN(ProjectFile file, FileOf(survey, attempts));
+    ASSIGN_OR_RETURN(const Sample sample, config::ReadSample(options.samples, files, survey));
+    const Program program = config::ProgramFor(options.command, files, survey.container);
+    if (options.no_check) return FileOf(program, survey, sample, {});
+    if (tried == 1 && !Build(program))
+      return FileOf(program, survey, sample, {.problem = "the build failed"});
+    const volatile std::sig_atomic_t* interrupted = base::InstallInterruptHandler();
+    const Attempt attempt = RunAttempt(FileText(program, survey, sample, {}), sample, options);
+    ASSIGN_OR_RETURN(ProjectFile file, FileOf(program, survey, sample, attempt));
     file.text += dropped;
     if (!first) first = file;
-    if (!best.is_final) return file;
-    if (survey.tool.empty()) break;
+    if (attempt.has_started) return file;
+    if (survey.tool.empty() || *interrupted != 0) break;
     absl::StrAppend(&dropped, "# Dropped the bundle ", survey.source, ": ",
-                    best.problem.substr(0, best.problem.find('\n')), "\n");
-    has_installed_one |= best.has_opened;
-    survey = config::SurveyRepository(scratch, /*skipped=*/tried < kBundlesMax ? tried : SIZE_MAX);
+                    CommentText(attempt.problem), "\n");
+    has_installed_one |= attempt.has_opened;
+    survey = config::SurveyRepository(files, scratch,
+                                      /*skipped=*/tried < kBundlesMax ? tried : SIZE_MAX);
     if (!survey.tool.empty()) {
       base::Warn("trying the bundle " + survey.source);
     } else if (!has_installed_one && !survey.crds.empty()) {
@@ -370,12 +360,14 @@ absl::StatusOr<ProjectFile> BestFile(Survey survey, const std::string& scratch,
 }
 
 std::string NextStepAfter(const ProjectFile& file) {
-  if (file.works) return absl::StrCat("Next, run: ", base::Program(), " try");
-  if (!file.lacks_only_evidence)
-    return absl::StrCat("It is not verified. Review it, and run: ", base::Program(), " check");
+  if (file.works)
+    return absl::StrCat("Next, run: ", base::Program(), " try --max-runs ", kPullRequestRuns);
+  const std::string check = absl::StrCat(base::Program(), " check");
   return absl::StrCat(
-      "If the sample's state is success, run: ", base::Program(),
-      " check --confirm\nOtherwise, name the objects that the sample lacks with `apply: [FILE]`.");
+      file.lacks_only_evidence ? "If the sample's state is success, run: " + check + " --confirm"
+                               : "It is not verified. Review it, and run: " + check,
+      "\nFor another sample, or to add the files that this one needs: ", base::Program(),
+      " init --force SAMPLE...");
 }
 
 }  // namespace
@@ -391,13 +383,15 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
   const base::TempDirectory scratch;
   if (scratch.name().empty())
     return base::UsageError("cannot create a directory in /dev/shm or /tmp");
-  const Survey survey = config::SurveyRepository(scratch.name(), /*skipped=*/0);
+  const config::Repository files = config::ReadRepository();
+  const Survey survey = config::SurveyRepository(files, scratch.name(), /*skipped=*/0);
   for (const std::string& line : survey.rejected) base::Warn("skipped " + line);
   if (survey.tool.empty() && survey.crds.empty()) {
     return base::UsageError("found no install bundle and no CRDs; run this in the root of the ",
                             "operator's repository, after generating its manifests");
   }
-  ASSIGN_OR_RETURN(const ProjectFile file, BestFile(survey, scratch.name(), options));
+  ASSIGN_OR_RETURN(const InitOptions chosen, WithChoices(options, files, survey));
+  ASSIGN_OR_RETURN(const ProjectFile file, BestFile(files, survey, scratch.name(), chosen));
   RETURN_IF_ERROR(config::ParseFile(file.text, kDefaultFile).status());
   RETURN_IF_ERROR(base::WriteFile(kDefaultFile, file.text));
   std::printf("%s\nWrote %s. %s\n", file.text.c_str(), kDefaultFile, NextStepAfter(file).c_str());

@@ -9,8 +9,9 @@
 
 namespace try_ {
 
-// Returns the exit code, which is 3 if the file is written but no sample has worked. Errors:
-// InvalidArgument if the file exists, or if the repository has neither a bundle nor CRDs.
+// Returns the exit code, which is 3 if the file is written but its sample has not worked. Errors:
+// InvalidArgument if the file exists, if the repository has neither a bundle nor CRDs, or if the
+// user has not chosen among several programs or samples.
 absl::StatusOr<int> RunInit(const InitOptions& options);
 
 }  // namespace try_

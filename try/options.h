@@ -56,6 +56,8 @@ struct RecordOptions {
 };
 
 struct InitOptions {
+  std::vector<std::string> samples = {};  // Files. Empty leaves the choice to `init`.
+  std::vector<std::string> command = {};  // The controller. Likewise.
   bool force = false;
   bool no_check = false;  // Do not build or run the operator.
   bool allow_host_network = false;

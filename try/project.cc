@@ -76,7 +76,7 @@ absl::StatusOr<Project> Project::Prepare(config::File file, const TryOptions& op
       return base::UsageError(path, " does not exist");
   }
   Project project;
-  ASSIGN_OR_RETURN(project.workloads_, config::WorkloadsOf(file, options.flags));
+  project.workloads_ = config::WorkloadsOf(file, options.flags);
   const size_t all = project.workloads_.size();
   RETURN_IF_ERROR(config::Select(options.workloads, project.workloads_));
   project.tests_all_ = project.workloads_.size() == all && options.flags.focus().empty() &&

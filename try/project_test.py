@@ -13,6 +13,7 @@ import os
 import pathlib
 import pty
 import re
+import shlex
 import signal
 import subprocess
 import sys
@@ -37,6 +38,7 @@ CONTROLLERS = str(TREE / ".stopgap/example-controllers")
 SCHEMA = json.loads(subprocess.check_output([STOPGAP, "init", "--schema"]))
 CRD = (TREE / "examples/controllers/crds.yaml").read_text("utf-8")
 TASK = "{apiVersion: example.dev/v1, kind: Task, metadata: {name: backup}, spec: {command: save}}"
+MAIN = "package main\nfunc main() { run() }"
 GOOD = "processes: [{command: [good]}]\n"
 NEVER = "rules:\n- {match: {check: [state], fault: [%s]}, action: fail, reason: Why not}"
 
@@ -69,8 +71,7 @@ spec:
 """
 KUBEBUILDER = {
     "go.mod": "module example.dev/operator",
-    "cmd/main.go": "package main",
-    "cmd/plugin/main.go": "package main",
+    "cmd/main.go": MAIN,
     "Dockerfile": "RUN go build -a -o manager cmd/main.go",
     "config/crd/tasks.yaml": CRD,
     "config/crd/kustomization.yaml": "resources: [tasks.yaml]",
@@ -147,9 +148,19 @@ class ProjectTestCase(unittest.TestCase):
         return [json.loads(line)["open"]["campaign"]
                 for line in self.read(".opened").splitlines()]
 
-    def init(self, files):
+    def on_terminal(self, answers, *arguments):
+        """Types the answers, and returns the exit code."""
+        keyboard, terminal = pty.openpty()
+        for descriptor in (keyboard, terminal):
+            self.addCleanup(os.close, descriptor)
+        os.write(keyboard, answers.encode())
+        return subprocess.run([STOPGAP, *arguments], cwd=self.root, env=self.environment,
+                              stdin=terminal, stderr=terminal, stdout=subprocess.DEVNULL,
+                              check=False).returncode
+
+    def init(self, files, *arguments):
         self.write(files)
-        output = self.stopgap(0, "init", "--no-check")
+        output = self.stopgap(0, "init", "--no-check", "--force", *arguments)
         config = yaml.safe_load(self.read())
         jsonschema.validate(config, SCHEMA)
         return config, output
@@ -176,7 +187,7 @@ class FileTest(ProjectTestCase):
                 (GOOD + "env:\n- A\n- 1", "4: env[1]: expected a string, got an integer (put it"),
                 (GOOD + "workloads:\n  A: {}", '3: workloads.A: "A" is malformed. A workload'),
                 (GOOD + "workloads:\n  a:\n    sampel: b", "4: workloads.a.sampel: unknown key"),
-                (GOOD + "workloads: {a: {generate: [b]}}", "2: workloads.a.generate[0]: expected"),
+                (GOOD + "kubernetes: latest", "2: kubernetes: expected"),
                 (GOOD + "workloads: {a: {steps: [{delete: a/b, advance: 1h}]}}",
                  "2: workloads.a.steps[0]: expected exactly one of apply, patch"),
                 (GOOD + "rules:\n- match: {}", "3: rules[0]: the key action is missing")):
@@ -205,13 +216,7 @@ class FileTest(ProjectTestCase):
                 ("apply: [absent]", "2: apply[0]: absent does not exist"),
                 ("install:\n  kustomize: bad", "3: install.kustomize: kustomize failed: .*absent"),
                 ("install:\n  kustomize: bad\n  set: [a]", "4: install.set: applies only to helm"),
-                ("workloads:\n  a:\n    steps:\n    - advance: a", "5: .* expected a duration"),
-                ("workloads:\n  a: {scale: spec.a}", "3: .* needs the key sample"),
-                ("workloads:\n  a: {sample: task.yaml, steps: [apply: bad]}", "3: .* generates"),
-                ("workloads:\n  a: {sample: task.yaml, generate: [scale]}", "3: .* no field"),
-                ("workloads:\n  a: {sample: task.yaml, scale: spec.command}", "3: .* no integer"),
-                ("workloads:\n  a: {sample: task.yaml, toggle: spec.command.a}", "3: .* cannot"),
-                ("workloads:\n  a: {sample: task.yaml}\n  a-create: {}", "4: .* already")):
+                ("workloads:\n  a:\n    steps:\n    - advance: a", "5: .* expected a duration")):
             with self.subTest(text):
                 self.write({"stopgap.yaml": GOOD + text})
                 self.assertRegex(self.stopgap(2, "try"),
@@ -333,49 +338,18 @@ class FileTest(ProjectTestCase):
         self.assertEqual(self.read("chart/Chart.yaml"), chart)
 
 
-class GenerateTest(ProjectTestCase):
-    def steps(self, spec, keys=""):
-        self.write({"s.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: a}}\n---\n" +
-                    TASK.replace("{command: save}", spec)})
-        requests = self.opened(GOOD + f"workloads: {{a: {{sample: s.yaml, {keys}}}}}")
-        return [[json.loads(step["patch"]["merge"])["spec"] if "patch" in step else step
-                 for step in request.get("steps", [])] for request in requests]
-
-    def test_all_five(self):
-        delete = {"delete": "Task.example.dev/backup"}
-        self.assertEqual(
-            self.steps("{a: {replicas: 7, enabled: true}, size: 3, paused: false}"),
-            [[], [delete], [delete, {"apply": "s.yaml"}], [{"size": 2}, {"size": 3}],
-             [{"a": {"enabled": False}}, {"a": {"enabled": True}}]])
-        self.assertEqual(len(self.steps("{size: 1Gi}")), 3)
-
-    def test_the_next_version(self):
-        for old, new in (("7.2.9", "7.2.10"), ("v1.4-alpine3", "v1.5-alpine3"), ("db", "db:2"),
-                         ("host:5000/db2", "host:5000/db2:2"), ("db:latest", "db:2"),
-                         ("a/db:16@sha256:01", "a/db:17"), (None, "registry.example/app:2")):
-            keys = "generate: [version]" + ("" if old else ", version: spec.image")
-            self.assertEqual(self.steps(json.dumps({"image": old}), keys), [[{"image": new}]])
-
-    def test_unset_fields_go_up_first(self):
-        self.assertEqual(
-            self.steps("{}", "generate: [scale, toggle], scale: spec.count, toggle: spec.a.b"),
-            [[{"count": n} for n in (2, 1, 2)], [{"a": {"b": on}} for on in (True, False, True)]])
-
-    def test_lists_and_options_that_are_not_booleans(self):
-        self.assertEqual(
-            self.steps("{pools: [{replicas: 2, a: '1'}], tls: {a: b}}",
-                       "generate: [scale, toggle], toggle: spec.tls"),
-            [[{"pools": [{"replicas": n, "a": "1"}]} for n in (1, 2)],
-             [{"tls": None}, {"tls": {"a": "b"}}]])
-
-
 class InitTest(ProjectTestCase):
+    def setUp(self):
+        super().setUp()
+        self.write({"test/task.yaml": TASK})  # It counts only if there is no other sample.
+
     def test_kubebuilder(self):
-        config, output = self.init({**KUBEBUILDER, **CHART})
+        config, output = self.init({**KUBEBUILDER, **CHART, "examples/task.yaml": ""})
         self.assertEqual(config, {
             "build": "go build -o bin/manager ./cmd", "processes": [{"command": ["bin/manager"]}],
             "install": {"kustomize": "config/default"},
-            "workloads": {"task": {"sample": "config/samples/task.yaml"}}})
+            "workloads": {"task": {"apply": ["config/samples/task.yaml"], "steps": [
+                {"delete": "Task.example.dev/backup"}, {"apply": "config/samples/task.yaml"}]}}})
         self.assertIn("skipped config/samples/a.yaml: spec.command is missing", output)
         self.assertIn("skipped config/samples/b.yaml: no CRD serves Task of example.dev/v0", output)
         self.assertIn("--force", self.stopgap(2, "init"))
@@ -384,48 +358,72 @@ class InitTest(ProjectTestCase):
     def test_chart_after_a_broken_kustomization(self):
         config, output = self.init({**CHART, "config/default/kustomization.yaml": "resources: [a]"})
         self.assertEqual(config["install"], {"helm": "chart"})
-        self.assertEqual(config["workloads"], {"task": {"sample": "examples/task.yaml"}})
+        self.assertEqual(config["workloads"]["task"]["apply"], ["examples/task.yaml"])
         self.assertIn("skipped config/default: kustomize failed", output)
         self.assertIn("# Uncertain: this is the image's command", output)
 
-    def test_rendered_bundle_without_a_namespace_crds_or_samples(self):
+    def test_rendered_bundle_without_a_namespace_or_crds(self):
         bundle = OPERATOR.replace("metadata: {name: operator, namespace: system}",
                                   "metadata: {name: operator}")
-        config, output = self.init({"deploy/all.yaml": bundle, "deploy/crds/tasks.yaml": CRD})
+        config, _ = self.init({"deploy/all.yaml": bundle, "deploy/crds/tasks.yaml": CRD})
         self.assertEqual((config["install"], config["namespace"], config["crds"]),
                          ({"manifests": ["deploy/all.yaml"]}, "system", ["deploy/crds"]))
-        self.assertIn("# Uncertain: no sample was found", output)
 
-    def test_the_main_kind_and_a_self_contained_sample_come_first(self):
-        crd = CRD.replace("command:", "jobRef: {type: object, additionalProperties: true}\n"
-                          + re.search(" *(?=command:)", CRD)[0] + "command:", 1)
+    def test_several_candidates_are_listed_with_their_commands(self):
+        self.write({**KUBEBUILDER, "cmd/backup/tool.go": MAIN, "docs/my task.yaml": TASK})
+        command = ["init", "--no-check"]
+        for wanted in ("-- go run ./cmd/backup", "'docs/my task.yaml'"):
+            line, = [one for one in self.stopgap(2, *command).splitlines() if wanted in one]
+            self.assertFalse((self.root / "stopgap.yaml").exists())
+            command = shlex.split(line, comments=True)[1:]
+        self.assertRegex(self.stopgap(0, *command), "(?s)bin/manager ./cmd/backup.*my task.yaml")
+
+    def test_the_user_chooses_on_a_terminal(self):
+        self.write({**KUBEBUILDER, "cmd/backup/tool.go": MAIN, "docs/task.yaml": TASK})
+        self.assertEqual(self.on_terminal("\n\n", "init", "--no-check"), 2)
+        self.assertEqual(self.on_terminal("9\n2\ntest/task.yaml\n", "init", "--no-check"), 0)
+        self.assertRegex(self.read(), "(?s)bin/manager ./cmd/backup.*test/task.yaml")
+
+    def test_a_given_command(self):
+        for given, build, command in (
+                ("go run -tags=a ./x serve", "go build -o bin/manager -tags=a ./x",
+                 "bin/manager serve"),
+                ("cargo run --bin x", "cargo build --release --bin x", "target/release/x"),
+                ("kopf run main.py", None, "kopf run main.py")):
+            config, _ = self.init(KUBEBUILDER, "--", *given.split())
+            self.assertEqual((config.get("build"), config["processes"]),
+                             (build, [{"command": command.split()}]))
+
+    def test_the_steps_change_the_resource_that_no_other_one_names(self):
         config, _ = self.init({
-            "deploy/all.yaml": OPERATOR, "deploy/crds/tasks.yaml": crd,
-            "deploy/crds/others.yaml": CRD.replace("Task", "Ax").replace("task", "ax"),
-            "examples/ax.yaml": TASK.replace("Task", "Ax"),
-            "examples/basic.yaml": TASK.replace("save", "save, jobRef: {name: elsewhere}"),
-            "examples/long.yaml": TASK.replace("save", "save" * 20)})
-        self.assertEqual(config["workloads"], {"task": {"sample": "examples/long.yaml"}})
-        (self.root / "stopgap.yaml").unlink()
-        config, _ = self.init({"deploy/crds/others.yaml":
-                               self.read("deploy/crds/others.yaml").replace("command", "image"),
-                               "examples/ax.yaml": self.read("examples/ax.yaml").replace(
-                                   "command", "image")})
-        self.assertEqual(config["workloads"], {"ax": {"sample": "examples/ax.yaml"}})
+            **KUBEBUILDER, "map.yaml": "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}",
+            "two.yaml": TASK.replace("backup", "template") + "\n---\n"
+            + TASK.replace("save", "template")}, "./map.yaml", "two.yaml")
+        self.assertEqual(config["workloads"]["task"], {
+            "apply": ["map.yaml", "two.yaml"],
+            "steps": [{"delete": "Task.example.dev/backup"}, {"apply": "two.yaml"}]})
 
-    def test_the_program_is_the_one_that_the_container_runs(self):
-        for files, package in (
-                ({"Dockerfile": "", "main.go": "package main\nfunc main() {}"}, "./cmd"),
-                ({"Dockerfile": "RUN go build \\\n -o out/x ./cmd/plugin"}, "./cmd/plugin"),
-                ({"Dockerfile": "WORKDIR /w\nCOPY cmd/plugin/*.go ./\nRUN go build -o x .\nFROM a"},
-                 "./cmd/plugin"),
-                ({"Makefile": "\tgo build -o bin/manager tools/a.go", "tools/a.go": "",
-                  "Dockerfile": ""}, "./tools")):
-            with self.subTest(package):
-                (self.root / "stopgap.yaml").unlink(missing_ok=True)
-                config, output = self.init({**KUBEBUILDER, **files})
-                self.assertEqual(config["build"], "go build -o bin/manager " + package)
-                self.assertEqual("which Go package" in output, package == "./cmd")
+    def test_a_bad_sample_changes_no_file(self):
+        self.write({**KUBEBUILDER, "stopgap.yaml": GOOD, "empty": "", "values.yaml": "a: 1"})
+        for sample in ("absent.yaml", "empty", "values.yaml", "config"):
+            self.assertIn(sample, self.stopgap(2, "init", "--force", sample))
+        self.assertEqual(self.read(), GOOD)
+
+    def test_only_a_scale_subresource_is_scaled(self):
+        for path, spec, sizes in ((None, "{replicas: 3}", []), (".spec.size", "{size: 3}", [2, 3]),
+                                  (".spec.size", "{}", [2, 1, 2])):
+            crd = yaml.safe_load(CRD)
+            crd["spec"]["versions"][0]["subresources"]["scale"] = {"specReplicasPath": path}
+            config, _ = self.init({"all.yaml": yaml.safe_dump(crd) + "---\n" + OPERATOR,
+                                   "s.yaml": TASK.replace("{command: save}", spec)}, "s.yaml")
+            steps = config["workloads"]["task"]["steps"][:-2]
+            self.assertEqual([step["patch"]["merge"]["spec"]["size"] for step in steps], sizes)
+
+    def test_the_suggested_changes_are_valid_steps(self):
+        self.init(KUBEBUILDER)
+        self.edit("# - patch", "- patch")
+        request, = self.opened(self.read().replace("go build", "echo"))
+        self.assertEqual(len(request["steps"]), 5)
 
     def test_another_language_gets_the_images_command_and_files(self):
         config, output = self.init({
@@ -433,7 +431,8 @@ class InitTest(ProjectTestCase):
             "src/handlers.py": "", "ui/Dockerfile": 'CMD ["serve"]',
             "docker/Dockerfile": "FROM a\nCOPY ui /ui\nFROM b\nWORKDIR /app\n"
                                  "COPY src/*.py dist .\nENV A b c\nENV PATH=/a B=\"d e\" C=$Z\n"
-                                 'ENTRYPOINT ["/absent/operator", "run"]\nCMD handlers.py'})
+                                 'ENTRYPOINT ["/absent/operator", "run"]\nCMD handlers.py'},
+            "--", "operator", "run", "handlers.py")
         self.assertEqual(config["processes"], [{
             "command": ["operator", "run", "handlers.py"], "working-dir": "/app",
             "env": ["A=b c", "B=d e"], "files": ["src/handlers.py:/app/handlers.py"]}])
@@ -446,19 +445,18 @@ class InitTest(ProjectTestCase):
                 ("ARG A=/app\nENV AB=${A}/b\nWORKDIR $AB\nCOPY src .", "src:/app/b"),
                 ("COPY src /", "src/a.py:/a.py")):
             with self.subTest(dockerfile):
-                (self.root / "stopgap.yaml").unlink(missing_ok=True)
                 config, _ = self.init({"all.yaml": CRD + "---\n" + OPERATOR, "src/a.py": "",
                                        "lib/b.py": "", "Dockerfile": dockerfile})
                 self.assertEqual(config["processes"][0]["files"], files.split())
 
     def test_an_entry_point_in_shell_form_and_a_second_image(self):
-        config, output = self.init({
+        self.write({
             "all.yaml": CRD + "---\n" + re.sub(", command: .*ARGS", "", OPERATOR),
             "MyDockerfile.c": "CMD wrong",
             "images/a/Dockerfile": "ENTRYPOINT exec python3 main.py",
             "images/ui/Dockerfile": 'CMD ["serve"]'})
-        self.assertEqual(config["processes"], [{"command": ["python3", "main.py"]}])
-        self.assertIn("may be built from images/a/Dockerfile, or from images/ui/Dockerfile", output)
+        self.assertEqual(re.findall(r"(?m)^  .* init -- (.*)", self.stopgap(2, "init")),
+                         ["python3 main.py", "serve"])
 
     def test_an_init_process_is_left_out(self):
         config, _ = self.init({
@@ -500,18 +498,17 @@ class InitTest(ProjectTestCase):
             "manifests/binding.yaml": file(
                 "RoleBinding", "b", "subjects: [name: runner], roleRef: {kind: Role, name: r}"),
             "manifests/role.yaml": file("Role", "r")})
-        self.assertEqual(config["workloads"], {"task": {"sample": "manifests/task.yaml", "apply": [
-            f"manifests/{name}.yaml" for name in ("account", "binding", "role", "login")]}})
+        self.assertEqual(config["workloads"]["task"]["apply"], [
+            f"manifests/{name}.yaml" for name in ("account", "binding", "role", "login", "task")])
 
-    def test_a_sample_needs_no_object_of_the_bundle_and_a_word_has_no_next_version(self):
+    def test_a_sample_needs_no_object_of_the_bundle(self):
         config, _ = self.init({
             "deploy/all.yaml": OPERATOR, "deploy/crds/tasks.yaml": CRD.replace(
                 "required: [command]", "x-kubernetes-preserve-unknown-fields: true"),
             "parts/account.yaml": OPERATOR.partition("---")[0],
             "examples/task.yaml": TASK.replace("backup", "backup, namespace: system").replace(
-                "save", "save, serviceAccountName: operator, version: stable")})
-        self.assertEqual(config["workloads"], {"task": {"sample": "examples/task.yaml"}})
-        self.assertIn("ready in 3 of 3", self.stopgap(0, "check", "--", "good"))
+                "save", "save, serviceAccountName: operator")})
+        self.assertEqual(config["workloads"]["task"]["apply"], ["examples/task.yaml"])
 
     def test_no_operator(self):
         self.assertIn("found no install bundle", self.stopgap(2, "init"))
@@ -620,7 +617,7 @@ class SecretsTest(ProjectTestCase):
 
 
 class WorkloadsTest(ProjectTestCase):
-    def test_all_are_planned_and_their_riskiest_faults_tried_before_any_report(self):
+    def test_all_are_planned_before_any_fault(self):
         self.write({"stopgap.yaml": "processes: [{command: [random-name]}]\n"
                     "workloads: {a: {}, b: {steps: [delete: Task/a]}}\n"})
         self.assertRegex(self.stopgap(1, "try", "--verbose"),
@@ -630,7 +627,8 @@ class WorkloadsTest(ProjectTestCase):
 
     def test_a_small_workload_leaves_its_share_of_the_runs_to_the_others(self):
         self.write({"stopgap.yaml": GOOD + "workloads: {a: {}, b: {faults: [lost-request]}}"})
-        self.assertRegex(self.stopgap(0, "try", "--max-runs=10"), "verdict: .*the first 10 of")
+        self.assertRegex(self.stopgap(0, "try", "--max-runs=10"),
+                         "(?s)covered: 2 of 2 call sites, 2 of 2 steps, .*the first 10 of")
 
     def test_a_campaign_fits_one_screen_and_the_page_has_the_rest(self):
         self.write({"stopgap.yaml": "processes: [{command: [two-leaks]}]\n"
@@ -681,16 +679,9 @@ class ReplayTest(ProjectTestCase):
         (self.root / "stopgap.yaml").unlink()
         self.assertRegex(self.stopgap(2, "replay", "hostile"),
                          r'(?s)build: "touch ran #\\u001b.*--trust')
-        for answer, code in ((b"\n", 2), (b"y\n", 1)):
+        for answer, code in (("\n", 2), ("y\n", 1)):
             self.assertFalse((self.root / "ran").exists())
-            keyboard, terminal = pty.openpty()
-            for descriptor in (keyboard, terminal):
-                self.addCleanup(os.close, descriptor)
-            os.write(keyboard, answer)
-            run = subprocess.run([STOPGAP, "replay", "hostile"], cwd=self.root, check=False,
-                                 env=self.environment, stdin=terminal, stderr=terminal,
-                                 stdout=subprocess.DEVNULL)
-            self.assertEqual(run.returncode, code)
+            self.assertEqual(self.on_terminal(answer, "replay", "hostile"), code)
         self.assertTrue((self.root / "ran").exists())
 
     def test_the_printed_command_repeats_the_command_line(self):
@@ -806,17 +797,17 @@ class ConfirmTest(ProjectTestCase):
     SILENT = "# Kept.\nprocesses: [{command: [good, silent]}]\n"
     EXPECTED = 'Task: object.status.stage == "Over"'
 
-    def test_one_confirmation_covers_all_workloads_of_a_sample(self):
+    def test_one_confirmation_covers_one_workload(self):
         self.write({"task.yaml": TASK, "stopgap.yaml": self.SILENT + "faults: [crash]\n"
-                    "workloads:\n  a:\n    sample: task.yaml\n  b: {}\n"})
+                    "workloads:\n  a:\n    apply: [task.yaml]\n  b: {}\n"})
         self.assertIn("Otherwise see schedules/1/reference.html",
-                      self.stopgap(3, "try", "--workload=a-create"))
+                      self.stopgap(3, "try", "--workload=a"))
         self.assertIn("ended with  status.stage: Over", self.stopgap(3, "check", "--workload=b"))
         self.stopgap(0, "check", "--confirm", "--workload=a")
         self.assertEqual(yaml.safe_load(self.read())["workloads"],
-                         {"a": {"sample": "task.yaml", "expect": [self.EXPECTED]}, "b": {}})
+                         {"a": {"apply": ["task.yaml"], "expect": [self.EXPECTED]}, "b": {}})
         self.stopgap(0, "try", "--workload=a")
-        self.assertIn("inconclusive in 1 of 4 workloads", self.stopgap(3, "try"))
+        self.assertIn("inconclusive in 1 of 2 workloads", self.stopgap(3, "try"))
 
     def test_any_layout_is_kept(self):
         for layout in ("", "workloads: {a: {}}", "workloads: {b: {expect: [x]}, a: {seed: 2}}",
@@ -852,15 +843,8 @@ class ConfirmTest(ProjectTestCase):
         operator = re.sub(r"\[/manager.*ARGS", "[good, silent]", OPERATOR)
         self.write({"all.yaml": CRD + "---\n" + operator, "examples/task.yaml": TASK})
         self.assertRegex(self.stopgap(3, "init"), "(?s)status.stage: Over.*check --confirm")
-        for answer, code, expected in (b"n\n", 3, None), (b"y\n", 0, [self.EXPECTED]):
-            user, terminal = os.openpty()
-            self.addCleanup(os.close, user)
-            self.addCleanup(os.close, terminal)
-            os.write(user, answer)
-            run = subprocess.run([STOPGAP, "init", "--force"], cwd=self.root, env=self.environment,
-                                 stdin=terminal, stderr=terminal, stdout=subprocess.PIPE,
-                                 check=False)
-            self.assertEqual(run.returncode, code)
+        for answer, code, expected in ("n\n", 3, None), ("y\n", 0, [self.EXPECTED]):
+            self.assertEqual(self.on_terminal(answer, "init", "--force"), code)
             self.assertEqual(yaml.safe_load(self.read())["workloads"]["task"].get("expect"),
                              expected)
 
@@ -869,36 +853,34 @@ class RealTestCase(ProjectTestCase):
     fake = False
 
     def init(self, files):
-        super().init(files)
-        self.write({"stopgap.yaml": re.sub("build: .*\n", "", self.read())})
-        self.edit(yaml.safe_load(self.read())["processes"][0]["command"][0], CONTROLLERS)
+        super().init(files, "--", CONTROLLERS)
 
 
 class KustomizeTest(RealTestCase):
     def test_from_a_repository_to_a_passing_gate(self):
         self.init(KUBEBUILDER)
-        output = self.stopgap(1, "try", "--workload=task-create", "--accept=See issue 123.",
-                              "--verbose")
+        output = self.stopgap(1, "try", "--max-runs=30", "--accept=See issue 123.", "--verbose")
         self.assertIn("RBAC of ServiceAccount tasks/task-operator", output)
         documented = (TREE / "docs/try/project.md").read_text("utf-8")
         self.assertIn(self.read()[self.read().index("rules:"):], documented)
-        output = self.stopgap(0, "try", "--workload=task-create", "--apply=config/samples")
-        self.assertIn("verdict: no bugs; 1 skipped sample; 1 rule used", output)
+        output = self.stopgap(0, "try", "--max-runs=30", "--apply=config/samples")
+        self.assertRegex(output, "verdict: no bugs; .*1 skipped sample; .*1 rule used")
         self.edit("workloads:", "invariant:\n- 'size(\"a\") +'\nworkloads:")
         line = self.read().splitlines().index("invariant:") + 2
         self.assertIn(f"stopgap.yaml:{line}: invalid invariant",
-                      self.stopgap(2, "try", "--workload=task-create"))
+                      self.stopgap(2, "try"))
 
-    def test_a_workload_has_the_same_report_alone_and_with_shared_runs(self):
+    def test_a_workload_has_the_same_results_alone_and_with_shared_runs(self):
         self.init(KUBEBUILDER)
-        flags = ["try", "--faults=crash,lost-request", "--workload=task-recreate", "--verbose"]
+        self.edit("workloads:", "workloads:\n  create: {apply: [config/samples/task.yaml]}")
+        flags = ["try", "--faults=crash,lost-request", "--workload=task", "--verbose"]
         reports = [subprocess.run([STOPGAP, *flags, *more], cwd=self.root, env=self.environment,
                                   text=True, check=False, capture_output=True)
-                   for more in (["--json=1.json"], ["--json=2.json", "--workload=task-create"])]
-        self.assertRegex(reports[1].stderr, r"task-recreate: plan: \d+ runs \(\d+ shared\)")
-        alone, shared = ([(one["name"], one["status"])
+                   for more in (["--json=1.json"], ["--json=2.json", "--workload=create"])]
+        self.assertRegex(reports[1].stderr, r"task: plan: \d+ runs \(\d+ shared\)")
+        alone, shared = ({one["name"]: one["status"]
                           for one in json.loads(self.read(name))["checks"]
-                          if one["group"] != "task-create"] for name in ("1.json", "2.json"))
+                          if one["group"] != "create"} for name in ("1.json", "2.json"))
         self.assertIn("BUG 1", reports[0].stdout)
         self.assertEqual(alone, shared)
 
@@ -930,22 +912,21 @@ class VerifiedInitTest(RealTestCase):
         self.environment["PATH"] = os.pathsep.join(
             [f"{TREE}/.stopgap/kubectl/bin", os.environ["PATH"], os.path.dirname(CONTROLLERS)])
 
-    def test_prefers_the_sample_that_makes_the_controller_work(self):
-        idle = TASK.replace("Task", "Ax")
-        files = {
-            "deploy/all.yaml": OPERATOR.replace("/manager", CONTROLLERS).replace(
-                "ARGS", "[random-name]"),
-            "deploy/crds/all.yaml": CRD + "---\n" + CRD.replace("Task", "Ax").replace("task", "ax"),
-            "examples/ax.yaml": idle, "examples/task.yaml": TASK}
-        self.write(files)
-        self.stopgap(0, "init", "--no-check")
-        self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["ax"])
-        self.assertIn("made no writes", self.stopgap(0, "init", "--force"))
-        self.assertIn("# Dropped examples/ax.yaml: the controller made no writes", self.read())
-        self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["task"])
-        self.write({"deploy/all.yaml": files["deploy/all.yaml"].replace("random-name", "--help")})
-        self.assertEqual(self.stopgap(3, "init", "--force").count("trying"), 1)
-        self.assertIn("# Uncertain: this sample is not verified", self.read())
+    def test_a_sample_that_does_not_work_is_explained(self):
+        event = json.dumps({
+            "apiVersion": "v1", "kind": "Event", "metadata": {"name": "a"}, "type": "Warning",
+            "involvedObject": {"kind": "Task", "name": "backup", "namespace": "default"},
+            "reason": "NoStore", "message": "the store is missing"})
+        self.write({"crd.yaml": CRD, "task.yaml": TASK, "start": f"""
+            echo '{event}' | kubectl create -n default --validate=false -f -
+            echo 'level=error msg="cannot save"'
+            kubectl label -n default task backup seen=yes
+            exec sleep 1000000"""})
+        for command in ["init", "--", "sh", "start"], ["check"]:
+            self.assertRegex(self.stopgap(3, *command),
+                             "warning: the controller created nothing.*\n"
+                             ".*Warning Event: Task backup: NoStore: the store is missing\n"
+                             ".*logged error: .*cannot save")
 
     def test_passes_over_a_bundle_that_does_not_start_and_redacts_its_output(self):
         bundle = CRD + "---\n" + OPERATOR.replace("/manager", "sh")
@@ -967,9 +948,9 @@ class VerifiedInitTest(RealTestCase):
         self.write({
             "deploy/all.yaml": OPERATOR.replace("ARGS", "[]")
             + "---\n{apiVersion: v1, kind: Namespace, metadata: {}}",
-            "crds/tasks.yaml": CRD, "examples/task.yaml": TASK,
-            "Dockerfile": f'CMD ["{CONTROLLERS}", "random-name"]'})
-        self.assertIn("trying without a bundle, with the CRDs of crds", self.stopgap(0, "init"))
+            "crds/tasks.yaml": CRD, "examples/task.yaml": TASK})
+        self.assertRegex(self.stopgap(0, "init", "--", CONTROLLERS, "random-name"),
+                         r"(?s)without a bundle, with the CRDs of crds.*created Job \(\d\)\n")
         self.assertIn("# Uncertain: no usable install bundle", self.read())
 
     def test_skips_a_webhook_that_another_deployment_serves(self):
@@ -985,42 +966,21 @@ class VerifiedInitTest(RealTestCase):
             " operations: [CREATE]}]}]}"])})
         self.stopgap(0, "init")
         self.assertIn("skipped ValidatingWebhookConfiguration/v: no process",
-                      self.stopgap(0, "check", "--workload=task-create"))
+                      self.stopgap(0, "check"))
 
-    def write_unready_kind(self, command=""):
-        """The controller runs `command` for an Ax, which stays unready. A Task works."""
-        self.write({
-            "deploy/all.yaml": OPERATOR.replace("/manager", "sh").replace("ARGS", "[start]"),
-            "deploy/crds/all.yaml": CRD + "---\n" + CRD.replace("Task", "Ax").replace("task", "ax"),
-            "examples/ax.yaml": TASK.replace("Task", "Ax"), "examples/task.yaml": TASK,
-            "start": f"""
-                uid=$(kubectl get -n default axs backup -o 'jsonpath={{.metadata.uid}}') &&
-                  owner="{{apiVersion: example.dev/v1, kind: Ax, name: backup, uid: $uid}}" &&
-                  printf '%s\\n' "apiVersion: v1" "kind: ConfigMap" \\
-                    "metadata: {{name: a, ownerReferences: [$owner]}}" |
-                  kubectl create -n default --validate=false -f - &&
-                  kubectl patch -n default axs backup --subresource=status --type=merge \\
-                    -p '{{"status": {{"conditions": [{{"type": "Ready", "status": "False"}}]}}}}'
-                {command}
-                exec {CONTROLLERS} random-name
-                """})
-
-    def test_keeps_the_main_sample_and_names_the_stub_that_it_needs(self):
-        self.write_unready_kind("""kubectl create -n default service clusterip web --tcp=80
-            curl -s "$(kubectl get -n default service web -o 'jsonpath={.spec.clusterIP}')" """)
-        self.assertIn("# Uncertain: it may need `images` or `app-stub`", self.stopgap(3, "init"))
-        self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["ax"])
-
-    def test_passes_over_a_kind_that_has_children_but_stays_unready(self):
-        self.write_unready_kind()
-        self.assertIn("Ax/default/backup did not become ready", self.stopgap(0, "init"))
-        self.assertEqual(list(yaml.safe_load(self.read())["workloads"]), ["task"])
+    def test_names_the_stub_that_a_sample_may_need(self):
+        self.write({"crd.yaml": CRD, "task.yaml": TASK, "start": """
+            kubectl create -n default service clusterip web --tcp=80
+            curl -s "$(kubectl get -n default service web -o 'jsonpath={.spec.clusterIP}')"
+            exec sleep 1000000"""})
+        self.assertIn("# Uncertain: it may need `images` or `app-stub`",
+                      self.stopgap(3, "init", "--", "sh", "start"))
 
     def test_a_cluster_scoped_sample_may_name_a_namespace(self):
         self.write({"crd.yaml": CRD.replace("Namespaced", "Cluster"), "stopgap.yaml": """
             processes: [{command: [sh, -c, 'exec "$0" random-name', CONTROLLERS]}]
             crds: [crd.yaml]
-            workloads: {a: {sample: task.yaml, generate: [delete]}}
+            workloads: {a: {apply: [task.yaml], steps: [delete: Task/default/backup]}}
             """.replace("CONTROLLERS", CONTROLLERS),
                     "task.yaml": TASK.replace("name: backup", "name: backup, namespace: default")})
         run = subprocess.run([STOPGAP, "check", "--verbose"], cwd=self.root, env=self.environment,
@@ -1029,23 +989,21 @@ class VerifiedInitTest(RealTestCase):
 
 
 class NightlyTest(RealTestCase):
-    def test_generated_workloads_find_a_bug_in_a_chart(self):
+    def test_the_workload_of_init_finds_a_bug_in_a_chart(self):
         self.init(CHART)
         self.stopgap(0, "check", "--confirm")
-        self.assertIn("verdict: no bugs in 3 workloads", self.stopgap(0, "try"))
+        self.assertIn("verdict: no bugs", self.stopgap(0, "try"))
         self.edit("helm: chart", "helm: chart\n  set: ['args={early-release,--with-bug}']")
         output = self.stopgap(1, "try", "--accept=later")
-        self.assertRegex(output, "task-create: no bugs.*\ntask-delete: 1 bug")
+        self.assertIn("verdict: 1 bug", output)
         schedule = re.search(r"replay (\S+/\d+\.schedule)", output)[1]
         self.assertIn("Extra ConfigMap", self.stopgap(1, "replay", schedule))
-        for _ in range(5):
-            self.stopgap(0, "try", "--workload=task-delete")
+        self.stopgap(0, "try")
 
     def test_time_passes_between_steps(self):
         self.init(CHART)
         self.edit("helm: chart", "helm: chart\n  set: ['args={unreported}']")
-        self.edit("sample: examples/task.yaml", """apply: [examples/task.yaml]
-    steps:
+        self.edit(self.read().partition("steps:")[2], """
     - advance: 2h
     - patch: {object: Task/backup, merge: {spec: {command: new}}}
     - expect: 'Task: object.status.observedGeneration == 2'

@@ -11,12 +11,16 @@ namespace try_ {
 
 bool CanAsk() { return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1; }
 
+std::string AskForLine(const std::string& prompt) {
+  if (!CanAsk()) return "";
+  std::fprintf(stderr, "%s ", prompt.c_str());
+  char answer[4096] = "";  // A terminal's longest line.
+  if (std::fgets(answer, sizeof(answer), stdin) == nullptr) return "";
+  return std::string(absl::StripAsciiWhitespace(answer));
+}
+
 bool Ask(const char* question) {
-  if (!CanAsk()) return false;
-  std::fprintf(stderr, "%s [y/N] ", question);
-  char answer[16] = "";
-  if (std::fgets(answer, sizeof(answer), stdin) == nullptr) return false;
-  return IsOneOf(absl::AsciiStrToLower(absl::StripAsciiWhitespace(answer)), {"y", "yes"});
+  return IsOneOf(absl::AsciiStrToLower(AskForLine(std::string(question) + " [y/N]")), {"y", "yes"});
 }
 
 }  // namespace try_

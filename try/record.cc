@@ -93,11 +93,7 @@ absl::StatusOr<int> RecordWorkload(const RecordOptions& options) {
   const std::string name = file.name;
   const auto add = [&](const config::Campaign& workload) -> absl::StatusOr<std::string> {
     ASSIGN_OR_RETURN(const std::string text, base::ReadFile(name));
-    ASSIGN_OR_RETURN(std::string extended,
-                     config::WithWorkload(text, name, options.name, workload));
-    ASSIGN_OR_RETURN(const config::File after, config::ParseFile(extended, name));
-    RETURN_IF_ERROR(config::WorkloadsOf(after, {}).status());  // A generated one may have the name.
-    return extended;
+    return config::WithWorkload(text, name, options.name, workload);
   };
   RETURN_IF_ERROR(add({}).status());
   RETURN_IF_ERROR(base::CheckWritableFile(name));

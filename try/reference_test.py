@@ -358,8 +358,8 @@ class RecordTest(ReferenceTestCase):
         self.assertRegex(output, "(?s)there is no Job default/backup-.*The workload is saved")
 
     def test_a_failure_changes_no_file(self):
-        self.configure("true", workloads={"b": {"sample": "task.yaml"}})
-        self.assertIn("already a workload", self.stopgap(2, "record", "b-create", "--", "true"))
+        self.configure("true", workloads={"b": {"apply": ["task.yaml"]}})
+        self.assertIn("exists; remove it", self.stopgap(2, "record", "b", "--", "true"))
         self.configure(CONTROLLERS, "random-name")
         before = self.read()
         self.assertIn("lowercase", self.stopgap(2, "record", "A", "--", "true"))

@@ -102,13 +102,20 @@ void AddTry(const Parser& parser, Invocation& parsed) {
 void AddInit(const Parser& parser, Invocation& parsed) {
   const Command command = AddCommand(
       parser, "init",
-      {"Looks for a kustomize directory, Helm chart or rendered bundle, the controller's source "
-       "and samples. It then builds the controller, and runs it in the sandbox to find a sample "
-       "that works. If no standard condition shows that, it prints the sample's state, and on a "
-       "terminal asks whether that is success. Then run `stopgap try`.",
-       "Exit codes: 0 the file was written; 2 it exists, or no operator was found; 3 it was "
-       "written, but nothing shows that its sample has worked."});
+      {"Looks for a kustomize directory, Helm chart or rendered bundle, the controller's program "
+       "and a sample. If there are several programs or samples, it asks on a terminal, and "
+       "otherwise lists them. You can also name both:",
+       "  stopgap init config/samples/database.yaml -- go run ./cmd/manager",
+       "It then builds the controller, and runs it with the sample in the sandbox. If no standard "
+       "condition shows success, it prints the sample's state, and on a terminal asks whether that "
+       "is success. Then run `stopgap try`.",
+       "Exit codes: 0 the file was written; 2 it exists, no operator was found, or a choice is "
+       "missing; 3 it was written, but nothing shows that its sample has worked."});
   auto& options = command.Bind<try_::InitOptions>(parsed);
+  command.TakeCommandLine(options.command);
+  command.AddOptionalArguments(
+      "SAMPLE", options.samples,
+      "The file with the resource to test, and then any files that it needs");
   command.AddSwitch("--force", options.force, "Replace an existing file");
   command.AddSwitch("--no-check", options.no_check, "Do not build or run the controller");
   AddAllowHostNetwork(command, options.allow_host_network);

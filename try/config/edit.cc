@@ -184,10 +184,8 @@ absl::StatusOr<std::string> WithWorkload(const std::string& text, const std::str
     return base::UsageError(key, ": a workload's name has lowercase letters, digits and hyphens");
   if (before.lines.contains(KeyPath("workloads", key)))
     return before.Error(KeyPath("workloads", key), "exists; remove it, or choose another name");
-  for (const char* shared : {"steps", "sample"}) {
-    if (before.lines.contains(shared))
-      return before.Error(shared, "would also apply to a new workload; move it under `workloads`");
-  }
+  if (before.lines.contains("steps"))
+    return before.Error("steps", "would also apply to a new workload; move it under `workloads`");
   std::vector<std::string> lines = {YamlScalar(key) + ":"};
   for (const std::string& path : workload.apply())
     lines.push_back(absl::StrCat("  apply: [", YamlScalar(path), "]"));

@@ -189,8 +189,8 @@ std::string ReferencePage() {
       "[The project file](project.md) is the introduction.\n\n"
       "## The keys that most projects need\n\n"
       "| key | meaning |\n| --- | --- |\n";
-  for (const char* name : {"build", "processes", "install", "workloads", "sample", "apply", "steps",
-                           "expect", "env", "rules"}) {
+  for (const char* name :
+       {"build", "processes", "install", "workloads", "apply", "steps", "expect", "env", "rules"}) {
     const Field* field =
         CommentedPool().FindFieldByName(absl::StrCat("try_.config.Campaign.", name));
     absl::StrAppend(&page, "| [`", name, "`](#campaign) | ", ParagraphsOf(field).at(0), " |\n");

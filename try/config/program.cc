@@ -3,11 +3,11 @@
 #include <glob.h>
 
 #include <algorithm>
-#include <compare>
 #include <filesystem>
 #include <map>
 #include <regex>
 #include <set>
+#include <tuple>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -16,12 +16,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/command.h"
 
 namespace try_::config {
 namespace {
 
 using Path = std::filesystem::path;
-using Words = std::vector<std::string>;
 
 bool Exists(const Path& path) {
   std::error_code error;
@@ -47,7 +48,7 @@ std::string Cleaned(const Path& path) {
   return normal.has_filename() || !normal.has_relative_path() ? normal : normal.parent_path();
 }
 
-// Returns the lines of a Dockerfile or a Makefile, with continued ones joined.
+// Returns the lines of a Dockerfile, with continued ones joined.
 Words LinesOf(const std::string& text) {
   return absl::StrSplit(absl::StrReplaceAll(text, {{"\\\n", " "}, {"\\\r\n", " "}}), '\n');
 }
@@ -65,8 +66,6 @@ struct Copy {
   std::string source, target;
 };
 
-// The names of the programs that `go build` makes, by the directory of their package.
-using GoBuilds = std::multimap<std::string, std::string>;
 using Variables = std::map<std::string, std::string>;
 
 // The last stage of a Dockerfile.
@@ -75,8 +74,7 @@ struct BuiltImage {
   Words entrypoint = {}, arguments = {};
   std::vector<Copy> copies = {};  // In the Dockerfile's order.
   Variables variables = {};
-  Words absent = {};     // The sources of other copies from the repository.
-  GoBuilds builds = {};  // Of all stages.
+  Words absent = {};  // The sources of other copies from the repository.
 };
 
 // Returns the path in the repository from which `path` of the image was last copied, or "".
@@ -96,26 +94,6 @@ bool HasDirectory(const BuiltImage& image, const std::string& path) {
   const auto is_inside = [&](const Copy& copy) { return copy.target.starts_with(path + "/"); };
   return (image.working_dir + "/").starts_with(path + "/") ||
          absl::c_any_of(image.copies, is_inside) || IsDirectory(SourceOf(image, path));
-}
-
-// Returns the builds in a text. A path that `image` lacks is taken to be one of the repository.
-GoBuilds GoBuildsIn(const std::string& text, const BuiltImage& image) {
-  GoBuilds builds;
-  for (const std::string& line : LinesOf(text)) {
-    const Words words = WordsOf(line);
-    std::string output;
-    for (auto at = absl::c_find(words, "build"); at != words.end() && ++at != words.end();) {
-      if (at[-1] == "-o") {
-        output = Path(*at).filename();
-      } else if (!output.empty() && (at->ends_with(".go") || at->starts_with("."))) {
-        std::string path = SourceOf(image, at->ends_with(".go") ? *at : *at + "/main.go");
-        if (path.empty()) path = *at;
-        if (Exists(path))
-          builds.emplace(Cleaned(path.ends_with(".go") ? DirectoryOf(path) : path), output);
-      }
-    }
-  }
-  return builds;
 }
 
 // Replaces `$NAME` and `${NAME}`. Unknown names stay, because the base image may define them.
@@ -183,7 +161,6 @@ BuiltImage ImageOf(const std::string& dockerfile, const std::string& text) {
   BuiltImage image = {dockerfile};
   std::set<std::string> stages;
   Variables known;  // Of ARG and ENV.
-  GoBuilds builds;
   for (const std::string& line : LinesOf(text)) {
     const std::pair<std::string, std::string> parts =
         absl::StrSplit(absl::StripAsciiWhitespace(line), absl::MaxSplits(' ', 1));
@@ -202,16 +179,23 @@ BuiltImage ImageOf(const std::string& dockerfile, const std::string& text) {
       AddVariables(words, known);
     if (instruction == "CMD") image.arguments = command;
     if (instruction == "COPY" || instruction == "ADD") AddCopies(words, stages, image);
-    builds.merge(GoBuildsIn(instruction + " " + arguments, image));
   }
-  image.builds = std::move(builds);
   return image;
+}
+
+// Returns whether the container's first argument is its program, for lack of an entry point.
+bool StartsWithArgument(const BuiltImage& image, const Yaml& container) {
+  const Words arguments = TextsAt(container, {"args"});
+  const bool lacks_entry_point =
+      At(container, {"command"}).empty() && image.entrypoint.empty() && !image.dockerfile.empty();
+  return lacks_entry_point && !arguments.empty() && !arguments[0].starts_with('-');
 }
 
 // Returns the words that start a container, except for the container's own `args`.
 Words StartOf(const BuiltImage& image, const Yaml& container) {
   Words words = TextsAt(container, {"command"});
   if (!words.empty()) return words;
+  if (StartsWithArgument(image, container)) return {TextsAt(container, {"args"})[0]};
   // Up to a "--", it is an init process such as tini, and the sandbox reaps orphans itself.
   const Words& entry = image.entrypoint;
   const auto dashes = absl::c_find(entry, "--");
@@ -227,128 +211,106 @@ std::string ProgramName(const Words& command) {
   return command.empty() ? "" : Path(command[0]).filename();
 }
 
-// A Dockerfile from which a container may be built. The lowest is the likeliest.
-struct ImageCandidate {
-  bool has_unknown_program;
-  bool has_other_program;  // Than the one that the container's command or image names.
-  size_t path_length;
-  std::string path;
-  friend auto operator<=>(const ImageCandidate&, const ImageCandidate&) = default;
-};
-
-BuiltImage FindImage(const Repository& files, const Yaml& container, Words& doubts) {
-  const std::string name = ProgramName(TextsAt(container, {"command"}));
-  std::set<ImageCandidate> candidates;
+// Returns the images of the Dockerfiles, or else one of which nothing is known.
+std::vector<BuiltImage> ImagesIn(const Repository& files) {
+  std::vector<BuiltImage> images;
   for (const auto& [path, text] : files) {
-    if (!IsDockerfile(path) || IsTestPath(path) || IsSamplePath(path)) continue;
-    const std::string own = ProgramName(StartOf(ImageOf(path, text), {}));
+    if (IsDockerfile(path) && !IsTestPath(path) && !IsSamplePath(path))
+      images.push_back(ImageOf(path, text));
+  }
+  if (images.empty()) images.emplace_back();
+  return images;
+}
+
+// Returns the command that starts an image's program on this machine; empty if it has none.
+Words LocalCommandOf(const BuiltImage& image, const Yaml& container) {
+  Words command = StartOf(image, container);
+  if (command.empty()) return {};
+  const std::string name = ProgramName(command);
+  if (Exists("Cargo.toml")) return {"cargo", "run", "--bin", name};
+  const auto provides = [&](const Copy& copy) { return command[0].starts_with(copy.target); };
+  const bool is_absent = !Exists(command[0]) && absl::c_none_of(image.copies, provides);
+  if (command[0].starts_with('/') && is_absent) command[0] = name;  // It may be on PATH.
+  return command;
+}
+
+// Prefers the image with this command, and then one whose program the container names.
+BuiltImage ImageFor(const Words& command, const Repository& files, const Yaml& container) {
+  const std::string name = ProgramName(TextsAt(container, {"command"}));
+  const auto rank = [&](const BuiltImage& image) {
+    const std::string own = ProgramName(StartOf(image, {}));
     const bool is_named =
         name.empty() ? absl::StrContains(TextAt(container, {"image"}), own) : own == name;
-    candidates.insert({.has_unknown_program = own.empty(),
-                       .has_other_program = !is_named,
-                       .path_length = path.size(),
-                       .path = path});
-  }
-  if (candidates.empty()) return {};
-  const ImageCandidate& best = *candidates.begin();
-  if (candidates.size() > 1 && (best.has_unknown_program || best.has_other_program)) {
-    doubts.push_back(absl::StrCat("the container may be built from ", best.path, ", or from ",
-                                  std::next(candidates.begin())->path));
-  }
-  return ImageOf(best.path, files.at(best.path));
+    return std::tuple(LocalCommandOf(image, container) != command, own.empty(), !is_named,
+                      image.dockerfile.size());
+  };
+  return std::ranges::min(ImagesIn(files), {}, rank);
 }
 
-// A main package from which a container's program may be built. The lowest is the likeliest.
-struct PackageCandidate {
-  enum class Evidence : uint8_t { kBuiltWithName, kHasName, kBuiltInImage, kConventional, kOther };
-  Evidence evidence;
-  size_t distance;  // 0 if the image builds it, or else the length of `directory`.
-  std::string directory;
-
-  bool is_guess() const {
-    return evidence == Evidence::kConventional || evidence == Evidence::kOther;
+// If `command` builds and runs a program, returns the build, and leaves the program with its
+// arguments. Otherwise returns "".
+std::string SplitOffBuild(Words& command) {
+  if (command.size() < 3 || command[1] != "run") return "";
+  const auto options = command.begin() + 2;
+  Words build;
+  if (command[0] == "go") {
+    const auto package = std::find_if(options, command.end(), [](const std::string& word) {
+      return !word.starts_with('-') && Mentions(word, {".", "/"});
+    });
+    if (package == command.end()) return "";
+    build = {"go", "build", "-o", "bin/manager"};
+    build.insert(build.end(), options, package + 1);
+    *command.erase(command.begin(), package) = "bin/manager";
+  } else if (command[0] == "cargo" && command.size() == 4 && command[2] == "--bin") {
+    build = {"cargo", "build", "--release", "--bin", command[3]};
+    command = {"target/release/" + command[3]};
   }
-  friend auto operator<=>(const PackageCandidate&, const PackageCandidate&) = default;
-};
-
-// Returns the evidence for a main package that is known only by its directory.
-PackageCandidate::Evidence EvidenceOfDirectory(const std::string& directory,
-                                               const std::string& name) {
-  using enum PackageCandidate::Evidence;
-  if (Path(directory).filename() == name) return kHasName;
-  const bool is_conventional = directory == "." || directory == "cmd" ||
-                               Mentions(directory, {"manager", "operator", "controller"});
-  return is_conventional ? kConventional : kOther;
-}
-
-// Returns the directory of the main package, or "".
-std::string FindGoPackage(const Repository& files, const BuiltImage& image, const std::string& name,
-                          Words& doubts) {
-  using enum PackageCandidate::Evidence;
-  std::set<PackageCandidate> candidates;
-  for (const auto& [path, text] : files) {
-    if (IsTestPath(path) || IsSamplePath(path) || IsYamlFile(path)) continue;
-    if (!path.ends_with("main.go")) {
-      const GoBuilds builds =
-          IsDockerfile(path) ? ImageOf(path, text).builds : GoBuildsIn(text, {});
-      for (const auto& [directory, output] : builds) {
-        const bool is_in_image = path == image.dockerfile;
-        if (output != name && !is_in_image) continue;
-        candidates.insert({.evidence = output == name ? kBuiltWithName : kBuiltInImage,
-                           .distance = is_in_image ? 0 : directory.size(),
-                           .directory = directory});
-      }
-    } else if (absl::StrContains("\n" + text, "\npackage main") &&
-               !absl::StrContains(text, "func main() {}")) {
-      const std::string directory = DirectoryOf(path);
-      candidates.insert({EvidenceOfDirectory(directory, name), directory.size(), directory});
-    }
-  }
-  if (candidates.empty()) return "";
-  const PackageCandidate& best = *candidates.begin();
-  if (best.is_guess() && candidates.size() > 1)
-    doubts.push_back("no Dockerfile or Makefile shows which Go package the container runs");
-  return best.directory;
+  return base::ShellCommand(build);
 }
 
 }  // namespace
 
-Program FindProgram(const Repository& files, const Yaml& container) {
+std::vector<Words> FindCommands(const Repository& files, const Yaml& container) {
+  std::set<Words> commands;
+  for (const auto& [path, text] : files) {
+    if (!path.ends_with(".go") || IsTestPath(path) || IsSamplePath(path) || !Exists("go.mod"))
+      continue;
+    const std::string package = DirectoryOf(path);
+    commands.insert({"go", "run", package == "." ? "." : "./" + package});
+  }
+  if (commands.empty()) {
+    for (const BuiltImage& image : ImagesIn(files))
+      commands.insert(LocalCommandOf(image, container));
+  }
+  commands.erase(Words());
+  return {commands.begin(), commands.end()};
+}
+
+Program ProgramFor(const Words& chosen, const Repository& files, const Yaml& container) {
+  STOPGAP_CHECK(!chosen.empty(), "a program needs a command");
+  BuiltImage image = ImageFor(chosen, files, container);
   Program program;
-  BuiltImage image = FindImage(files, container, program.doubts);
-  Words command = StartOf(image, container);
-  // Without an entry point, the first argument is the program.
-  const Words arguments = TextsAt(container, {"args"});
-  const bool lacks_entry_point = command.empty() && !image.dockerfile.empty();
-  const bool starts_with_word = !arguments.empty() && !arguments[0].starts_with('-');
-  if (lacks_entry_point && starts_with_word) {
-    command = {arguments[0]};
+  Words command = chosen;
+  program.build = SplitOffBuild(command);
+  const bool is_images_command =
+      program.build.empty() && command == LocalCommandOf(image, container);
+  const bool replaces_program =
+      !is_images_command && (command.size() == 1 || !program.build.empty());
+  if (is_images_command)
+    program.doubts.push_back(
+        "this is the image's command; its program and libraries must be installed here");
+  if (StartsWithArgument(image, container)) {
+    const Words arguments = TextsAt(container, {"args"});
     program.process.mutable_args()->mutable_words()->Assign(arguments.begin() + 1, arguments.end());
     program.doubts.push_back(absl::StrCat(
         image.dockerfile, " has no ENTRYPOINT, but its base image may have one that takes `",
         arguments[0], "`"));
   }
-  const std::string name = ProgramName(command);
-  const std::string package =
-      Exists("go.mod") ? FindGoPackage(files, image, name, program.doubts) : "";
-  std::string binary;
-  if (!package.empty()) {
-    program.build = "go build -o bin/manager " + (package == "." ? "." : "./" + package);
-    binary = "bin/manager";
-  } else if (Exists("Cargo.toml") && !name.empty()) {
-    program.build = "cargo build --release --bin " + name;
-    binary = "target/release/" + name;
-  } else if (!command.empty()) {
-    program.doubts.push_back(
-        "this is the image's command; its program and libraries must be installed here");
-    const auto provides = [&](const Copy& copy) { return command[0].starts_with(copy.target); };
-    const bool is_absent = !Exists(command[0]) && absl::c_none_of(image.copies, provides);
-    if (command[0].starts_with('/') && is_absent) command[0] = name;  // It may be on PATH.
-  }
-  if (!binary.empty()) {
-    // One word keeps the rest of the container's own command.
-    if (command.empty() || !At(container, {"command"}).empty()) command.resize(1);
-    command[0] = binary;
+  if (const Words start = StartOf(image, container); replaces_program && !start.empty()) {
+    // The sandbox keeps the rest of the container's own command, but does not know the image's.
+    if (command.size() == 1 && At(container, {"command"}).empty())
+      command.insert(command.end(), start.begin() + 1, start.end());
+    const std::string name = ProgramName(start);
     std::erase_if(image.copies, [&](const auto& copy) {
       return Path(copy.target).filename() == name && !IsDirectory(copy.source);
     });
@@ -365,7 +327,9 @@ Program FindProgram(const Repository& files, const Yaml& container) {
   }
   for (const auto& [source, target] : image.copies)
     program.process.add_files(absl::StrCat(source, ":", target));
-  if (!image.copies.empty() && At(container, {"workingDir"}).is_null())
+  // A whole command of the user runs where it was typed.
+  const bool runs_as_image = is_images_command || replaces_program;
+  if (runs_as_image && !image.copies.empty() && At(container, {"workingDir"}).is_null())
     program.process.set_working_dir(image.working_dir);
   for (const std::string& copy : image.absent) {
     program.doubts.push_back(

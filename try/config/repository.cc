@@ -18,8 +18,13 @@ Repository ReadRepository() {
     const std::string name = at->path().filename(), path = at->path().lexically_normal();
     if (name[0] == '.' || name == "node_modules" || name == "third_party" || name == "vendor") {
       at.disable_recursion_pending();
-    } else if (IsYamlFile(path) || IsDockerfile(path) || name == "main.go" || name == "Makefile") {
+    } else if (IsYamlFile(path) || IsDockerfile(path)) {
       files[path] = base::ReadFile(path).value_or("");
+    } else if (name.ends_with(".go") && !name.ends_with("_test.go")) {
+      const std::string text = "\n" + base::ReadFile(path).value_or("");
+      const bool is_program =
+          Mentions(text, {"\npackage main"}) && Mentions(text, {"\nfunc main()"});
+      if (is_program && !Mentions(text, {"\n//go:build ignore"})) files[path] = text;
     }
   }
   return files;
@@ -50,6 +55,24 @@ std::string DirectoryOf(const std::string& path) {
 
 bool Mentions(const std::string& text, std::initializer_list<const char*> parts) {
   return absl::c_any_of(parts, [&](const char* part) { return absl::StrContains(text, part); });
+}
+
+std::string ApiGroupOf(const Yaml& object) {
+  const std::string version = TextAt(object, {"apiVersion"});
+  return absl::StrContains(version, '/') ? version.substr(0, version.find('/')) : "";
+}
+
+bool IsCustomResource(const Yaml& object) {
+  constexpr absl::string_view kOwn[] = {"admissionregistration.k8s.io",
+                                        "apiextensions.k8s.io",
+                                        "coordination.k8s.io",
+                                        "networking.k8s.io",
+                                        "node.k8s.io",
+                                        "rbac.authorization.k8s.io",
+                                        "scheduling.k8s.io",
+                                        "storage.k8s.io"};
+  const std::string group = ApiGroupOf(object);
+  return absl::StrContains(group, '.') && !absl::c_linear_search(kOwn, group);
 }
 
 std::vector<Yaml> ObjectsIn(const std::string& text) {

@@ -14,7 +14,8 @@ namespace try_::config {
 
 using Repository = std::map<std::string, std::string>;  // Contents by relative path.
 
-// Reads the YAML files, Dockerfiles, Makefiles and each main.go, except for those of dependencies.
+// Reads the YAML files, the Dockerfiles and the Go files with a main function, except for those of
+// dependencies.
 Repository ReadRepository();
 
 // These classify a path by the conventions of kubebuilder, operator-sdk and Docker.
@@ -27,6 +28,12 @@ bool IsYamlFile(const std::string& path);
 std::string DirectoryOf(const std::string& path);
 
 bool Mentions(const std::string& text, std::initializer_list<const char*> parts);
+
+// Returns whether an object's group is not one of Kubernetes' own.
+bool IsCustomResource(const Yaml& object);
+
+// Returns an object's API group, which is empty for the core group.
+std::string ApiGroupOf(const Yaml& object);
 
 // Returns the documents of a text, or none if it is invalid.
 std::vector<Yaml> ObjectsIn(const std::string& text);

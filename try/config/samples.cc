@@ -1,20 +1,22 @@
 #include "try/config/samples.h"
 
 #include <algorithm>
-#include <array>
 #include <compare>
+#include <filesystem>
 #include <map>
 #include <set>
-#include <tuple>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
-#include "try/config/generate.h"
+#include "base/command.h"
+#include "base/files.h"
+#include "base/status_macros.h"
 
 namespace try_::config {
 namespace {
@@ -50,38 +52,38 @@ std::string SchemaProblem(const Yaml& value, const Yaml& schema, const std::stri
   return "";
 }
 
-// Returns the schema of a custom resource's served version, or null.
-const Yaml* SchemaOf(const Yaml& object, const std::vector<Yaml>& crds) {
+// Returns the item of a CRD's `versions` that serves a custom resource, or null.
+const Yaml* VersionOf(const Yaml& object, const std::vector<Yaml>& crds) {
   for (const Yaml& crd : crds) {
     for (const Yaml& version : At(crd, {"spec", "versions"})) {
       const std::string api_version =
           absl::StrCat(TextAt(crd, {"spec", "group"}), "/", TextAt(version, {"name"}));
       const bool is_its_type = At(crd, {"spec", "names", "kind"}) == At(object, {"kind"}) &&
                                TextAt(object, {"apiVersion"}) == api_version;
-      if (is_its_type && At(version, {"served"}) == true)
-        return &At(version, {"schema", "openAPIV3Schema"});
+      if (is_its_type && At(version, {"served"}) == true) return &version;
     }
   }
   return nullptr;
 }
 
-// Requires that SchemaOf is not null.
-const Yaml& SpecFieldsOf(const Yaml& object, const std::vector<Yaml>& crds) {
-  return At(*SchemaOf(object, crds), {"properties", "spec", "properties"});
+const Yaml& SchemaOf(const Yaml& version) { return At(version, {"schema", "openAPIV3Schema"}); }
+
+bool HasKindAndName(const Yaml& object) {
+  return !TextAt(object, {"kind"}).empty() && !TextAt(object, {"metadata", "name"}).empty();
 }
 
 std::string SampleProblem(const std::vector<Yaml>& objects, const std::vector<Yaml>& crds) {
   for (const Yaml& object : objects) {
-    if (TextAt(object, {"kind"}).empty() || TextAt(object, {"metadata", "name"}).empty())
-      return "an object has no kind or no name";
+    if (!HasKindAndName(object)) return "an object has no kind or no name";
     if (!IsCustomResource(object)) continue;
-    const Yaml* schema = SchemaOf(object, crds);
-    if (schema == nullptr) {
+    const Yaml* version = VersionOf(object, crds);
+    if (version == nullptr) {
       return absl::StrCat("no CRD serves ", TextAt(object, {"kind"}), " of ",
                           TextAt(object, {"apiVersion"}));
     }
     if (object.contains("spec") && object["spec"].is_null()) return "its spec is empty";
-    if (std::string problem = SchemaProblem(object, *schema); !problem.empty()) return problem;
+    if (std::string problem = SchemaProblem(object, SchemaOf(*version)); !problem.empty())
+      return problem;
   }
   return "";
 }
@@ -186,13 +188,51 @@ void FollowReferences(const std::string& file, const ObjectsByFile& usable,
   }
 }
 
-// Lower is better. The shortest samples need the fewest features.
-auto RankOfSample(const Sample& sample, size_t size) {
-  const std::string& path = sample.file;
-  return std::tuple(IsTestPath(path), !sample.missing.empty(), !IsSamplePath(path),
-                    !absl::StrReplaceAll(path, {{"/", "_"}})
-                         .ends_with("_" + absl::AsciiStrToLower(sample.kind) + ".yaml"),
-                    !path.starts_with("config/samples/"), size, path);
+// See Sample::object. `objects` must not be empty.
+const Yaml& ObjectUnderTest(const std::vector<Yaml>& objects) {
+  const auto rank = [&](const Yaml& object) {
+    const std::string name = CompactJson(At(object, {"metadata", "name"}));
+    const auto refers_to_it = [&](const Yaml& other) {
+      return &other != &object && IsCustomResource(other) &&
+             absl::StrContains(CompactJson(At(other, {"spec"})), name);
+    };
+    return std::pair(!IsCustomResource(object), absl::c_any_of(objects, refers_to_it));
+  };
+  return *std::ranges::min_element(objects, {}, rank);
+}
+
+// The group keeps a custom kind apart from a built-in one of the same name.
+std::string ReferenceTo(const Yaml& object) {
+  const std::string group = ApiGroupOf(object),
+                    name_space = TextAt(object, {"metadata", "namespace"});
+  return absl::StrCat(TextAt(object, {"kind"}), group.empty() ? "" : ".", group, "/", name_space,
+                      name_space.empty() ? "" : "/", TextAt(object, {"metadata", "name"}));
+}
+
+// Returns the merge patches that scale down and up again, after scaling up first if there is at
+// most one replica. Returns none without a scale subresource.
+std::vector<std::string> ScalePatches(const Yaml& object, const std::vector<Yaml>& crds) {
+  const Yaml* version = VersionOf(object, crds);
+  if (version == nullptr) return {};
+  const std::string path = TextAt(*version, {"subresources", "scale", "specReplicasPath"});
+  const std::vector<std::string> keys = absl::StrSplit(path, '.', absl::SkipEmpty());
+  if (keys.empty()) return {};
+  const Yaml *value = &object, *schema = &SchemaOf(*version);
+  std::string opening;
+  for (const std::string& key : keys) {
+    value = &At(*value, {key.c_str()});
+    schema = &At(*schema, {"properties", key.c_str()});
+    absl::StrAppend(&opening, "{", YamlScalar(key), ": ");
+  }
+  if (value->is_null()) value = &At(*schema, {"default"});
+  const int64_t count = value->is_number_integer() ? value->get<int32_t>() : 1;
+  const auto patch = [&](int64_t replicas) {
+    return absl::StrCat(opening, replicas, std::string(keys.size(), '}'));
+  };
+  if (count > 1) return {patch(count - 1), patch(count)};
+  // A schema may allow only 0 and 1.
+  if (At(*schema, {"maximum"}) == count) return {patch(0), patch(count)};
+  return {patch(count + 1), patch(count), patch(count + 1)};
 }
 
 // Returns the files whose objects can all be created and are not the operator itself.
@@ -206,7 +246,7 @@ ObjectsByFile UsableFiles(const Repository& files, const std::vector<Yaml>& crds
     std::vector<Yaml> objects = ObjectsIn(text);
     if (const std::string problem = SampleProblem(objects, crds); problem.empty()) {
       usable[path] = std::move(objects);
-    } else if (path.starts_with("config/samples/") && absl::c_any_of(objects, IsCustomResource)) {
+    } else if (IsSamplePath(path) && absl::c_any_of(objects, IsCustomResource)) {
       rejected.push_back(absl::StrCat(path, ": ", problem));
     }
   }
@@ -215,39 +255,67 @@ ObjectsByFile UsableFiles(const Repository& files, const std::vector<Yaml>& crds
 
 }  // namespace
 
-std::vector<std::vector<Sample>> FindSamples(const Repository& files, const std::vector<Yaml>& crds,
-                                             const std::vector<Yaml>& bundle,
-                                             std::vector<std::string>& rejected) {
-  const ObjectsByFile usable = UsableFiles(files, crds, rejected);
-  std::map<std::string, std::map<decltype(RankOfSample({}, 0)), Sample>> by_kind;
+std::string Sample::workload_name() const { return absl::AsciiStrToLower(kind()); }
+
+std::vector<Sample> FindSamples(const Repository& files, const Survey& survey,
+                                std::vector<std::string>& rejected) {
+  const ObjectsByFile usable = UsableFiles(files, survey.definitions, rejected);
+  std::vector<Sample> samples;
   for (const auto& [path, objects] : usable) {
-    const auto first = absl::c_find_if(objects, IsCustomResource);
-    if (first == objects.end()) continue;
-    Sample sample;
-    sample.file = path;
-    sample.kind = TextAt(*first, {"kind"});
-    FollowReferences(path, usable, bundle, sample);
-    const Yaml& fields = SpecFieldsOf(*first, crds);
-    if (ScaleFieldOf(*first).empty() && TextAt(fields, {"replicas", "type"}) == "integer")
-      sample.scale = "spec.replicas";
-    if (VersionFieldOf(*first).empty() && TextAt(fields, {"image", "type"}) == "string")
-      sample.version = "spec.image";
-    sample.describes_pods =
-        absl::c_any_of(std::array{"replicas", "image", "nodeSelector", "podTemplate", "deployment"},
-                       [&](const char* name) { return fields.contains(name); });
-    by_kind[sample.kind][RankOfSample(sample, files.at(path).size())] = sample;
+    if (absl::c_none_of(objects, IsCustomResource)) continue;
+    samples.push_back({path, ObjectUnderTest(objects)});
+    FollowReferences(path, usable, survey.objects, samples.back());
   }
-  std::vector<std::vector<Sample>> all;
-  for (const auto& [kind, samples] : by_kind) {
-    all.emplace_back();
-    for (const auto& [rank, sample] : samples) all.back().push_back(sample);
+  const auto is_of_test = [](const Sample& one) { return IsTestPath(one.file); };
+  if (!absl::c_all_of(samples, is_of_test)) std::erase_if(samples, is_of_test);
+  // The shortest samples need the fewest features.
+  std::ranges::stable_sort(samples, {}, [&](const Sample& one) {
+    return std::pair(!one.missing.empty(), files.at(one.file).size());
+  });
+  std::map<std::string, size_t> counts_by_kind, turns_by_file;
+  for (const Sample& one : samples) turns_by_file[one.file] = counts_by_kind[one.kind()]++;
+  std::ranges::stable_sort(samples, {}, [&](const Sample& one) { return turns_by_file[one.file]; });
+  return samples;
+}
+
+absl::StatusOr<Sample> ReadSample(const std::vector<std::string>& paths, const Repository& files,
+                                  const Survey& survey) {
+  std::vector<std::string> rejected, given;
+  ObjectsByFile usable = UsableFiles(files, survey.definitions, rejected);
+  for (const std::filesystem::path path : paths) {
+    const std::string& file = given.emplace_back(path.lexically_normal());
+    ASSIGN_OR_RETURN(const std::string text, base::ReadFile(file));
+    ASSIGN_OR_RETURN(usable[file], ParseYaml(text, file));
+    if (usable[file].empty() || !absl::c_all_of(usable[file], HasKindAndName))
+      return base::UsageError(file, ": expected objects with a kind and metadata.name");
   }
-  // The main kind describes Pods. Among equals, it has the most samples or the shortest name.
-  const auto rank = [&](const std::vector<Sample>& one) {
-    return std::tuple(!one[0].describes_pods, -std::ssize(one), one[0].kind.size());
+  const std::string main_file = std::ranges::max(given, {}, [&](const std::string& file) {
+    return absl::c_any_of(usable[file], IsCustomResource);
+  });
+  Sample sample = {.file = main_file, .object = ObjectUnderTest(usable[main_file]), .needs = given};
+  std::erase(sample.needs, main_file);
+  for (const std::string& file : given) FollowReferences(file, usable, survey.objects, sample);
+  return sample;
+}
+
+std::string WorkloadText(const Sample& sample, const Survey& survey) {
+  const std::string file = YamlScalar(sample.file), object = YamlScalar(ReferenceTo(sample.object));
+  const auto patch = [&](const std::string& merge) {
+    return absl::StrCat("- patch: {object: ", object, ", merge: ", merge, "}\n");
   };
-  absl::c_stable_sort(all, [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
-  return all;
+  std::string text = absl::StrCat("  ", sample.workload_name(), ":\n    apply: [");
+  for (const std::string& other : sample.needs) absl::StrAppend(&text, YamlScalar(other), ", ");
+  absl::StrAppend(&text, file, "]\n    steps:\n");
+  const std::vector<std::string> scaling = ScalePatches(sample.object, survey.definitions);
+  for (const std::string& merge : scaling) absl::StrAppend(&text, "      ", patch(merge));
+  text +=
+      "      # Changes find more bugs than creation does. Fill in those that your users make:\n";
+  if (scaling.empty()) {
+    absl::StrAppend(&text, "      # ", patch("{spec: {SIZE_FIELD: SMALLER}}"));
+    absl::StrAppend(&text, "      # ", patch("{spec: {SIZE_FIELD: LARGER}}"));
+  }
+  absl::StrAppend(&text, "      # ", patch("{spec: {VERSION_FIELD: NEWER}}"));
+  return absl::StrCat(text, "      - delete: ", object, "\n      - apply: ", file, "\n");
 }
 
 }  // namespace try_::config

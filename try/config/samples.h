@@ -1,4 +1,4 @@
-// Finds the custom resources in a repository from which `stopgap init` can generate workloads.
+// Finds the custom resources in a repository, and turns one into the workload of `stopgap init`.
 
 #ifndef TRY_CONFIG_SAMPLES_H_
 #define TRY_CONFIG_SAMPLES_H_
@@ -6,26 +6,38 @@
 #include <string>
 #include <vector>
 
-#include "try/config/repository.h"
+#include "try/config/survey.h"
 
 namespace try_::config {
 
 struct Sample {
   std::string file;
-  std::string kind;     // Of its first custom resource.
-  std::string scale;    // The replica count, if the CRD has one and the sample does not set it.
-  std::string version;  // The same for the image.
-  std::vector<std::string> needs;    // Other files, with the objects that it refers to.
-  std::vector<std::string> missing;  // The names of such objects that no file has.
-  bool describes_pods = false;       // Whether its kind has fields such as `image` or `replicas`.
+  // The object under test: the file's first custom resource that no other one in the file refers
+  // to. Without a custom resource, it is the first object.
+  Yaml object;
+  std::vector<std::string> needs = {};    // Other files, with the objects that it refers to.
+  std::vector<std::string> missing = {};  // The names of such objects that no file or bundle has.
+
+  std::string kind() const { return TextAt(object, {"kind"}); }
+  std::string workload_name() const;
 };
 
-// Returns the samples that fit `crds`, by kind. Kinds and samples are sorted with the likeliest to
-// work first. Appends "FILE: REASON" to `rejected` for the others in config/samples. A sample needs
-// no file for an object that `bundle` has.
-std::vector<std::vector<Sample>> FindSamples(const Repository& files, const std::vector<Yaml>& crds,
-                                             const std::vector<Yaml>& bundle,
-                                             std::vector<std::string>& rejected);
+// Returns the samples that fit the CRDs, with the kinds in turn. Those of tests count only if there
+// is no other. Appends "FILE: REASON" to `rejected` for each example that does not fit.
+std::vector<Sample> FindSamples(const Repository& files, const Survey& survey,
+                                std::vector<std::string>& rejected);
+
+// Returns the sample of the first of `paths` that has a custom resource. It needs the other paths.
+// Errors: InvalidArgument if a file is unreadable, or has an object without a kind or a name.
+absl::StatusOr<Sample> ReadSample(const std::vector<std::string>& paths, const Repository& files,
+                                  const Survey& survey);
+
+// Returns an entry of `workloads` that creates the sample, scales it if its CRD has a scale
+// subresource, deletes it and creates it again.
+//
+// See: Sun et al., "Automatic Reliability Testing for Cluster Management Controllers" (OSDI 2022),
+// whose bugs mostly need one of these sequences.
+std::string WorkloadText(const Sample& sample, const Survey& survey);
 
 }  // namespace try_::config
 

@@ -14,7 +14,6 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "try/config/bundle.h"
-#include "try/config/generate.h"
 
 namespace try_::config {
 namespace {
@@ -251,15 +250,12 @@ std::vector<Yaml> FindCrds(const Repository& files, Survey& survey) {
 
 }  // namespace
 
-Survey SurveyRepository(const std::string& scratch, size_t skipped) {
-  const Repository files = ReadRepository();
+Survey SurveyRepository(const Repository& files, const std::string& scratch, size_t skipped) {
   Survey survey;
-  const std::vector<Yaml> bundle = FindBundle(files, scratch, skipped, survey);
-  std::vector<Yaml> crds = OfKind(bundle, "CustomResourceDefinition");
-  if (crds.empty()) crds = FindCrds(files, survey);
-  survey.program =
-      FindProgram(files, survey.deployments.empty() ? Yaml() : ContainerOf(survey.deployments[0]));
-  survey.samples = FindSamples(files, crds, bundle, survey.rejected);
+  survey.objects = FindBundle(files, scratch, skipped, survey);
+  survey.definitions = OfKind(survey.objects, "CustomResourceDefinition");
+  if (survey.definitions.empty()) survey.definitions = FindCrds(files, survey);
+  if (!survey.deployments.empty()) survey.container = ContainerOf(survey.deployments[0]);
   return survey;
 }
 

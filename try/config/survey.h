@@ -1,4 +1,4 @@
-// Finds the parts of an operator in the working directory, by the conventions of kubebuilder,
+// Finds the bundle and the CRDs of an operator, by the conventions of kubebuilder,
 // operator-sdk and Helm. All paths are relative.
 
 #ifndef TRY_CONFIG_SURVEY_H_
@@ -7,8 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "try/config/program.h"
-#include "try/config/samples.h"
+#include "try/config/repository.h"
 
 namespace try_::config {
 
@@ -17,14 +16,15 @@ struct Survey {
   std::vector<Yaml> deployments;  // Of the bundle, the likeliest controller first.
   std::string name_space;         // The one that the bundle requires for its objects or samples.
   std::string crds;               // A directory, if the bundle has no CRDs.
-  Program program;
-  std::vector<std::vector<Sample>> samples;  // See FindSamples.
-  std::vector<std::string> rejected;  // "FILE: REASON" for bundles and samples that were preferred.
+  std::vector<Yaml> objects;      // Of the bundle.
+  std::vector<Yaml> definitions;  // The CRDs.
+  Yaml container;                 // The operator's, in the first Deployment; or null.
+  std::vector<std::string> rejected;  // "SOURCE: REASON" for the bundles that do not render.
 };
 
 // Renders candidate bundles into the directory `scratch` until one has a Deployment and RBAC rules.
 // It passes over the first `skipped` of those.
-Survey SurveyRepository(const std::string& scratch, size_t skipped);
+Survey SurveyRepository(const Repository& files, const std::string& scratch, size_t skipped);
 
 }  // namespace try_::config
 

@@ -13,16 +13,14 @@ namespace try_::config {
 
 struct Workload {
   std::string entry;  // Its key in the file, such as "basic"; empty if the file has no workloads.
-  // Has no `workloads` and no `sample`. Its name is "basic", or "basic-delete" if it is generated.
-  Campaign campaign;
+  Campaign campaign;  // Has no `workloads`.
 };
 
 // Returns all workloads in the file's order. The top level, the workload and `flags` are merged in
-// this order: lists add up, and for other values the last one counts. Reads the samples. Errors:
-// InvalidArgument, with the place in the file.
-absl::StatusOr<std::vector<Workload>> WorkloadsOf(const File& file, const Campaign& flags);
+// this order: lists add up, and for other values the last one counts.
+std::vector<Workload> WorkloadsOf(const File& file, const Campaign& flags);
 
-// Keeps the workloads whose name or entry is among `names`, or all if that is empty. Errors:
+// Keeps the workloads whose name is among `names`, or all if that is empty. Errors:
 // InvalidArgument if a name selects none.
 absl::Status Select(const std::vector<std::string>& names, std::vector<Workload>& workloads);
 

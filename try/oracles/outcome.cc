@@ -182,7 +182,8 @@ const ObjectView* ObjectInView(const Subject& subject, const ClusterView* view) 
 }
 
 // Returns nothing if ObjectInView is null.
-std::optional<Levels> LevelsOf(const Subject& subject, const ClusterView* view, const RunRecord& run) {
+std::optional<Levels> LevelsOf(const Subject& subject, const ClusterView* view,
+                               const RunRecord& run) {
   const ObjectView* sample = ObjectInView(subject, view);
   if (sample == nullptr) return std::nullopt;
   const StatusFacts status = StatusFactsOf(*sample);
@@ -194,20 +195,21 @@ std::optional<Levels> LevelsOf(const Subject& subject, const ClusterView* view, 
 std::vector<std::string> ExpressionsAbout(const Subject& subject,
                                           const std::vector<const RunRecord*>& runs,
                                           const RunRecord& without_controller) {
-  const std::optional<Levels> unaided = LevelsOf(subject, ViewBeforeFinalDeletions(without_controller), without_controller);
+  const std::optional<Levels> unaided =
+      LevelsOf(subject, ViewBeforeFinalDeletions(without_controller), without_controller);
   const bool has_all_steps = unaided && !without_controller.observations.has_blocked_step();
   std::vector<Levels> all;
   for (const RunRecord* run : runs) {
     std::vector<const ClusterView*> views = ViewsBeforeRecreation(subject, *run);
     views.push_back(ViewBeforeFinalDeletions(*run));
     for (const ClusterView* view : views) {
-    std::optional<Levels> levels = LevelsOf(subject, view, *run);
-    if (!levels) return {};
-    if (has_all_steps && levels->generation > unaided->generation)
-      levels->others.push_back(
-          {"", absl::StrCat("object.metadata.generation > ", unaided->generation)});
-    all.push_back(*std::move(levels));
-}
+      std::optional<Levels> levels = LevelsOf(subject, view, *run);
+      if (!levels) return {};
+      if (has_all_steps && levels->generation > unaided->generation)
+        levels->others.push_back(
+            {"", absl::StrCat("object.metadata.generation > ", unaided->generation)});
+      all.push_back(*std::move(levels));
+    }
   }
   OutcomeFacts common;
   const auto add_common = [&](OutcomeFacts Levels::* level) {

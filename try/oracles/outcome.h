@@ -24,11 +24,13 @@ std::string DescribeOutcome(const protocol::ObjectView& sample, const protocol::
 
 // Returns the last view of each predecessor of a sample: an object with its name that the workload
 // has deleted, and that once had the sample's final spec. The pointers refer to `run`.
-std::vector<const protocol::ClusterView*> ViewsBeforeRecreation(const Subject& sample, const RunRecord& run);
+std::vector<const protocol::ClusterView*> ViewsBeforeRecreation(const Subject& sample,
+                                                                const RunRecord& run);
 
-// Returns values of `expect` that state the outcome of `samples` before the final deletions and in ViewsBeforeRecreation, or
-// none for a sample that is gone by then. They hold in all `runs`, which must not be empty, have
-// converged, and differ only in their random numbers. None of them holds in `without_controller`.
+// Returns values of `expect` that state the outcome of `samples` before the final deletions and in
+// ViewsBeforeRecreation, or none for a sample that is gone by then. They hold in all `runs`, which
+// must not be empty, have converged, and differ only in their random numbers. None of them holds in
+// `without_controller`.
 std::vector<std::string> ExpectationsOf(const std::set<Subject>& samples,
                                         const std::vector<const RunRecord*>& runs,
                                         const RunRecord& without_controller = {});

@@ -159,7 +159,8 @@ std::set<Subject> AuxiliarySamples(const GivenObjects& samples, const GivenObjec
   }
   std::set<Subject> auxiliary;
   for (const auto& [subject, generations] : samples) {
-    if (!kinds_with_status.contains(subject.kind) && IsReferredTo(subject, given)) auxiliary.insert(subject);
+    if (!kinds_with_status.contains(subject.kind) && IsReferredTo(subject, given))
+      auxiliary.insert(subject);
   }
   return auxiliary.size() < samples.size() ? auxiliary : std::set<Subject>();
 }
@@ -218,10 +219,12 @@ bool IsExpected(const Generation& generation, const GivenObjects& samples,
                 const Achievements& achievements, const RunRecord& run) {
   const auto fails_for_it = [&](const protocol::InvariantResult& result) {
     const ObjectView& object = *generation.object;
-    return !result.holds() && result.object() == JoinPath({object.kind(), object.namespace_(), object.name()});
+    return !result.holds() &&
+           result.object() == JoinPath({object.kind(), object.namespace_(), object.name()});
   };
   const bool fails_before_recreation =
-      absl::c_linear_search(ViewsBeforeRecreation(SubjectOf(*generation.object), run), generation.view) &&
+      absl::c_linear_search(ViewsBeforeRecreation(SubjectOf(*generation.object), run),
+                            generation.view) &&
       absl::c_any_of(generation.view->final_expectations(), fails_for_it);
   return absl::c_any_of(achievements.expectations, [&](const Achievement& met) {
     if (fails_before_recreation && met.step > generation.view->step()) return false;
@@ -314,7 +317,8 @@ Success SuccessOf(const RunRecord& run, const RunRecord& without_controller) {
   if (achievements.has_verify) success.evidence.insert(kVerifyEvidence);
   success.auxiliary = AuxiliarySamples(samples, given);
   for (const auto& [subject, generations] : samples) {
-    if (!success.auxiliary.contains(subject)) AddSample(generations, samples, run, changes, achievements, success);
+    if (!success.auxiliary.contains(subject))
+      AddSample(generations, samples, run, changes, achievements, success);
   }
   success.vacuous.assign(vacuous.begin(), vacuous.end());
   const std::set<int32_t> ignored(success.ignored_steps.begin(), success.ignored_steps.end());

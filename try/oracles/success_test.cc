@@ -180,33 +180,42 @@ TEST(SuccessTest, VerifyIsEvidenceOnlyIfItFailsWithoutTheController) {
 
 TEST(SuccessTest, ATemplateWithoutAStatusNeedsNoEvidence) {
   const auto missing = [](const std::string& app, const std::string& of_template) {
-    return Missing(RunWith(View(0, App(app) + Given("Template", "t", "is_custom: true" + of_template)),
-                           {"kind: 'App' name: 'a'", "kind: 'Template' name: 't'"}));
+    return Missing(
+        RunWith(View(0, App(app) + Given("Template", "t", "is_custom: true" + of_template)),
+                {"kind: 'App' name: 'a'", "kind: 'Template' name: 't'"}));
   };
   const std::string names_it = R"(spec: '{"template": "t"}')";
   EXPECT_THAT(missing(names_it + kReady, ""), IsEmpty());
   EXPECT_THAT(missing(names_it, ""), ElementsAre(HasSubstr("App a")));
   EXPECT_THAT(missing(kReady, ""), ElementsAre(HasSubstr("Template t")));
-  EXPECT_THAT(missing(names_it + kReady, Status(R"({"phase": "Invalid"})")), ElementsAre(HasSubstr("Template t")));
+  EXPECT_THAT(missing(names_it + kReady, Status(R"({"phase": "Invalid"})")),
+              ElementsAre(HasSubstr("Template t")));
 }
 
-// Returns a run that deletes an App and creates it again. `old_view` has the expectations before that.
-RunRecord Recreation(const std::string& old_app, const std::string& old_view, const std::string& app) {
-  return RunWith(View(0, "objects {is_given: true is_custom: true kind: 'App' name: 'a' uid: 'old' " + old_app + "} " + old_view) +
-                 View(1, "follows_deletion: true") + View(2, App(app) + kAchieved));
+// Returns a run that deletes an App and creates it again. `old_view` has the expectations before
+// that.
+RunRecord Recreation(const std::string& old_app, const std::string& old_view,
+                     const std::string& app) {
+  return RunWith(
+      View(0, "objects {is_given: true is_custom: true kind: 'App' name: 'a' uid: 'old' " +
+                  old_app + "} " + old_view) +
+      View(1, "follows_deletion: true") + View(2, App(app) + kAchieved));
 }
 
 TEST(SuccessTest, RecreatingASampleHidesNoFailure) {
   const std::string unmet = "final_expectations {holds: false object: 'App/a'}";
-  EXPECT_THAT(Missing(Recreation(Status(R"({"phase": "Failed"})"), unmet, "")), ElementsAre("App a began with  status.phase: Failed"));
+  EXPECT_THAT(Missing(Recreation(Status(R"({"phase": "Failed"})"), unmet, "")),
+              ElementsAre("App a began with  status.phase: Failed"));
   EXPECT_THAT(Missing(Recreation("", "final_expectations {holds: true}", "")), IsEmpty());
   EXPECT_THAT(Missing(Recreation("", unmet + kAchieved, "")), IsEmpty()) << "an `expect` step";
   EXPECT_THAT(Missing(Recreation("spec: 'other'", unmet, "")), IsEmpty()) << "another spec";
 }
 
 TEST(OutcomeTest, ExpectsOnlyWhatAlsoHoldsBeforeARecreation) {
-  const RunRecord run = Recreation(Status(R"({"up": true, "last": "Scaled"})"), "", Status(R"({"up": true, "last": "Created"})"));
-  EXPECT_THAT(ExpectationsOf({ObjectNamed("App", "", "a")}, {&run}), ElementsAre("App: object.status.up == true"));
+  const RunRecord run = Recreation(Status(R"({"up": true, "last": "Scaled"})"), "",
+                                   Status(R"({"up": true, "last": "Created"})"));
+  EXPECT_THAT(ExpectationsOf({ObjectNamed("App", "", "a")}, {&run}),
+              ElementsAre("App: object.status.up == true"));
 }
 
 std::vector<std::string> Proposed(const std::vector<std::string>& views) {

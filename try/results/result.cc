@@ -292,7 +292,8 @@ void AddNotes(Search& search, reports::Result& result) {
                                   config::LabelOf(steps.at(step - 1)), ")"));
   }
   for (const Subject& object : search.success().auxiliary)
-    result.add_notes(TitleOf(object) + " needs no evidence: it has no status, and another resource names it");
+    result.add_notes(TitleOf(object) +
+                     " needs no evidence: it has no status, and another resource names it");
   for (const auto& [command, times] : search.oracle().repeated()) {
     result.add_notes(absl::StrCat("command ran up to ", times, " times: ", TitleOf(command)));
   }

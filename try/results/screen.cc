@@ -154,7 +154,7 @@ std::string TriggersText(const Result& result, const std::string& config) {
 
 std::string WorkloadsText(const std::vector<Result>& workloads) {
   std::string text;
-  std::set<std::string> shown;  // The workloads of one sample often have the same problem.
+  std::set<std::string> shown;  // Workloads that begin alike often have the same problem.
   for (const Result& workload : workloads) {
     const std::string summary = WorkloadSummary(workload, /*is_only=*/workloads.size() == 1);
     if (!summary.empty()) absl::StrAppend(&text, workload.workload(), ": ", summary, "\n");

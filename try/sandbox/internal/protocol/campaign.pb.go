@@ -184,7 +184,7 @@ type Campaign struct {
 	Namespace *string `protobuf:"bytes,4,opt,name=namespace,def=default" json:"namespace,omitempty"`
 	// The minor version of kube-apiserver, in quotes. A source checkout installs it on first use.
 	Kubernetes *string `protobuf:"bytes,7,opt,name=kubernetes,def=1.34" json:"kubernetes,omitempty"`
-	// The workloads by name, such as `{basic: {sample: sample.yaml}}`.
+	// The workloads by name, such as `{basic: {apply: [sample.yaml]}}`.
 	//
 	// Each is tested separately. Its lists extend those of the top level, and its other values
 	// replace them. Without this key, the top level is the only workload.
@@ -197,16 +197,6 @@ type Campaign struct {
 	Apply []string `protobuf:"bytes,11,rep,name=apply" json:"apply,omitempty"`
 	// The user's changes. Each follows the convergence of the one before it.
 	Steps []*Step `protobuf:"bytes,12,rep,name=steps" json:"steps,omitempty"`
-	// A file with an object from which to generate workloads, instead of `steps`.
-	Sample *string `protobuf:"bytes,13,opt,name=sample" json:"sample,omitempty"`
-	// The workloads to generate from `sample`. By default, all that fit it.
-	Generate []string `protobuf:"bytes,14,rep,name=generate" json:"generate,omitempty"`
-	// The field of `sample` to scale, such as `spec.replicas` or `spec.nodes[0].size`.
-	Scale *string `protobuf:"bytes,15,opt,name=scale" json:"scale,omitempty"`
-	// The field of `sample` to switch off and on, such as `spec.tls.enabled`.
-	Toggle *string `protobuf:"bytes,16,opt,name=toggle" json:"toggle,omitempty"`
-	// The field of `sample` with an image or a version to change, such as `spec.image`.
-	Version *string `protobuf:"bytes,70,opt,name=version" json:"version,omitempty"`
 	// Inject each fault at every write instead of the first and last of its group. Also inject any
 	// number of crashes per run, a busy cluster, long downtime and more races.
 	// This is much slower.
@@ -424,41 +414,6 @@ func (x *Campaign) GetSteps() []*Step {
 		return x.Steps
 	}
 	return nil
-}
-
-func (x *Campaign) GetSample() string {
-	if x != nil && x.Sample != nil {
-		return *x.Sample
-	}
-	return ""
-}
-
-func (x *Campaign) GetGenerate() []string {
-	if x != nil {
-		return x.Generate
-	}
-	return nil
-}
-
-func (x *Campaign) GetScale() string {
-	if x != nil && x.Scale != nil {
-		return *x.Scale
-	}
-	return ""
-}
-
-func (x *Campaign) GetToggle() string {
-	if x != nil && x.Toggle != nil {
-		return *x.Toggle
-	}
-	return ""
-}
-
-func (x *Campaign) GetVersion() string {
-	if x != nil && x.Version != nil {
-		return *x.Version
-	}
-	return ""
 }
 
 func (x *Campaign) GetThorough() bool {
@@ -1856,7 +1811,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\achoices\x18\n" +
 	" \x03(\tR\achoices\x12\x10\n" +
 	"\x03min\x18\v \x01(\tR\x03min\x12\x10\n" +
-	"\x03max\x18\f \x01(\tR\x03max\"\x97\x12\n" +
+	"\x03max\x18\f \x01(\tR\x03max\"\xa1\x0f\n" +
 	"\bCampaign\x12\x1c\n" +
 	"\x05build\x18\x01 \x01(\tB\x06\x82\xb5\x18\x02\x10\x01R\x05build\x12:\n" +
 	"\tprocesses\x18\x02 \x03(\v2\x14.try_.config.ProcessB\x06\x82\xb5\x18\x02\x10\x01R\tprocesses\x126\n" +
@@ -1872,12 +1827,7 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04PATH(\x01R\x04crds\x12\"\n" +
 	"\x05apply\x18\v \x03(\tB\f\x82\xb5\x18\b\n" +
 	"\x04PATH(\x01R\x05apply\x12'\n" +
-	"\x05steps\x18\f \x03(\v2\x11.try_.config.StepR\x05steps\x12\x1e\n" +
-	"\x06sample\x18\r \x01(\tB\x06\x82\xb5\x18\x02(\x01R\x06sample\x12R\n" +
-	"\bgenerate\x18\x0e \x03(\tB6\x82\xb5\x182R\x06createR\x06deleteR\brecreateR\x05scaleR\x06toggleR\aversionR\bgenerate\x12R\n" +
-	"\x05scale\x18\x0f \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x05scale\x12T\n" +
-	"\x06toggle\x18\x10 \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\x06toggle\x12V\n" +
-	"\aversion\x18F \x01(\tB<\x82\xb5\x188B6^[A-Za-z0-9_-]+(\\.[A-Za-z0-9_-]+|\\[(0|[1-9][0-9]?)])+$R\aversion\x12\"\n" +
+	"\x05steps\x18\f \x03(\v2\x11.try_.config.StepR\x05steps\x12\"\n" +
 	"\bthorough\x18\x14 \x01(\bB\x06\x82\xb5\x18\x02\n" +
 	"\x00R\bthorough\x12%\n" +
 	"\n" +

@@ -1,0 +1,87 @@
+#include "try/results/diagnosis.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/command.h"
+#include "reports/result.h"
+#include "try/oracles/json.h"
+#include "try/state/targets.h"
+
+namespace try_ {
+namespace {
+
+// An object that is created again with the same name counts once.
+std::string CreationsText(const RunRecord& run) {
+  std::map<std::string, std::set<std::string>> names_by_kind;
+  bool has_pods = false;
+  for (const WriteRecord& write : run.writes) {
+    if (!IsCreation(write) || write.election()) continue;
+    has_pods |= KindOf(write) == "/Pod";
+    if (write.by() == WriteRecord::CONTROLLER)
+      names_by_kind[write.kind()].insert(JoinPath({write.namespace_(), write.name()}));
+  }
+  if (names_by_kind.empty())
+    return "warning: the controller created nothing; if it should have, a pass would test little";
+  std::vector<std::string> counts;
+  for (const auto& [kind, names] : names_by_kind)
+    counts.push_back(absl::StrCat(kind, " (", names.size(), ")"));
+  return absl::StrCat("the controller created ", absl::StrJoin(counts, ", "),
+                      has_pods ? "" : "; no Pod was created");
+}
+
+std::vector<std::string> WarningEventsOf(const RunRecord& run, const SnapshotStore& snapshots) {
+  std::vector<std::string> lines;
+  for (const std::string& text : snapshots.EventsOf(run)) {
+    const Json event = ParseJson(text).value_or(Json::object());
+    if (StringField(event, "type") != "Warning") continue;
+    const Json object = event.value("involvedObject", Json::object());
+    const std::string line =
+        absl::StrCat(StringField(object, "kind"), " ", StringField(object, "name"), ": ",
+                     StringField(event, "reason"), ": ", StringField(event, "message"));
+    if (!absl::c_linear_search(lines, line)) lines.push_back(line);
+  }
+  return lines;
+}
+
+// Returns the most frequent errors first. Conflicts are left out, because most controllers have
+// some.
+std::vector<std::string> LoggedErrorsOf(const RunRecord& run) {
+  std::map<std::string, int64_t> counts;
+  std::vector<std::string> lines;
+  for (const protocol::LoggedError& error : run.observations.logged_errors()) {
+    const protocol::ErrorLine& first = error.first();
+    if (first.topic() == protocol::ErrorLine::CONFLICT) continue;
+    const std::string& line = first.cause().empty() ? first.text() : first.cause();
+    if (counts.emplace(line, 0).second) lines.push_back(line);
+    for (const protocol::Streak& streak : error.streaks()) counts[line] += streak.count();
+  }
+  std::ranges::stable_sort(lines, {}, [&](const std::string& line) { return -counts[line]; });
+  return lines;
+}
+
+}  // namespace
+
+void PrintDiagnosis(Search& search, const Environment& redactor, bool has_worked) {
+  constexpr size_t kListedMax = 3;
+  const RunRecord* run = search.attempt();
+  if (run == nullptr || run->end == RunRecord::End::kError) return;
+  base::Warn(CreationsText(*run));
+  if (has_worked) return;
+  const auto print = [&](const std::string& label, const std::vector<std::string>& lines) {
+    for (size_t at = 0; at < std::min(lines.size(), kListedMax); ++at)
+      base::Warn(absl::StrCat(label, ": ", OneLine(redactor.Redact(lines[at]))));
+    if (lines.size() > kListedMax)
+      base::Warn("and " + reports::Plural(lines.size() - kListedMax, "more " + label));
+  };
+  print("Warning Event", WarningEventsOf(*run, search.snapshots()));
+  print("logged error", LoggedErrorsOf(*run));
+}
+
+}  // namespace try_
