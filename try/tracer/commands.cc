@@ -74,10 +74,18 @@ bool IsIsolated() { return getpid() == 1; }
 
 constexpr int kProcFlags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
 
-// Mounts the /proc of the caller's PID namespace.
+// Mounts the /proc of the caller's PID namespace, with read-only kernel settings. Root could
+// otherwise change those of the host, because they check the user instead of a capability.
 absl::Status MountProc() {
-  if (mount("proc", "/proc", "proc", kProcFlags, nullptr) == 0) return absl::OkStatus();
-  return SystemError("cannot mount /proc");
+  if (mount("proc", "/proc", "proc", kProcFlags, nullptr) != 0) return SystemError("cannot mount /proc");
+  for (const char* path : {"/proc/sys", "/proc/sysrq-trigger", "/proc/irq", "/proc/bus", "/proc/fs",
+                           "/proc/acpi", "/proc/scsi"}) {
+    if (access(path, F_OK) != 0) continue;
+    if (mount(path, path, nullptr, MS_BIND, nullptr) != 0 ||
+        mount(nullptr, path, nullptr, MS_BIND | MS_REMOUNT | MS_RDONLY | kProcFlags, nullptr) != 0)
+      return SystemError(std::string("cannot protect ") + path);
+  }
+  return absl::OkStatus();
 }
 
 // Gives a program without an image its /proc. Process 1 is the tracer, so /proc/1/root would lead
@@ -89,17 +97,9 @@ absl::Status MountProcOfHostProgram() {
   return SystemError("cannot cover /proc/1");
 }
 
-// Gives the first process of a container its /proc. As root, it could otherwise write the host's
-// kernel settings there, because those check the user instead of a capability.
+// Gives the first process of a container its /proc.
 absl::Status MountProcOfContainer() {
   RETURN_IF_ERROR(MountProc());
-  for (const char* path : {"/proc/sys", "/proc/sysrq-trigger", "/proc/irq", "/proc/bus", "/proc/fs",
-                           "/proc/acpi", "/proc/scsi"}) {
-    if (access(path, F_OK) != 0) continue;
-    if (mount(path, path, nullptr, MS_BIND, nullptr) != 0 ||
-        mount(nullptr, path, nullptr, MS_BIND | MS_REMOUNT | MS_RDONLY | kProcFlags, nullptr) != 0)
-      return SystemError(std::string("cannot protect ") + path);
-  }
   std::error_code has_none;
   for (const auto& cover : std::filesystem::directory_iterator("/dev/.proc", has_none)) {
     const std::filesystem::path path = "/proc" / cover.path().filename();

@@ -85,6 +85,18 @@ func TestTheFirstProcessLeadsToNoFileOfTheHost(t *testing.T) {
 	expect(t, c.run(t, c.start, nil, "bash", "-c", script).ended.GetOutput(), []string{"hidden"})
 }
 
+func TestKernelSettingsAreReadOnly(t *testing.T) {
+	const script = `for name in vm/max_map_count net/ipv4/ip_forward; do
+		test -w /proc/sys/$name && echo writable $name || echo read-only $name
+	done; sleep infinity`
+	for _, realTime := range []bool{false, true} {
+		c := reused(t)
+		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{RealTime: &realTime, RealHorizon: new("1s")}})
+		expect(t, c.run(t, c.start, nil, "bash", "-c", hello+script).ended.GetOutput(),
+			[]string{"read-only vm/max_map_count", "read-only net/ipv4/ip_forward"})
+	}
+}
+
 func TestTheFilesOfAStepSurviveACrashOfTheController(t *testing.T) {
 	c := reused(t)
 	c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{

@@ -123,6 +123,8 @@ func build(spec Spec) (*os.File, error) {
 		root.protect,
 		// The kernel lets the container mount its own /proc only while another one is in view.
 		func() error { return cmp.Or(root.removeUnlessDirectory("/proc"), root.bind("/proc", "/proc")) },
+		// In real time, no tracer replaces that /proc.
+		func() error { return cmp.Or(root.bind("/proc/sys", "/proc/sys"), root.makeReadOnly("/proc/sys")) },
 		func() error { return root.pivot(namespace) },
 	}
 	for _, step := range steps {
