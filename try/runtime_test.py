@@ -120,6 +120,14 @@ class RuntimeTest(unittest.TestCase):
                          {"read shared/marker", "read library/marker", *writes})
         self.assertEqual(list(self.home.rglob("new")), [self.home / "shared/new"])
 
+    def test_a_virtual_environment_works_without_its_neighbours(self):
+        code = self.home / "shared"
+        subprocess.run(["/usr/bin/python3", "-m", "venv", "--without-pip", code], check=True)
+        (next(code.glob("lib/*/site-packages")) / "probe.py").write_text(
+            "import os, sys; print('sees marker:', os.path.exists(sys.prefix + '/marker'))")
+        self.assertIn("sees marker: False",
+                      self.stopgap(2, "check", "--", code / "bin/python", "-m", "probe"))
+
     def test_credentials_stay_covered_if_the_home_is_the_project(self):
         self.project = self.home
         self.assertEqual(

@@ -77,7 +77,8 @@ constexpr int kProcFlags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
 // Mounts the /proc of the caller's PID namespace, with read-only kernel settings. Root could
 // otherwise change those of the host, because they check the user instead of a capability.
 absl::Status MountProc() {
-  if (mount("proc", "/proc", "proc", kProcFlags, nullptr) != 0) return SystemError("cannot mount /proc");
+  if (mount("proc", "/proc", "proc", kProcFlags, nullptr) != 0)
+    return SystemError("cannot mount /proc");
   for (const char* path : {"/proc/sys", "/proc/sysrq-trigger", "/proc/irq", "/proc/bus", "/proc/fs",
                            "/proc/acpi", "/proc/scsi"}) {
     if (access(path, F_OK) != 0) continue;

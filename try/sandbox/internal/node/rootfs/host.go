@@ -22,6 +22,8 @@ var (
 	ownDirectories = []string{"/proc", "/sys", "/run"}
 	// prefixEntries are the parts of a prefix, such as ~/.local, that its programs need.
 	prefixEntries = []string{"bin", "lib", "lib64", "libexec", "pyvenv.cfg"}
+	// installationEntries are the further parts of an installation, such as a JDK or a conda environment.
+	installationEntries = []string{"conf", "etc", "release", "share", "ssl"}
 	// scriptExtensions mark the files that load code from their directory.
 	scriptExtensions = []string{".py", ".js", ".cjs", ".mjs", ".ts", ".rb", ".pl", ".php", ".sh", ".jar", ".dll"}
 )
@@ -203,8 +205,12 @@ func (s *selection) addInstallation(dir string) {
 	s.addPrefix(prefix, Layered)
 	// ~/.local and ~/.cargo also hold credentials.
 	hasOtherData := slices.Contains(s.homes, filepath.Dir(prefix)) && strings.HasPrefix(filepath.Base(prefix), ".")
-	if !hasOtherData {
-		s.add(prefix, Layered)
+	// Without libraries, it is only a directory such as ~/code that happens to have a bin.
+	if hasOtherData || !isDirectory(filepath.Join(prefix, "lib")) {
+		return
+	}
+	for _, name := range installationEntries {
+		s.add(filepath.Join(prefix, name), Layered)
 	}
 }
 

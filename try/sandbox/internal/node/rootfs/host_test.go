@@ -21,6 +21,9 @@ func TestAHostProgramSeesOnlyWhatItNeedsOfTheHome(t *testing.T) {
 	for _, name := range strings.Fields("project/a.py other/b.py top.py .config/a.yaml .local/share/key jars/a.jar") {
 		write(name, "", 0o644)
 	}
+	for _, name := range strings.Fields("code/bin/manager code/other/a code/etc/a jdk/bin/java jdk/lib/a jdk/conf/a jdk/other/a") {
+		write(name, "", 0o755)
+	}
 	write(".local/bin/plain", "", 0o755)
 	write("python/bin/python", "", 0o755)
 	write("venv/lib/python3.11/site-packages/editable.pth", "import os\n"+home+"/other\n", 0o644)
@@ -34,7 +37,9 @@ func TestAHostProgramSeesOnlyWhatItNeedsOfTheHome(t *testing.T) {
 	for word, added := range map[string]map[string]Kind{
 		"a.py ~ ~/.. up / /tmp /proc/self/root": {},
 		"plain":                                 {".local/bin": Layered},
-		"exec kopf run":                         {".local/bin": Layered, "venv": Layered, "python": Layered, "other": ReadOnly},
+		"exec kopf run":                         {".local/bin": Layered, "venv/bin": Layered, "venv/lib": Layered, "python/bin": Layered, "other": ReadOnly},
+		"~/code/bin/manager":                    {"code/bin": Layered},
+		"~/jdk/bin/java":                        {"jdk/bin": Layered, "jdk/lib": Layered, "jdk/conf": Layered},
 		"../other/b.py":                         {"other": ReadOnly},
 		"~/top.py":                              {"top.py": ReadOnly},
 		"--config=~/.config/a.yaml":             {".config/a.yaml": ReadOnly},
