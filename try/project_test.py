@@ -669,6 +669,14 @@ class ReplayTest(ProjectTestCase):
         self.assertNotIn("EVIL", self.read(".opened"))
         self.assertIn('"seed":7', self.read(".opened"))
 
+    def test_real_time_needs_consent(self):
+        self.write_hostile("real_time: true")
+        self.assertIn("uses real time", self.stopgap(2, "replay", "hostile"))
+        self.assertEqual(self.read(".opened"), "")
+        self.assertIn("real-time: true", self.stopgap(1, "replay", "hostile", "--trust"))
+        self.write({"stopgap.yaml": self.BUGGY + "real-time: true"})
+        self.stopgap(1, "replay", "hostile")
+
     def test_other_steps_are_refused(self):
         self.write_hostile('steps { run { command: "EVIL" } }')
         self.assertIn("has other steps", self.stopgap(2, "replay", "hostile"))

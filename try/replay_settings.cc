@@ -25,12 +25,13 @@ namespace {
 constexpr char kTrustRemedy[] = "to run the schedule's own commands, read it and pass --trust";
 
 // This lists the harmless keys, so that a new setting is safe by default. `steps` is not among
-// them: even a patch can change a variable of the controller or the input of a stub.
+// them: even a patch can change a variable of the controller or the input of a stub. Neither are
+// `real-time` and `cluster-controllers`, which weaken the isolation.
 bool IsHostSetting(const std::string& key) {
   return !IsOneOf(key, {"thorough", "whole-runs", "faults", "seed", "focus", "states-max",
                         "judging-runs-max", "invariant", "converged-invariant", "expect",
-                        "at-most-once", "rules", "horizon", "date", "real-time", "real-horizon",
-                        "timeout", "service-account", "cluster-controllers"});
+                        "at-most-once", "rules", "horizon", "date", "real-horizon",
+                        "timeout", "service-account"});
 }
 
 Environment EnvironmentOf(const config::Campaign& campaign) {
@@ -159,6 +160,9 @@ absl::Status AddScheduleToProject(const WrittenSchedule& source, const Project& 
   ASSIGN_OR_RETURN(const ScheduleFile parsed,
                    ParseUntrustedSchedule(source.text, source.file, EnvironmentOf(local->campaign),
                                           IsTakenFromSchedule));
+  if (source.schedule.campaign().real_time() && !local->campaign.real_time()) {
+    return base::UsageError(source.file, ": uses real time, which isolates the controller less; set `real-time: true` in the project file, or read the schedule and pass --trust");
+  }
   config::Workload own = *local;
   RemoveKnownBugs(own.campaign);
   TakeFaultsAndChecks(parsed.settings.campaign, own.campaign);
