@@ -28,10 +28,10 @@ constexpr char kTrustRemedy[] = "to run the schedule's own commands, read it and
 // them: even a patch can change a variable of the controller or the input of a stub. Neither are
 // `real-time` and `cluster-controllers`, which weaken the isolation.
 bool IsHostSetting(const std::string& key) {
-  return !IsOneOf(key, {"thorough", "whole-runs", "faults", "seed", "focus", "states-max",
-                        "judging-runs-max", "invariant", "converged-invariant", "expect",
-                        "at-most-once", "rules", "horizon", "date", "real-horizon",
-                        "timeout", "service-account"});
+  return !IsOneOf(
+      key, {"thorough", "whole-runs", "faults", "seed", "focus", "states-max", "judging-runs-max",
+            "invariant", "converged-invariant", "expect", "at-most-once", "rules", "horizon",
+            "date", "real-horizon", "timeout", "service-account"});
 }
 
 Environment EnvironmentOf(const config::Campaign& campaign) {
@@ -161,7 +161,9 @@ absl::Status AddScheduleToProject(const WrittenSchedule& source, const Project& 
                    ParseUntrustedSchedule(source.text, source.file, EnvironmentOf(local->campaign),
                                           IsTakenFromSchedule));
   if (source.schedule.campaign().real_time() && !local->campaign.real_time()) {
-    return base::UsageError(source.file, ": uses real time, which isolates the controller less; set `real-time: true` in the project file, or read the schedule and pass --trust");
+    return base::UsageError(source.file,
+                            ": uses real time, which isolates the controller less; set `real-time: "
+                            "true` in the project file, or read the schedule and pass --trust");
   }
   config::Workload own = *local;
   RemoveKnownBugs(own.campaign);

@@ -31,12 +31,12 @@ class SearchResultTest : public testing::Test {
  protected:
   void Run(const std::string& controller, bool interrupt = false) {
     const base::TempDirectory directory({testing::TempDir()});
-    volatile std::sig_atomic_t interrupted = 0;
+    interrupted_ = 0;
     SearchOptions options = WithFake({controller, error_}, directory.name(), options_);
-    options.pool.interrupted = &interrupted;
+    options.pool.interrupted = &interrupted_;
     Search search(options);
     ASSERT_EQ(Begin(search).ok(), error_.empty() || error_ == "silent");
-    interrupted = interrupt;
+    interrupted_ = interrupt;
     if (search.has_begun()) search.Explore();
     const Environment redactor = WithSecretsOf(search, Environment({}));
     result_ = ResultOf(search, {}, "", redactor);
@@ -63,6 +63,7 @@ class SearchResultTest : public testing::Test {
     return "";
   }
 
+  volatile std::sig_atomic_t interrupted_ = 0;
   SearchOptions options_;
   reports::Result result_;
   std::string error_;  // The second argument of the controller.
@@ -347,6 +348,19 @@ TEST_F(SearchResultTest, ABugDoesNotHideThatTheSearchIsIncomplete) {
   Run("random-name");
   EXPECT_THAT(result_.headline(), testing::StartsWith("1 bug"));
   EXPECT_THAT(result_.headline(), HasSubstr("; incomplete: the time budget ran out"));
+}
+
+TEST_F(SearchResultTest, ABugFailsAnInterruptedCampaign) {
+  options_.announce = [&](const std::string&) { interrupted_ = 1; };
+  Run("random-name");
+  EXPECT_THAT(result_.headline(), HasSubstr("1 bug before the run was interrupted"));
+  EXPECT_EQ(ExitCodeOf({result_}), 1);
+}
+
+TEST_F(SearchResultTest, AnInterruptedJudgementIsNoBug) {
+  options_.suspect = [&](const std::string&) { interrupted_ = 1; };
+  Run("counter");
+  EXPECT_EQ(ExitCodeOf({result_}), 3) << text_;
 }
 
 TEST_F(SearchResultTest, InterruptedCampaignIsIncomplete) {
