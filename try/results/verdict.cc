@@ -343,9 +343,7 @@ Result CombineWorkloads(const std::vector<Result>& workloads,
 }
 
 int ExitCodeOf(const std::vector<Result>& workloads) {
-  const auto has_bug = [](const Result& one) {
-    return !one.causes().empty();
-  };
+  const auto has_bug = [](const Result& one) { return !one.causes().empty(); };
   const auto has_invalid_input = [](const Result& one) {
     return one.campaign().verdict() == CampaignReport::unspecified;
   };

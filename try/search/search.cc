@@ -738,7 +738,8 @@ RunResult Search::ResultOf(const History& history, const std::string& shown_id) 
                                        " runs; raise judging-runs-max in stopgap.yaml"),
                     run);
   }
-  if (was_interrupted() && HasError(run.differences)) WithholdVerdict("the campaign was interrupted", run);
+  if (was_interrupted() && HasError(run.differences))
+    WithholdVerdict("the campaign was interrupted", run);
   // The preemption itself may have caused a difference, by the time that it let pass or used up.
   const bool was_preempted =
       reference_->was_preempted ||
