@@ -13,6 +13,7 @@
 #include "gate/report_input.h"
 #include "gate/table.h"
 #include "gate/verdict.h"
+#include "gate/swarm.h"
 #include "model/check.h"
 #include "reports/gate/causes.h"
 #include "reports/gate/result.h"
@@ -125,6 +126,7 @@ absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, reports::
   if (merged.whole()) RETURN_IF_ERROR(CheckHasEveryScenario(merged));
   if (!merged.filtered() && !merged.quick()) RETURN_IF_ERROR(AddMissingRegressions(merged));
   merged.clear_coverage();
+  JoinSwarm(merged);
   return FinishGate({.schedule_dir = options.schedule_dir, .outputs = options.outputs},
                     std::move(merged));
 }

@@ -22,12 +22,17 @@ namespace {
 
 constexpr uint64_t kWalksPerTask = 100;
 
+std::string WalksText(const reports::WalksReport& walks) {
+  return absl::StrCat(walks.walks(), " of ", walks.planned(), " random walks with seed ", walks.seed());
+}
+
 class Swarm {
  public:
   Swarm(const SwarmPart& part, const ExploreRequest& request)
       : part_(part), request_(request), options_(model::OptionsOfWalks(request.options)) {
     model::PrepareTypes();                  // Once, before forking.
     options_.caches = model::MakeCaches();  // Each worker fills its copy.
+    totals_.set_seed(part.seed);
     totals_.set_planned(EndOfShard(part.shard) - EndOfShard(part.shard - 1));
     totals_.mutable_premises()->Resize(static_cast<int>(model::Properties().size()), 0);
   }
@@ -172,8 +177,7 @@ class Swarm {
     }
     std::copy(totals_.excused().begin(), totals_.excused().end(), result.excused.begin());
     reports::ScenarioReport report = reports::Summarize(result);
-    report.set_covers(absl::StrCat(totals_.walks(), " of ", totals_.planned(),
-                                   " random walks with seed ", part_.seed));
+    report.set_covers(WalksText(totals_));
     for (const auto& [property, change] : changes_) *report.add_changes() = change;
     *report.mutable_walks() = totals_;
     report.mutable_walks()->clear_premises();
@@ -219,10 +223,77 @@ class Swarm {
   std::string error_;
 };
 
+using SwarmParts = google::protobuf::RepeatedPtrField<reports::ScenarioReport>;
+
+// Adds, for each property, the violation of the first part with its shortest failed walk.
+void JoinViolations(const SwarmParts& parts, reports::ScenarioReport& whole) {
+  std::map<std::string, std::pair<uint64_t, const reports::ViolationReport*>> shortest;
+  for (const reports::ScenarioReport& part : parts) {
+    for (const reports::ViolationReport& violation : part.violations()) {
+      uint64_t steps = UINT64_MAX;
+      for (const reports::WalksReport::Failure& failure : part.walks().failures()) {
+        if (failure.property() == violation.property()) steps = std::min(steps, failure.steps());
+      }
+      auto& known = shortest[violation.property()];
+      if (known.second == nullptr || steps < known.first) known = {steps, &violation};
+    }
+  }
+  for (const auto& [property, one] : shortest) *whole.add_violations() = *one.second;
+}
+
+void JoinExcuses(const SwarmParts& parts, reports::ScenarioReport& whole) {
+  for (const auto& excuse : model::Excuses()) {
+    reports::ExcuseReport sum;
+    sum.set_assumption(std::string(model::InfoOf(excuse.assumption).name));
+    sum.set_property(std::string(model::InfoOf(excuse.property).name));
+    for (const reports::ScenarioReport& part : parts) {
+      for (const reports::ExcuseReport& one : part.excused()) {
+        if (one.assumption() == sum.assumption() && one.property() == sum.property()) sum.set_cases(sum.cases() + one.cases());
+      }
+    }
+    if (sum.cases() > 0) *whole.add_excused() = sum;
+  }
+}
+
+void AddCounts(const reports::ScenarioReport& part, reports::ScenarioReport& whole) {
+  reports::AddWalks(part.walks(), *whole.mutable_walks());
+  whole.set_states(whole.states() + part.states());
+  whole.set_passes(whole.passes() + part.passes());
+  whole.set_stops(whole.stops() + part.stops());
+  for (int at = 0; at < std::min(whole.properties_size(), part.properties_size()); ++at) {
+    reports::PropertyReport& sum = *whole.mutable_properties(at);
+    sum.set_premises(sum.premises() + part.properties(at).premises());
+    sum.set_violations(sum.violations() + part.properties(at).violations());
+  }
+}
+
 }  // namespace
 
 std::string SwarmPart::Name() const {
   return shards == 1 ? "swarm" : absl::StrCat("swarm ", shard, "/", shards);
+}
+
+void JoinSwarm(reports::GateReport& report) {
+  const SwarmParts& parts = report.scenarios();
+  const auto is_complete_part = [](const reports::ScenarioReport& one) { return one.has_walks() && one.error().empty(); };
+  if (parts.empty() || !std::all_of(parts.begin(), parts.end(), is_complete_part)) return;
+  reports::ScenarioReport whole = parts[0];
+  for (int at = 1; at < parts.size(); ++at) AddCounts(parts[at], whole);
+  whole.set_scenario(SwarmPart().Name());
+  whole.set_covers(WalksText(whole.walks()));
+  whole.clear_violations();
+  JoinViolations(parts, whole);
+  whole.clear_excused();
+  JoinExcuses(parts, whole);
+  std::map<std::string, reports::ChangeReport> changes;  // The first for each property.
+  for (const reports::ScenarioReport& part : parts) {
+    if (part.verdict() != reports::kReadable) whole.set_verdict(part.verdict());
+    for (const reports::ChangeReport& change : part.changes()) changes.emplace(change.property(), change);
+  }
+  whole.clear_changes();
+  for (const auto& [property, change] : changes) *whole.add_changes() = change;
+  report.clear_scenarios();
+  *report.add_scenarios() = std::move(whole);
 }
 
 reports::ScenarioReport RunSwarm(const SwarmPart& part, const ExploreRequest& request) {

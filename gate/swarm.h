@@ -27,6 +27,11 @@ struct SwarmPart {
 // Unless the time limit is reached, the report depends on neither timing nor the number of workers.
 reports::ScenarioReport RunSwarm(const SwarmPart& part, const ExploreRequest& request);
 
+// Replaces the reports of all shards of a swarm, which must be in order, with the one report that
+// RunSwarm gives without shards. Does nothing unless all of `report.scenarios` are such reports, and none has an error.
+// Requires HasThisBuildsProperties.
+void JoinSwarm(reports::GateReport& report);
+
 }  // namespace gate
 
 #endif  // GATE_SWARM_H_

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -36,6 +37,19 @@ class SwarmTest(unittest.TestCase):
         for shard in (1, 2):
             self.stopgap(0, f"gate --swarm 105 --parallel 1 --shard {shard}/2 --json {shard}.json")
         self.assertEqual(self.stopgap(0, "merge 1.json 2.json"), whole)
+
+    def test_merged_files_equal_those_of_one_run(self):
+        def files_of(code, command):
+            shutil.rmtree(self.directory / "schedules", ignore_errors=True)
+            self.stopgap(code, command + " --json r.json --junit r.xml --sarif r.sarif")
+            return [path.read_text() for path in sorted(self.directory.glob("r.*"))]
+
+        for code, command in (0, "gate --swarm 20"), (1, "gate --swarm 10 --exchange mark,create"):
+            for shard in (1, 2):
+                self.stopgap(code, f"{command} --shard {shard}/2 --json {shard}.json")
+            for merged, whole in zip(files_of(code, "merge 2.json 1.json"),
+                                     files_of(code, command), strict=True):
+                self.assertEqual(merged, whole)
 
     def test_the_seed_selects_the_walks(self):
         self.assertNotEqual(self.stopgap(0, "gate --swarm 3"),
