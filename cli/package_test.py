@@ -69,8 +69,14 @@ class PackageTest(unittest.TestCase):
     def test_try_runs_in_an_empty_root(self):
         for directory in ("dev", "proc", "tmp"):
             (self.root / directory).mkdir()
-        self.assertIn("  /stopgap replay ", self.in_empty_root("try --example"))
+        self.assertIn("  /stopgap replay ", self.in_empty_root("try --example --max-runs 5"))
         self.in_empty_root("replay schedules/latest/1.schedule --example=buggy")
+        (self.root / "real.yaml").write_text("""
+            processes: [{command: [/example-controllers, random-name, --with-bug]}]
+            crds: [examples/controllers/crds.yaml]
+            apply: [examples/controllers/task.yaml]
+            cluster-controllers: [real]""")
+        self.in_empty_root("try --config real.yaml --max-runs 1")
 
 
 if __name__ == "__main__":

@@ -23,7 +23,8 @@ namespace {
 constexpr uint64_t kWalksPerTask = 100;
 
 std::string WalksText(const reports::WalksReport& walks) {
-  return absl::StrCat(walks.walks(), " of ", walks.planned(), " random walks with seed ", walks.seed());
+  return absl::StrCat(walks.walks(), " of ", walks.planned(), " random walks with seed ",
+                      walks.seed());
 }
 
 class Swarm {
@@ -248,7 +249,8 @@ void JoinExcuses(const SwarmParts& parts, reports::ScenarioReport& whole) {
     sum.set_property(std::string(model::InfoOf(excuse.property).name));
     for (const reports::ScenarioReport& part : parts) {
       for (const reports::ExcuseReport& one : part.excused()) {
-        if (one.assumption() == sum.assumption() && one.property() == sum.property()) sum.set_cases(sum.cases() + one.cases());
+        if (one.assumption() == sum.assumption() && one.property() == sum.property())
+          sum.set_cases(sum.cases() + one.cases());
       }
     }
     if (sum.cases() > 0) *whole.add_excused() = sum;
@@ -275,7 +277,9 @@ std::string SwarmPart::Name() const {
 
 void JoinSwarm(reports::GateReport& report) {
   const SwarmParts& parts = report.scenarios();
-  const auto is_complete_part = [](const reports::ScenarioReport& one) { return one.has_walks() && one.error().empty(); };
+  const auto is_complete_part = [](const reports::ScenarioReport& one) {
+    return one.has_walks() && one.error().empty();
+  };
   if (parts.empty() || !std::all_of(parts.begin(), parts.end(), is_complete_part)) return;
   reports::ScenarioReport whole = parts[0];
   for (int at = 1; at < parts.size(); ++at) AddCounts(parts[at], whole);
@@ -288,7 +292,8 @@ void JoinSwarm(reports::GateReport& report) {
   std::map<std::string, reports::ChangeReport> changes;  // The first for each property.
   for (const reports::ScenarioReport& part : parts) {
     if (part.verdict() != reports::kReadable) whole.set_verdict(part.verdict());
-    for (const reports::ChangeReport& change : part.changes()) changes.emplace(change.property(), change);
+    for (const reports::ChangeReport& change : part.changes())
+      changes.emplace(change.property(), change);
   }
   whole.clear_changes();
   for (const auto& [property, change] : changes) *whole.add_changes() = change;

@@ -28,8 +28,8 @@ struct SwarmPart {
 reports::ScenarioReport RunSwarm(const SwarmPart& part, const ExploreRequest& request);
 
 // Replaces the reports of all shards of a swarm, which must be in order, with the one report that
-// RunSwarm gives without shards. Does nothing unless all of `report.scenarios` are such reports, and none has an error.
-// Requires HasThisBuildsProperties.
+// RunSwarm gives without shards. Does nothing unless all of `report.scenarios` are such reports,
+// and none has an error. Requires HasThisBuildsProperties.
 void JoinSwarm(reports::GateReport& report);
 
 }  // namespace gate

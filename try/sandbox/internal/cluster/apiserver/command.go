@@ -41,7 +41,7 @@ func environment(tunnel string) []string {
 // command returns the command line, which must run in Options.Dir.
 func (s *Server) command(program string) []string {
 	host, port, _ := net.SplitHostPort(s.address)
-	return slices.Concat(withLoader(program), []string{
+	return slices.Concat(WithLoader(program), []string{
 		"--bind-address=" + host, "--advertise-address=" + host, "--secure-port=" + port,
 		"--tls-cert-file=apiserver.crt", "--tls-private-key-file=apiserver.key",
 		"--anonymous-auth=false", "--token-auth-file=tokens.csv", "--authorization-mode=RBAC",
@@ -60,9 +60,9 @@ func (s *Server) command(program string) []string {
 	}, s.options.Flags)
 }
 
-// withLoader runs a program through the dynamic loader next to it, if there is one. kube-apiserver
+// WithLoader runs a program through the dynamic loader next to it, if there is one. kube-apiserver
 // needs no library but glibc's loader, which the release archive includes for systems without it.
-func withLoader(program string) []string {
+func WithLoader(program string) []string {
 	if loader, err := exec.LookPath(filepath.Join(filepath.Dir(program), "ld.so")); err == nil {
 		return []string{loader, program}
 	}

@@ -31,9 +31,9 @@ const (
 // Config holds what kube-controller-manager needs from its sandbox.
 type Config struct {
 	World       *lockstep.World // with a virtual clock
-	Program     string
-	Controllers []string // the items of the flag --controllers
-	Dir         string   // for its files
+	Command     []string        // without flags
+	Controllers []string        // the items of the flag --controllers
+	Dir         string          // for its files
 	Kubeconfig  []byte
 	Seed        func() uint64
 	Version     func() uint64 // of the stored objects
@@ -75,11 +75,11 @@ func (m *Manager) Start() (err error) {
 	}
 	m.process, err = c.World.Start(lockstep.Program{
 		Role: lockstep.Manager,
-		Command: []string{
-			c.Program, "--kubeconfig=" + kubeconfig, "--controllers=" + strings.Join(c.Controllers, ","),
+		Command: append(slices.Clone(c.Command),
+			"--kubeconfig="+kubeconfig, "--controllers="+strings.Join(c.Controllers, ","),
 			"--secure-port=0", "--leader-elect=false",
 			"--kube-api-qps=-1", "--kube-api-content-type=application/json",
-		},
+		),
 		Environment: []string{"TZ=UTC", "GOMAXPROCS=1", "GOGC=400"},
 		Seed:        c.Seed(),
 		Stdout:      m.output,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path/filepath"
 
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/cluster/manager"
 	"stopgap.dev/sandbox/internal/host/process"
@@ -26,7 +27,7 @@ func (s *sandbox) prepareManager(setting controllers.Setting) (*manager.Manager,
 	}
 	m := manager.New(manager.Config{
 		World:       s.world,
-		Program:     program,
+		Command:     apiserver.WithLoader(program),
 		Controllers: setting.Real,
 		Dir:         s.private,
 		Kubeconfig:  s.credentials.Kubeconfig("default"),
