@@ -70,7 +70,7 @@ spec: {minAvailable: 1, selector: {matchLabels: {app: db}}}
 STATUSES = {
     "StatefulSet": "o.status.readyReplicas == 2 && o.status.updatedReplicas == 2",
     "Deployment": "o.status.availableReplicas == 1",
-    "DaemonSet": "o.status.numberReady == 1",
+    "DaemonSet": "o.status.numberReady == 3",
     "Job": "o.status.succeeded == 1 && o.status.conditions.exists(c, c.type == 'Complete')",
     "Service": "size(o.status.loadBalancer.ingress) == 1",
     "EndpointSlice": "size(o.endpoints) == 2",
