@@ -59,6 +59,34 @@ class RecipeTest(unittest.TestCase):
                       load(TREE / "docs/ci/gitlab.yml")["crash-test"]["rules"])
 
 
+class WithoutReleaseTest(unittest.TestCase):
+    """Runs the examples' scripts, with stand-ins for the programs that build the archive."""
+
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def shell(self, script, programs, **variables):
+        for name, text in programs.items():
+            (self.root / name).write_text("#!/bin/sh\n" + text)
+            (self.root / name).chmod(0o755)
+        subprocess.run(["bash", "-ec", script], cwd=self.root, check=True, env={
+            "PATH": f"{self.root}:{os.environ['PATH']}", "TMPDIR": self.root, **variables})
+
+    def test_the_action_builds_the_archive_at_a_commit(self):
+        steps = {step.get("id"): step for step in load(TREE / "action.yml")["runs"]["steps"]}
+        docker = 'mkdir top; echo "$@" >top/stopgap; tar -czf stopgap.tar.gz top'
+        self.shell(steps["archive"]["run"], {"docker": docker}, REF="1a2b3c", RUNNER_TEMP=".")
+        self.assertIn("tools/package /out/stopgap.tar.gz",
+                      (self.root / "stopgap/stopgap").read_text())
+
+    def test_gitlab_builds_the_archive_once(self):
+        script, = load(TREE / "docs/ci/gitlab.yml")["crash-test"]["before_script"]
+        for _ in range(2):
+            self.shell(script, {"git": '[ $1 != clone ] || install -D package "$4/tools/package"',
+                                "package": 'echo built >>"$1"'})
+        self.assertEqual((self.root / ".cache/stopgap.tar.gz").read_text(), "built\n")
+
+
 class NightlyTest(unittest.TestCase):
     def test_the_matrix_has_every_stage(self):
         step = load(WORKFLOWS / "nightly.yml")["jobs"]["list"]["steps"][-1]

@@ -3,7 +3,8 @@
 #
 # It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
 # `install`, the job also needs kustomize or Helm on PATH.
-# Replace OWNER with the owner of the repository that publishes Stopgap's releases.
+# Replace OWNER and COMMIT with those of Stopgap's repository. The first job builds Stopgap, and
+# later jobs take it from the cache. Once there is a release, use its tag instead of a commit.
 name: crash-test
 on:
   pull_request:
@@ -15,13 +16,13 @@ permissions:
 jobs:
   crash-test:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ github.event_name == 'pull_request' && 15 || 180 }}
+    timeout-minutes: ${{ github.event_name == 'pull_request' && 60 || 180 }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5  # Caches Go build outputs.
         with:
           go-version-file: go.mod
-      - uses: OWNER/stopgap@v0.1.0
+      - uses: OWNER/stopgap@COMMIT
       - run: >
           stopgap try ${{ github.event_name == 'pull_request' && '--max-runs 60' || '' }}
           --json crash-test.json --sarif crash-test.sarif --html crash-test.html

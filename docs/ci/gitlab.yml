@@ -3,9 +3,10 @@
 #
 # It builds and tests what stopgap.yaml describes; `stopgap init` writes that file. If it has
 # `install`, the job also needs kustomize or Helm on PATH.
-# Set the project variable STOPGAP_ARCHIVE to the URL of an archive from `tools/package`.
+# Set the project variables STOPGAP_REPOSITORY, a Git URL, and STOPGAP_COMMIT. The first job builds
+# Stopgap, and later jobs take it from the cache.
 crash-test:
-  image: golang:1.26
+  image: golang:1.26-bookworm
   timeout: 3 hours
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
@@ -15,12 +16,22 @@ crash-test:
   variables:
     GOCACHE: $CI_PROJECT_DIR/.cache/go
   cache:
-    key: go
+    key: crash-test-$STOPGAP_COMMIT
+    when: always
     paths:
-      - .cache/go
+      - .cache/
+  before_script:
+    - |
+      if [ ! -f .cache/stopgap.tar.gz ]; then
+        source=$(mktemp -d)
+        git clone --quiet "$STOPGAP_REPOSITORY" "$source"
+        git -C "$source" checkout --quiet "$STOPGAP_COMMIT"
+        mkdir -p .cache
+        "$source/tools/package" .cache/stopgap.tar.gz
+      fi
   script:
     - mkdir /opt/stopgap
-    - curl --fail --location "$STOPGAP_ARCHIVE" | tar -xz --strip-components=1 -C /opt/stopgap
+    - tar -xzf .cache/stopgap.tar.gz --strip-components=1 -C /opt/stopgap
     # Unprivileged containers cannot isolate the network. On a runner that can reach real clusters
     # or cloud services, allow user namespaces instead of passing --allow-host-network.
     - >-
