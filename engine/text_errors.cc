@@ -187,6 +187,7 @@ absl::Status ParseTextProto(absl::string_view text, absl::string_view file,
   }
   FirstError errors(file, text, message.GetDescriptor());
   google::protobuf::TextFormat::Parser parser;
+  parser.SetRecursionLimit(100);  // As for binary protos. The default overflows the stack.
   parser.RecordErrorsTo(&errors);
   parser.WriteLocationsTo(&locations);
   if (parser.ParseFromString(std::string(text), &message)) return absl::OkStatus();

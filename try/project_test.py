@@ -669,6 +669,15 @@ class ReplayTest(ProjectTestCase):
         self.assertNotIn("EVIL", self.read(".opened"))
         self.assertIn('"seed":7', self.read(".opened"))
 
+    def test_deep_nesting_is_an_error(self):
+        depth = 200_000
+        merge = '{"a":' * depth + "1" + "}" * depth
+        for settings in ("workloads {" * depth + "}" * depth,
+                         f"steps {{ patch {{ object: 'A/a' merge: '{merge}' }} }}"):
+            self.write_hostile(settings)
+            for flags in [], ["--trust"]:
+                self.assertIn("hostile:", self.stopgap(2, "replay", "hostile", *flags))
+
     def test_real_time_needs_consent(self):
         self.write_hostile("real_time: true")
         self.assertIn("uses real time", self.stopgap(2, "replay", "hostile"))

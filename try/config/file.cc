@@ -232,8 +232,15 @@ struct Writer {
   Yaml Text(const std::string& text, const Field& field) {
     if (SettingOf(field).path()) paths.push_back(text);
     // Reader rejects malformed JSON, because it remains a string.
-    const bool is_json = SettingOf(field).json() && Yaml::accept(text);
-    return is_json ? Yaml::parse(text) : Yaml(text);
+    if (!SettingOf(field).json()) return text;
+    int deepest = 0;
+    const auto note_depth = [&](int depth, Yaml::parse_event_t, Yaml&) {
+      deepest = std::max(deepest, depth);
+      return deepest <= kYamlDepthMax;
+    };
+    Yaml value = Yaml::parse(text, note_depth, /*allow_exceptions=*/false);
+    if (value.is_discarded() || deepest > kYamlDepthMax) return text;
+    return value;
   }
 
   std::vector<std::string> paths;

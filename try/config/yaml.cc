@@ -19,8 +19,8 @@ class YamlConverter {
 
   Yaml Convert(const YAML::Node& node, const std::string& path, int depth) {
     // An alias can refer to its own ancestor, or multiply the document's size.
-    constexpr int kDepthMax = 200, kNodesMax = 5'000'000;
-    if (depth > kDepthMax || ++nodes_ > kNodesMax) Fail(node, "the document is too large");
+    constexpr int kNodesMax = 5'000'000;
+    if (depth > kYamlDepthMax || ++nodes_ > kNodesMax) Fail(node, "the document is too large");
     if (node.IsScalar())
       return node.Tag() == "?" ? PlainScalar(node.Scalar()) : Yaml(node.Scalar());
     if (!node.IsMap() && !node.IsSequence()) return nullptr;

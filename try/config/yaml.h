@@ -15,6 +15,9 @@ namespace try_::config {
 
 using Yaml = nlohmann::ordered_json;
 
+// The limit of nesting. Copying and printing a value are recursive.
+inline constexpr int kYamlDepthMax = 200;
+
 // Returns the non-empty documents of `text`, and fills `lines` unless it is null. Errors:
 // InvalidArgument, starting with "FILE:LINE:", for invalid YAML or, with `lines`, a repeated key.
 absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::string& file,

@@ -137,7 +137,8 @@ void SetTriggers(const reports::ShardFinding& finding, Schedule& schedule) {
   for (const auto& [key, one] : cheapest) {
     schedule::Trigger& trigger = *schedule.add_triggers();
     // A replay rejects an empty trigger, whereas it would not miss an absent one.
-    if (!TextFormat::ParseFromString(one->schedule(), &trigger)) trigger.Clear();
+    TextFormat::ParseInfoTree locations;
+    if (!engine::ParseTextProto(one->schedule(), "", trigger, locations).ok()) trigger.Clear();
   }
 }
 
