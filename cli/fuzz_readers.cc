@@ -36,7 +36,10 @@ void ReadProject(const std::string& text) { try_::config::ParseFile(text, "input
 using Reader = void (*)(const std::string&);
 
 Reader SelectedReader() {
-  const std::map<std::string, Reader> readers = {{"schedule", ReadSchedule}, {"scenario", ReadScenario}, {"shard", ReadShard}, {"project", ReadProject}};
+  const std::map<std::string, Reader> readers = {{"schedule", ReadSchedule},
+                                                 {"scenario", ReadScenario},
+                                                 {"shard", ReadShard},
+                                                 {"project", ReadProject}};
   const char* name = std::getenv("STOPGAP_READER");
   STOPGAP_CHECK(name != nullptr && readers.contains(name), "STOPGAP_READER names no reader");
   return readers.at(name);

@@ -207,6 +207,7 @@ class FileTest(ProjectTestCase):
         for text, message in (
                 ("a: b: c", "2: invalid YAML"),
                 ("processes: []", "2: invalid YAML: repeated key processes"),
+                ("---\n,", "3: invalid YAML"),
                 ("a: &a [*a]", "2: invalid YAML"),
                 ("build: exit 1", "2: build: the command failed"),
                 ("rules:\n- {match: {}, action: warn, reason: Why not}", "3: .* needs `check` or"),

@@ -1,7 +1,10 @@
 #include "try/config/yaml.h"
 
+#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
+#include <sstream>
+#include <utility>
 #include <cstdlib>
 
 #include "absl/algorithm/container.h"
@@ -55,6 +58,34 @@ class YamlConverter {
   int nodes_ = 0;
 };
 
+// yaml-cpp 0.7 takes a stray "," for an empty document and does not consume it, so YAML::LoadAll
+// would fill the memory. This handler fails at a document that starts where the last one did.
+class StallDetector final : public YAML::EventHandler {
+ public:
+  void OnDocumentStart(const YAML::Mark& mark) override {
+    if (std::exchange(last_start_, mark.pos) == mark.pos)
+      throw YAML::Exception(mark, "unexpected character");  // NOLINT(exceptions): see ParseYaml.
+  }
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t, const std::string&) override {}
+  void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
+  void OnSequenceEnd() override {}
+  void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
+  void OnMapEnd() override {}
+
+ private:
+  int last_start_ = -1;
+};
+
+void ThrowIfParserStalls(const std::string& text) {
+  std::istringstream input(text);
+  YAML::Parser parser(input);
+  StallDetector detector;
+  while (parser.HandleNextDocument(detector)) continue;
+}
+
 }  // namespace
 
 Yaml PlainScalar(const std::string& text) {
@@ -70,6 +101,7 @@ absl::StatusOr<std::vector<Yaml>> ParseYaml(const std::string& text, const std::
                                             Lines* lines) {
   std::vector<Yaml> documents;
   try {  // NOLINT(exceptions): yaml-cpp reports errors by throwing.
+    ThrowIfParserStalls(text);
     for (const YAML::Node& node : YAML::LoadAll(text)) {
       if (!node.IsNull()) documents.push_back(YamlConverter(lines).Convert(node, "", 0));
     }
