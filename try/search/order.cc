@@ -99,12 +99,13 @@ bool IsLastOfStep(const RunRecord& run, size_t index) {
 }
 
 // The risk of a cache that lags for one kind. A controller that does not see its own object creates
-// the object again, and with a generated name that succeeds.
-Risk RiskOfKind(const std::string& kind, const RunRecord& reference) {
+// the object again.
+Risk RiskOfKind(const std::string& kind, const Segment& run, SnapshotStore& snapshots) {
   Risk risk = Risk::kLow;
-  for (const WriteRecord& write : reference.writes) {
+  for (size_t i = 0; i < run.writes; ++i) {
+    const WriteRecord& write = run.record->writes[i];
     if (!IsOwnChange(write) || !IsCreation(write) || KindOf(write) != kind) continue;
-    risk = std::max(risk, write.generate_name().empty() ? Risk::kMedium : Risk::kHigh);
+    risk = std::max(risk, IsOneTimeEffect(run, i, snapshots) ? Risk::kHigh : Risk::kMedium);
   }
   return risk;
 }
@@ -149,7 +150,7 @@ RatedRun RatingOf(const PlannedRun& run, std::optional<size_t> target, const Seg
   }
   if (!fault.group_kind().empty()) {
     rated.object = fault.group_kind();
-    rated.risk = RiskOfKind(fault.group_kind(), *reference.record);
+    rated.risk = RiskOfKind(fault.group_kind(), reference, snapshots);
   } else if (target && !action.fails_cluster) {
     RateByWrite(reference, *target, snapshots, rated);
     const bool loses_write = action.fails_write && !action.hides_success;
