@@ -23,16 +23,16 @@ constexpr char kGateHeading[] = "Model-check our implementation of the Ptah data
 constexpr char kSharedHeading[] = "Use the saved results of either";
 
 constexpr CommandDefinition kCommands[] = {
-    {"init", Program::kTry, "Write stopgap.yaml for the operator in this directory"},
-    {"check", Program::kTry, "Run your controller without faults, and show what `try` would do"},
-    {"record", Program::kTry, "Turn an existing test into a workload"},
-    {"try", Program::kTry, "Crash-test your own controller, unmodified"},
     {"gate", Program::kGate, "Check that the Ptah lifecycle recovers from a crash at every write"},
     {"table", Program::kGate, "Print how the lifecycle recovers from a crash at each write"},
     {"witness", Program::kGate, "Show the shortest run of a scenario that reaches a goal"},
     {"explain", Program::kGate, "Define a name that the gate's reports use"},
     {"report", Program::kGate, "Print coverage and other reports from the gate's results",
      /*is_for_maintainers=*/true},
+    {"init", Program::kTry, "Write stopgap.yaml for the operator in this directory"},
+    {"check", Program::kTry, "Run your controller without faults, and show what `try` would do"},
+    {"record", Program::kTry, "Turn an existing test into a workload"},
+    {"try", Program::kTry, "Crash-test your own controller, unmodified"},
 };
 
 const char* HeadingOf(const CommandDefinition& command) {
