@@ -36,7 +36,7 @@ constexpr ReferencePage kAssumptionsPage = {
     "gate/assumptions.md", "Assumptions", "`model/scenarios/assumptions.cc`",
     "The lifecycle is safe only if its environment meets these conditions. The "
     "[guide](guide.md#dropping-an-assumption) shows how to get a counterexample without one. "
-    "Further conditions are [outside the model](../internals/design.md#outside-the-model)."};
+    "Further conditions are [outside the model](limits.md#outside-the-model)."};
 constexpr ReferencePage kExemptionsPage = {
     "gate/exemptions.md", "Exemptions", "`model/guarantees/exemptions.cc`",
     "A failed check is a violation, unless a row below covers that clause of the "
