@@ -15,7 +15,7 @@ import (
 
 // deliberate lists the fields in which our controllers differ on purpose, as a kind and a path.
 //
-// The scenarios also avoid the behavior that we do not model; see docs/try/cluster.md.
+// The scenarios also avoid the behavior that we do not model; see docs/try/limits.md.
 var deliberate = [][]string{
 	// Used only for latency metrics.
 	{"Endpoints", "metadata", "annotations", "endpoints.kubernetes.io/last-change-trigger-time"},
