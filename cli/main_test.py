@@ -93,8 +93,8 @@ class HelpTest(CommandTestCase):
 
     def test_every_listed_command_exists_and_those_of_maintainers_are_hidden(self):
         listed = re.findall(r"^  ([a-z]+)  ", self.stopgap("--help").stdout, re.MULTILINE)
-        self.assertEqual(listed, ["init", "check", "record", "try", "gate", "table", "witness",
-                                  "explain", "replay", "merge"])
+        self.assertEqual(listed, ["gate", "table", "witness", "explain", "init", "check", "record",
+                                  "try", "replay", "merge"])
         for command in (*listed, "report"):
             run = self.stopgap(command, "--help", **REAL_PROGRAMS)
             self.assertIn(f"Usage: stopgap {command} ", run.stdout, run.stderr)

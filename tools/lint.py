@@ -38,6 +38,7 @@ ALLOWED_INCLUDES = {
     "gate": ("gate", "reports", "engine", "model"),
     "try": ("try", "reports", "engine"),
     "cli": ("cli", "reports", "engine"),
+    "cli/fuzz": ("engine", "model", "reports", "try"),
     "cli/gate": ("cli", "gate", "reports", "engine"),
     "cli/live": ("cli", "operator/conformance"),
     "cli/try": ("cli", "try", "reports", "engine"),
