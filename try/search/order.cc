@@ -21,13 +21,15 @@ bool IsRemoval(const Segment& run, size_t index, SnapshotStore& snapshots) {
   return IsSignificant(write) && snapshots.Removes(StateBefore(run, index), write.snapshot());
 }
 
+bool LeavesCluster(const WriteRecord& write) {
+  return write.by() == WriteRecord::EXTERNAL || write.verb() == "exec" || write.group() == "application";
+}
+
 // Returns whether the write has an effect that repeating it would not merely restore: it runs
 // something, or makes up a name or a value.
 bool IsOneTimeEffect(const Segment& run, size_t index, SnapshotStore& snapshots) {
   const WriteRecord& write = run.record->writes[index];
-  const bool leaves_cluster = write.by() == WriteRecord::EXTERNAL || write.verb() == "exec" ||
-                              write.group() == "application";
-  if (leaves_cluster || !write.generate_name().empty()) return true;
+  if (LeavesCluster(write) || !write.generate_name().empty()) return true;
   const Subject subject = snapshots.SubjectOf(write);
   const Object* object = snapshots.Get(write.snapshot()).Find(subject);
   if (object == nullptr || !write.subresource().empty()) return false;
@@ -98,6 +100,16 @@ bool IsLastOfStep(const RunRecord& run, size_t index) {
   });
 }
 
+// Returns whether the write is the controller's first change after an effect outside the cluster. It
+// probably records that effect, so a controller that sees it fail may repeat the effect.
+bool FollowsOutsideEffect(const RunRecord& run, size_t index) {
+  while (index-- > 0) {
+    const WriteRecord& write = run.writes[index];
+    if (IsSignificant(write) && write.by() != WriteRecord::CLUSTER) return LeavesCluster(write);
+  }
+  return false;
+}
+
 // The risk of a cache that lags for one kind. A controller that does not see its own object creates
 // the object again.
 Risk RiskOfKind(const std::string& kind, const Segment& run, SnapshotStore& snapshots) {
@@ -155,6 +167,7 @@ RatedRun RatingOf(const PlannedRun& run, std::optional<size_t> target, const Seg
     RateByWrite(reference, *target, snapshots, rated);
     const bool loses_write = action.fails_write && !action.hides_success;
     if (loses_write && IsLastOfStep(*reference.record, *target)) rated.risk = Risk::kHighest;
+    if (action.fails_write && FollowsOutsideEffect(*reference.record, *target)) rated.risk = Risk::kHighest;
   }
   return rated;
 }
