@@ -31,7 +31,7 @@ Difference ViolationAt(int64_t step, const protocol::InvariantResult& violation,
   return {.kind = kInvariant,
           .object = ViolatorOf(violation, snapshots),
           .field = violation.invariant(),
-          .found = violation.error(),
+          .found = violation.error().empty() ? violation.values() : violation.error(),
           .step = step};
 }
 
@@ -138,18 +138,18 @@ Differences CheckRuns(const History& history, const RunRecord& reference, Snapsh
       Append(CrashLoopsOfPods(*history.back().record, snapshots), differences);
     for (Difference& one : differences) one.step = step;
   }
-  std::map<std::string, bool> violated;  // For each such invariant, whether the fault began that.
+  // For each current violation, whether the fault has begun it.
+  std::map<std::vector<std::string>, bool> violated;
   for (const Segment& segment : history) {
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
-      const std::map<std::string, bool> earlier = std::exchange(violated, {});
+      const auto earlier = std::exchange(violated, {});
       for (const protocol::InvariantResult& violation : write.violations()) {
-        const std::string& invariant = violation.invariant();
-        violated[invariant] = earlier.contains(invariant)
-                                  ? earlier.at(invariant)
-                                  : absl::c_linear_search(fault_effects, &write);
+        const std::vector key = {violation.invariant(), violation.object(), violation.values()};
+        violated[key] =
+            earlier.contains(key) ? earlier.at(key) : absl::c_linear_search(fault_effects, &write);
         differences.push_back(ViolationAt(write.step(), violation, snapshots));
-        if (violated[invariant]) differences.back().when = {Qualifier::kFaultEffect};
+        if (violated[key]) differences.back().when = {Qualifier::kFaultEffect};
       }
       CheckNotDeposed(write, snapshots, differences);
     }

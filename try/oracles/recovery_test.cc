@@ -123,7 +123,12 @@ class Cluster {
     run.writes.back().set_step(step_ - 1);
   }
 
-  void Violate() { run.writes.back().add_violations()->set_invariant("safe"); }
+  void Violate(const std::string& object = "", const std::string& part = "") {
+    protocol::InvariantResult& violation = *run.writes.back().add_violations();
+    violation.set_invariant("safe");
+    violation.set_object(object);
+    violation.set_values(part);
+  }
 
   protocol::ClusterView& Converge() {
     protocol::Converged& point = run.converged.emplace_back();
@@ -601,6 +606,24 @@ TEST_F(RecoveryTest, OnlyTheConditionFailedReportsAFailure) {
                 testing::StartsWith("bug: App main never becomes Ready"));
   EXPECT_THAT(Judge(failed_job_, play, Form::kFaulty, Noise::kMessage),
               testing::ContainsRegex("^warning: App main never.*status.message: still running"));
+}
+
+TEST_F(RecoveryTest, TheFaultsViolationHidesNoneOfAnotherObjectOrPart) {
+  for (const bool is_same_object : {false, true}) {
+    Expect(is_same_object ? "bug: Pod db-0 violates the invariant safe: part 2"
+                          : "bug: Pod db-1 violates",
+           lost_node_, [&](Cluster& c) {
+             c.Install();
+             if (!c.has_fault()) return;
+             c.FailProbe("db-0");
+             c.Violate("Pod/db-0", "part 1");
+             c.Put("App/main", kNotReady);
+             c.Violate("Pod/db-0", "part 1");
+             if (c.has_bug() && is_same_object) c.Violate("Pod/db-0", "part 2");
+             if (c.has_bug() && !is_same_object) c.Violate("Pod/db-1", "part 1");
+             c.Install();
+           });
+  }
 }
 
 }  // namespace

@@ -4610,6 +4610,7 @@ type InvariantResult struct {
 	Object    string                 `protobuf:"bytes,3,opt,name=object,proto3" json:"object,omitempty"` // KIND/NAMESPACE/NAME of the first violating object, if there is one.
 	Error     string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`   // The CEL evaluation error, if any.
 	// For an unmet expectation, the values that it has read: "status.size is 4, expected 3".
+	// For a violated conjunction, the operand that this result is about.
 	Values        string `protobuf:"bytes,5,opt,name=values,proto3" json:"values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

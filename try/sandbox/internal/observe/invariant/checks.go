@@ -99,9 +99,7 @@ func (c *Checks) CheckConverged(point *protocol.Converged, state State) {
 
 func violations(invariants []*Invariant, state State) (all []*protocol.InvariantResult) {
 	for _, one := range invariants {
-		if result := one.Check(state); !result.Holds {
-			all = append(all, result)
-		}
+		all = append(all, one.violations(state)...)
 	}
 	return all
 }

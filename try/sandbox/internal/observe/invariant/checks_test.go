@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"slices"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -8,6 +9,26 @@ import (
 	"stopgap.dev/sandbox/internal/protocol"
 	"stopgap.dev/sandbox/internal/testing/fake"
 )
+
+func TestEachObjectAndEachConjunctHasItsOwnViolation(t *testing.T) {
+	all, err := Compile("invariant", []string{
+		`Pod: object.phase == "a" && objects.exists(o, o.phase == "b") && object.phase != "c"`})
+	fake.Check(t, err)
+	var state State
+	for _, phase := range []string{"a", "b", "c"} {
+		pod := objectOf("Pod", phase)
+		pod.SetName(phase)
+		state.Objects = append(state.Objects, pod)
+	}
+	var got []string
+	for _, one := range violations(all, state) {
+		got = append(got, one.Object+" "+one.Values)
+	}
+	want := []string{"Pod/b part 1 of 3 does not hold", "Pod/c part 1 of 3 does not hold", "Pod/c part 3 of 3 does not hold"}
+	if !slices.Equal(got, want) {
+		t.Error(got)
+	}
+}
 
 func TestEachKindOfCheckAppliesAtItsOwnPoints(t *testing.T) {
 	campaign, _ := fake.Input(t, `campaign {
