@@ -626,5 +626,20 @@ TEST_F(RecoveryTest, TheFaultsViolationHidesNoneOfAnotherObjectOrPart) {
   }
 }
 
+TEST_F(RecoveryTest, AnotherWorkloadMayRollIfItLosesNoReadyPod) {
+  Expect("bug: App main loses a healthy Pod", unready_, [](Cluster& c) {
+    c.Put("Deployment/shard-0", "");
+    c.Put("Deployment/shard-1", "");
+    c.StartPod("db-0", "Deployment/shard-0");
+    c.Install("Deployment/shard-1");
+    c.FailProbe("db-0");
+    c.Step();
+    if (!c.has_bug()) c.StartPod("db-2", "Deployment/shard-1");
+    c.Delete("Pod/db-1", kBuiltIn);
+    c.StartPod("db-2", "Deployment/shard-1");
+    c.Put("Pod/db-0", kReady, kBuiltIn);
+  });
+}
+
 }  // namespace
 }  // namespace try_::recovery_test

@@ -65,6 +65,17 @@ bool HasSameWorkloadAsVictim(const Life& pod, const PodHistory& run) {
   });
 }
 
+// Returns whether the Pod's workload has started a successor first, and so has lost no ready Pod.
+bool IsSucceededInAdvance(const Life& pod, const PodHistory& run) {
+  const Life& workload = run.LifeOf(*WorkloadOf(pod));
+  const auto ready_in = [&](size_t state) {
+    return absl::c_count_if(run.states()[state]->objects, [&](const auto& entry) {
+      return IsReadyPod(*entry.second) && run.LifeOf(*entry.second).IsPartOf(workload);
+    });
+  };
+  return ready_in(*pod.deleted) >= ready_in(run.fault_begin());
+}
+
 int64_t CountOfFamily(const Subject& family, const Snapshot& state) {
   return absl::c_count_if(state.objects,
                           [&](const auto& entry) { return entry.second->family == family; });
@@ -111,7 +122,8 @@ Differences CheckPeers(const Peers& peers, const PodHistory& run, const PodHisto
          .object = pod->owners.empty() ? pod->last->stem : peers.resource,
          .found = absl::StrCat("stopping ", TitleOf(pod->family), " leaves ", ready,
                                " ready; the reference run keeps at least ", least)});
-    if (is_plain && workload_goes_on) differences.back().when = {Qualifier::kFaultEffect};
+    if (is_plain && (workload_goes_on || IsSucceededInAdvance(*pod, run)))
+      differences.back().when = {Qualifier::kFaultEffect};
   }
   return differences;
 }
