@@ -641,5 +641,22 @@ TEST_F(RecoveryTest, AnotherWorkloadMayRollIfItLosesNoReadyPod) {
   });
 }
 
+TEST_F(RecoveryTest, MembersWithUnrelatedNamesArePeersByTheirOwnerOrService) {
+  for (const std::string owner : {"App/main", "Rack/west"}) {
+    Expect("bug: App main loses a healthy Pod", unready_, [&](Cluster& c) {
+      if (owner != "App/main") c.endpoints = {"east", "west"};
+      c.Put(owner, "");
+      c.StartPod("east");
+      c.StartPod("west", owner);
+      c.Converge();
+      c.FailProbe("east");
+      c.Step();
+      if (!c.has_bug()) c.ReplacePod("east");
+      c.ReplacePod("west", WriteRecord::CONTROLLER, owner);
+      if (c.has_bug()) c.ReplacePod("east");
+    });
+  }
+}
+
 }  // namespace
 }  // namespace try_::recovery_test

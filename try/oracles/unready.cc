@@ -128,6 +128,20 @@ Differences CheckPeers(const Peers& peers, const PodHistory& run, const PodHisto
   return differences;
 }
 
+// Returns whether two Pods have one owner and equal specs, or are behind one Service in `view`.
+bool ServeTogether(const Life& one, const Life& other, const PodHistory& usual,
+                   const ClusterView& view) {
+  if (one.lineage.owner == other.lineage.owner && HaveSameContent(*one.last, *other.last))
+    return true;
+  return absl::c_any_of(view.services(), [&](const protocol::ServiceView& service) {
+    std::set<Lineage> selected;
+    for (const Life& pod : usual.lives()) {
+      if (absl::c_linear_search(service.pod_uids(), pod.last->uid)) selected.insert(pod.lineage);
+    }
+    return selected.contains(one.lineage) && selected.contains(other.lineage);
+  });
+}
+
 // Returns whether the reference run's step replaces a Pod like this one by another.
 bool IsReplacedIn(const Stage& step, const Life& pod) {
   bool has_successor = false;
@@ -201,11 +215,14 @@ Differences CheckHealthyPodsStay(const PodHistory& run, const PodHistory& usual,
   for (const Life* victim : run.victims()) {
     Peers peers = {OutermostOwnerOf(*victim), {victim->lineage}};
     certain.insert(peers);
+    Peers alike = peers;
     for (const Life& other : run.lives()) {
-      if (other.last->kind == "Pod" && ProgramOf(*other.last) == ProgramOf(*victim->last))
-        peers.lineages.insert(other.lineage);
+      if (other.last->kind != "Pod" || ProgramOf(*other.last) != ProgramOf(*victim->last)) continue;
+      alike.lineages.insert(other.lineage);
+      if (ServeTogether(*victim, other, usual, *step.view)) peers.lineages.insert(other.lineage);
     }
-    if (peers.lineages.size() > 1) possible.insert(peers);
+    certain.insert(peers);
+    if (alike != peers) possible.insert(alike);
   }
   Differences differences;
   for (const Peers& peers : possible) Append(CheckPeers(peers, run, usual, step), differences);
