@@ -68,6 +68,11 @@ class Cluster {
     StartPod(name, owner);
   }
 
+  void Adopt(const std::string& key, const std::string& owner) {
+    objects_.at(key)["metadata"]["ownerReferences"][0]["uid"] = UidOf(owner);
+    Record(key, kBuiltIn);
+  }
+
   // Starts db-0 and db-1, and converges.
   void Install(const std::string& owner = "App/main") {
     StartPod("db-0", owner);
@@ -656,6 +661,22 @@ TEST_F(RecoveryTest, MembersWithUnrelatedNamesArePeersByTheirOwnerOrService) {
       if (c.has_bug()) c.ReplacePod("east");
     });
   }
+}
+
+TEST_F(RecoveryTest, ARecreatedStatefulSetAlsoRollsByItsOwnRules) {
+  Expect("bug: Pod db-0 is not replaced while it is unready", unready_, [](Cluster& c) {
+    c.Put("StatefulSet/db", "");
+    c.Install("StatefulSet/db");
+    c.FailProbe("db-0");
+    c.Step();
+    if (c.has_bug()) c.EndFault();
+    c.Delete("StatefulSet/db");
+    c.Put("StatefulSet/db", "'spec':{'template':{'image':'new'}}");
+    for (const char* pod : {"Pod/db-0", "Pod/db-1"}) c.Adopt(pod, "StatefulSet/db");
+    c.ReplacePod("db-1", kBuiltIn, "StatefulSet/db");
+    if (!c.has_bug()) c.EndFault();
+    c.ReplacePod("db-0", kBuiltIn, "StatefulSet/db");
+  });
 }
 
 }  // namespace

@@ -52,7 +52,8 @@ bool IsStoppedByItsWorkload(const Life& pod, const PodHistory& run) {
   const Object* workload = WorkloadOf(pod);
   if (workload == nullptr || run.WriteBefore(*pod.deleted).by() != WriteRecord::CLUSTER)
     return false;
-  for (size_t at = run.fault_begin(); at <= *pod.deleted; ++at) {
+  const size_t first = std::max(run.fault_begin(), run.LifeOf(*workload).created);
+  for (size_t at = first; at <= *pod.deleted; ++at) {
     const Object* version = run.states()[at]->FindUid(workload->uid);
     if (version == nullptr || version->is_deleting || IsHeldBack(*version)) return false;
   }
@@ -156,7 +157,9 @@ bool IsReplacedIn(const Stage& step, const Life& pod) {
 // Returns the owner of a Pod that has got a new template since the fault and rolls it out, or null.
 const Object* RollingOwnerOf(const Life& pod, const PodHistory& run) {
   for (const Object* owner : pod.owners) {
-    const Object* old = run.states()[run.fault_begin()]->FindUid(owner->uid);
+    const Snapshot& before = *run.states()[run.fault_begin()];
+    const Object* old = before.FindUid(owner->uid);
+    if (old == nullptr) old = before.Find(owner->family);  // It has adopted its predecessor's Pods.
     const Object* now = run.states()[*run.fault_end()]->FindUid(owner->uid);
     if (old == nullptr || now == nullptr || !ManagesPods(now->kind)) continue;
     if (now->pod_template != old->pod_template &&
