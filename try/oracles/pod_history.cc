@@ -141,6 +141,18 @@ bool PodHistory::Has(const Lineage& lineage) const {
   return absl::c_any_of(lives_, [&](const Life& life) { return life.lineage == lineage; });
 }
 
+bool PodHistory::NamesChangedPod(const Difference& difference, int64_t step) const {
+  std::vector<const Life*> changed;
+  for (const Life* pod : pods_) {
+    const auto is_in_time = [&](size_t at) {
+      return at > fault_begin_ && states_[at]->steps_done <= step;
+    };
+    if (pod->is_victim || is_in_time(pod->created) || is_in_time(pod->deleted.value_or(0)))
+      changed.push_back(pod);
+  }
+  return NamesOneOf(changed, difference);
+}
+
 bool PodHistory::NamesOneOf(const std::vector<const Life*>& pods, const Difference& one) const {
   const auto names_pod = [&](const std::string& text) {
     const std::string plain = WithoutNumbers(Unescaped(text));

@@ -82,6 +82,10 @@ class PodHistory {
   // The same for the victims, and for successors with their names.
   bool NamesVictim(const Difference& difference) const { return NamesOneOf(victims_, difference); }
 
+  // The same for the victims and all Pods that start or stop between the fault and the end of
+  // `step`.
+  bool NamesChangedPod(const Difference& difference, int64_t step) const;
+
   // Returns a difference for each field of `found` that has the address of a Pod that is gone or
   // has failed, where `expected` has the address of a Pod. That Pod's own entries do not count.
   Differences StaleAddresses(const Snapshot& expected, const Snapshot& found) const;

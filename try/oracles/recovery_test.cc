@@ -73,6 +73,15 @@ class Cluster {
     Record(key, kBuiltIn);
   }
 
+  // Replaces any earlier Secret by one with a new UUID.
+  void IssueKey(const std::string& name, const std::string& owner = "App/main") {
+    if (objects_.contains("Secret/" + name)) Delete("Secret/" + name);
+    const std::string key =
+        absl::StrCat("6f1c2a9e-3b7d-4c58-9a10-5e2d7b8c", 1000 + run.writes.size());
+    Put("Secret/" + name, "'data':{'key':'" + absl::Base64Escape(key) + "'}",
+        WriteRecord::CONTROLLER, owner);
+  }
+
   // Starts db-0 and db-1, and converges.
   void Install(const std::string& owner = "App/main") {
     StartPod("db-0", owner);
@@ -676,6 +685,20 @@ TEST_F(RecoveryTest, ARecreatedStatefulSetAlsoRollsByItsOwnRules) {
     c.ReplacePod("db-1", kBuiltIn, "StatefulSet/db");
     if (!c.has_bug()) c.EndFault();
     c.ReplacePod("db-0", kBuiltIn, "StatefulSet/db");
+  });
+}
+
+TEST_F(RecoveryTest, OnlyTheVictimsKeysMayBeReplaced) {
+  Expect("bug: Secret db-1-key data.key is replaced", eviction_, [](Cluster& c) {
+    c.StartPod("db-0");
+    c.IssueKey("token", "Pod/db-0");
+    c.IssueKey("db-0-key");
+    c.IssueKey("db-1-key");
+    c.Install();
+    if (!c.Evict()) return;
+    c.IssueKey("token", "Pod/db-0");
+    c.IssueKey("db-0-key");
+    if (c.has_bug()) c.IssueKey("db-1-key");
   });
 }
 

@@ -202,6 +202,20 @@ std::optional<Qualifier> Repair::OfDeletion(const Difference& one) const {
   return Qualifier::kUnclear;
 }
 
+// A generated value goes with a victim that owns it. That of an undisturbed Pod must stay.
+std::optional<Qualifier> Repair::OfReplacedValue(const Difference& one) const {
+  int64_t allowed = expected_.Count({Effect::Type::kValueLoss, one.object, one.field}).all;
+  for (const Life& life : run_.lives()) {
+    if (life.family == one.object && IsHit(life) && IsDeletedInStage(life) &&
+        life.last->symbols.contains(one.field))
+      allowed += std::ssize(life.last->symbols.at(one.field));
+  }
+  if (stage_.Count({Effect::Type::kValueLoss, one.object, one.field}).all <= allowed)
+    return Qualifier::kFaultEffect;
+  return run_.NamesChangedPod(one, stage_.last) ? std::optional(Qualifier::kNamesPod)
+                                                : std::nullopt;
+}
+
 // Each attempt that the fault has ended may be made once more. So may, perhaps, one that the
 // controller has cancelled with it. Work that has succeeded may not.
 std::optional<Qualifier> Repair::OfRepeatedWork(const Difference& one) const {
@@ -247,6 +261,8 @@ void Repair::QualifyEffect(Difference& one) const {
   const bool is_object = one.object.type == Subject::Type::kObject;
   if (is_object && one.kind == kRepeated) {
     add(OfRepeatedWork(one));
+  } else if (is_object && one.kind == kReplaced) {
+    add(OfReplacedValue(one));
   } else if (is_object || one.object == ExternalState()) {
     const bool is_more_than_work =
         one.object.kind == "PersistentVolumeClaim" || RunsPods(one.object);

@@ -33,6 +33,7 @@ class Repair {
  private:
   std::optional<Qualifier> OfDeletion(const Difference& one) const;
   std::optional<Qualifier> OfStoppedPods(const Life& example) const;
+  std::optional<Qualifier> OfReplacedValue(const Difference& one) const;
   std::optional<Qualifier> OfRepeatedWork(const Difference& one) const;
   std::optional<Qualifier> OfExtraObject(const Difference& one) const;
   std::optional<Qualifier> OfExtraEntry(const Difference& one) const;
