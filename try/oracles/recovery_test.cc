@@ -702,5 +702,16 @@ TEST_F(RecoveryTest, OnlyTheVictimsKeysMayBeReplaced) {
   });
 }
 
+TEST_F(RecoveryTest, FinishedWorkMustNotRunAgainUnderTheNextNumber) {
+  Expect("bug: Job migrate-2 was run more than once", eviction_, [](Cluster& c) {
+    c.RunJob("migrate-1");
+    c.Install();
+    if (!c.Evict() || !c.has_bug()) return;
+    c.Delete("Pod/migrate-1");
+    c.Delete("Job/migrate-1");
+    c.RunJob("migrate-2");
+  });
+}
+
 }  // namespace
 }  // namespace try_::recovery_test

@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "try/oracles/readiness.h"
 #include "try/state/entries.h"
@@ -52,6 +53,23 @@ int64_t CountInLineage(Effect::Type type, const Lineage& lineage, const Stage& s
   int64_t count = 0;
   for (const Subject& family : families) count += stage.Count({type, family}).all;
   return count;
+}
+
+// Returns the Job of a Pod, or else the Pod itself.
+const Life& WorkOf(const Life& pod, const PodHistory& run) {
+  return !pod.owners.empty() && pod.owners[0]->kind == "Job" ? run.LifeOf(*pod.owners[0]) : pod;
+}
+
+// Returns how often work with a Pod like `example` has succeeded up to the end of `step`.
+int64_t CompletionsLike(const Life& example, int64_t step, const PodHistory& run) {
+  Texts uids;
+  for (const Life& pod : run.lives()) {
+    if (pod.lineage != example.lineage || run.states()[pod.created]->steps_done > step) continue;
+    const Life& work = WorkOf(pod, run);
+    if (work.HasSucceeded() && HaveSameContent(*pod.last, *example.last))
+      uids.insert(work.last->uid);
+  }
+  return std::ssize(uids);
 }
 
 // Marks each missing entry together with one extra entry that holds the same for another member.
@@ -248,6 +266,23 @@ bool Repair::IsDoneBySuccessor(const Difference& one) const {
   const Effect::Type type = one.kind == kOmitted ? Effect::Type::kJob : Effect::Type::kDeletion;
   return CountInLineage(type, wanted->lineage, stage_, run_) >=
          CountInLineage(type, wanted->lineage, expected_, usual_);
+}
+
+Differences Repair::RepeatedBySuccessors() const {
+  Differences differences;
+  for (const Life& pod : run_.lives()) {
+    if (pod.last->kind != "Pod" || !pod.HasSucceeded()) continue;
+    const Effect start = {Effect::Type::kJob, WorkOf(pod, run_).family};
+    if (stage_.Count(start).all == 0 || expected_.Count(start).all > 0) continue;
+    const int64_t allowed = CompletionsLike(pod, stage_.last, usual_),
+                  count = CompletionsLike(pod, stage_.last, run_);
+    if (allowed == 0 || count <= allowed) continue;
+    differences.push_back({.kind = kRepeated,
+                           .object = start.subject,
+                           .expected = absl::StrCat(allowed),
+                           .found = absl::StrCat(count)});
+  }
+  return differences;
 }
 
 void Repair::QualifyEffect(Difference& one) const {

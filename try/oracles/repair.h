@@ -1,5 +1,5 @@
-// Relates the differences of a history to its fault of the cluster. It only adds qualifiers; the
-// rules decide what they mean.
+// Relates the differences of a history to its fault of the cluster. It drops none; the
+// rules decide what its qualifiers mean.
 // See: "Recovery" in docs/internals/try-oracles.md
 #ifndef TRY_ORACLES_REPAIR_H_
 #define TRY_ORACLES_REPAIR_H_
@@ -23,6 +23,10 @@ class Repair {
  public:
   // `usual` is the reference run. All arguments must outlive this object.
   Repair(const PodHistory& run, const PodHistory& usual, const Stage& expected, const Stage& stage);
+
+  // Returns a kRepeated for finished work that a successor does again. The effects oracle counts by
+  // name, and so misses that.
+  Differences RepeatedBySuccessors() const;
 
   // Qualifies a difference of the effects oracle.
   void QualifyEffect(Difference& one) const;
