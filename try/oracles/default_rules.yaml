@@ -34,12 +34,6 @@ rules:
                       lost-pods, lost-node, unready-pod, stale-state]}]
     action: ignore
     reason: The fault may have caused the outage. The deletions of Pods are checked by themselves.
-  - match:
-      check: [field]
-      object: [Pod]
-      field: ["status.*ontainerStatuses[*].restartCount", "status.*ontainerStatuses[*].lastState"]
-    action: warn
-    reason: A container may exit while it waits for another.
 
   # Faults of the cluster.
   - match: {when: [fault-effect]}
@@ -205,6 +199,12 @@ rules:
     reason: Each fault moves it on, and nothing else follows from that.
 
   # Kubernetes' conventions.
+  - match:
+      check: [field]
+      object: [Pod]
+      field: ["status.*ontainerStatuses[*].restartCount", "status.*ontainerStatuses[*].lastState"]
+    action: warn
+    reason: A container may exit while it waits for another.
   - match: {check: [deleted, kept, order], object: [Endpoints, EndpointSlice, ReplicaSet]}
     action: ignore
     reason: Built-in controllers replace and reorder these freely.

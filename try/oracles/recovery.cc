@@ -286,7 +286,7 @@ Differences Recovery::Qualified(Differences differences, bool is_cleanup) const 
   for (Difference& one : differences) {
     if (one.kind == kUnrecovered) one.expected = ActionOf(fault_).aftermath;
     const bool may_report_failure = states_failure_ || !new_status_.empty();
-    if (may_report_failure &&
+    if (may_report_failure && !one.when.contains(Qualifier::kOtherPath) &&
         FollowsFromFailure(one, *StageAfter(StepOf(fault_), trace_), is_cleanup)) {
       one.when.insert(states_failure_ ? Qualifier::kReportedFailure : Qualifier::kUnclear);
       if (one.kind == kUnrecovered && !states_failure_)
@@ -304,9 +304,10 @@ Differences Recovery::Qualified(Differences differences, bool is_cleanup) const 
 Differences Recovery::CheckEvents() const {
   Differences differences = CheckRuns(history_, reference_, snapshots_, EffectsOfFault(pods_));
   if (ActionOf(fault_).removes_inputs) {  // A controller that cannot run finishes no deletion.
-    std::erase_if(differences, [](const Difference& one) {
-      return one.kind != kCrashLoop && one.kind != kNoConvergence;
-    });
+    for (Difference& one : differences) {
+      if (one.kind != kCrashLoop && one.kind != kNoConvergence)
+        one.when.insert(Qualifier::kFaultEffect);
+    }
     return differences;
   }
   Append(CheckAvailability(history_, reference_, snapshots_), differences);
@@ -404,15 +405,17 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
   Differences differences = CompareStates(*expected.state, *stage.state);
   if (ActionOf(fault_).removes_inputs) {
     const bool has_sample = absl::c_any_of(expected.view->objects(), IsSample);
-    std::erase_if(differences, [&](const Difference& one) {
+    for (Difference& one : differences) {
       const bool may_be_in_use = has_sample && expected.state->Find(one.object) != nullptr;
-      return one.kind != kTerminating || may_be_in_use;
-    });
+      if (one.kind != kTerminating || may_be_in_use) one.when.insert(Qualifier::kFaultEffect);
+    }
     return differences;
   }
-  std::erase_if(differences, [](const Difference& one) {
-    return one.kind != kTerminating && one.kind != kMissing && one.kind != kExtra;
-  });
+  for (Difference& one : differences) {
+    const bool is_about_value =
+        one.kind != kTerminating && one.kind != kMissing && one.kind != kExtra;
+    if (is_about_value) one.when.insert(Qualifier::kOtherPath);
+  }
   Repair(pods_, usual_pods_, expected, stage).QualifyExistence(differences);
   if (const Stage* undone = StepUndoneIn(stage)) {  // Its work may remain.
     const Differences beyond = CompareStates(*undone->state, *stage.state);

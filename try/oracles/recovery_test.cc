@@ -713,5 +713,16 @@ TEST_F(RecoveryTest, FinishedWorkMustNotRunAgainUnderTheNextNumber) {
   });
 }
 
+TEST_F(RecoveryTest, OnlyARuleForgivesAnotherValue) {
+  const Play play = [](Cluster& c) {
+    c.Install();
+    c.Hit("");
+  };
+  for (const Fault& fault : {outage_, kDeletedInputs.At(BeforeStep(1))}) {
+    EXPECT_EQ(Judge(fault, play, Form::kFixed, Noise::kMessage), "");
+    EXPECT_THAT(forgiven_, testing::SizeIs(1));
+  }
+}
+
 }  // namespace
 }  // namespace try_::recovery_test
