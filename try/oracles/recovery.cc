@@ -193,6 +193,21 @@ Differences CompareLabels(const Snapshot& expected, const Snapshot& found) {
   return differences;
 }
 
+// Returns whether a field of a spec or of data was set `before` the fault, and is gone without a
+// successor among `all` differences. A Pod's spec, and a field about a Pod, follow that Pod.
+bool IsLostSetting(const Difference& one, const Differences& all, const Snapshot& before) {
+  const Object* old = before.Find(one.object);
+  const bool is_setting = IsWithin(one.field, "spec") || IsWithin(one.field, "data");
+  if (one.kind != kField || !one.found.empty() || !is_setting || old == nullptr) return false;
+  const std::string value = ValueAt(*old, one.field);
+  if (value.empty() || old->kind == "Pod" || NamesPodOf(before, one.field + " " + value))
+    return false;
+  return absl::c_none_of(all, [&](const Difference& other) {
+    return other.kind == kField && other.expected.empty() && other.object.kind == one.object.kind &&
+           PlaceOfAddress(other.field) == PlaceOfAddress(one.field);
+  });
+}
+
 bool ControllerActsIn(int64_t step, const Segment& segment) {
   return std::any_of(segment.record->writes.begin(),
                      segment.record->writes.begin() + segment.writes,
@@ -414,7 +429,8 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
   for (Difference& one : differences) {
     const bool is_about_value =
         one.kind != kTerminating && one.kind != kMissing && one.kind != kExtra;
-    if (is_about_value) one.when.insert(Qualifier::kOtherPath);
+    if (is_about_value && !IsLostSetting(one, differences, *pods_.states()[pods_.fault_begin()]))
+      one.when.insert(Qualifier::kOtherPath);
   }
   Repair(pods_, usual_pods_, expected, stage).QualifyExistence(differences);
   if (const Stage* undone = StepUndoneIn(stage)) {  // Its work may remain.

@@ -724,5 +724,16 @@ TEST_F(RecoveryTest, OnlyARuleForgivesAnotherValue) {
   }
 }
 
+TEST_F(RecoveryTest, ASettingMayMoveButMustNotGetLost) {
+  Expect("bug: ConfigMap east data.writes is not set", eviction_, [](Cluster& c) {
+    c.Put("ConfigMap/east", "'data':{'writes':'on'}");
+    c.Put("ConfigMap/west", "");
+    c.Install();
+    if (!c.Evict()) return;
+    c.Put("ConfigMap/east", "'data':{'writes':null,'incident':'yes'}");
+    if (!c.has_bug()) c.Put("ConfigMap/west", "'data':{'writes':'on'}");
+  });
+}
+
 }  // namespace
 }  // namespace try_::recovery_test
