@@ -276,7 +276,8 @@ bool Recovery::IsUnfinished(const Life& victim) const {
          SuccessesLike(victim, pods_) < SuccessesLike(victim, usual_pods_);
 }
 
-// Sets `states_failure_` and `new_status_`, if the fault has ended one-off work for good.
+// Sets `states_failure_`, `other_samples_` and `new_status_`, if the fault has ended one-off work
+// for good.
 void Recovery::ReadFailureReport() {
   const Stage *stage = StageAfter(StepOf(fault_), trace_),
               *usual = StageAfter(StepOf(fault_), usual_);
@@ -288,6 +289,7 @@ void Recovery::ReadFailureReport() {
     const ObjectView* without_fault = SameObjectIn(*usual->view, sample);
     if (!IsSample(sample) || (without_fault != nullptr && StatesFailure(*without_fault))) continue;
     states_failure_ |= StatesFailure(sample);
+    if (!StatesFailure(sample)) other_samples_.insert(SubjectOf(sample));
     auto texts = StatusTextsOf(stage->state->Find(SubjectOf(sample)));
     for (const Snapshot* state : usual_pods_.states()) {
       for (const auto& [key, text] : StatusTextsOf(state->Find(SubjectOf(sample))))
@@ -303,7 +305,9 @@ Differences Recovery::Qualified(Differences differences, bool is_cleanup) const 
     const bool may_report_failure = states_failure_ || !new_status_.empty();
     if (may_report_failure && !one.when.contains(Qualifier::kOtherPath) &&
         FollowsFromFailure(one, *StageAfter(StepOf(fault_), trace_), is_cleanup)) {
-      one.when.insert(states_failure_ ? Qualifier::kReportedFailure : Qualifier::kUnclear);
+      // Another sample may depend on the failed one, or be held up by mistake.
+      const bool is_reported = states_failure_ && !other_samples_.contains(one.object);
+      one.when.insert(is_reported ? Qualifier::kReportedFailure : Qualifier::kUnclear);
       if (one.kind == kUnrecovered && !states_failure_)
         one.found =
             OneLine(absl::StrCat(one.found, "; no condition is Failed, but only this run has ",

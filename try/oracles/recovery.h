@@ -49,6 +49,7 @@ class Recovery {
   const protocol::Impact& impact_;
   const PodHistory pods_, usual_pods_;
   bool states_failure_ = false;          // Whether a sample has the condition Failed.
+  std::set<Subject> other_samples_;      // Those without that condition.
   std::vector<std::string> new_status_;  // The samples' fields that the reference run never has.
 };
 

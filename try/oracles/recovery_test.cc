@@ -214,8 +214,8 @@ class Cluster {
       object.set_kind(StringField(json, "kind"));
       object.set_name(StringField(json["metadata"], "name"));
       object.set_uid(UidOf(key));
-      object.set_is_custom(key == "App/main");
-      object.set_is_given(key == "App/main");
+      object.set_is_custom(key.starts_with("App/"));
+      object.set_is_given(key.starts_with("App/"));
       for (const Json& one : json.value("/status/conditions"_json_pointer, Json::array())) {
         protocol::Condition& condition = *object.add_conditions();
         condition.set_type(StringField(one, "type"));
@@ -732,6 +732,15 @@ TEST_F(RecoveryTest, ASettingMayMoveButMustNotGetLost) {
     if (!c.Evict()) return;
     c.Put("ConfigMap/east", "'data':{'writes':null,'incident':'yes'}");
     if (!c.has_bug()) c.Put("ConfigMap/west", "'data':{'writes':'on'}");
+  });
+}
+
+TEST_F(RecoveryTest, AFailedSampleDoesNotExcuseAnother) {
+  Expect("warning: App next never becomes Ready", failed_job_, [](Cluster& c) {
+    c.RunJob("step", !c.has_fault());
+    c.Put("App/main",
+          c.has_fault() ? "'status':{'conditions':[{'type':'Failed','status':'True'}]}" : kReady);
+    c.Put("App/next", c.has_bug() ? kNotReady : kReady, WriteRecord::CONTROLLER, /*owner=*/"");
   });
 }
 
