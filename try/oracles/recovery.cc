@@ -185,9 +185,18 @@ Differences CompareLabels(const Snapshot& expected, const Snapshot& found) {
   for (const auto& [subject, pod] : found.objects) {
     if (!IsReadyPod(*pod)) continue;
     for (const std::string& path : CommonLabelsOf(pod->stem, expected)) {
-      if (!pod->fields.contains(path))
-        differences.push_back(
-            {.kind = kUnrecovered, .object = subject, .field = "never gets " + path});
+      if (pod->fields.contains(path)) continue;
+      differences.push_back({.kind = kUnrecovered,
+                             .object = subject,
+                             .field = "never gets " + path,
+                             .found = "all such Pods have it in the reference run"});
+      const auto has_gained_it = [&](const auto& entry) {
+        const Object* usual = expected.Find(entry.first);
+        return IsReadyPod(*entry.second) && entry.second->fields.contains(path) &&
+               usual != nullptr && !usual->fields.contains(path);
+      };
+      if (absl::c_any_of(found.objects, has_gained_it))
+        differences.back().when = {Qualifier::kMoved};
     }
   }
   return differences;

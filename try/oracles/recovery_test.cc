@@ -744,5 +744,15 @@ TEST_F(RecoveryTest, AFailedSampleDoesNotExcuseAnother) {
   });
 }
 
+TEST_F(RecoveryTest, ALabelMayMoveToAPodWithAnUnrelatedName) {
+  Expect("bug: Pod db-0 never gets metadata.labels.primary", eviction_, [](Cluster& c) {
+    const std::string label = "'metadata':{'labels':{'primary':'yes'}}";
+    c.Put("Pod/db-0", label);
+    c.StartPod("standby");
+    c.Install();
+    if (c.Evict() && !c.has_bug()) c.Put("Pod/standby", label);
+  });
+}
+
 }  // namespace
 }  // namespace try_::recovery_test
