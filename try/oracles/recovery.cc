@@ -238,6 +238,21 @@ std::map<std::string, std::string> StatusTextsOf(const Object* object) {
   return texts;
 }
 
+// Returns the state of `run` before the last Pod of a lineage succeeds, up to the end of `step`.
+const Snapshot& StateBeforeSuccess(const Lineage& lineage, int64_t step, const PodHistory& run) {
+  size_t last = 0;
+  for (const Life& pod : run.lives()) {
+    if (pod.lineage != lineage || !pod.HasSucceeded()) continue;
+    for (size_t at = pod.created; at < run.states().size() && run.states()[at]->steps_done <= step;
+         ++at) {
+      const Object* version = run.states()[at]->FindUid(pod.last->uid);
+      if (version == nullptr || version->Text("status.phase") == "Succeeded") break;
+      last = std::max(last, at);
+    }
+  }
+  return *run.states()[last];
+}
+
 // Returns whether a difference can follow from a step that has ended early. The loss of earlier
 // work cannot, and neither can a leak.
 bool FollowsFromFailure(const Difference& one, const Stage& failed, bool is_cleanup) {
@@ -490,7 +505,8 @@ Differences Recovery::CheckStepIsDone(const Stage& expected, const Stage& stage)
 }
 
 // Checks that a sample does not go on to claim success for work that has never succeeded. A sample
-// that claimed success before the fault has not waited for that work.
+// that claimed success before the fault, or before the end of that work in the reference run, does
+// not wait for it.
 Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage) const {
   const auto pod =
       absl::c_find_if(pods_.victims(), [&](const Life* one) { return IsUnfinished(*one); });
@@ -499,13 +515,17 @@ Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage)
     return {};
   if (!LostEvidence(*expected.view, *stage.view, *history_.back().record).empty()) return {};
   const Snapshot& before = *pods_.states()[pods_.fault_begin()];
+  const Snapshot& working = StateBeforeSuccess((*pod)->lineage, stage.last, usual_pods_);
   for (const ObjectView& sample : stage.view->objects()) {
     if (!IsSample(sample)) continue;
-    const Object *old = before.Find(SubjectOf(sample)), *now = stage.state->Find(SubjectOf(sample));
+    const Object* now = stage.state->Find(SubjectOf(sample));
     if (now == nullptr) continue;
     const auto is_new_evidence = [&](const auto& field) {
-      const bool is_new = old == nullptr || old->Text(field.first) != field.second.text;
-      return is_new && IsEvidence(field.first, sample, *stage.view);
+      const auto lacks_it = [&](const Snapshot& state) {
+        const Object* old = state.Find(SubjectOf(sample));
+        return old == nullptr || old->Text(field.first) != field.second.text;
+      };
+      return lacks_it(before) && lacks_it(working) && IsEvidence(field.first, sample, *stage.view);
     };
     if (absl::c_none_of(now->fields, is_new_evidence)) continue;
     return {{.kind = kUnrecovered,

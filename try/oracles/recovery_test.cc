@@ -754,5 +754,14 @@ TEST_F(RecoveryTest, ALabelMayMoveToAPodWithAnUnrelatedName) {
   });
 }
 
+TEST_F(RecoveryTest, SuccessNeedsNoWorkThatItPrecedesWithoutFaults) {
+  const Play play = [](Cluster& c) {
+    c.Hit("");
+    c.Put("App/main", kReady);
+    c.RunJob("telemetry", !c.has_fault());
+  };
+  EXPECT_EQ(Judge(failed_job_, play, Form::kFixed), "");
+}
+
 }  // namespace
 }  // namespace try_::recovery_test
