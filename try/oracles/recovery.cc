@@ -253,6 +253,14 @@ const Snapshot& StateBeforeSuccess(const Lineage& lineage, int64_t step, const P
   return *run.states()[last];
 }
 
+Texts ImagesOf(const Object& pod) {
+  Texts images;
+  for (const auto& [path, value] : pod.fields) {
+    if (MatchesGlob("spec.containers[*].image", path)) images.insert(value.text);
+  }
+  return images;
+}
+
 // Returns whether a difference can follow from a step that has ended early. The loss of earlier
 // work cannot, and neither can a leak.
 bool FollowsFromFailure(const Difference& one, const Stage& failed, bool is_cleanup) {
@@ -528,11 +536,20 @@ Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage)
       return lacks_it(before) && lacks_it(working) && IsEvidence(field.first, sample, *stage.view);
     };
     if (absl::c_none_of(now->fields, is_new_evidence)) continue;
-    return {{.kind = kUnrecovered,
-             .object = SubjectOf(sample),
-             .field = "falsely reports success",
-             .expected = ActionOf(fault_).aftermath,
-             .found = TitleOf((*pod)->family) + " never succeeds"}};
+    Difference one = {.kind = kUnrecovered,
+                      .object = SubjectOf(sample),
+                      .field = "falsely reports success",
+                      .expected = ActionOf(fault_).aftermath,
+                      .found = TitleOf((*pod)->family) + " never succeeds"};
+    const auto retry = absl::c_find_if(pods_.lives(), [&](const Life& other) {
+      return other.last->kind == "Pod" && other.HasSucceeded() && !usual_pods_.Has(other.lineage) &&
+             ImagesOf(*other.last) == ImagesOf(*(*pod)->last);
+    });
+    if (retry != pods_.lives().end()) {
+      absl::StrAppend(&one.found, ", but ", TitleOf(retry->family), " may have done its work");
+      one.when = {Qualifier::kUnclear};
+    }
+    return {one};
   }
   return {};
 }

@@ -763,5 +763,14 @@ TEST_F(RecoveryTest, SuccessNeedsNoWorkThatItPrecedesWithoutFaults) {
   EXPECT_EQ(Judge(failed_job_, play, Form::kFixed), "");
 }
 
+TEST_F(RecoveryTest, ARetryWithAnotherNameAndCommandIsAWarning) {
+  Expect("warning: App main falsely reports success", failed_job_, [](Cluster& c) {
+    c.RunJob("copy", !c.has_fault());
+    if (c.has_fault()) c.RunJob("retry");
+    if (c.has_bug()) c.Put("Pod/retry", "'spec':{'containers':[{'args':['--resume']}]}");
+    c.Put("App/main", kReady);
+  });
+}
+
 }  // namespace
 }  // namespace try_::recovery_test
