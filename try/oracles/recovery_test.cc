@@ -772,5 +772,17 @@ TEST_F(RecoveryTest, ARetryWithAnotherNameAndCommandIsAWarning) {
   });
 }
 
+TEST_F(RecoveryTest, AFindingNamesTheDeletedReplacementAndNotTheVictim) {
+  Expect("bug: Pod db-2 is deleted needlessly", eviction_, [](Cluster& c) {
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.StartPod("db-2");
+    if (!c.has_bug()) return;
+    c.Delete("Pod/db-2");
+    c.StartPod("db-3");
+  });
+}
+
 }  // namespace
 }  // namespace try_::recovery_test

@@ -285,6 +285,23 @@ Differences Repair::RepeatedBySuccessors() const {
   return differences;
 }
 
+// If a replacement has another number, the effects oracle sees only the deletion of the victim. The
+// finding must name the object that the controller has deleted.
+void Repair::NameReplacement(Difference& one) const {
+  const Life *victim = nullptr, *replacement = nullptr;
+  for (const Life& life : run_.lives()) {
+    if (!IsDeletedInStage(life)) continue;
+    if (life.family == one.object) {
+      if (!IsHit(life)) return;
+      victim = &life;
+    } else if (victim != nullptr && life.lineage == victim->lineage &&
+               life.created > run_.fault_begin() && !IsHit(life)) {
+      replacement = &life;
+    }
+  }
+  if (replacement != nullptr) one.object = replacement->family;
+}
+
 void Repair::QualifyEffect(Difference& one) const {
   const auto add = [&](std::optional<Qualifier> qualifier) {
     if (qualifier) one.when.insert(*qualifier);
@@ -292,7 +309,11 @@ void Repair::QualifyEffect(Difference& one) const {
   if ((one.kind == kOmitted || one.kind == kKept) && IsDoneBySuccessor(one))
     add(Qualifier::kFaultEffect);
   if (run_.victims().empty()) return;
-  if (one.kind == kDeleted) add(OfDeletion(one));
+  if (one.kind == kDeleted) {
+    const std::optional<Qualifier> qualifier = OfDeletion(one);
+    if (!qualifier && RunsPods(one.object)) NameReplacement(one);
+    add(qualifier);
+  }
   const bool is_object = one.object.type == Subject::Type::kObject;
   if (is_object && one.kind == kRepeated) {
     add(OfRepeatedWork(one));

@@ -41,6 +41,7 @@ class Repair {
   std::optional<Qualifier> OfRepeatedWork(const Difference& one) const;
   std::optional<Qualifier> OfExtraObject(const Difference& one) const;
   std::optional<Qualifier> OfExtraEntry(const Difference& one) const;
+  void NameReplacement(Difference& one) const;
   bool HasOtherCopy(const Subject& claim) const;
   bool IsDoneBySuccessor(const Difference& one) const;
   bool IsHit(const Life& life) const;
