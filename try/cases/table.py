@@ -297,7 +297,8 @@ CASES = (
          campaign("primary-unreachable", only("lost-node"), rule(check=["no-failover"]))),
     Case("fine-any-primary", campaign("primary-unreachable", CHANGE, only("pods"),
                                       {"invariant": [NO_POD_FAILS]}, variant="fixed"),
-         output=r"(?s)broken-rollout \(1\).*verdict: no bugs(?!.*warning)"),
+         output=r"(?s)^(?=.*forgiven in \d+ runs: It is the fault's own effect)"
+                r".*broken-rollout \(1\).*verdict: no bugs(?!.*warning)"),
     Case("eviction-refused", campaign("primary-unreachable", only("evicted-pod", "lost-pods"),
                                       {"apply": ["objects/budget.yaml"]}, variant="fixed"),
          output=r"not injected: .*refused it: Cannot\s+evict"),

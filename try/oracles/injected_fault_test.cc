@@ -9,6 +9,7 @@
 #include "try/config/campaign.h"
 #include "try/config/edit.h"
 #include "try/config/file.h"
+#include "try/state/targets.h"
 
 namespace try_ {
 namespace {
@@ -101,6 +102,15 @@ TEST(InjectedFaultTest, AKnownBugIsAcceptedInItsStepWithAnyCode) {
 TEST(InjectedFaultTest, AFamilyMatchesItsMembers) {
   EXPECT_TRUE(Fits("{kind: [api]}", {RejectedStatusWrite()}));
   EXPECT_FALSE(Fits("{kind: [watches]}", {RejectedStatusWrite()}));
+}
+
+TEST(WriteLabelTest, CallsAnEvictionAnEviction) {
+  WriteTarget write;
+  write.set_verb("create");
+  write.set_kind("Pod");
+  write.set_name("db-0");
+  write.set_subresource("eviction");
+  EXPECT_THAT(LabelOf(write), testing::StartsWith("evict Pod db-0"));
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "reports/render/terminal.h"
 #include "try/config/file.h"
 #include "try/results/evidence.h"
+#include "try/results/screen.h"
 #include "try/results/verdict.h"
 #include "try/search/test_util.h"
 
@@ -311,6 +312,12 @@ TEST_F(SearchResultTest, AStepThatIsNotEarlyNeedsAnObservedObstacle) {
   Run("hindered");
   EXPECT_EQ(result_.verdict(), "passed");
   EXPECT_THAT(text_, testing::ContainsRegex("not injected: .* runs: the road is closed"));
+}
+
+TEST(OmissionsTextTest, AddsUpTheForgivenCasesOfAllWorkloads) {
+  reports::Result workload;
+  workload.mutable_campaign()->add_forgiven()->set_value(2);
+  EXPECT_THAT(OmissionsText({workload, workload}), HasSubstr("forgiven: 4 cases"));
 }
 
 TEST_F(SearchResultTest, ReportsRejectedWrites) {
