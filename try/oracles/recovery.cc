@@ -185,12 +185,36 @@ Differences CompareLabels(const Snapshot& expected, const Snapshot& found) {
   for (const auto& [subject, pod] : found.objects) {
     if (!IsReadyPod(*pod)) continue;
     for (const std::string& path : CommonLabelsOf(pod->stem, expected)) {
-      if (!pod->fields.contains(path))
-        differences.push_back(
-            {.kind = kUnrecovered, .object = subject, .field = "never gets " + path});
+      if (pod->fields.contains(path)) continue;
+      differences.push_back({.kind = kUnrecovered,
+                             .object = subject,
+                             .field = "never gets " + path,
+                             .found = "all such Pods have it in the reference run"});
+      const auto has_gained_it = [&](const auto& entry) {
+        const Object* usual = expected.Find(entry.first);
+        return IsReadyPod(*entry.second) && entry.second->fields.contains(path) &&
+               usual != nullptr && !usual->fields.contains(path);
+      };
+      if (absl::c_any_of(found.objects, has_gained_it))
+        differences.back().when = {Qualifier::kMoved};
     }
   }
   return differences;
+}
+
+// Returns whether a field of a spec or of data was set `before` the fault, and is gone without a
+// successor among `all` differences. A Pod's spec, and a field about a Pod, follow that Pod.
+bool IsLostSetting(const Difference& one, const Differences& all, const Snapshot& before) {
+  const Object* old = before.Find(one.object);
+  const bool is_setting = IsWithin(one.field, "spec") || IsWithin(one.field, "data");
+  if (one.kind != kField || !one.found.empty() || !is_setting || old == nullptr) return false;
+  const std::string value = ValueAt(*old, one.field);
+  if (value.empty() || old->kind == "Pod" || NamesPodOf(before, one.field + " " + value))
+    return false;
+  return absl::c_none_of(all, [&](const Difference& other) {
+    return other.kind == kField && other.expected.empty() && other.object.kind == one.object.kind &&
+           PlaceOfAddress(other.field) == PlaceOfAddress(one.field);
+  });
 }
 
 bool ControllerActsIn(int64_t step, const Segment& segment) {
@@ -212,6 +236,29 @@ std::map<std::string, std::string> StatusTextsOf(const Object* object) {
       texts[GenericPath(path) + "=" + FamilyOfEntry(value.text)] = path + ": " + value.text;
   }
   return texts;
+}
+
+// Returns the state of `run` before the last Pod of a lineage succeeds, up to the end of `step`.
+const Snapshot& StateBeforeSuccess(const Lineage& lineage, int64_t step, const PodHistory& run) {
+  size_t last = 0;
+  for (const Life& pod : run.lives()) {
+    if (pod.lineage != lineage || !pod.HasSucceeded()) continue;
+    for (size_t at = pod.created; at < run.states().size() && run.states()[at]->steps_done <= step;
+         ++at) {
+      const Object* version = run.states()[at]->FindUid(pod.last->uid);
+      if (version == nullptr || version->Text("status.phase") == "Succeeded") break;
+      last = std::max(last, at);
+    }
+  }
+  return *run.states()[last];
+}
+
+Texts ImagesOf(const Object& pod) {
+  Texts images;
+  for (const auto& [path, value] : pod.fields) {
+    if (MatchesGlob("spec.containers[*].image", path)) images.insert(value.text);
+  }
+  return images;
 }
 
 // Returns whether a difference can follow from a step that has ended early. The loss of earlier
@@ -261,7 +308,8 @@ bool Recovery::IsUnfinished(const Life& victim) const {
          SuccessesLike(victim, pods_) < SuccessesLike(victim, usual_pods_);
 }
 
-// Sets `states_failure_` and `new_status_`, if the fault has ended one-off work for good.
+// Sets `states_failure_`, `other_samples_` and `new_status_`, if the fault has ended one-off work
+// for good.
 void Recovery::ReadFailureReport() {
   const Stage *stage = StageAfter(StepOf(fault_), trace_),
               *usual = StageAfter(StepOf(fault_), usual_);
@@ -273,6 +321,7 @@ void Recovery::ReadFailureReport() {
     const ObjectView* without_fault = SameObjectIn(*usual->view, sample);
     if (!IsSample(sample) || (without_fault != nullptr && StatesFailure(*without_fault))) continue;
     states_failure_ |= StatesFailure(sample);
+    if (!StatesFailure(sample)) other_samples_.insert(SubjectOf(sample));
     auto texts = StatusTextsOf(stage->state->Find(SubjectOf(sample)));
     for (const Snapshot* state : usual_pods_.states()) {
       for (const auto& [key, text] : StatusTextsOf(state->Find(SubjectOf(sample))))
@@ -286,9 +335,11 @@ Differences Recovery::Qualified(Differences differences, bool is_cleanup) const 
   for (Difference& one : differences) {
     if (one.kind == kUnrecovered) one.expected = ActionOf(fault_).aftermath;
     const bool may_report_failure = states_failure_ || !new_status_.empty();
-    if (may_report_failure &&
+    if (may_report_failure && !one.when.contains(Qualifier::kOtherPath) &&
         FollowsFromFailure(one, *StageAfter(StepOf(fault_), trace_), is_cleanup)) {
-      one.when.insert(states_failure_ ? Qualifier::kReportedFailure : Qualifier::kUnclear);
+      // Another sample may depend on the failed one, or be held up by mistake.
+      const bool is_reported = states_failure_ && !other_samples_.contains(one.object);
+      one.when.insert(is_reported ? Qualifier::kReportedFailure : Qualifier::kUnclear);
       if (one.kind == kUnrecovered && !states_failure_)
         one.found =
             OneLine(absl::StrCat(one.found, "; no condition is Failed, but only this run has ",
@@ -304,9 +355,10 @@ Differences Recovery::Qualified(Differences differences, bool is_cleanup) const 
 Differences Recovery::CheckEvents() const {
   Differences differences = CheckRuns(history_, reference_, snapshots_, EffectsOfFault(pods_));
   if (ActionOf(fault_).removes_inputs) {  // A controller that cannot run finishes no deletion.
-    std::erase_if(differences, [](const Difference& one) {
-      return one.kind != kCrashLoop && one.kind != kNoConvergence;
-    });
+    for (Difference& one : differences) {
+      if (one.kind != kCrashLoop && one.kind != kNoConvergence)
+        one.when.insert(Qualifier::kFaultEffect);
+    }
     return differences;
   }
   Append(CheckAvailability(history_, reference_, snapshots_), differences);
@@ -394,6 +446,7 @@ Differences Recovery::CheckEffects(Stage expected, const Stage& stage) const {
     }
   }
   const Repair repair(pods_, usual_pods_, expected, stage);
+  if (StepUndoneIn(stage) == nullptr) Append(repair.RepeatedBySuccessors(), differences);
   for (Difference& one : differences) repair.QualifyEffect(one);
   return differences;
 }
@@ -403,15 +456,18 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
   Differences differences = CompareStates(*expected.state, *stage.state);
   if (ActionOf(fault_).removes_inputs) {
     const bool has_sample = absl::c_any_of(expected.view->objects(), IsSample);
-    std::erase_if(differences, [&](const Difference& one) {
+    for (Difference& one : differences) {
       const bool may_be_in_use = has_sample && expected.state->Find(one.object) != nullptr;
-      return one.kind != kTerminating || may_be_in_use;
-    });
+      if (one.kind != kTerminating || may_be_in_use) one.when.insert(Qualifier::kFaultEffect);
+    }
     return differences;
   }
-  std::erase_if(differences, [](const Difference& one) {
-    return one.kind != kTerminating && one.kind != kMissing && one.kind != kExtra;
-  });
+  for (Difference& one : differences) {
+    const bool is_about_value =
+        one.kind != kTerminating && one.kind != kMissing && one.kind != kExtra;
+    if (is_about_value && !IsLostSetting(one, differences, *pods_.states()[pods_.fault_begin()]))
+      one.when.insert(Qualifier::kOtherPath);
+  }
   Repair(pods_, usual_pods_, expected, stage).QualifyExistence(differences);
   if (const Stage* undone = StepUndoneIn(stage)) {  // Its work may remain.
     const Differences beyond = CompareStates(*undone->state, *stage.state);
@@ -457,7 +513,8 @@ Differences Recovery::CheckStepIsDone(const Stage& expected, const Stage& stage)
 }
 
 // Checks that a sample does not go on to claim success for work that has never succeeded. A sample
-// that claimed success before the fault has not waited for that work.
+// that claimed success before the fault, or before the end of that work in the reference run, does
+// not wait for it.
 Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage) const {
   const auto pod =
       absl::c_find_if(pods_.victims(), [&](const Life* one) { return IsUnfinished(*one); });
@@ -466,20 +523,33 @@ Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage)
     return {};
   if (!LostEvidence(*expected.view, *stage.view, *history_.back().record).empty()) return {};
   const Snapshot& before = *pods_.states()[pods_.fault_begin()];
+  const Snapshot& working = StateBeforeSuccess((*pod)->lineage, stage.last, usual_pods_);
   for (const ObjectView& sample : stage.view->objects()) {
     if (!IsSample(sample)) continue;
-    const Object *old = before.Find(SubjectOf(sample)), *now = stage.state->Find(SubjectOf(sample));
+    const Object* now = stage.state->Find(SubjectOf(sample));
     if (now == nullptr) continue;
     const auto is_new_evidence = [&](const auto& field) {
-      const bool is_new = old == nullptr || old->Text(field.first) != field.second.text;
-      return is_new && IsEvidence(field.first, sample, *stage.view);
+      const auto lacks_it = [&](const Snapshot& state) {
+        const Object* old = state.Find(SubjectOf(sample));
+        return old == nullptr || old->Text(field.first) != field.second.text;
+      };
+      return lacks_it(before) && lacks_it(working) && IsEvidence(field.first, sample, *stage.view);
     };
     if (absl::c_none_of(now->fields, is_new_evidence)) continue;
-    return {{.kind = kUnrecovered,
-             .object = SubjectOf(sample),
-             .field = "falsely reports success",
-             .expected = ActionOf(fault_).aftermath,
-             .found = TitleOf((*pod)->family) + " never succeeds"}};
+    Difference one = {.kind = kUnrecovered,
+                      .object = SubjectOf(sample),
+                      .field = "falsely reports success",
+                      .expected = ActionOf(fault_).aftermath,
+                      .found = TitleOf((*pod)->family) + " never succeeds"};
+    const auto retry = absl::c_find_if(pods_.lives(), [&](const Life& other) {
+      return other.last->kind == "Pod" && other.HasSucceeded() && !usual_pods_.Has(other.lineage) &&
+             ImagesOf(*other.last) == ImagesOf(*(*pod)->last);
+    });
+    if (retry != pods_.lives().end()) {
+      absl::StrAppend(&one.found, ", but ", TitleOf(retry->family), " may have done its work");
+      one.when = {Qualifier::kUnclear};
+    }
+    return {one};
   }
   return {};
 }

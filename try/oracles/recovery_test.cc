@@ -68,6 +68,20 @@ class Cluster {
     StartPod(name, owner);
   }
 
+  void Adopt(const std::string& key, const std::string& owner) {
+    objects_.at(key)["metadata"]["ownerReferences"][0]["uid"] = UidOf(owner);
+    Record(key, kBuiltIn);
+  }
+
+  // Replaces any earlier Secret by one with a new UUID.
+  void IssueKey(const std::string& name, const std::string& owner = "App/main") {
+    if (objects_.contains("Secret/" + name)) Delete("Secret/" + name);
+    const std::string key =
+        absl::StrCat("6f1c2a9e-3b7d-4c58-9a10-5e2d7b8c", 1000 + run.writes.size());
+    Put("Secret/" + name, "'data':{'key':'" + absl::Base64Escape(key) + "'}",
+        WriteRecord::CONTROLLER, owner);
+  }
+
   // Starts db-0 and db-1, and converges.
   void Install(const std::string& owner = "App/main") {
     StartPod("db-0", owner);
@@ -123,7 +137,12 @@ class Cluster {
     run.writes.back().set_step(step_ - 1);
   }
 
-  void Violate() { run.writes.back().add_violations()->set_invariant("safe"); }
+  void Violate(const std::string& object = "", const std::string& part = "") {
+    protocol::InvariantResult& violation = *run.writes.back().add_violations();
+    violation.set_invariant("safe");
+    violation.set_object(object);
+    violation.set_values(part);
+  }
 
   protocol::ClusterView& Converge() {
     protocol::Converged& point = run.converged.emplace_back();
@@ -195,8 +214,8 @@ class Cluster {
       object.set_kind(StringField(json, "kind"));
       object.set_name(StringField(json["metadata"], "name"));
       object.set_uid(UidOf(key));
-      object.set_is_custom(key == "App/main");
-      object.set_is_given(key == "App/main");
+      object.set_is_custom(key.starts_with("App/"));
+      object.set_is_given(key.starts_with("App/"));
       for (const Json& one : json.value("/status/conditions"_json_pointer, Json::array())) {
         protocol::Condition& condition = *object.add_conditions();
         condition.set_type(StringField(one, "type"));
@@ -601,6 +620,168 @@ TEST_F(RecoveryTest, OnlyTheConditionFailedReportsAFailure) {
                 testing::StartsWith("bug: App main never becomes Ready"));
   EXPECT_THAT(Judge(failed_job_, play, Form::kFaulty, Noise::kMessage),
               testing::ContainsRegex("^warning: App main never.*status.message: still running"));
+}
+
+TEST_F(RecoveryTest, TheFaultsViolationHidesNoneOfAnotherObjectOrPart) {
+  for (const bool is_same_object : {false, true}) {
+    Expect(is_same_object ? "bug: Pod db-0 violates the invariant safe: part 2"
+                          : "bug: Pod db-1 violates",
+           lost_node_, [&](Cluster& c) {
+             c.Install();
+             if (!c.has_fault()) return;
+             c.FailProbe("db-0");
+             c.Violate("Pod/db-0", "part 1");
+             c.Put("App/main", kNotReady);
+             c.Violate("Pod/db-0", "part 1");
+             if (c.has_bug() && is_same_object) c.Violate("Pod/db-0", "part 2");
+             if (c.has_bug() && !is_same_object) c.Violate("Pod/db-1", "part 1");
+             c.Install();
+           });
+  }
+}
+
+TEST_F(RecoveryTest, AnotherWorkloadMayRollIfItLosesNoReadyPod) {
+  Expect("bug: App main loses a healthy Pod", unready_, [](Cluster& c) {
+    c.Put("Deployment/shard-0", "");
+    c.Put("Deployment/shard-1", "");
+    c.StartPod("db-0", "Deployment/shard-0");
+    c.Install("Deployment/shard-1");
+    c.FailProbe("db-0");
+    c.Step();
+    if (!c.has_bug()) c.StartPod("db-2", "Deployment/shard-1");
+    c.Delete("Pod/db-1", kBuiltIn);
+    c.StartPod("db-2", "Deployment/shard-1");
+    c.Put("Pod/db-0", kReady, kBuiltIn);
+  });
+}
+
+TEST_F(RecoveryTest, MembersWithUnrelatedNamesArePeersByTheirOwnerOrService) {
+  for (const std::string owner : {"App/main", "Rack/west"}) {
+    Expect("bug: App main loses a healthy Pod", unready_, [&](Cluster& c) {
+      if (owner != "App/main") c.endpoints = {"east", "west"};
+      c.Put(owner, "");
+      c.StartPod("east");
+      c.StartPod("west", owner);
+      c.Converge();
+      c.FailProbe("east");
+      c.Step();
+      if (!c.has_bug()) c.ReplacePod("east");
+      c.ReplacePod("west", WriteRecord::CONTROLLER, owner);
+      if (c.has_bug()) c.ReplacePod("east");
+    });
+  }
+}
+
+TEST_F(RecoveryTest, ARecreatedStatefulSetAlsoRollsByItsOwnRules) {
+  Expect("bug: Pod db-0 is not replaced while it is unready", unready_, [](Cluster& c) {
+    c.Put("StatefulSet/db", "");
+    c.Install("StatefulSet/db");
+    c.FailProbe("db-0");
+    c.Step();
+    if (c.has_bug()) c.EndFault();
+    c.Delete("StatefulSet/db");
+    c.Put("StatefulSet/db", "'spec':{'template':{'image':'new'}}");
+    for (const char* pod : {"Pod/db-0", "Pod/db-1"}) c.Adopt(pod, "StatefulSet/db");
+    c.ReplacePod("db-1", kBuiltIn, "StatefulSet/db");
+    if (!c.has_bug()) c.EndFault();
+    c.ReplacePod("db-0", kBuiltIn, "StatefulSet/db");
+  });
+}
+
+TEST_F(RecoveryTest, OnlyTheVictimsKeysMayBeReplaced) {
+  Expect("bug: Secret db-1-key data.key is replaced", eviction_, [](Cluster& c) {
+    c.StartPod("db-0");
+    c.IssueKey("token", "Pod/db-0");
+    c.IssueKey("db-0-key");
+    c.IssueKey("db-1-key");
+    c.Install();
+    if (!c.Evict()) return;
+    c.IssueKey("token", "Pod/db-0");
+    c.IssueKey("db-0-key");
+    if (c.has_bug()) c.IssueKey("db-1-key");
+  });
+}
+
+TEST_F(RecoveryTest, FinishedWorkMustNotRunAgainUnderTheNextNumber) {
+  Expect("bug: Job migrate-2 was run more than once", eviction_, [](Cluster& c) {
+    c.RunJob("migrate-1");
+    c.Install();
+    if (!c.Evict() || !c.has_bug()) return;
+    c.Delete("Pod/migrate-1");
+    c.Delete("Job/migrate-1");
+    c.RunJob("migrate-2");
+  });
+}
+
+TEST_F(RecoveryTest, OnlyARuleForgivesAnotherValue) {
+  const Play play = [](Cluster& c) {
+    c.Install();
+    c.Hit("");
+  };
+  for (const Fault& fault : {outage_, kDeletedInputs.At(BeforeStep(1))}) {
+    EXPECT_EQ(Judge(fault, play, Form::kFixed, Noise::kMessage), "");
+    EXPECT_THAT(forgiven_, testing::SizeIs(1));
+  }
+}
+
+TEST_F(RecoveryTest, ASettingMayMoveButMustNotGetLost) {
+  Expect("bug: ConfigMap east data.writes is not set", eviction_, [](Cluster& c) {
+    c.Put("ConfigMap/east", "'data':{'writes':'on'}");
+    c.Put("ConfigMap/west", "");
+    c.Install();
+    if (!c.Evict()) return;
+    c.Put("ConfigMap/east", "'data':{'writes':null,'incident':'yes'}");
+    if (!c.has_bug()) c.Put("ConfigMap/west", "'data':{'writes':'on'}");
+  });
+}
+
+TEST_F(RecoveryTest, AFailedSampleDoesNotExcuseAnother) {
+  Expect("warning: App next never becomes Ready", failed_job_, [](Cluster& c) {
+    c.RunJob("step", !c.has_fault());
+    c.Put("App/main",
+          c.has_fault() ? "'status':{'conditions':[{'type':'Failed','status':'True'}]}" : kReady);
+    c.Put("App/next", c.has_bug() ? kNotReady : kReady, WriteRecord::CONTROLLER, /*owner=*/"");
+  });
+}
+
+TEST_F(RecoveryTest, ALabelMayMoveToAPodWithAnUnrelatedName) {
+  Expect("bug: Pod db-0 never gets metadata.labels.primary", eviction_, [](Cluster& c) {
+    const std::string label = "'metadata':{'labels':{'primary':'yes'}}";
+    c.Put("Pod/db-0", label);
+    c.StartPod("standby");
+    c.Install();
+    if (c.Evict() && !c.has_bug()) c.Put("Pod/standby", label);
+  });
+}
+
+TEST_F(RecoveryTest, SuccessNeedsNoWorkThatItPrecedesWithoutFaults) {
+  const Play play = [](Cluster& c) {
+    c.Hit("");
+    c.Put("App/main", kReady);
+    c.RunJob("telemetry", !c.has_fault());
+  };
+  EXPECT_EQ(Judge(failed_job_, play, Form::kFixed), "");
+}
+
+TEST_F(RecoveryTest, ARetryWithAnotherNameAndCommandIsAWarning) {
+  Expect("warning: App main falsely reports success", failed_job_, [](Cluster& c) {
+    c.RunJob("copy", !c.has_fault());
+    if (c.has_fault()) c.RunJob("retry");
+    if (c.has_bug()) c.Put("Pod/retry", "'spec':{'containers':[{'args':['--resume']}]}");
+    c.Put("App/main", kReady);
+  });
+}
+
+TEST_F(RecoveryTest, AFindingNamesTheDeletedReplacementAndNotTheVictim) {
+  Expect("bug: Pod db-2 is deleted needlessly", eviction_, [](Cluster& c) {
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.StartPod("db-2");
+    if (!c.has_bug()) return;
+    c.Delete("Pod/db-2");
+    c.StartPod("db-3");
+  });
 }
 
 }  // namespace

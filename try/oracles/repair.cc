@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "try/oracles/readiness.h"
 #include "try/state/entries.h"
@@ -52,6 +53,23 @@ int64_t CountInLineage(Effect::Type type, const Lineage& lineage, const Stage& s
   int64_t count = 0;
   for (const Subject& family : families) count += stage.Count({type, family}).all;
   return count;
+}
+
+// Returns the Job of a Pod, or else the Pod itself.
+const Life& WorkOf(const Life& pod, const PodHistory& run) {
+  return !pod.owners.empty() && pod.owners[0]->kind == "Job" ? run.LifeOf(*pod.owners[0]) : pod;
+}
+
+// Returns how often work with a Pod like `example` has succeeded up to the end of `step`.
+int64_t CompletionsLike(const Life& example, int64_t step, const PodHistory& run) {
+  Texts uids;
+  for (const Life& pod : run.lives()) {
+    if (pod.lineage != example.lineage || run.states()[pod.created]->steps_done > step) continue;
+    const Life& work = WorkOf(pod, run);
+    if (work.HasSucceeded() && HaveSameContent(*pod.last, *example.last))
+      uids.insert(work.last->uid);
+  }
+  return std::ssize(uids);
 }
 
 // Marks each missing entry together with one extra entry that holds the same for another member.
@@ -202,6 +220,20 @@ std::optional<Qualifier> Repair::OfDeletion(const Difference& one) const {
   return Qualifier::kUnclear;
 }
 
+// A generated value goes with a victim that owns it. That of an undisturbed Pod must stay.
+std::optional<Qualifier> Repair::OfReplacedValue(const Difference& one) const {
+  int64_t allowed = expected_.Count({Effect::Type::kValueLoss, one.object, one.field}).all;
+  for (const Life& life : run_.lives()) {
+    if (life.family == one.object && IsHit(life) && IsDeletedInStage(life) &&
+        life.last->symbols.contains(one.field))
+      allowed += std::ssize(life.last->symbols.at(one.field));
+  }
+  if (stage_.Count({Effect::Type::kValueLoss, one.object, one.field}).all <= allowed)
+    return Qualifier::kFaultEffect;
+  return run_.NamesChangedPod(one, stage_.last) ? std::optional(Qualifier::kNamesPod)
+                                                : std::nullopt;
+}
+
 // Each attempt that the fault has ended may be made once more. So may, perhaps, one that the
 // controller has cancelled with it. Work that has succeeded may not.
 std::optional<Qualifier> Repair::OfRepeatedWork(const Difference& one) const {
@@ -236,6 +268,40 @@ bool Repair::IsDoneBySuccessor(const Difference& one) const {
          CountInLineage(type, wanted->lineage, expected_, usual_);
 }
 
+Differences Repair::RepeatedBySuccessors() const {
+  Differences differences;
+  for (const Life& pod : run_.lives()) {
+    if (pod.last->kind != "Pod" || !pod.HasSucceeded()) continue;
+    const Effect start = {Effect::Type::kJob, WorkOf(pod, run_).family};
+    if (stage_.Count(start).all == 0 || expected_.Count(start).all > 0) continue;
+    const int64_t allowed = CompletionsLike(pod, stage_.last, usual_),
+                  count = CompletionsLike(pod, stage_.last, run_);
+    if (allowed == 0 || count <= allowed) continue;
+    differences.push_back({.kind = kRepeated,
+                           .object = start.subject,
+                           .expected = absl::StrCat(allowed),
+                           .found = absl::StrCat(count)});
+  }
+  return differences;
+}
+
+// If a replacement has another number, the effects oracle sees only the deletion of the victim. The
+// finding must name the object that the controller has deleted.
+void Repair::NameReplacement(Difference& one) const {
+  const Life *victim = nullptr, *replacement = nullptr;
+  for (const Life& life : run_.lives()) {
+    if (!IsDeletedInStage(life)) continue;
+    if (life.family == one.object) {
+      if (!IsHit(life)) return;
+      victim = &life;
+    } else if (victim != nullptr && life.lineage == victim->lineage &&
+               life.created > run_.fault_begin() && !IsHit(life)) {
+      replacement = &life;
+    }
+  }
+  if (replacement != nullptr) one.object = replacement->family;
+}
+
 void Repair::QualifyEffect(Difference& one) const {
   const auto add = [&](std::optional<Qualifier> qualifier) {
     if (qualifier) one.when.insert(*qualifier);
@@ -243,10 +309,16 @@ void Repair::QualifyEffect(Difference& one) const {
   if ((one.kind == kOmitted || one.kind == kKept) && IsDoneBySuccessor(one))
     add(Qualifier::kFaultEffect);
   if (run_.victims().empty()) return;
-  if (one.kind == kDeleted) add(OfDeletion(one));
+  if (one.kind == kDeleted) {
+    const std::optional<Qualifier> qualifier = OfDeletion(one);
+    if (!qualifier && RunsPods(one.object)) NameReplacement(one);
+    add(qualifier);
+  }
   const bool is_object = one.object.type == Subject::Type::kObject;
   if (is_object && one.kind == kRepeated) {
     add(OfRepeatedWork(one));
+  } else if (is_object && one.kind == kReplaced) {
+    add(OfReplacedValue(one));
   } else if (is_object || one.object == ExternalState()) {
     const bool is_more_than_work =
         one.object.kind == "PersistentVolumeClaim" || RunsPods(one.object);

@@ -52,7 +52,8 @@ bool IsStoppedByItsWorkload(const Life& pod, const PodHistory& run) {
   const Object* workload = WorkloadOf(pod);
   if (workload == nullptr || run.WriteBefore(*pod.deleted).by() != WriteRecord::CLUSTER)
     return false;
-  for (size_t at = run.fault_begin(); at <= *pod.deleted; ++at) {
+  const size_t first = std::max(run.fault_begin(), run.LifeOf(*workload).created);
+  for (size_t at = first; at <= *pod.deleted; ++at) {
     const Object* version = run.states()[at]->FindUid(workload->uid);
     if (version == nullptr || version->is_deleting || IsHeldBack(*version)) return false;
   }
@@ -63,6 +64,17 @@ bool HasSameWorkloadAsVictim(const Life& pod, const PodHistory& run) {
   return absl::c_any_of(run.victims(), [&](const Life* victim) {
     return victim->IsPartOf(run.LifeOf(*WorkloadOf(pod)));
   });
+}
+
+// Returns whether the Pod's workload has started a successor first, and so has lost no ready Pod.
+bool IsSucceededInAdvance(const Life& pod, const PodHistory& run) {
+  const Life& workload = run.LifeOf(*WorkloadOf(pod));
+  const auto ready_in = [&](size_t state) {
+    return absl::c_count_if(run.states()[state]->objects, [&](const auto& entry) {
+      return IsReadyPod(*entry.second) && run.LifeOf(*entry.second).IsPartOf(workload);
+    });
+  };
+  return ready_in(*pod.deleted) >= ready_in(run.fault_begin());
 }
 
 int64_t CountOfFamily(const Subject& family, const Snapshot& state) {
@@ -111,9 +123,24 @@ Differences CheckPeers(const Peers& peers, const PodHistory& run, const PodHisto
          .object = pod->owners.empty() ? pod->last->stem : peers.resource,
          .found = absl::StrCat("stopping ", TitleOf(pod->family), " leaves ", ready,
                                " ready; the reference run keeps at least ", least)});
-    if (is_plain && workload_goes_on) differences.back().when = {Qualifier::kFaultEffect};
+    if (is_plain && (workload_goes_on || IsSucceededInAdvance(*pod, run)))
+      differences.back().when = {Qualifier::kFaultEffect};
   }
   return differences;
+}
+
+// Returns whether two Pods have one owner and equal specs, or are behind one Service in `view`.
+bool ServeTogether(const Life& one, const Life& other, const PodHistory& usual,
+                   const ClusterView& view) {
+  if (one.lineage.owner == other.lineage.owner && HaveSameContent(*one.last, *other.last))
+    return true;
+  return absl::c_any_of(view.services(), [&](const protocol::ServiceView& service) {
+    std::set<Lineage> selected;
+    for (const Life& pod : usual.lives()) {
+      if (absl::c_linear_search(service.pod_uids(), pod.last->uid)) selected.insert(pod.lineage);
+    }
+    return selected.contains(one.lineage) && selected.contains(other.lineage);
+  });
 }
 
 // Returns whether the reference run's step replaces a Pod like this one by another.
@@ -130,7 +157,9 @@ bool IsReplacedIn(const Stage& step, const Life& pod) {
 // Returns the owner of a Pod that has got a new template since the fault and rolls it out, or null.
 const Object* RollingOwnerOf(const Life& pod, const PodHistory& run) {
   for (const Object* owner : pod.owners) {
-    const Object* old = run.states()[run.fault_begin()]->FindUid(owner->uid);
+    const Snapshot& before = *run.states()[run.fault_begin()];
+    const Object* old = before.FindUid(owner->uid);
+    if (old == nullptr) old = before.Find(owner->family);  // It has adopted its predecessor's Pods.
     const Object* now = run.states()[*run.fault_end()]->FindUid(owner->uid);
     if (old == nullptr || now == nullptr || !ManagesPods(now->kind)) continue;
     if (now->pod_template != old->pod_template &&
@@ -189,11 +218,14 @@ Differences CheckHealthyPodsStay(const PodHistory& run, const PodHistory& usual,
   for (const Life* victim : run.victims()) {
     Peers peers = {OutermostOwnerOf(*victim), {victim->lineage}};
     certain.insert(peers);
+    Peers alike = peers;
     for (const Life& other : run.lives()) {
-      if (other.last->kind == "Pod" && ProgramOf(*other.last) == ProgramOf(*victim->last))
-        peers.lineages.insert(other.lineage);
+      if (other.last->kind != "Pod" || ProgramOf(*other.last) != ProgramOf(*victim->last)) continue;
+      alike.lineages.insert(other.lineage);
+      if (ServeTogether(*victim, other, usual, *step.view)) peers.lineages.insert(other.lineage);
     }
-    if (peers.lineages.size() > 1) possible.insert(peers);
+    certain.insert(peers);
+    if (alike != peers) possible.insert(alike);
   }
   Differences differences;
   for (const Peers& peers : possible) Append(CheckPeers(peers, run, usual, step), differences);

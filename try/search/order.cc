@@ -22,7 +22,8 @@ bool IsRemoval(const Segment& run, size_t index, SnapshotStore& snapshots) {
 }
 
 bool LeavesCluster(const WriteRecord& write) {
-  return write.by() == WriteRecord::EXTERNAL || write.verb() == "exec" || write.group() == "application";
+  return write.by() == WriteRecord::EXTERNAL || write.verb() == "exec" ||
+         write.group() == "application";
 }
 
 // Returns whether the write has an effect that repeating it would not merely restore: it runs
@@ -100,8 +101,8 @@ bool IsLastOfStep(const RunRecord& run, size_t index) {
   });
 }
 
-// Returns whether the write is the controller's first change after an effect outside the cluster. It
-// probably records that effect, so a controller that sees it fail may repeat the effect.
+// Returns whether the write is the controller's first change after an effect outside the cluster.
+// It probably records that effect, so a controller that sees it fail may repeat the effect.
 bool FollowsOutsideEffect(const RunRecord& run, size_t index) {
   while (index-- > 0) {
     const WriteRecord& write = run.writes[index];
@@ -167,7 +168,8 @@ RatedRun RatingOf(const PlannedRun& run, std::optional<size_t> target, const Seg
     RateByWrite(reference, *target, snapshots, rated);
     const bool loses_write = action.fails_write && !action.hides_success;
     if (loses_write && IsLastOfStep(*reference.record, *target)) rated.risk = Risk::kHighest;
-    if (action.fails_write && FollowsOutsideEffect(*reference.record, *target)) rated.risk = Risk::kHighest;
+    if (action.fails_write && FollowsOutsideEffect(*reference.record, *target))
+      rated.risk = Risk::kHighest;
   }
   return rated;
 }
