@@ -342,6 +342,17 @@ TEST_F(RecoveryTest, ASurplusPodIsAWarningButAFailedVictimIsNot) {
   });
 }
 
+TEST_F(RecoveryTest, AVictimMayBeReplacedBeforeTheStepIsApplied) {
+  Expect("bug: Pod db-0 is deleted needlessly", unready_, [](Cluster& c) {
+    c.Install();
+    c.FailProbe("db-0");
+    if (c.has_fault()) c.ReplacePod("db-0");
+    c.EndFault(/*is_idle=*/false);
+    c.Step();
+    if (c.has_bug()) c.ReplacePod("db-0");
+  });
+}
+
 TEST_F(RecoveryTest, OnlyTheVictimsWorkMayBeRepeated) {
   Expect("bug: Job step-1 was run more than once", failed_job_, [](Cluster& c) {
     c.RunJob("step-1");

@@ -133,7 +133,12 @@ bool Repair::IsHit(const Life& life) const {
 bool Repair::IsDeletedInStage(const Life& life) const {
   if (!life.deleted) return false;
   const int64_t step = run_.states()[*life.deleted]->steps_done;
-  return *life.deleted > life.created && step >= stage_.first && step <= stage_.last;
+  // The controller may react to a fault at the start of a step before the user has applied that
+  // step.
+  const Object* at_start = stage_.before->FindUid(life.last->uid);
+  const bool follows_start =
+      step >= stage_.first || (at_start != nullptr && !at_start->is_deleting);
+  return *life.deleted > life.created && follows_start && step <= stage_.last;
 }
 
 bool Repair::RunsPods(const Subject& family) const {
