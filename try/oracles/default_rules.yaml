@@ -180,7 +180,7 @@ rules:
   - match: {check: [deleted], fault: [{kind: [stale-state]}], object: *stateless}
     action: warn
     reason: &stale-spec A stateless object briefly follows a previous spec.
-  - match: {check: [deleted, rolled], fault: [{kind: [stale-state]}], when: [stateless]}
+  - match: {check: [deleted, replaced, rolled], fault: [{kind: [stale-state]}], when: [stateless]}
     action: warn
     reason: *stale-spec
 

@@ -85,7 +85,8 @@ bool UserDeletesIn(const Segment& segment) {
                      });
 }
 
-// Marks the stateless objects that are rolled or deleted, and the dependents that go with them.
+// Marks the stateless objects that are rolled or deleted, and the dependents and generated values
+// that go with them.
 void MarkStateless(const History& history, const Snapshot& state, Differences& differences) {
   // The controller may then mistake a new resource for the deleted one, whatever their specs say.
   const bool follows_deletion = absl::c_any_of(history, UserDeletesIn);
@@ -102,7 +103,7 @@ void MarkStateless(const History& history, const Snapshot& state, Differences& d
     for (const Object* part : state.WithDependents(*object)) deleted.insert(part->family);
   }
   for (Difference& one : differences) {
-    if (one.kind == kDeleted && deleted.contains(one.object))
+    if ((one.kind == kDeleted || one.kind == kReplaced) && deleted.contains(one.object))
       one.when.insert(Qualifier::kStateless);
   }
 }

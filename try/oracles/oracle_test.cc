@@ -335,6 +335,19 @@ TEST_F(OracleTest, StatelessPodsThatFollowAStaleSpecAreAWarning) {
   }
 }
 
+TEST_F(OracleTest, AGeneratedValueGoesWithItsStatelessPod) {
+  const auto pod = [](int uid, int token) {
+    return State{Make(
+        "Pod", absl::StrCat("'spec':{'token':'6f1c2a9e-3b7d-4c58-9a10-5e2d7b8c100", token, "'}"),
+        uid)};
+  };
+  Learn({{pod(1, 1)}, {pod(1, 1)}});
+  fault_ = kStaleState.At(AtStart());
+  fault_.set_snapshot(start_);
+  EXPECT_EQ(Errors({{pod(1, 1)}, {pod(2, 2)}}), Kinds());
+  EXPECT_EQ(Errors({{pod(1, 1)}, {pod(1, 2)}}), Kinds{Difference::Kind::kReplaced});
+}
+
 // Returns an object with a generated name, and a Pod that it owns.
 State OwnerWithPod(const std::string& kind, const std::string& digit) {
   const std::string name = "'name':'a-" + digit + "'";
