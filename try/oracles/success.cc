@@ -113,10 +113,11 @@ std::set<Subject> TouchedObjects(const GivenObjects& given, const ClusterViews& 
   return touched;
 }
 
-// Returns whether another given resource has the name, also in the form NAMESPACE/NAME, as a value.
-bool IsReferredTo(const Subject& subject, const GivenObjects& given) {
+// Returns whether another given resource has the name, also in the form NAMESPACE/NAME, as a value
+// in its spec, or if `in_status` also in its status.
+bool IsReferredTo(const Subject& subject, const GivenObjects& given, bool in_status) {
   const auto refers = [&](const Generation& one) {
-    const std::string json = one.object->spec() + one.object->status();
+    const std::string json = one.object->spec() + (in_status ? one.object->status() : "");
     return absl::StrContains(json, absl::StrCat("\"", subject.name, "\"")) ||
            absl::StrContains(json, absl::StrCat("\"", subject.name_space, "/", subject.name, "\""));
   };
@@ -124,6 +125,22 @@ bool IsReferredTo(const Subject& subject, const GivenObjects& given) {
     return other.first != subject && other.second[0].object->is_custom() &&
            absl::c_any_of(other.second, refers);
   });
+}
+
+// Returns whether a given object only serves another one, as a template does. The lack of a status
+// alone does not show that, because the controller may have given up on the object under test.
+bool IsAuxiliary(const Subject& subject, const GivenObjects& given) {
+  const auto has_status = [](const Generation& one) {
+    return !IsOneOf(one.object->status(), {"", "{}"}) || !one.object->conditions().empty();
+  };
+  const bool kind_has_status = absl::c_any_of(given, [&](const auto& other) {
+    return other.first.kind == subject.kind && absl::c_any_of(other.second, has_status);
+  });
+  if (kind_has_status) return false;
+  const Generation& last = given.at(subject).back();
+  const bool is_named = IsReferredTo(subject, given, /*in_status=*/false);
+  const bool is_unchanged = last.first_step == 0;
+  return last.object->cannot_have_status() ? is_named || is_unchanged : is_named && is_unchanged;
 }
 
 // Returns the touched samples, and adds a problem for each other one. A resource that another one
@@ -137,7 +154,8 @@ GivenObjects TouchedSamples(const GivenObjects& given, const std::set<Subject>& 
   }
   for (const auto& [subject, generations] : given) {
     if (!generations[0].object->is_custom() || touched.contains(subject)) continue;
-    const bool is_input = !custom.empty() && IsReferredTo(subject, given);
+    const bool is_input = !custom.empty() && (IsReferredTo(subject, given, /*in_status=*/true) ||
+                                              IsAuxiliary(subject, given));
     if (is_input) continue;
     untouched.push_back({.kind = Problem::Kind::kUnready,
                          .object = subject,
@@ -147,20 +165,11 @@ GivenObjects TouchedSamples(const GivenObjects& given, const std::set<Subject>& 
   return custom.empty() ? built_in : custom;
 }
 
-// Returns the samples that only serve another one, such as a template: another given resource names
-// them, and no given object of their kind ever has a status. Returns none if all are like that.
+// Returns none if all samples look auxiliary.
 std::set<Subject> AuxiliarySamples(const GivenObjects& samples, const GivenObjects& given) {
-  const auto has_status = [](const Generation& one) {
-    return !IsOneOf(one.object->status(), {"", "{}"}) || !one.object->conditions().empty();
-  };
-  std::set<std::string> kinds_with_status;
-  for (const auto& [subject, generations] : given) {
-    if (absl::c_any_of(generations, has_status)) kinds_with_status.insert(subject.kind);
-  }
   std::set<Subject> auxiliary;
   for (const auto& [subject, generations] : samples) {
-    if (!kinds_with_status.contains(subject.kind) && IsReferredTo(subject, given))
-      auxiliary.insert(subject);
+    if (IsAuxiliary(subject, given)) auxiliary.insert(subject);
   }
   return auxiliary.size() < samples.size() ? auxiliary : std::set<Subject>();
 }

@@ -187,9 +187,20 @@ TEST(SuccessTest, ATemplateWithoutAStatusNeedsNoEvidence) {
   const std::string names_it = R"(spec: '{"template": "t"}')";
   EXPECT_THAT(missing(names_it + kReady, ""), IsEmpty());
   EXPECT_THAT(missing(names_it, ""), ElementsAre(HasSubstr("App a")));
+  EXPECT_THAT(missing(kReady, " cannot_have_status: true"), IsEmpty());
+  EXPECT_THAT(missing(Status(R"({"member": "t"})") + kReady, ""), SizeIs(1));
   EXPECT_THAT(missing(kReady, ""), ElementsAre(HasSubstr("Template t")));
   EXPECT_THAT(missing(names_it + kReady, Status(R"({"phase": "Invalid"})")),
               ElementsAre(HasSubstr("Template t")));
+}
+
+TEST(SuccessTest, TheObjectThatTheStepsChangeIsNotAuxiliary) {
+  const std::string pool =
+      Given("Pool", "p", absl::StrCat(R"(is_custom: true spec: '["a"]')", kReady));
+  EXPECT_THAT(
+      Missing(RunWith(View(0, pool + App("generation: 1")) + View(1, pool + App("generation: 2")),
+                      {"kind: 'App' name: 'a'", "kind: 'Pool' name: 'p'"})),
+      ElementsAre(HasSubstr("App a")));
 }
 
 // Returns a run that deletes an App and creates it again. `old_view` has the expectations before

@@ -293,7 +293,7 @@ void AddNotes(Search& search, reports::Result& result) {
   }
   for (const Subject& object : search.success().auxiliary)
     result.add_notes(TitleOf(object) +
-                     " needs no evidence: it has no status, and another resource names it");
+                     " needs no evidence: it has no status, and seems to serve another resource");
   for (const auto& [command, times] : search.oracle().repeated()) {
     result.add_notes(absl::StrCat("command ran up to ", times, " times: ", TitleOf(command)));
   }

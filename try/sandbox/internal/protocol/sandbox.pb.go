@@ -3598,10 +3598,11 @@ type ObjectView struct {
 	Status   string    `protobuf:"bytes,12,opt,name=status,proto3" json:"status,omitempty"`
 	Obstacle *Obstacle `protobuf:"bytes,13,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
 	// Whether Campaign.apply has it, or a workload step applies or patches it.
-	IsGiven       bool   `protobuf:"varint,14,opt,name=is_given,json=isGiven,proto3" json:"is_given,omitempty"`
-	Spec          string `protobuf:"bytes,15,opt,name=spec,proto3" json:"spec,omitempty"` // Of a given custom resource, in JSON.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	IsGiven          bool   `protobuf:"varint,14,opt,name=is_given,json=isGiven,proto3" json:"is_given,omitempty"`
+	Spec             string `protobuf:"bytes,15,opt,name=spec,proto3" json:"spec,omitempty"`                                                    // Of a given custom resource, in JSON.
+	CannotHaveStatus bool   `protobuf:"varint,16,opt,name=cannot_have_status,json=cannotHaveStatus,proto3" json:"cannot_have_status,omitempty"` // Of a given custom resource: its CRD allows no field in a status.
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ObjectView) Reset() {
@@ -3730,6 +3731,13 @@ func (x *ObjectView) GetSpec() string {
 		return x.Spec
 	}
 	return ""
+}
+
+func (x *ObjectView) GetCannotHaveStatus() bool {
+	if x != nil {
+		return x.CannotHaveStatus
+	}
+	return false
 }
 
 // A field of the condition that is not a string is converted to one.
@@ -6064,7 +6072,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1f\n" +
 	"\vis_achieved\x18\x03 \x01(\bR\n" +
 	"isAchieved\x12!\n" +
-	"\fvacuous_uids\x18\x04 \x03(\tR\vvacuousUids\"\xbd\x03\n" +
+	"\fvacuous_uids\x18\x04 \x03(\tR\vvacuousUids\"\xeb\x03\n" +
 	"\n" +
 	"ObjectView\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x12\n" +
@@ -6088,7 +6096,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x06status\x18\f \x01(\tR\x06status\x123\n" +
 	"\bobstacle\x18\r \x01(\v2\x17.try_.protocol.ObstacleR\bobstacle\x12\x19\n" +
 	"\bis_given\x18\x0e \x01(\bR\aisGiven\x12\x12\n" +
-	"\x04spec\x18\x0f \x01(\tR\x04spec\"\x9a\x01\n" +
+	"\x04spec\x18\x0f \x01(\tR\x04spec\x12,\n" +
+	"\x12cannot_have_status\x18\x10 \x01(\bR\x10cannotHaveStatus\"\x9a\x01\n" +
 	"\tCondition\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x16\n" +

@@ -92,3 +92,14 @@ func shapeOf(kind schema.GroupVersionKind, crds []*unstructured.Unstructured) sh
 	}
 	return builtInShape(kind)
 }
+
+// CannotHaveStatus reports whether a CRD among objects defines the kind, and allows no field in its status.
+func CannotHaveStatus(kind schema.GroupVersionKind, objects []*unstructured.Unstructured) bool {
+	isOther := func(o *unstructured.Unstructured) bool { return o.GetKind() != "CustomResourceDefinition" }
+	root, _ := shapeOf(kind, slices.DeleteFunc(slices.Clone(objects), isOther)).(openAPI)
+	isOpen := func(s openAPI) bool {
+		return s["x-kubernetes-preserve-unknown-fields"] == true || s["additionalProperties"] != nil
+	}
+	status := root.at("properties", "status")
+	return root != nil && !isOpen(root) && !isOpen(status) && len(status.at("properties")) == 0
+}

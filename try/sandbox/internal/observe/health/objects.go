@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"stopgap.dev/sandbox/internal/cluster/controllers"
+	"stopgap.dev/sandbox/internal/observe/facts"
 	"stopgap.dev/sandbox/internal/protocol"
 )
 
@@ -20,6 +21,7 @@ func ViewsOf(objects []*unstructured.Unstructured, isGiven func(*unstructured.Un
 	obstacles := controllers.Obstacles(objects)
 	for _, o := range objects {
 		view := viewOf(o, isGiven(o))
+		view.CannotHaveStatus = view.IsGiven && view.IsCustom && facts.CannotHaveStatus(o.GroupVersionKind(), objects)
 		view.Obstacle = obstacles[o.GetUID()]
 		if view.IsCustom || view.IsGiven || len(view.OwnerUids) > 0 || len(view.Conditions) > 0 || view.Obstacle != nil {
 			views = append(views, view)
