@@ -62,9 +62,14 @@ void AddFieldFacts(const std::string& path, const Json& value, const ObjectView&
   if (path == "status.observedGeneration" && value == sample.generation()) {
     facts.currency.push_back({"", field + " == object.metadata.generation"});
   } else if (value.is_boolean() || (value.is_string() && IsStateWord(shown, sample))) {
+    // The status may mirror a field of the spec, which a later step can change.
+    const std::string key = path.substr(path.rfind('.') + 1);
+    const Json spec = ParseJson(sample.spec()).value_or(Json());
+    const bool mirrors_spec = spec.contains(key) && spec[key] == value;
     facts.states.push_back(
         {.text = text,
-         .expression = absl::StrCat(field, " == ", PrintJson(value)),
+         .expression =
+             absl::StrCat(field, " == ", mirrors_spec ? "object.spec." + key : PrintJson(value)),
          .repeats_spec = value.is_string() && absl::StrContains(sample.spec(), PrintJson(value))});
   } else if (value.is_number()) {  // A count changes if the sample is scaled.
     facts.values.push_back({text, value > 0 ? field + " > 0" : ""});
@@ -191,6 +196,18 @@ std::optional<Levels> LevelsOf(const Subject& subject, const ClusterView* view,
                 status.currency, sample->generation()};
 }
 
+// Returns whether two levels both name states, but have none in common. Weaker facts would then
+// accept both, such as Running and Failed.
+bool Contradict(const Levels& one, const Levels& other) {
+  if (OnlyRepeatsSpec(one.states) || OnlyRepeatsSpec(other.states)) return false;
+  return absl::c_none_of(one.states, [&](const OutcomeFact& fact) {
+    const auto is_same = [&](const OutcomeFact& another) {
+      return another.expression == fact.expression;
+    };
+    return !fact.repeats_spec && absl::c_any_of(other.states, is_same);
+  });
+}
+
 // Returns the expressions that hold in all runs, but not without the controller.
 std::vector<std::string> ExpressionsAbout(const Subject& subject,
                                           const std::vector<const RunRecord*>& runs,
@@ -200,11 +217,12 @@ std::vector<std::string> ExpressionsAbout(const Subject& subject,
   const bool has_all_steps = unaided && !without_controller.observations.has_blocked_step();
   std::vector<Levels> all;
   for (const RunRecord* run : runs) {
-    std::vector<const ClusterView*> views = ViewsBeforeRecreation(subject, *run);
+    std::vector<const ClusterView*> views =
+        ViewsBeforeRecreation(subject, *run, without_controller);
     views.push_back(ViewBeforeFinalDeletions(*run));
     for (const ClusterView* view : views) {
       std::optional<Levels> levels = LevelsOf(subject, view, *run);
-      if (!levels) return {};
+      if (!levels || (view != views[0] && Contradict(all.back(), *levels))) return {};
       if (has_all_steps && levels->generation > unaided->generation)
         levels->others.push_back(
             {"", absl::StrCat("object.metadata.generation > ", unaided->generation)});
@@ -230,6 +248,14 @@ std::vector<std::string> ExpressionsAbout(const Subject& subject,
   return expressions;
 }
 
+bool HasFinalSpec(const Subject& sample, int32_t step, const RunRecord& run) {
+  const ObjectView* last = ObjectInView(sample, ViewBeforeFinalDeletions(run));
+  return last != nullptr && absl::c_any_of(run.observations.views(), [&](const ClusterView& view) {
+           const ObjectView* object = view.step() == step ? ObjectInView(sample, &view) : nullptr;
+           return object != nullptr && object->spec() == last->spec();
+         });
+}
+
 }  // namespace
 
 std::string DescribeOutcome(const ObjectView& sample, const ClusterView& view,
@@ -245,7 +271,8 @@ std::string DescribeOutcome(const ObjectView& sample, const ClusterView& view,
   return texts.empty() ? "status: " + sample.status() : absl::StrJoin(texts, ", ");
 }
 
-std::vector<const ClusterView*> ViewsBeforeRecreation(const Subject& sample, const RunRecord& run) {
+std::vector<const ClusterView*> ViewsBeforeRecreation(const Subject& sample, const RunRecord& run,
+                                                      const RunRecord& without_controller) {
   const ObjectView* last = ObjectInView(sample, ViewBeforeFinalDeletions(run));
   if (last == nullptr) return {};
   std::vector<const ClusterView*> views;
@@ -255,7 +282,8 @@ std::vector<const ClusterView*> ViewsBeforeRecreation(const Subject& sample, con
     if (object == nullptr || object->uid() == last->uid() || view.follows_deletion()) continue;
     if (object->uid() == predecessor_uid) {
       views.back() = &view;
-    } else if (object->spec() == last->spec()) {
+    } else if (HasFinalSpec(sample, view.step(), run) ||
+               HasFinalSpec(sample, view.step(), without_controller)) {
       predecessor_uid = object->uid();
       views.push_back(&view);
     }

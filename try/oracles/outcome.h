@@ -23,9 +23,10 @@ std::string DescribeOutcome(const protocol::ObjectView& sample, const protocol::
                             const RunRecord& run);
 
 // Returns the last view of each predecessor of a sample: an object with its name that the workload
-// has deleted, and that once had the sample's final spec. The pointers refer to `run`.
-std::vector<const protocol::ClusterView*> ViewsBeforeRecreation(const Subject& sample,
-                                                                const RunRecord& run);
+// has deleted, and that once had the sample's final spec. A controller may write to specs, so those
+// of `without_controller` count too. The pointers refer to `run`.
+std::vector<const protocol::ClusterView*> ViewsBeforeRecreation(
+    const Subject& sample, const RunRecord& run, const RunRecord& without_controller);
 
 // Returns values of `expect` that state the outcome of `samples` before the final deletions and in
 // ViewsBeforeRecreation, or none for a sample that is gone by then. They hold in all `runs`, which

@@ -185,6 +185,8 @@ struct Achievements {
   std::vector<Achievement> expectations = {};
   bool has_verify = false;
   std::set<Subject> succeed_alone = {};  // The samples that bring a true condition of their own.
+  // ViewsBeforeRecreation for each sample.
+  std::map<Subject, std::vector<const ClusterView*>> before_recreation = {};
 };
 
 bool IsMetAfter(int32_t step, const std::string& expectation, const RunRecord& run) {
@@ -221,20 +223,25 @@ Achievements AchievementsOf(const RunRecord& run, const RunRecord& without_contr
   return all;
 }
 
+// A sample that starts afresh says nothing about its predecessor, so Campaign.expect must also have
+// held for the predecessor. Returns an expectation that has not, or null.
+const protocol::InvariantResult* UnmetBeforeRecreation(const Generation& generation,
+                                                       const Achievements& achievements) {
+  const ObjectView& object = *generation.object;
+  if (!absl::c_linear_search(achievements.before_recreation.at(SubjectOf(object)), generation.view))
+    return nullptr;
+  const std::string name = JoinPath({object.kind(), object.namespace_(), object.name()});
+  for (const protocol::InvariantResult& result : generation.view->final_expectations()) {
+    if (!result.holds() && result.object() == name) return &result;
+  }
+  return nullptr;
+}
+
 // An expectation speaks for the steps up to its own. One about the kind of a sample speaks only for
-// the objects of that kind for which it has been false. A sample that starts afresh says
-// nothing about its predecessor, so the expectation must also have held for the predecessor.
+// the objects of that kind for which it has been false.
 bool IsExpected(const Generation& generation, const GivenObjects& samples,
-                const Achievements& achievements, const RunRecord& run) {
-  const auto fails_for_it = [&](const protocol::InvariantResult& result) {
-    const ObjectView& object = *generation.object;
-    return !result.holds() &&
-           result.object() == JoinPath({object.kind(), object.namespace_(), object.name()});
-  };
-  const bool fails_before_recreation =
-      absl::c_linear_search(ViewsBeforeRecreation(SubjectOf(*generation.object), run),
-                            generation.view) &&
-      absl::c_any_of(generation.view->final_expectations(), fails_for_it);
+                const Achievements& achievements) {
+  const bool fails_before_recreation = UnmetBeforeRecreation(generation, achievements) != nullptr;
   return absl::c_any_of(achievements.expectations, [&](const Achievement& met) {
     if (fails_before_recreation && met.step > generation.view->step()) return false;
     const std::string& kind = met.expectation->kind();
@@ -275,12 +282,16 @@ Unproven UnprovenAt(const Generation& generation, bool is_last, const OwnChanges
   } else if (const auto cause = StuckDependentOf(object, *generation.view)) {
     text += "; it " + *cause;
   }
+  text = OneLine(text);
+  if (const auto* unmet = UnmetBeforeRecreation(generation, achievements)) {
+    absl::StrAppend(&text, "; expect '", OneLine(unmet->invariant()),
+                    "' is false before its deletion; if that is right, add an `expect` step there");
+  }
   const bool follows_deletion = generation.view->follows_deletion();
   return {.object = SubjectOf(object),
-          .text = OneLine(text) +
-                  (follows_deletion
-                       ? "; if the deletion should cause that, add an `expect` step after it"
-                       : ""),
+          .text = text + (follows_deletion
+                              ? "; if the deletion should cause that, add an `expect` step after it"
+                              : ""),
           .follows_final_deletion = follows_deletion};
 }
 
@@ -301,7 +312,7 @@ void AddSample(const std::vector<Generation>& generations, const GivenObjects& s
     if (has_condition) success.evidence.insert(SuccessConditionOf(*one.object)->type() + "=True");
     if (has_condition && !changes.statuses.contains(SubjectOf(*one.object)))
       success.may_hold_without_controller = true;
-    if (has_condition || achievements.has_verify || IsExpected(one, samples, achievements, run))
+    if (has_condition || achievements.has_verify || IsExpected(one, samples, achievements))
       continue;
     if (outcomes.insert(DescribeOutcome(*one.object, *one.view, run)).second)
       unproven.push_back(
@@ -320,7 +331,10 @@ Success SuccessOf(const RunRecord& run, const RunRecord& without_controller) {
   const GivenObjects samples =
       TouchedSamples(given, TouchedObjects(given, views, changes), success.untouched);
   std::set<std::string> vacuous;
-  const Achievements achievements = AchievementsOf(run, without_controller, vacuous);
+  Achievements achievements = AchievementsOf(run, without_controller, vacuous);
+  for (const auto& [subject, generations] : samples)
+    achievements.before_recreation[subject] =
+        ViewsBeforeRecreation(subject, run, without_controller);
   if (!achievements.expectations.empty()) success.evidence.insert(kExpectEvidence);
   success.may_hold_without_controller = !achievements.expectations.empty();
   if (achievements.has_verify) success.evidence.insert(kVerifyEvidence);

@@ -214,12 +214,21 @@ RunRecord Recreation(const std::string& old_app, const std::string& old_view,
 }
 
 TEST(SuccessTest, RecreatingASampleHidesNoFailure) {
-  const std::string unmet = "final_expectations {holds: false object: 'App/a'}";
+  const std::string unmet = "final_expectations {invariant: 'runs' holds: false object: 'App/a'}";
   EXPECT_THAT(Missing(Recreation(Status(R"({"phase": "Failed"})"), unmet, "")),
-              ElementsAre("App a began with  status.phase: Failed"));
+              ElementsAre(HasSubstr("Failed; expect 'runs' is false before its deletion")));
   EXPECT_THAT(Missing(Recreation("", "final_expectations {holds: true}", "")), IsEmpty());
   EXPECT_THAT(Missing(Recreation("", unmet + kAchieved, "")), IsEmpty()) << "an `expect` step";
   EXPECT_THAT(Missing(Recreation("spec: 'other'", unmet, "")), IsEmpty()) << "another spec";
+  const RunRecord as_given = RunWith(View(0, App("")) + View(2, App("")));
+  EXPECT_FALSE(SuccessOf(Recreation("spec: 'id 1'", unmet, "spec: 'id 2'"), as_given).IsProven())
+      << "only the controller has made the specs differ";
+}
+
+TEST(OutcomeTest, ContradictingStatesCannotBeConfirmed) {
+  const RunRecord run = Recreation(Status(R"({"phase": "Failed", "size": 1})"), "",
+                                   Status(R"({"phase": "Running", "size": 1})"));
+  EXPECT_THAT(ExpectationsOf({ObjectNamed("App", "", "a")}, {&run}), IsEmpty());
 }
 
 TEST(OutcomeTest, ExpectsOnlyWhatAlsoHoldsBeforeARecreation) {
@@ -269,7 +278,7 @@ TEST(OutcomeTest, WithoutWordsItExpectsOtherValuesAndChildren) {
 TEST(OutcomeTest, AWordOfTheSpecIsNotEnough) {
   EXPECT_THAT(
       Proposed({App(R"(spec: '{"mode": "fast"}')" + Status(R"({"mode": "fast", "up": 3})"))}),
-      ElementsAre(R"(App: object.status.mode == "fast")", "App: object.status.up > 0"));
+      ElementsAre("App: object.status.mode == object.spec.mode", "App: object.status.up > 0"));
 }
 
 TEST(OutcomeTest, AWordHidesNoMessage) {
