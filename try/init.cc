@@ -379,6 +379,11 @@ absl::StatusOr<int> RunInit(const InitOptions& options) {
   }
   if (std::error_code error; !options.force && std::filesystem::exists(kDefaultFile, error))
     return base::UsageError(kDefaultFile, " exists; pass --force to replace it");
+  const bool lacks_program =
+      !options.command.empty() &&
+      (options.command[0].empty() || absl::StrContains(options.command[0], '='));
+  if (lacks_program)
+    return base::UsageError("expected a program after --, got \"", options.command[0], "\"");
   RETURN_IF_ERROR(base::CheckWritableFile(kDefaultFile));
   const base::TempDirectory scratch;
   if (scratch.name().empty())

@@ -389,6 +389,7 @@ class InitTest(ProjectTestCase):
         for given, build, command in (
                 ("go run -tags=a ./x serve", "go build -o bin/manager -tags=a ./x",
                  "bin/manager serve"),
+                ("go run a.go b.go", "go build -o bin/manager a.go b.go", "bin/manager"),
                 ("cargo run --bin x", "cargo build --release --bin x", "target/release/x"),
                 ("kopf run main.py", None, "kopf run main.py")):
             config, _ = self.init(KUBEBUILDER, "--", *given.split())
@@ -404,16 +405,18 @@ class InitTest(ProjectTestCase):
             "apply": ["map.yaml", "two.yaml"],
             "steps": [{"delete": "Task.example.dev/backup"}, {"apply": "two.yaml"}]})
 
-    def test_a_bad_sample_changes_no_file(self):
+    def test_a_bad_argument_changes_no_file(self):
         self.write({**KUBEBUILDER, "stopgap.yaml": GOOD, "empty": "", "values.yaml": "a: 1"})
         for sample in ("absent.yaml", "empty", "values.yaml", "config"):
             self.assertIn(sample, self.stopgap(2, "init", "--force", sample))
+        self.assertIn("expected a program", self.stopgap(2, "init", "--force", "--", "A=b", "c"))
         self.assertEqual(self.read(), GOOD)
 
     def test_only_a_scale_subresource_is_scaled(self):
         for path, spec, sizes in ((None, "{replicas: 3}", []), (".spec.size", "{size: 3}", [2, 3]),
-                                  (".spec.size", "{}", [2, 1, 2])):
-            crd = yaml.safe_load(CRD)
+                                  (".spec.size", "{}", [2, 1, 2]),
+                                  (".spec.size", "{size: 2}", [3, 2, 3])):
+            crd = yaml.safe_load(re.sub("( *)command:", r"\1size: {minimum: 2}\n\g<0>", CRD))
             crd["spec"]["versions"][0]["subresources"]["scale"] = {"specReplicasPath": path}
             config, _ = self.init({"all.yaml": yaml.safe_dump(crd) + "---\n" + OPERATOR,
                                    "s.yaml": TASK.replace("{command: save}", spec)}, "s.yaml")

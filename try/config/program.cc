@@ -254,10 +254,11 @@ std::string SplitOffBuild(Words& command) {
   const auto options = command.begin() + 2;
   Words build;
   if (command[0] == "go") {
-    const auto package = std::find_if(options, command.end(), [](const std::string& word) {
+    auto package = std::find_if(options, command.end(), [](const std::string& word) {
       return !word.starts_with('-') && Mentions(word, {".", "/"});
     });
     if (package == command.end()) return "";
+    while (package + 1 != command.end() && package[1].ends_with(".go")) ++package;
     build = {"go", "build", "-o", "bin/manager"};
     build.insert(build.end(), options, package + 1);
     *command.erase(command.begin(), package) = "bin/manager";

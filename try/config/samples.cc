@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -196,7 +197,8 @@ const Yaml& ObjectUnderTest(const std::vector<Yaml>& objects) {
       return &other != &object && IsCustomResource(other) &&
              absl::StrContains(CompactJson(At(other, {"spec"})), name);
     };
-    return std::pair(!IsCustomResource(object), absl::c_any_of(objects, refers_to_it));
+    return std::tuple(!IsCustomResource(object), At(object, {"kind"}) == "Namespace",
+                      absl::c_any_of(objects, refers_to_it));
   };
   return *std::ranges::min_element(objects, {}, rank);
 }
@@ -209,8 +211,8 @@ std::string ReferenceTo(const Yaml& object) {
                       name_space.empty() ? "" : "/", TextAt(object, {"metadata", "name"}));
 }
 
-// Returns the merge patches that scale down and up again, after scaling up first if there is at
-// most one replica. Returns none without a scale subresource.
+// Returns the merge patches that scale down and up again, after scaling up first if the sample has
+// one replica or the least that its schema allows. Returns none without a scale subresource.
 std::vector<std::string> ScalePatches(const Yaml& object, const std::vector<Yaml>& crds) {
   const Yaml* version = VersionOf(object, crds);
   if (version == nullptr) return {};
@@ -229,7 +231,7 @@ std::vector<std::string> ScalePatches(const Yaml& object, const std::vector<Yaml
   const auto patch = [&](int64_t replicas) {
     return absl::StrCat(opening, replicas, std::string(keys.size(), '}'));
   };
-  if (count > 1) return {patch(count - 1), patch(count)};
+  if (count > 1 && At(*schema, {"minimum"}) != count) return {patch(count - 1), patch(count)};
   // A schema may allow only 0 and 1.
   if (At(*schema, {"maximum"}) == count) return {patch(0), patch(count)};
   return {patch(count + 1), patch(count), patch(count + 1)};

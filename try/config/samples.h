@@ -13,7 +13,7 @@ namespace try_::config {
 struct Sample {
   std::string file;
   // The object under test: the file's first custom resource that no other one in the file refers
-  // to. Without a custom resource, it is the first object.
+  // to. Without a custom resource, it is the first object that is no Namespace.
   Yaml object;
   std::vector<std::string> needs = {};    // Other files, with the objects that it refers to.
   std::vector<std::string> missing = {};  // The names of such objects that no file or bundle has.
