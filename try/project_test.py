@@ -686,6 +686,8 @@ class ReplayTest(ProjectTestCase):
         self.write_hostile("real_time: true")
         self.assertIn("uses real time", self.stopgap(2, "replay", "hostile"))
         self.assertEqual(self.read(".opened"), "")
+        self.assertEqual(self.on_terminal("y\n", "replay", "hostile"), 1)
+        self.assertIn('"realTime":true', self.read(".opened"))
         self.assertIn("real-time: true", self.stopgap(1, "replay", "hostile", "--trust"))
         self.write({"stopgap.yaml": self.BUGGY + "real-time: true"})
         self.stopgap(1, "replay", "hostile")

@@ -160,12 +160,16 @@ absl::Status AddScheduleToProject(const WrittenSchedule& source, const Project& 
   ASSIGN_OR_RETURN(const ScheduleFile parsed,
                    ParseUntrustedSchedule(source.text, source.file, EnvironmentOf(local->campaign),
                                           IsTakenFromSchedule));
-  if (source.schedule.campaign().real_time() && !local->campaign.real_time()) {
+  const bool adds_real_time =
+      source.schedule.campaign().real_time() && !local->campaign.real_time();
+  if (adds_real_time &&
+      !Ask("The schedule uses real time, which isolates the controller less. Allow that?")) {
     return base::UsageError(source.file,
                             ": uses real time, which isolates the controller less; set `real-time: "
                             "true` in the project file, or read the schedule and pass --trust");
   }
   config::Workload own = *local;
+  if (adds_real_time) own.campaign.set_real_time(true);
   RemoveKnownBugs(own.campaign);
   TakeFaultsAndChecks(parsed.settings.campaign, own.campaign);
   const Texts keys = DifferingKeys(source.schedule.campaign(), own.campaign);
