@@ -137,8 +137,8 @@ std::string CoverageLine(const CampaignReport& campaign) {
     return absl::StrCat(covered, " of ", Plural(figures.size(), noun));
   };
   return absl::StrCat("covered: ", share(campaign.call_sites(), "call site"), ", ",
-                      share(campaign.steps(), "step"), ", ", share(campaign.fault_kinds(), "kind"),
-                      " of fault");
+                      share(campaign.steps(), "step"), ", ",
+                      share(campaign.fault_kinds(), "applicable kind"), " of fault");
 }
 
 std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options) {

@@ -29,8 +29,8 @@ struct NoticeOptions {
 // Returns the lines that qualify a verdict, such as "untested: ..." or "note: ...".
 std::vector<std::string> NoticesOf(const Result& result, NoticeOptions options = {});
 
-// Returns "covered: 9 of 14 call sites, 3 of 3 steps, 21 of 21 kinds of fault" for a campaign of
-// `try` that has --max-runs or untested faults. Otherwise returns "".
+// Returns "covered: 9 of 14 call sites, 3 of 3 steps, 21 of 21 applicable kinds of fault" for a
+// campaign of `try` that has --max-runs or untested faults. Otherwise returns "".
 std::string CoverageLine(const CampaignReport& campaign);
 
 // Returns the figures as a list: "7 writes, 20 runs".
