@@ -20,7 +20,8 @@ using enum Difference::Kind;
 // What the runs of a history have observed.
 struct HarmContext {
   Texts custom_kinds;
-  Texts unmet;  // The expectations.
+  Texts unmet;          // The expectations.
+  Texts unmet_earlier;  // Those of the campaign that are false after any step but a deletion.
 };
 
 HarmContext HarmContextOf(const History& history) {
@@ -34,6 +35,9 @@ HarmContext HarmContextOf(const History& history) {
       if (segment.crashed) continue;
       for (const protocol::InvariantResult& one : view.unmet())
         context.unmet.insert(one.invariant());
+      for (const protocol::InvariantResult& one : view.final_expectations()) {
+        if (!one.holds() && !view.follows_deletion()) context.unmet_earlier.insert(one.invariant());
+      }
     }
   }
   return context;
@@ -72,11 +76,14 @@ Harm HarmOf(const Difference& one, const HarmContext& context) {
   if (OracleOf(one) != OracleKind::kState) return Harm::kOther;
   const bool is_own_status =
       one.kind == kField && IsInStatus(one) && context.custom_kinds.contains(one.object.kind);
-  const bool is_expected =
-      absl::c_any_of(context.unmet, [&](const std::string& text) { return IsNamedIn(text, one); });
+  const auto names_it = [&](const std::string& text) { return IsNamedIn(text, one); };
+  const bool is_expected = absl::c_any_of(context.unmet, names_it);
   const bool is_condition = is_own_status && IsWithin(one.field, "status.conditions");
   if (is_condition && (is_expected || IsSuccessCondition(one.field))) return Harm::kUnmetCondition;
   if (is_expected) return Harm::kUnmetEvidence;
+  if (one.kind == kExtra && context.custom_kinds.contains(one.object.kind))
+    return Harm::kExtraResource;
+  if (is_own_status && absl::c_any_of(context.unmet_earlier, names_it)) return Harm::kUnmetEarlier;
   if (one.object == ExternalState()) return Harm::kExternalState;
   return is_own_status ? Harm::kOwnStatus : Harm::kOther;
 }

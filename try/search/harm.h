@@ -19,6 +19,9 @@ enum class Harm : uint8_t {
   kUnmetCondition,      // In a condition that states success, or that an unmet `expect` names.
   kUnmetEvidence,       // In anything else that an unmet `expect` names.
   kStuck,               // The controller or a deletion does not proceed.
+  kExtraResource,       // A surplus custom resource.
+  kUnmetEarlier,  // In a status that `expect` names, before a later step such as a recreation heals
+                  // it.
   kExternalState,
   kOwnStatus,  // In the status of a custom resource.
   kOther,

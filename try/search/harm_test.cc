@@ -28,6 +28,10 @@ TEST(HarmTest, TheTitleIsTheGravestDifference) {
   EXPECT_EQ(title(), "Missing Service a");
   all.insert(all.end(), {in_status("App", "note"), in_status("App", "run.state")});
   EXPECT_EQ(title(), "App a: status.note is FAILED instead of COMPLETED");
+  view.add_final_expectations()->set_invariant("App: object.status.run.state == 'COMPLETED'");
+  EXPECT_EQ(title(), "App a: status.run.state is FAILED instead of COMPLETED");
+  all.push_back({.kind = Difference::Kind::kExtra, .object = ObjectNamed("App", "", "b")});
+  EXPECT_EQ(title(), "Extra App b");
   view.add_unmet()->set_invariant("App: object.status.run.state == 'COMPLETED'");
   EXPECT_EQ(title(), "App a: status.run.state is FAILED instead of COMPLETED");
   view.add_unmet()->set_invariant("App: object.status.conditions.exists(c, c.type == 'Synced')");
