@@ -206,7 +206,9 @@ std::string FirstNewError(const History& history, const RunRecord& reference) {
                           [&](const auto& usual) { return usual.pattern() == error.pattern(); });
       if (is_new && (first == nullptr || error.number() < first->number())) first = &error;
     }
-    if (first != nullptr) return first->first().text();
+    if (first == nullptr) continue;
+    // The rest of a structured line would crowd out the error itself.
+    return first->first().cause().empty() ? first->first().text() : first->first().cause();
   }
   return "";
 }

@@ -229,7 +229,8 @@ class FakeRun {
         LoggedError& error = *observed.add_logged_errors();
         error.set_number(1);
         error.set_pattern(1);
-        error.mutable_first()->set_text("ERROR \033[2Kleaked");
+        error.mutable_first()->set_text("a structured line");
+        error.mutable_first()->set_cause("ERROR \033[2Kleaked");
       }
     }
     ended.set_fault_fired(HasFired());
