@@ -991,6 +991,13 @@ class VerifiedInitTest(RealTestCase):
         self.assertIn("skipped ValidatingWebhookConfiguration/v: no process",
                       self.stopgap(0, "check"))
 
+    def test_a_resource_that_cannot_have_a_status_needs_no_evidence(self):
+        crd = yaml.safe_load(CRD.replace("Task", "Zone").replace("task", "zone"))
+        del crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["status"]
+        self.write({"crd.yaml": CRD + "---\n" + yaml.safe_dump(crd), "task.yaml": TASK,
+                    "zone.yaml": TASK.replace("Task", "Zone").replace("backup", "east")})
+        self.stopgap(0, "init", "task.yaml", "zone.yaml", "--", CONTROLLERS, "random-name")
+
     def test_names_the_stub_that_a_sample_may_need(self):
         self.write({"crd.yaml": CRD, "task.yaml": TASK, "start": """
             kubectl create -n default service clusterip web --tcp=80

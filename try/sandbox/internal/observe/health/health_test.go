@@ -187,7 +187,7 @@ func TestViewsOfObjects(t *testing.T) {
 		if err := yaml.Unmarshal([]byte("{"+object+"}"), o); err != nil {
 			t.Fatalf("%s: %v", object, err)
 		}
-		expectMessage(t, object, &protocol.ClusterView{Objects: ViewsOf([]*unstructured.Unstructured{o}, isGiven)}, want)
+		expectMessage(t, object, &protocol.ClusterView{Objects: ViewsOf([]*unstructured.Unstructured{o}, nil, isGiven)}, want)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,12 +17,12 @@ import (
 )
 
 // ViewsOf returns the value of protocol.ClusterView.Objects for all objects of a cluster, in their
-// order.
-func ViewsOf(objects []*unstructured.Unstructured, isGiven func(*unstructured.Unstructured) bool) (views []*protocol.ObjectView) {
+// order. The hidden objects only supply further CRDs.
+func ViewsOf(objects, hidden []*unstructured.Unstructured, isGiven func(*unstructured.Unstructured) bool) (views []*protocol.ObjectView) {
 	obstacles := controllers.Obstacles(objects)
 	for _, o := range objects {
 		view := viewOf(o, isGiven(o))
-		view.CannotHaveStatus = view.IsGiven && view.IsCustom && facts.CannotHaveStatus(o.GroupVersionKind(), objects)
+		view.CannotHaveStatus = view.IsGiven && view.IsCustom && facts.CannotHaveStatus(o.GroupVersionKind(), slices.Concat(objects, hidden))
 		view.Obstacle = obstacles[o.GetUID()]
 		if view.IsCustom || view.IsGiven || len(view.OwnerUids) > 0 || len(view.Conditions) > 0 || view.Obstacle != nil {
 			views = append(views, view)

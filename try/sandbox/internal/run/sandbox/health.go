@@ -28,7 +28,7 @@ func (r *run) view() *protocol.ClusterView {
 	view := &protocol.ClusterView{
 		Step:            r.state.StepsDone,
 		FollowsDeletion: s.workload.IsDeletion(step),
-		Objects:         health.ViewsOf(s.snapshots.Objects(), s.given.Has),
+		Objects:         health.ViewsOf(s.snapshots.Objects(), s.snapshots.Hidden(), s.given.Has),
 		BlockedWrite:    r.errors.BlockedWrite(),
 		PodGroups:       controllers.PodGroups(s.snapshots.Objects()),
 		Services:        controllers.Services(s.snapshots.Objects()),
