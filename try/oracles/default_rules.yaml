@@ -164,6 +164,12 @@ rules:
       when: [other-path]
     action: ignore
     reason: It depends on the path to this state.
+  - match: {check: [kept], when: [early-deletion], object: [Secret, external]}
+    action: fail
+    reason: A new resource must not inherit the credentials or the records of a deleted one.
+  - match: {check: [kept], when: [early-deletion]}
+    action: warn
+    reason: A resource that is created again may adopt a child that is not yet collected.
   - match:
       check: [extra]
       fault: [{kind: [upgrade]}]
