@@ -188,7 +188,11 @@ struct Attempt {
 
 // Returns the value of Attempt::stub for a run that does not show success.
 std::string MissingStubOf(const RunRecord& run, const Snapshot& end) {
-  if (run.observations.application_refused())
+  const auto is_in_cluster = [](const std::string& host) {
+    return absl::StrContains(host + ".", ".svc.");
+  };
+  if (run.observations.application_refused() ||
+      absl::c_any_of(run.observations.unreachable(), is_in_cluster))
     return "`images` or `app-stub`, because the controller calls a Pod or a Service";
   if (absl::c_any_of(run.writes, [](const WriteRecord& write) { return write.verb() == "exec"; }))
     return "`exec-stub`, because the controller runs commands in Pods";

@@ -999,12 +999,14 @@ class VerifiedInitTest(RealTestCase):
         self.stopgap(0, "init", "task.yaml", "zone.yaml", "--", CONTROLLERS, "random-name")
 
     def test_names_the_stub_that_a_sample_may_need(self):
-        self.write({"crd.yaml": CRD, "task.yaml": TASK, "start": """
-            kubectl create -n default service clusterip web --tcp=80
-            curl -s "$(kubectl get -n default service web -o 'jsonpath={.spec.clusterIP}')"
-            exec sleep 1000000"""})
-        self.assertIn("# Uncertain: it may need `images` or `app-stub`",
-                      self.stopgap(3, "init", "--", "sh", "start"))
+        for host in ("$(kubectl get -n default service web -o 'jsonpath={.spec.clusterIP}')",
+                     "web.default.svc.cluster.local"):
+            self.write({"crd.yaml": CRD, "task.yaml": TASK, "start": f"""
+                kubectl create -n default service clusterip web --tcp=80
+                curl -s "{host}"
+                exec sleep 1000000"""})
+            self.assertIn("# Uncertain: it may need `images` or `app-stub`",
+                          self.stopgap(3, "init", "--force", "--", "sh", "start"))
 
     def test_a_cluster_scoped_sample_may_name_a_namespace(self):
         self.write({"crd.yaml": CRD.replace("Namespaced", "Cluster"), "stopgap.yaml": """
