@@ -782,7 +782,7 @@ class NightlyTest(ScriptTestCase):
         # The stage `stacks` would download six releases of Go, into the last argument but one.
         self.add_fake("python3", 'mkdir -p "${@: -2:1}"/go/{bin,pkg/tool}\n')
         for name in ("stopgap", "tools/build", "tools/test", "tools/go", "tools/mutants.py",
-                     "tools/harmless.py",
+                     "tools/harmless.py", "tools/fuzz_readers",
                      "tools/mutation_score.py", "tools/same_bytes", "try/cases/cases_test.py",
                      "tools/job_test.py", "try/project_test.py", "tools/tidy.py",
                      "tools/tidy_test.py", "tools/fresh_debian", "try/versions_test.py",
