@@ -167,9 +167,9 @@ rules:
   - match: {check: [kept], when: [early-deletion], object: [Secret, external]}
     action: fail
     reason: A new resource must not inherit the credentials or the records of a deleted one.
-  - match: {check: [kept], when: [early-deletion]}
+  - match: {check: [kept, rolled], when: [early-deletion]}
     action: warn
-    reason: A resource that is created again may adopt a child that is not yet collected.
+    reason: A resource that is created again may adopt and update a child that is not yet collected.
   - match:
       check: [extra]
       fault: [{kind: [upgrade]}]

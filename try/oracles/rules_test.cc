@@ -73,6 +73,7 @@ std::vector<RuleExample> RuleExamples() {
       {kFail, kKept, "PersistentVolumeClaim", "", {kOtherPath, kEarlyDeletion}, "early-step"},
       {kFail, kKept, "Secret", "", {kEarlyDeletion}, "early-step"},
       {kWarn, kKept, "Deployment", "", {kEarlyDeletion}, "early-step"},
+      {kWarn, kRolled, "Deployment", "", {kEarlyDeletion}, "early-step"},
       {kFail, kKept, "Deployment", "", {}, "early-step"},
       {kWarn, kKept, "PersistentVolumeClaim", "", {kOtherPath}, "early-step"},
       {kFail, kField, "StatefulSet", "spec.replicas", {kOtherPath, kEstablished}, "early-step"},
