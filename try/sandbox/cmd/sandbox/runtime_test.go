@@ -90,7 +90,8 @@ func TestKernelSettingsAreReadOnly(t *testing.T) {
 		test -w /proc/sys/$name && echo writable $name || echo read-only $name
 	done; sleep infinity`
 	for _, realTime := range []bool{false, true} {
-		c := reused(t)
+		c := launch(t) // a sandbox cannot change its clock
+		defer c.close()
 		c.open(t, &protocol.OpenRequest{Campaign: &protocol.Campaign{RealTime: &realTime, RealHorizon: new("1s")}})
 		expect(t, c.run(t, c.start, nil, "bash", "-c", hello+script).ended.GetOutput(),
 			[]string{"read-only vm/max_map_count", "read-only net/ipv4/ip_forward"})
