@@ -113,7 +113,9 @@ Differences Completed(Differences all, const Stage& expected, const Stage& stage
   for (Difference& one : all) {
     one.step = stage.last;
     if (stage.before->Find(one.object) != nullptr) one.when.insert(Qualifier::kEstablished);
-    if (stage.after_early_deletion) one.when.insert(Qualifier::kEarlyDeletion);
+    const bool overtakes_deletion = stage.is_coalesced() && stage.last_deletion >= stage.first;
+    if (stage.after_early_deletion || overtakes_deletion)
+      one.when.insert(Qualifier::kEarlyDeletion);
     for (const Snapshot* snapshot : {stage.before, expected.state, stage.state}) {
       const Object* object = snapshot->Find(one.object);
       if (object == nullptr) continue;

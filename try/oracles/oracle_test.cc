@@ -742,6 +742,23 @@ TEST_F(OracleTest, EarlyDeletionMustRemoveEntriesIfTheReferenceDoes) {
   EXPECT_EQ(ErrorsAfterSkipping(one), Kinds());
 }
 
+TEST_F(OracleTest, AnEarlyRecreationMayAdoptAChildWithoutData) {
+  edit_ = [](RunRecord& run) {  // The last two writes are the user's deletion and creation.
+    for (int step = 0; step < 2 && run.writes.size() == 3; ++step) {
+      WriteRecord& write = run.writes[step + 1];
+      write.set_by(WriteRecord::USER);
+      write.set_verb(step == 0 ? "delete" : "apply");
+      write.set_step(step);
+    }
+  };
+  for (const std::string kind : {"Deployment", "Secret"}) {
+    const State old = {Make(kind)}, none, fresh = {Make(kind, "", 2)};
+    Learn({{old}, {none}, {fresh}});
+    alternative_ = {{old}, {}, {none, fresh}};
+    EXPECT_EQ(Errors({{old}, {}, {old, old}}), kind == "Secret" ? Kinds{kKept} : Kinds()) << kind;
+  }
+}
+
 TEST_F(OracleTest, CleanUpgradeMustDoWhatBothVersionsDo) {
   const State one = {Make("App", "'spec':{'v':1}")}, two = {Make("App", "'spec':{'v':2}")};
   Learn(old_ = {{one}, {two}});

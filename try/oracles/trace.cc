@@ -191,6 +191,7 @@ Trace Tracer::TraceOf(const History& history) {
       const bool by_user = write.by() == WriteRecord::USER;
       Stage& stage = OpenStage(write.step() + (by_user ? 1 : 0), trace);
       if (by_user) {
+        if (write.verb() == "delete") stage.last_deletion = stage.last;
         stage.after_early_deletion |= write.verb() == "delete" && stage.is_coalesced();
         changed_ms = write.ms();
         longest_ms = 0;

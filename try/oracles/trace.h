@@ -63,6 +63,7 @@ struct Stage {
   const protocol::ClusterView* view = nullptr;  // That of `converged`, if the run has reported it.
   const Snapshot* stalled = nullptr;  // The state that lasted longest before `converged`, if any.
   int64_t delay_ms = 0;               // See protocol::Converged.
+  int64_t last_deletion = -1;         // The last step so far in which the user deletes an object.
   bool after_early_deletion = false;  // By the user, here or in an earlier stage.
   std::map<Effect, Tally> effects = {};
 
