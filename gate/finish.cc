@@ -90,6 +90,10 @@ reports::Result WithHtmlDetails(reports::Result result) {
 
 int FinishGate(const FinishOptions& options, reports::GateReport report) {
   reports::Total(report);
+  // A search that a limit has cut short cannot pass, and its gaps in coverage mean nothing.
+  for (const reports::ScenarioReport& scenario : report.scenarios()) {
+    if (reports::IsIncomplete(scenario, report)) report.set_whole(false);
+  }
   if (report.whole()) {
     CheckFullRun(report);
   } else {

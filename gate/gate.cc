@@ -163,7 +163,7 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   report.set_quick(options.quick);
   report.set_no_journal(options.no_journal || options.swarm);
   report.set_filtered(IsFiltered(options));
-  report.set_whole(names.empty() && options.timeout == absl::InfiniteDuration() &&
+  report.set_whole(names.empty() &&
                    (flags.empty() || flags == "--no-memo" || flags == "--no-journal"));
   request.observe_table = report.whole();
   if (options.fail_fast) {

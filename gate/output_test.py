@@ -109,6 +109,11 @@ class OutputTest(unittest.TestCase):
         self.assertIn("verdict: undecided; 2 of 2 scenarios not started within the time limit; "
                       "1 regression not replayed", self.stopgap(3, "gate --timeout 0s", self.root))
 
+    def test_a_time_limit_that_is_not_reached_turns_no_check_off(self):
+        # The two scenarios of the small checkout do not reach every rule.
+        self.assertEqual(self.stopgap(1, "gate --timeout 1h", self.root),
+                         self.stopgap(1, "gate", self.root))
+
     def test_quick_counts_the_regressions_that_it_leaves_out(self):
         self.plant_regression()
         self.assertRegex(self.stopgap(0, "gate --quick", self.root), "skipped: .*; 2 regressions;")
