@@ -67,8 +67,9 @@ std::vector<PlaceReport> PlacesOf(const Events& events, int at) {
     const bool has_failed = !events[before].response().empty();
     if (!(has_failed || IsSignificant(events[before])) || events[before].source().empty()) continue;
     places.push_back(PlaceOf(events[before]));
-    places.back().set_what(absl::StrCat("before that it ", places.back().what(),
-                                        has_failed ? ", and goes on after the error" : ""));
+    std::string what = "before that it " + places.back().what();
+    if (has_failed) absl::StrAppend(&what, ", and gets an error (", events[before].response(), ")");
+    places.back().set_what(what);
     break;
   }
   return places;
