@@ -335,6 +335,13 @@ TEST_F(SearchResultTest, VerdictStatesAPrefixAndNondeterminism) {
   EXPECT_THAT(result_.headline(), testing::MatchesRegex("no bugs; the first 5 of [0-9]+ runs"));
 }
 
+TEST_F(SearchResultTest, ACampaignThatEndsEarlyDoesNotClaimAllItsRuns) {
+  options_.runs_max = 5;
+  options_.is_out_of_time = [] { return true; };
+  Run("good");
+  EXPECT_THAT(result_.headline(), HasSubstr("; at most 5 of "));
+}
+
 TEST_F(SearchResultTest, ALimitedCampaignSaysWhatItCovered) {
   Run("good");
   EXPECT_THAT(text_, testing::Not(HasSubstr("covered:")));

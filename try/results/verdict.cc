@@ -98,8 +98,10 @@ void SummarizeTriggers(const Result& result, reports::CauseReport& finding) {
       combined[0], more == 0 ? "" : absl::StrCat(", or ", more, " more with several faults")));
 }
 
-std::string SelectionText(const reports::CampaignReport& campaign) {
-  return absl::StrCat("the first ", campaign.selected_runs(), " of ",
+std::string SelectionText(const Result& result) {
+  const CampaignReport& campaign = result.campaign();
+  const bool has_ended_early = !result.incomplete().empty();
+  return absl::StrCat(has_ended_early ? "at most " : "the first ", campaign.selected_runs(), " of ",
                       Plural(campaign.planned_runs(), "run"));
 }
 
@@ -145,7 +147,7 @@ void AddRuleCounts(const Result& result, Remarks& remarks) {
 Remarks RemarksOn(const Result& result) {
   const CampaignReport& campaign = result.campaign();
   Remarks remarks;
-  if (campaign.planned_runs() > 0) remarks.push_back(SelectionText(campaign));
+  if (campaign.planned_runs() > 0) remarks.push_back(SelectionText(result));
   remarks.insert(remarks.end(), campaign.limits().begin(), campaign.limits().end());
   if (!result.warnings().empty()) remarks.push_back(Plural(result.warnings_size(), "warning"));
   if (!campaign.untested().empty())
@@ -336,7 +338,7 @@ Result CombineWorkloads(const std::vector<Result>& workloads,
   all.mutable_campaign()->set_selected_runs(selected);
   all.mutable_campaign()->set_planned_runs(planned);
   Remarks remarks;
-  if (planned > 0) remarks.push_back(SelectionText(all.campaign()));
+  if (planned > 0) remarks.push_back(SelectionText(all));
   AddRuleCounts(all, remarks);
   SetConclusion(ConclusionOf(workloads, all), remarks, all);
   return all;
