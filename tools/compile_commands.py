@@ -63,8 +63,9 @@ def units_of(actions, outputs):
 def units():
     """Builds the generated files, and returns every Unit of the tree."""
     subprocess.run([TREE / "tools/install", "full-test"], check=True)
+    targets = "//... + //cli/fuzz:readers"  # The wildcard omits a target with the tag `manual`.
     graph = json.loads(bazel("aquery", "--output=jsonproto", "--include_artifacts=false",
-                             "mnemonic(CppCompile, //...)"))
+                             f"mnemonic(CppCompile, {targets})"))
     bazel("build", "--output_groups=compilation_prerequisites_INTERNAL_",
           *{target["label"] for target in graph["targets"]})
     return units_of(graph["actions"], bazel("info", "output_path").strip())
