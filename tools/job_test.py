@@ -128,8 +128,8 @@ class JobTest(unittest.TestCase):
             (cls.work / "config" / directory).mkdir(parents=True)
             shutil.copy(TREE / "examples/controllers" / file, cls.work / "config" / directory)
         (cls.work / "bin").mkdir()
-        write_script(cls.work / "bin/manager",
-                     f"'{STATE}/example-controllers' random-name --with-bug")
+        shutil.copy(STATE / "example-controllers", cls.work / "bin")  # The sandbox hides STATE.
+        write_script(cls.work / "bin/manager", "bin/example-controllers random-name --with-bug")
         write_script(cls.work / "stopgap", f"'{STOPGAP}' \"$@\"")
         subprocess.run([STOPGAP, *"try --crds config/crd --apply config/samples --json single.json "
                         "-- bin/manager".split()], cwd=cls.work, check=False)
