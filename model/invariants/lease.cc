@@ -290,15 +290,15 @@ bool MayStart(const api::Job& job) {
 
 // Returns `job` as the pass read it before a pause, or else `job` itself. A user can resume a
 // suspended Job at any time after that read, and no order of reads can detect it.
-const api::Job& AsRead(const api::Job& job, const CheckContext& context) {
+const api::Job* AsRead(const api::Job* job, const CheckContext& context) {
   const sim::PausedPass* paused = context.process().work[context.trace.id.work].paused.get();
-  const api::Job* latest = &job;
+  const api::Job* latest = job;
   if (paused == nullptr) return job;
   for (const api::Response& response : paused->responses) {
     const auto* read = dynamic_cast<const api::Job*>(response.stored.object.get());
-    if (read != nullptr && read->metadata().uid() == job.metadata().uid()) latest = read;
+    if (read != nullptr && read->metadata().uid() == job->metadata().uid()) latest = read;
   }
-  return *latest;
+  return latest;
 }
 
 // The limit on compared takeovers per scenario. They differ little from each other.
@@ -389,7 +389,7 @@ bool MayStillRead(const CheckContext& context, const std::string& job_name,
                                 : uid == job_uid;
     if (!is_its_job) job = nullptr;
   }
-  if (job != nullptr && MayStart(*job) && MayStart(AsRead(*job, context))) return true;
+  if (job != nullptr && MayStart(*job) && MayStart(*AsRead(job, context))) return true;
   const auto pods = PodsOf(context.world, job == nullptr ? job_uid : job->metadata().uid());
   return std::any_of(pods.begin(), pods.end(), [&](const api::Pod* pod) {
     return !HasStopped(*pod) && !IsOverByItsClock(*pod, context.world.now_ms);

@@ -56,8 +56,9 @@ int64_t CountInLineage(Effect::Type type, const Lineage& lineage, const Stage& s
 }
 
 // Returns the Job of a Pod, or else the Pod itself.
-const Life& WorkOf(const Life& pod, const PodHistory& run) {
-  return !pod.owners.empty() && pod.owners[0]->kind == "Job" ? run.LifeOf(*pod.owners[0]) : pod;
+const Life* WorkOf(const Life* pod, const PodHistory& run) {
+  const bool has_job = !pod->owners.empty() && pod->owners[0]->kind == "Job";
+  return has_job ? &run.LifeOf(*pod->owners[0]) : pod;
 }
 
 // Returns how often work with a Pod like `example` has succeeded up to the end of `step`.
@@ -65,7 +66,7 @@ int64_t CompletionsLike(const Life& example, int64_t step, const PodHistory& run
   Texts uids;
   for (const Life& pod : run.lives()) {
     if (pod.lineage != example.lineage || run.states()[pod.created]->steps_done > step) continue;
-    const Life& work = WorkOf(pod, run);
+    const Life& work = *WorkOf(&pod, run);
     if (work.HasSucceeded() && HaveSameContent(*pod.last, *example.last))
       uids.insert(work.last->uid);
   }
@@ -277,7 +278,7 @@ Differences Repair::RepeatedBySuccessors() const {
   Differences differences;
   for (const Life& pod : run_.lives()) {
     if (pod.last->kind != "Pod" || !pod.HasSucceeded()) continue;
-    const Effect start = {Effect::Type::kJob, WorkOf(pod, run_).family};
+    const Effect start = {Effect::Type::kJob, WorkOf(&pod, run_)->family};
     if (stage_.Count(start).all == 0 || expected_.Count(start).all > 0) continue;
     const int64_t allowed = CompletionsLike(pod, stage_.last, usual_),
                   count = CompletionsLike(pod, stage_.last, run_);
