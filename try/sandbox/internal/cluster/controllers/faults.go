@@ -78,6 +78,8 @@ func giveUpNode(w *state) *Act {
 		switch {
 		case isTrue(pod, "Ready"): // the containers keep their last status, which is ready
 			return w.patchStatus(pod, fields{"conditions": w.conditions(list(pod.status, "conditions"), "Ready", "False", "", "")})
+		case isFenced && len(pod.finalizers()) > 0 && !ended(pod): // as in stopPod
+			return w.patchStatus(pod, fields{"phase": "Failed"})
 		case isFenced && number(-1, pod.metadata, "deletionGracePeriodSeconds") != 0:
 			return w.remove(pod, fields{"gracePeriodSeconds": 0})
 		case !isFenced && !pod.deleting && !ended(pod) && !tolerates(w, pod, taintOf(node, unreachableTaint)):

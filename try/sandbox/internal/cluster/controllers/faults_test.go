@@ -56,6 +56,15 @@ func TestAPodThatToleratesALostNodeGoesOnlyIfTheNodeIsFenced(t *testing.T) {
 	}
 }
 
+func TestAPodWithAFinalizerFailsIfItsNodeIsFenced(t *testing.T) {
+	s, wait := loseNodeOf(t, "effect: NoExecute")
+	part(s.one("Pod/"), "metadata")["finalizers"] = []any{"example.com/count"}
+	wait(time.Minute)
+	s.remove("Node/stopgap-node-a")
+	s.settle()
+	s.expect("Pod/", "status: {phase: Failed}")
+}
+
 func TestPodsAreSpreadOverNodesAlsoAfterARollout(t *testing.T) {
 	s := newStore(t, strings.Replace(web, "replicas: 2", "replicas: 3", 1))
 	s.settle()

@@ -118,3 +118,18 @@ func TestAJobReplacesATerminatingPodAsItsPolicySays(t *testing.T) {
 		}
 	}
 }
+
+func TestAJobFailsIfItsDeadlinePassesBeforeItsPodStarts(t *testing.T) {
+	s := newTimedStore(t, jobWith("podReplacementPolicy: Failed, activeDeadlineSeconds: 5", "Never"))
+	s.settleOverTime(s.do)
+	s.expect("Job/", "status: {failed: 1, conditions: [{type: FailureTarget}, {type: Failed}]}")
+}
+
+func TestAJobCountsAPodThatIsDeletedByForce(t *testing.T) {
+	s := newTimedStore(t, jobWith("podReplacementPolicy: Failed", "Never"))
+	s.options.KeepsRunning = IsPod
+	s.settleOverTime(s.do)
+	s.delete(s.keys("Pod/")[0], fields{"gracePeriodSeconds": 0.0})
+	s.settleOverTime(s.do)
+	s.expect("Job/", "status: {failed: 1, active: 1}")
+}

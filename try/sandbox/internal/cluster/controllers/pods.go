@@ -62,13 +62,22 @@ func runPod(w *state, pod *object) *Act {
 
 // stopPod removes a terminating Pod by deleting it again with a grace period of 0, which also marks
 // it as stopped. Until then its status stays as it is, so it may still be Ready. If the Pod has
-// finalizers, its terminal status is written first.
+// finalizers, its terminal status is written first, also after a forced deletion. A Job waits for that.
+// See: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-phase
 func stopPod(w *state, pod *object) *Act {
-	if number(-1, pod.metadata, "deletionGracePeriodSeconds") == 0 || !hasStopped(w, pod) {
+	if !hasStopped(w, pod) {
 		return nil
 	}
-	if len(pod.finalizers()) > 0 && phase(pod) == "Running" {
-		return w.patchStatus(pod, endedStatus(w, pod, 143)) // SIGTERM
+	if len(pod.finalizers()) > 0 && !ended(pod) {
+		if phase(pod) == "Running" {
+			return w.patchStatus(pod, endedStatus(w, pod, 143)) // SIGTERM
+		}
+		if w.since(pendingFailsMinor) {
+			return w.patchStatus(pod, fields{"phase": "Failed"})
+		}
+	}
+	if number(-1, pod.metadata, "deletionGracePeriodSeconds") == 0 {
+		return nil
 	}
 	return w.remove(pod, fields{"gracePeriodSeconds": 0})
 }

@@ -23,6 +23,7 @@ var newFields = []struct {
 const (
 	noTokenMinor     = 24 // a ServiceAccount gets no Secret with a token
 	jobTrackingMinor = 25 // a Job's Pods have a finalizer until they are counted
+	pendingFailsMinor = 27 // a Pod that is deleted before it has started becomes Failed
 	jobVerdictMinor  = 31 // a Job always has a condition for its outcome before it finishes
 )
 
