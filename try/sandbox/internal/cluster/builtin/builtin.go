@@ -110,7 +110,7 @@ func (c *Cluster) servedResource(act *controllers.Act) schema.GroupVersionResour
 
 // mayRetry counts a failure of an action, and reports whether to repeat it.
 func (c *Cluster) mayRetry(act *controllers.Act) bool {
-	action := fmt.Sprintf("%s: %s %s %s/%s %s", act.Actor, act.Verb, act.Kind, act.Namespace, act.Name, act.Subresource)
+	action := act.Actor + ": " + act.Key()
 	c.failures[action]++
 	return c.failures[action] <= retriesMax
 }

@@ -172,6 +172,19 @@ func TestDowntimeStopsAtDeadlinesAndPrunesJobs(t *testing.T) {
 	}
 }
 
+func TestAnActionThatWaitsForAWebhookDoesNotStopTheOthersInADowntime(t *testing.T) {
+	f := newFixture(t, "replicaset", replicaSet(), finishedJob("a", ""))
+	f.code, f.message = http.StatusInternalServerError, "failed calling webhook a"
+	f.SetFaults(controllers.Faults{PruneJobs: true})
+	f.PassDowntime(time.Minute, func(d time.Duration) { f.clock.Elapsed += d })
+	if want := []string{"delete Job"}; !slices.Equal(f.events, want) {
+		t.Errorf("the writes are %q, want %q", f.events, want)
+	}
+	if !f.IsPending() {
+		t.Error("the ReplicaSet's Pod is not attempted again after the downtime")
+	}
+}
+
 func TestTimersAreLateInALongDowntime(t *testing.T) {
 	f := newFixture(t, "ttl-after-finished",
 		finishedJob("a", "ttlSecondsAfterFinished: 7200"), finishedJob("b", "ttlSecondsAfterFinished: 7260"))

@@ -57,6 +57,8 @@ type Run struct {
 	hasStartedPod bool
 	// realRejection is the last write of kube-controller-manager that has failed since the last relevant change.
 	realRejection *protocol.BlockedWrite
+	// postponed has the actions that wait for a webhook during a downtime. It is nil at other times.
+	postponed map[string]bool
 }
 
 // outlook is the result of isImitationPending. It holds for one version of the objects, until the deadline.
@@ -158,6 +160,7 @@ func (r *Run) isImitationPending() bool {
 func (r *Run) Options() controllers.Options {
 	options := r.cluster.optionsFor(r.config.PodPeriod)
 	options.Faults = r.faults
+	options.Postponed = r.postponed
 	options.StartsPrograms = true
 	return options
 }
@@ -217,7 +220,10 @@ func (r *Run) Finish(advance func(time.Duration)) {
 
 // PassDowntime lets the built-in controllers work alone for d, and then Finish. After the first hour,
 // their timers may be late, so that a CronJob does not start thousands of Jobs in a week of downtime.
+// An action whose webhook is down waits for the end of the downtime, and the others go on.
 func (r *Run) PassDowntime(d time.Duration, advance func(time.Duration)) {
+	r.postponed = map[string]bool{}
+	defer func() { r.postponed, r.outlook.version = nil, 0 }()
 	r.Drain()
 	now := r.cluster.config.Now
 	end, punctualUntil := now().Add(d), now().Add(time.Hour)
@@ -264,7 +270,12 @@ func (r *Run) step() *controllers.Act {
 		r.config.SetBlockedWrite(health.RejectedWrite(act, w.Message))
 	}
 	if webhooks.IsUnavailable(code, response) {
-		return nil // retried at the next idle point
+		if r.postponed == nil {
+			return nil // retried at the next idle point
+		}
+		r.postponed[act.Key()] = true
+		r.outlook.version = 0
+		return r.step()
 	}
 	r.record(w)
 	isDiscarded := isAccepted && !act.HadEffect(c.config.Store.Objects())

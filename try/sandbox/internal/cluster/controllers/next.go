@@ -10,6 +10,7 @@
 package controllers
 
 import (
+	"fmt"
 	"net/http"
 	"reflect"
 	"slices"
@@ -35,6 +36,11 @@ type Act struct {
 	Body        []byte // JSON: the object, a merge patch, or for delete its DeleteOptions
 
 	target *object // as it was before; nil for a new object
+}
+
+// Key is equal for the attempts of one request, such as "delete Job shop/backup ".
+func (a *Act) Key() string {
+	return fmt.Sprintf("%s %s %s/%s %s", a.Verb, a.Kind, a.Namespace, a.Name, a.Subresource)
 }
 
 // HadEffect reports whether the stored objects show a change from the request. The server's own
@@ -90,6 +96,9 @@ type Options struct {
 	// changing. It goes on to the others, while these still block their owners.
 	Denied map[string]bool
 
+	// Postponed holds the Key of each request that cannot succeed for now. The other controllers go on.
+	Postponed map[string]bool
+
 	// Kinds lists the served custom kinds; see KindsOf. Without it, the garbage collector assumes
 	// that every kind is served and namespaced.
 	Kinds map[schema.GroupKind]Kind
@@ -116,7 +125,7 @@ func Next(objects []*unstructured.Unstructured, options Options) (*Act, error) {
 		if options.Disabled[r.name] {
 			continue
 		}
-		if act := r.next(w); act != nil {
+		if act := r.next(w); w.isDue(act) {
 			act.Actor = r.actor
 			return act, w.err
 		}
@@ -124,11 +133,13 @@ func Next(objects []*unstructured.Unstructured, options Options) (*Act, error) {
 	return nil, w.err
 }
 
+func (w *state) isDue(act *Act) bool { return act != nil && !w.options.Postponed[act.Key()] }
+
 // forEach applies a rule to the objects of a kind until it returns a request.
 func forEach(kind schema.GroupKind, rule func(*state, *object) *Act) func(*state) *Act {
 	return func(w *state) *Act {
 		for _, o := range w.kinds[kind] {
-			if act := rule(w, o); act != nil {
+			if act := rule(w, o); w.isDue(act) {
 				return act
 			}
 		}
