@@ -63,11 +63,11 @@ def database_commands(runner, state):
 
 
 def write_webhooks(file):
-    """Lets Pods start while the one manager is down. In a cluster, a second replica admits them."""
+    """Lets Pods start and Jobs be deleted while the one manager is down, as a second one would."""
     documents = list(yaml.safe_load_all((CONFIG / "webhook/webhooks.yaml").read_text()))
     for document in documents:
         for webhook in document.get("webhooks", []):
-            if webhook["name"].startswith("pod-intent."):
+            if webhook["name"].startswith(("pod-intent.", "job-deletion.")):
                 webhook["failurePolicy"] = "Ignore"
     file.write_text(yaml.safe_dump_all(documents))
     return file
