@@ -789,6 +789,7 @@ class NightlyTest(ScriptTestCase):
                      "try/clients_test.py", "try/pods_test.py", "tools/branch_coverage.py",
                      "try/reference_test.py"):
             self.write(f"clone/{name}", '#!/bin/bash\necho "$*" >>"$LOG/stages"\n'
+                                          '[[ $* =~ exchanged ]] && echo TABLE public.customers\n'
                                           '[[ ! $* =~ -race|older$|exchanged ]]\n')
             os.chmod(os.path.join(self.clone, name), 0o755)
 
@@ -804,6 +805,10 @@ class NightlyTest(ScriptTestCase):
         described = self.run_script("tools/nightly", "--help").out.partition("Stages")[2]
         self.assertEqual(self.run_script("tools/nightly", "--list").out.split(),
                          re.findall(r"^  (\w+)", described, re.MULTILINE))
+
+    def test_the_exchanged_manager_must_fail_for_its_own_bug(self):
+        self.write("clone/stopgap", '#!/bin/bash\necho another bug\n[[ ! $* =~ exchanged ]]\n')
+        self.assertIn("ptah FAILED", self.run_script("tools/nightly", "ptah").out)
 
     def test_only_the_named_stages_run(self):
         self.assertEqual(self.run_script("tools/nightly", "swarm").returncode, 0)
