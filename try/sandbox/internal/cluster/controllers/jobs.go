@@ -36,10 +36,10 @@ func runJob(w *state) *Act {
 		j := newJob(w, o)
 		for _, step := range []func() *Act{j.resume, j.decide, j.note, j.managePods, j.release, j.count} {
 			if act := step(); w.isDue(act) {
-return act
-} else if act != nil {
-break // only this Job waits
-}
+				return act
+			} else if act != nil {
+				break // only this Job waits
+			}
 		}
 	}
 	return nil

@@ -21,10 +21,10 @@ var newFields = []struct {
 
 // The minor versions from which the real controllers behave in a new way by default.
 const (
-	noTokenMinor     = 24 // a ServiceAccount gets no Secret with a token
-	jobTrackingMinor = 25 // a Job's Pods have a finalizer until they are counted
+	noTokenMinor      = 24 // a ServiceAccount gets no Secret with a token
+	jobTrackingMinor  = 25 // a Job's Pods have a finalizer until they are counted
 	pendingFailsMinor = 27 // a Pod that is deleted before it has started becomes Failed
-	jobVerdictMinor  = 31 // a Job always has a condition for its outcome before it finishes
+	jobVerdictMinor   = 31 // a Job always has a condition for its outcome before it finishes
 )
 
 // since reports whether the API server has at least this minor version.
