@@ -197,7 +197,7 @@ func (c *Cluster) Control(q *protocol.ControlRequest_Cluster) (logs map[string][
 	} else {
 		options.Programs, options.StartsPrograms = stubForJobs{c.config.Kubelet}, true
 	}
-	logs, options.Denied = map[string][]byte{}, map[string]bool{}
+	logs, options.Postponed = map[string][]byte{}, map[string]bool{}
 	for {
 		act, err := c.nextExceptOn(q.Frozen, options)
 		if err != nil || act == nil {
@@ -209,11 +209,10 @@ func (c *Cluster) Control(q *protocol.ControlRequest_Cluster) (logs map[string][
 				return nil, err
 			}
 		} else if code, _, err := c.perform(act); err != nil || code >= http.StatusBadRequest {
-			_, path, _ := act.HTTP()
-			if code != http.StatusForbidden || act.Verb != "delete" || options.Denied[path] {
+			if code != http.StatusForbidden || act.Verb != "delete" {
 				return logs, err
 			}
-			options.Denied[path] = true
+			options.Postponed[act.Key()] = true
 		}
 	}
 }

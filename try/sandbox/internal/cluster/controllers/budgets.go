@@ -2,36 +2,31 @@ package controllers
 
 import "k8s.io/apimachinery/pkg/util/intstr"
 
-// countBudget updates each PodDisruptionBudget's status.
-func countBudget(w *state) *Act {
-	for _, budget := range w.kinds[budgetKind] {
-		pods := podsUnder(w, budget)
-		expected := expectedOf(w, budget, pods)
-		healthy, needed := countReady(active(pods)), neededOf(budget, expected)
-		allowed := max(0, healthy-needed)
-		if expected == 0 {
-			allowed = 0
-		}
-		conditions := list(budget.status, "conditions")
-		if allowed > 0 {
-			conditions = w.conditions(conditions, "DisruptionAllowed", "True", "SufficientPods", "")
-		} else {
-			conditions = w.conditions(conditions, "DisruptionAllowed", "False", "InsufficientPods", "")
-		}
-		for _, condition := range conditions {
-			if text(condition, "type") == "DisruptionAllowed" {
-				condition.(fields)["observedGeneration"] = budget.generation()
-			}
-		}
-		if act := w.patchStatus(budget, fields{
-			"currentHealthy": healthy, "desiredHealthy": needed, "expectedPods": expected, "disruptionsAllowed": allowed,
-			"observedGeneration": budget.generation(), "conditions": conditions,
-			"disruptedPods": nil, // the evicted Pods are terminating by now
-		}); act != nil {
-			return act
+// countBudget updates a PodDisruptionBudget's status.
+func countBudget(w *state, budget *object) *Act {
+	pods := podsUnder(w, budget)
+	expected := expectedOf(w, budget, pods)
+	healthy, needed := countReady(active(pods)), neededOf(budget, expected)
+	allowed := max(0, healthy-needed)
+	if expected == 0 {
+		allowed = 0
+	}
+	conditions := list(budget.status, "conditions")
+	if allowed > 0 {
+		conditions = w.conditions(conditions, "DisruptionAllowed", "True", "SufficientPods", "")
+	} else {
+		conditions = w.conditions(conditions, "DisruptionAllowed", "False", "InsufficientPods", "")
+	}
+	for _, condition := range conditions {
+		if text(condition, "type") == "DisruptionAllowed" {
+			condition.(fields)["observedGeneration"] = budget.generation()
 		}
 	}
-	return nil
+	return w.patchStatus(budget, fields{
+		"currentHealthy": healthy, "desiredHealthy": needed, "expectedPods": expected, "disruptionsAllowed": allowed,
+		"observedGeneration": budget.generation(), "conditions": conditions,
+		"disruptedPods": nil, // the evicted Pods are terminating by now
+	})
 }
 
 // covers reports whether a budget selects a Pod. Unlike in workloads, an empty selector matches every Pod.

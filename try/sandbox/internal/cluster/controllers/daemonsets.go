@@ -8,27 +8,25 @@ import (
 
 // runDaemonSet maintains one Pod per node and replaces outdated Pods, unless the update strategy is
 // OnDelete.
-func runDaemonSet(w *state) *Act {
-	for _, set := range w.kinds[daemonSetKind] {
-		if set.deleting {
-			continue
+func runDaemonSet(w *state, set *object) *Act {
+	if set.deleting {
+		return nil
+	}
+	revision, act := keepRevision(w, set)
+	if act != nil {
+		return act
+	}
+	for _, node := range w.kinds[nodeKind] {
+		if revision == nil {
+			break
 		}
-		revision, act := keepRevision(w, set)
-		if act != nil {
+		if act := runDaemon(w, set, node, text(revision.labels(), "controller-revision-hash")); act != nil {
 			return act
 		}
-		for _, node := range w.kinds[nodeKind] {
-			if revision == nil {
-				break
-			}
-			if act := runDaemon(w, set, node, text(revision.labels(), "controller-revision-hash")); act != nil {
-				return act
-			}
-		}
-		if revision != nil {
-			if act := forgetRevisions(w, set, revision); act != nil {
-				return act
-			}
+	}
+	if revision != nil {
+		if act := forgetRevisions(w, set, revision); act != nil {
+			return act
 		}
 	}
 	return nil
@@ -105,30 +103,25 @@ func affinityNode(pod *object) string {
 	return ""
 }
 
-func countDaemonSet(w *state) *Act {
-	for _, set := range w.kinds[daemonSetKind] {
-		revision, _ := keepRevision(w, set)
-		nodes, scheduled, updated, running := len(w.kinds[nodeKind]), 0, 0, 0
-		for _, node := range w.kinds[nodeKind] {
-			pod := daemonOn(w, set, node)
-			if pod == nil {
-				continue
-			}
-			scheduled++
-			if ready(pod) {
-				running++
-			}
-			if revision != nil && text(pod.labels(), "controller-revision-hash") == text(revision.labels(), "controller-revision-hash") {
-				updated++
-			}
+func countDaemonSet(w *state, set *object) *Act {
+	revision, _ := keepRevision(w, set)
+	nodes, scheduled, updated, running := len(w.kinds[nodeKind]), 0, 0, 0
+	for _, node := range w.kinds[nodeKind] {
+		pod := daemonOn(w, set, node)
+		if pod == nil {
+			continue
 		}
-		if act := w.patchStatus(set, fields{
-			"currentNumberScheduled": scheduled, "desiredNumberScheduled": nodes, "numberMisscheduled": 0, "numberReady": running,
-			"numberAvailable": w.countAvailable(set), "numberUnavailable": max(0, nodes-w.countAvailable(set)), "updatedNumberScheduled": updated,
-			"observedGeneration": set.generation(),
-		}); act != nil {
-			return act
+		scheduled++
+		if ready(pod) {
+			running++
+		}
+		if revision != nil && text(pod.labels(), "controller-revision-hash") == text(revision.labels(), "controller-revision-hash") {
+			updated++
 		}
 	}
-	return nil
+	return w.patchStatus(set, fields{
+		"currentNumberScheduled": scheduled, "desiredNumberScheduled": nodes, "numberMisscheduled": 0, "numberReady": running,
+		"numberAvailable": w.countAvailable(set), "numberUnavailable": max(0, nodes-w.countAvailable(set)), "updatedNumberScheduled": updated,
+		"observedGeneration": set.generation(),
+	})
 }

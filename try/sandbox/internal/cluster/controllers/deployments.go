@@ -203,28 +203,23 @@ func newestRevision(sets []*object) int {
 	return revisionOf(slices.MaxFunc(sets, byRevision))
 }
 
-func countDeployment(w *state) *Act {
-	for _, deployment := range w.kinds[deploymentKind] {
-		latest, old := replicaSets(w, deployment)
-		updated := []*object{}
-		if latest != nil {
-			updated = active(w.controlled(latest, podKind))
-		}
-		all := slices.Clone(updated)
-		for _, set := range old {
-			all = append(all, active(w.controlled(set, podKind))...)
-		}
-		sets := w.controlled(deployment, replicaSetKind)
-		available := w.countAvailable(sets...)
-		if act := w.patchStatus(deployment, fields{
-			"replicas": len(all), "updatedReplicas": len(updated), "readyReplicas": countReady(all), "availableReplicas": available,
-			"unavailableReplicas": max(0, replicasOf(sets...)-available), "observedGeneration": deployment.generation(),
-			"conditions": deploymentConditions(w, deployment, latest, all, updated),
-		}); act != nil {
-			return act
-		}
+func countDeployment(w *state, deployment *object) *Act {
+	latest, old := replicaSets(w, deployment)
+	updated := []*object{}
+	if latest != nil {
+		updated = active(w.controlled(latest, podKind))
 	}
-	return nil
+	all := slices.Clone(updated)
+	for _, set := range old {
+		all = append(all, active(w.controlled(set, podKind))...)
+	}
+	sets := w.controlled(deployment, replicaSetKind)
+	available := w.countAvailable(sets...)
+	return w.patchStatus(deployment, fields{
+		"replicas": len(all), "updatedReplicas": len(updated), "readyReplicas": countReady(all), "availableReplicas": available,
+		"unavailableReplicas": max(0, replicasOf(sets...)-available), "observedGeneration": deployment.generation(),
+		"conditions": deploymentConditions(w, deployment, latest, all, updated),
+	})
 }
 
 // deploymentConditions returns the Available and Progressing conditions. A completed rollout stays

@@ -70,21 +70,25 @@ func giveUpNode(w *state) *Act {
 	if act := markUnreachable(w, node); act != nil {
 		return act
 	}
-	for _, pod := range w.kinds[podKind] {
-		if !w.isCutOff(pod) {
-			continue
-		}
-		isFenced := node == nil || taintOf(node, outOfServiceTaint) != nil
-		switch {
-		case isTrue(pod, "Ready"): // the containers keep their last status, which is ready
-			return w.patchStatus(pod, fields{"conditions": w.conditions(list(pod.status, "conditions"), "Ready", "False", "", "")})
-		case isFenced && len(pod.finalizers()) > 0 && !ended(pod): // as in stopPod
-			return w.patchStatus(pod, fields{"phase": "Failed"})
-		case isFenced && number(-1, pod.metadata, "deletionGracePeriodSeconds") != 0:
-			return w.remove(pod, fields{"gracePeriodSeconds": 0})
-		case !isFenced && !pod.deleting && !ended(pod) && !tolerates(w, pod, taintOf(node, unreachableTaint)):
-			return w.remove(pod, nil)
-		}
+	return forEach(podKind, giveUpPod)(w)
+}
+
+// giveUpPod marks a Pod of the unreachable node as unready, and later evicts or removes it.
+func giveUpPod(w *state, pod *object) *Act {
+	if !w.isCutOff(pod) {
+		return nil
+	}
+	node := w.find(nodeKind, "", w.options.LostNode)
+	isFenced := node == nil || taintOf(node, outOfServiceTaint) != nil
+	switch {
+	case isTrue(pod, "Ready"): // the containers keep their last status, which is ready
+		return w.patchStatus(pod, fields{"conditions": w.conditions(list(pod.status, "conditions"), "Ready", "False", "", "")})
+	case isFenced && len(pod.finalizers()) > 0 && !ended(pod): // as in stopPod
+		return w.patchStatus(pod, fields{"phase": "Failed"})
+	case isFenced && number(-1, pod.metadata, "deletionGracePeriodSeconds") != 0:
+		return w.remove(pod, fields{"gracePeriodSeconds": 0})
+	case !isFenced && !pod.deleting && !ended(pod) && !tolerates(w, pod, taintOf(node, unreachableTaint)):
+		return w.remove(pod, nil)
 	}
 	return nil
 }

@@ -19,10 +19,7 @@ func collectGarbage(w *state) *Act {
 		case waitsForDependents(o) && !blocked(w, o):
 			act = w.removeFinalizer(o, metav1.FinalizerDeleteDependents)
 		}
-		if act == nil {
-			continue
-		}
-		if _, path, _ := act.HTTP(); !w.options.Denied[path] {
+		if w.isDue(act) {
 			return act
 		}
 	}

@@ -25,37 +25,28 @@ func isManaged(job *object) bool {
 // runJob creates a Job's Pods, counts terminated ones and finishes the Job. To count each Pod
 // exactly once, it records the UID in status.uncountedTerminatedPods, removes the Pod's tracking
 // finalizer, and only then increments the counter. Older versions count the Pods that exist.
-func runJob(w *state) *Act {
-	if act := releaseOrphans(w); act != nil {
-		return act
+func runJob(w *state, o *object) *Act {
+	if !isManaged(o) {
+		return nil
 	}
-	for _, o := range w.kinds[jobKind] {
-		if !isManaged(o) {
-			continue
-		}
-		j := newJob(w, o)
-		for _, step := range []func() *Act{j.resume, j.decide, j.note, j.managePods, j.release, j.count} {
-			if act := step(); w.isDue(act) {
-				return act
-			} else if act != nil {
-				break // only this Job waits
-			}
+	j := newJob(w, o)
+	for _, step := range []func() *Act{j.resume, j.decide, j.note, j.managePods, j.release, j.count} {
+		if act := step(); act != nil {
+			return act
 		}
 	}
 	return nil
 }
 
-// releaseOrphans removes the tracking finalizer from Pods whose Job is missing, terminating or
+// releaseOrphan removes the tracking finalizer from a Pod whose Job is missing, terminating or
 // finished.
-func releaseOrphans(w *state) *Act {
-	for _, pod := range w.kinds[podKind] {
-		if !contains(pod.finalizers(), jobTracking) {
-			continue
-		}
-		job := w.find(jobKind, pod.namespace, text(pod.controller, "name"))
-		if job == nil || job.uid != text(pod.controller, "uid") || job.deleting || finished(job) {
-			return w.removeFinalizer(pod, jobTracking)
-		}
+func releaseOrphan(w *state, pod *object) *Act {
+	if !contains(pod.finalizers(), jobTracking) {
+		return nil
+	}
+	job := w.find(jobKind, pod.namespace, text(pod.controller, "name"))
+	if job == nil || job.uid != text(pod.controller, "uid") || job.deleting || finished(job) {
+		return w.removeFinalizer(pod, jobTracking)
 	}
 	return nil
 }
@@ -331,20 +322,15 @@ func (j *job) activity() fields {
 }
 
 // countJob updates the status of a Job that is running or suspended.
-func countJob(w *state) *Act {
-	for _, o := range w.kinds[jobKind] {
-		if !isManaged(o) {
-			continue
-		}
-		j := newJob(w, o)
-		status := j.activity()
-		now := list(o.status, "conditions")
-		if j.suspended() {
-			status["conditions"] = w.conditions(now, "Suspended", "True", "JobSuspended", "Job suspended", "lastProbeTime")
-		}
-		if act := w.patchStatus(o, status); act != nil {
-			return act
-		}
+func countJob(w *state, o *object) *Act {
+	if !isManaged(o) {
+		return nil
 	}
-	return nil
+	j := newJob(w, o)
+	status := j.activity()
+	now := list(o.status, "conditions")
+	if j.suspended() {
+		status["conditions"] = w.conditions(now, "Suspended", "True", "JobSuspended", "Job suspended", "lastProbeTime")
+	}
+	return w.patchStatus(o, status)
 }

@@ -92,11 +92,8 @@ type Options struct {
 	// names, but no controller acts on them.
 	Hidden func() []*unstructured.Unstructured
 
-	// Denied holds the URL paths of the objects that admission keeps the garbage collector from
-	// changing. It goes on to the others, while these still block their owners.
-	Denied map[string]bool
-
-	// Postponed holds the Key of each request that cannot succeed for now. The other controllers go on.
+	// Postponed holds the Key of each request that cannot succeed for now, for example because its
+	// webhook is down. Only the object that needs the request waits for it.
 	Postponed map[string]bool
 
 	// Kinds lists the served custom kinds; see KindsOf. Without it, the garbage collector assumes

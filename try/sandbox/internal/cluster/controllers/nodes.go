@@ -48,28 +48,22 @@ func (w *state) removeTaints(node *object, key string) *Act {
 }
 
 // schedulePod binds a Pod to a node once its claims are bound. It ignores resource requests.
-func schedulePod(w *state) *Act {
-	for _, pod := range w.kinds[podKind] {
-		if pod.deleting || ended(pod) || text(pod.spec, "nodeName") != "" || schedulingGate(pod) != "" || unboundClaim(w, pod) != "" {
-			continue
-		}
-		node := cmp.Or(affinityNode(pod), chooseNode(w, pod))
-		if node == "" || w.mustWait(pod) {
-			message := fmt.Sprintf("0/%d nodes are available", len(w.kinds[nodeKind]))
-			conditions := w.conditions(list(pod.status, "conditions"), "PodScheduled", "False", "Unschedulable", message)
-			if act := w.patchStatus(pod, fields{"conditions": conditions}); act != nil {
-				return act
-			}
-			continue
-		}
-		act := w.on(pod, "create")
-		act.Subresource = "binding"
-		return w.act(act, fields{
-			"apiVersion": "v1", "kind": "Binding", "metadata": fields{"name": pod.name, "namespace": pod.namespace, "uid": pod.uid},
-			"target": fields{"apiVersion": "v1", "kind": "Node", "name": node},
-		})
+func schedulePod(w *state, pod *object) *Act {
+	if pod.deleting || ended(pod) || text(pod.spec, "nodeName") != "" || schedulingGate(pod) != "" || unboundClaim(w, pod) != "" {
+		return nil
 	}
-	return nil
+	node := cmp.Or(affinityNode(pod), chooseNode(w, pod))
+	if node == "" || w.mustWait(pod) {
+		message := fmt.Sprintf("0/%d nodes are available", len(w.kinds[nodeKind]))
+		conditions := w.conditions(list(pod.status, "conditions"), "PodScheduled", "False", "Unschedulable", message)
+		return w.patchStatus(pod, fields{"conditions": conditions})
+	}
+	act := w.on(pod, "create")
+	act.Subresource = "binding"
+	return w.act(act, fields{
+		"apiVersion": "v1", "kind": "Binding", "metadata": fields{"name": pod.name, "namespace": pod.namespace, "uid": pod.uid},
+		"target": fields{"apiVersion": "v1", "kind": "Node", "name": node},
+	})
 }
 
 // chooseNode spreads Pods, as the scheduler's default topology constraints do. It returns "" if no node is

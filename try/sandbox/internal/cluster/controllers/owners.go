@@ -41,7 +41,7 @@ func claimChildren(parents schema.GroupKind, children ...schema.GroupKind) func(
 		}
 		for _, kind := range children {
 			for _, child := range w.kinds[kind] {
-				if act := claimChild(w, parent, child); act != nil {
+				if act := claimChild(w, parent, child); w.isDue(act) {
 					return act
 				}
 			}

@@ -7,23 +7,21 @@ import (
 
 // runReplicaSet creates or deletes Pods to match spec.replicas. Terminated and terminating Pods do
 // not count.
-func runReplicaSet(w *state) *Act {
-	for _, set := range w.kinds[replicaSetKind] {
-		if set.deleting {
-			continue
+func runReplicaSet(w *state, set *object) *Act {
+	if set.deleting {
+		return nil
+	}
+	pods := active(w.controlled(set, podKind))
+	wanted := number(1, set.spec, "replicas")
+	if len(pods) < wanted {
+		pod := podFrom(set, w.freeName(podKind, set.namespace, set.name+"-"), part(set.spec, "template"))
+		pod["metadata"].(fields)["generateName"] = set.name + "-"
+		if act := w.createPod(pod); act != nil {
+			return act
 		}
-		pods := active(w.controlled(set, podKind))
-		wanted := number(1, set.spec, "replicas")
-		if len(pods) < wanted {
-			pod := podFrom(set, w.freeName(podKind, set.namespace, set.name+"-"), part(set.spec, "template"))
-			pod["metadata"].(fields)["generateName"] = set.name + "-"
-			if act := w.createPod(pod); act != nil {
-				return act
-			}
-		}
-		if len(pods) > wanted {
-			return w.remove(leastUseful(pods), nil)
-		}
+	}
+	if len(pods) > wanted {
+		return w.remove(leastUseful(pods), nil)
 	}
 	return nil
 }
@@ -86,16 +84,11 @@ func (w *state) countAvailable(workloads ...*object) (count int) {
 	return count
 }
 
-func countReplicaSet(w *state) *Act {
-	for _, set := range w.kinds[replicaSetKind] {
-		pods := active(w.controlled(set, podKind))
-		running := countReady(pods)
-		if act := w.patchStatus(set, fields{
-			"replicas": len(pods), "fullyLabeledReplicas": len(pods), "readyReplicas": running, "availableReplicas": w.countAvailable(set),
-			"observedGeneration": set.generation(),
-		}); act != nil {
-			return act
-		}
-	}
-	return nil
+func countReplicaSet(w *state, set *object) *Act {
+	pods := active(w.controlled(set, podKind))
+	running := countReady(pods)
+	return w.patchStatus(set, fields{
+		"replicas": len(pods), "fullyLabeledReplicas": len(pods), "readyReplicas": running, "availableReplicas": w.countAvailable(set),
+		"observedGeneration": set.generation(),
+	})
 }

@@ -12,31 +12,26 @@ const (
 )
 
 // balanceLoad assigns and releases the addresses of LoadBalancer Services.
-func balanceLoad(w *state) *Act {
-	for _, service := range w.kinds[serviceKind] {
-		finalizers := service.finalizers()
-		wanted := !service.deleting && text(service.spec, "type") == "LoadBalancer" && text(service.spec, "loadBalancerClass") == ""
-		held := contains(finalizers, balancerCleanup)
-		var act *Act
-		switch {
-		case wanted && !held:
-			act = w.patch(service, fields{"metadata": fields{"finalizers": append(append([]any{}, finalizers...), balancerCleanup)}})
-		case wanted && len(list(service.status, "loadBalancer", "ingress")) == 0:
-			act = w.patchStatus(service, fields{"loadBalancer": fields{"ingress": []any{fields{"ip": balancerAddress(service)}}}})
-		case wanted:
-		case held:
-			if !service.deleting {
-				act = w.patchStatus(service, fields{"loadBalancer": fields{"ingress": []any{}}})
-			}
-			if act == nil {
-				act = w.removeFinalizer(service, balancerCleanup)
-			}
+func balanceLoad(w *state, service *object) *Act {
+	finalizers := service.finalizers()
+	wanted := !service.deleting && text(service.spec, "type") == "LoadBalancer" && text(service.spec, "loadBalancerClass") == ""
+	held := contains(finalizers, balancerCleanup)
+	var act *Act
+	switch {
+	case wanted && !held:
+		act = w.patch(service, fields{"metadata": fields{"finalizers": append(append([]any{}, finalizers...), balancerCleanup)}})
+	case wanted && len(list(service.status, "loadBalancer", "ingress")) == 0:
+		act = w.patchStatus(service, fields{"loadBalancer": fields{"ingress": []any{fields{"ip": balancerAddress(service)}}}})
+	case wanted:
+	case held:
+		if !service.deleting {
+			act = w.patchStatus(service, fields{"loadBalancer": fields{"ingress": []any{}}})
 		}
-		if act != nil {
-			return act
+		if act == nil {
+			act = w.removeFinalizer(service, balancerCleanup)
 		}
 	}
-	return nil
+	return act
 }
 
 func balancerAddress(service *object) string {
@@ -46,37 +41,32 @@ func balancerAddress(service *object) string {
 	return fmt.Sprintf("198.%d.%d.%d", 18+n>>16&1, n>>8&255, n&255)
 }
 
-// sliceEndpoints maintains one EndpointSlice for each Service with a selector, even if no Pod
+// sliceEndpoints maintains one EndpointSlice for a Service with a selector, even if no Pod
 // matches.
-func sliceEndpoints(w *state) *Act {
-	for _, service := range w.kinds[serviceKind] {
-		if !selectsPods(service) || service.deleting {
-			continue
-		}
-		pods, endpoints := podsBehind(w, service), []any{}
-		for _, pod := range pods {
-			serving := ready(pod)
-			endpoints = append(endpoints, merged(hostnameFor(service, pod), fields{
-				"addresses":  []any{text(pod.status, "podIP")},
-				"conditions": fields{"ready": getsTraffic(service, pod), "serving": serving, "terminating": pod.deleting},
-				"nodeName":   text(pod.spec, "nodeName"), "targetRef": target(pod),
-			}))
-		}
-		labels := merged(part(service.metadata, "labels"), headless(service), fields{
-			"kubernetes.io/service-name": service.name, sliceManager: "endpointslice-controller.k8s.io",
-		})
-		content := fields{"metadata": fields{"labels": labels}, "endpoints": nil, "ports": nil}
-		if len(pods) > 0 {
-			content["endpoints"] = endpoints
-			if all := ports(service, pods); len(all) > 0 {
-				content["ports"] = all
-			}
-		}
-		if act := writeSlice(w, service, content); act != nil {
-			return act
+func sliceEndpoints(w *state, service *object) *Act {
+	if !selectsPods(service) || service.deleting {
+		return nil
+	}
+	pods, endpoints := podsBehind(w, service), []any{}
+	for _, pod := range pods {
+		serving := ready(pod)
+		endpoints = append(endpoints, merged(hostnameFor(service, pod), fields{
+			"addresses":  []any{text(pod.status, "podIP")},
+			"conditions": fields{"ready": getsTraffic(service, pod), "serving": serving, "terminating": pod.deleting},
+			"nodeName":   text(pod.spec, "nodeName"), "targetRef": target(pod),
+		}))
+	}
+	labels := merged(part(service.metadata, "labels"), headless(service), fields{
+		"kubernetes.io/service-name": service.name, sliceManager: "endpointslice-controller.k8s.io",
+	})
+	content := fields{"metadata": fields{"labels": labels}, "endpoints": nil, "ports": nil}
+	if len(pods) > 0 {
+		content["endpoints"] = endpoints
+		if all := ports(service, pods); len(all) > 0 {
+			content["ports"] = all
 		}
 	}
-	return nil
+	return writeSlice(w, service, content)
 }
 
 func writeSlice(w *state, service *object, content fields) *Act {
@@ -98,54 +88,48 @@ func writeSlice(w *state, service *object, content fields) *Act {
 	return w.create(sliceKind, merged(content, fields{"metadata": metadata, "addressType": "IPv4"}))
 }
 
-// listEndpoints maintains the Endpoints of each Service with a selector. Endpoints have no owner
-// reference, so it also deletes them when the Service is gone.
-func listEndpoints(w *state) *Act {
-	for _, service := range w.kinds[serviceKind] {
-		if !selectsPods(service) || service.deleting {
-			continue
-		}
-		pods := podsBehind(w, service)
-		reached, waiting := []any{}, []any{}
-		for _, pod := range pods {
-			address := merged(hostnameFor(service, pod), fields{
-				"ip": text(pod.status, "podIP"), "nodeName": text(pod.spec, "nodeName"), "targetRef": target(pod),
-			})
-			switch {
-			case getsTraffic(service, pod):
-				reached = append(reached, address)
-			case !pod.deleting:
-				waiting = append(waiting, address)
-			}
-		}
-		subsets := []any{}
-		if len(reached)+len(waiting) > 0 {
-			subset := fields{"ports": ports(service, pods)}
-			if len(reached) > 0 {
-				subset["addresses"] = reached
-			}
-			if len(waiting) > 0 {
-				subset["notReadyAddresses"] = waiting
-			}
-			subsets = append(subsets, subset)
-		}
-		labels := merged(part(service.metadata, "labels"), headless(service), fields{endpointsManager: "endpoint-controller"})
-		content := fields{"metadata": fields{"labels": labels}, "subsets": subsets}
-		if endpoints := w.find(endpointsKind, service.namespace, service.name); endpoints != nil {
-			if act := w.patch(endpoints, replacingLabels(endpoints, content)); act != nil {
-				return act
-			}
-			continue
-		}
-		metadata := fields{"name": service.name, "namespace": service.namespace, "labels": labels}
-		if act := w.create(endpointsKind, merged(content, fields{"metadata": metadata})); act != nil {
-			return act
+// listEndpoints maintains the Endpoints of a Service with a selector.
+func listEndpoints(w *state, service *object) *Act {
+	if !selectsPods(service) || service.deleting {
+		return nil
+	}
+	pods := podsBehind(w, service)
+	reached, waiting := []any{}, []any{}
+	for _, pod := range pods {
+		address := merged(hostnameFor(service, pod), fields{
+			"ip": text(pod.status, "podIP"), "nodeName": text(pod.spec, "nodeName"), "targetRef": target(pod),
+		})
+		switch {
+		case getsTraffic(service, pod):
+			reached = append(reached, address)
+		case !pod.deleting:
+			waiting = append(waiting, address)
 		}
 	}
-	for _, endpoints := range w.kinds[endpointsKind] {
-		if text(endpoints.labels(), endpointsManager) != "" && !endpoints.deleting && w.find(serviceKind, endpoints.namespace, endpoints.name) == nil {
-			return w.remove(endpoints, nil)
+	subsets := []any{}
+	if len(reached)+len(waiting) > 0 {
+		subset := fields{"ports": ports(service, pods)}
+		if len(reached) > 0 {
+			subset["addresses"] = reached
 		}
+		if len(waiting) > 0 {
+			subset["notReadyAddresses"] = waiting
+		}
+		subsets = append(subsets, subset)
+	}
+	labels := merged(part(service.metadata, "labels"), headless(service), fields{endpointsManager: "endpoint-controller"})
+	content := fields{"metadata": fields{"labels": labels}, "subsets": subsets}
+	if endpoints := w.find(endpointsKind, service.namespace, service.name); endpoints != nil {
+		return w.patch(endpoints, replacingLabels(endpoints, content))
+	}
+	metadata := fields{"name": service.name, "namespace": service.namespace, "labels": labels}
+	return w.create(endpointsKind, merged(content, fields{"metadata": metadata}))
+}
+
+// removeEndpoints deletes the Endpoints of a Service that is gone. They have no owner reference.
+func removeEndpoints(w *state, endpoints *object) *Act {
+	if text(endpoints.labels(), endpointsManager) != "" && !endpoints.deleting && w.find(serviceKind, endpoints.namespace, endpoints.name) == nil {
+		return w.remove(endpoints, nil)
 	}
 	return nil
 }

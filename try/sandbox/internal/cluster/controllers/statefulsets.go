@@ -9,32 +9,27 @@ import (
 // runStatefulSet creates Pods in order, each once its predecessor is ready. It then deletes surplus
 // Pods and replaces outdated ones, both in reverse order. The Parallel policy skips the waits for
 // creation and deletion, but not for replacement.
-func runStatefulSet(w *state) *Act {
-	for _, set := range w.kinds[statefulSetKind] {
-		if set.deleting {
-			continue
-		}
-		s, act := newStateful(w, set)
+func runStatefulSet(w *state, set *object) *Act {
+	if set.deleting {
+		return nil
+	}
+	s, act := newStateful(w, set)
+	if act != nil {
+		return act
+	}
+	if s.update == nil {
+		return nil // the namespace is terminating
+	}
+	for _, step := range []func() (*Act, bool){s.fill, s.shrink, s.replace} {
+		act, goOn := step()
 		if act != nil {
 			return act
 		}
-		if s.update == nil {
-			continue // the namespace is terminating
-		}
-		for _, step := range []func() (*Act, bool){s.fill, s.shrink, s.replace} {
-			act, goOn := step()
-			if act != nil {
-				return act
-			}
-			if !goOn {
-				break
-			}
-		}
-		if act := forgetRevisions(w, set, s.current, s.update); act != nil {
-			return act
+		if !goOn {
+			break
 		}
 	}
-	return nil
+	return forgetRevisions(w, set, s.current, s.update)
 }
 
 // stateful is a StatefulSet with its Pods by ordinal.
@@ -249,17 +244,12 @@ func (s *stateful) ownClaims(n int, pod *object) *Act {
 	return nil
 }
 
-func countStatefulSet(w *state) *Act {
-	for _, set := range w.kinds[statefulSetKind] {
-		s, _ := newStateful(w, set)
-		if s.update == nil {
-			continue
-		}
-		if act := w.patchStatus(set, s.status()); act != nil {
-			return act
-		}
+func countStatefulSet(w *state, set *object) *Act {
+	s, _ := newStateful(w, set)
+	if s.update == nil {
+		return nil
 	}
-	return nil
+	return w.patchStatus(set, s.status())
 }
 
 func (s *stateful) status() fields {

@@ -30,29 +30,24 @@ func attachToken(w *state, account *object) *Act {
 }
 
 // issueToken fills Secrets of the type kubernetes.io/service-account-token, and deletes them when their account is gone.
-func issueToken(w *state) *Act {
-	for _, secret := range w.kinds[secretKind] {
-		if secret.deleting || text(secret.all, "type") != tokenType {
-			continue
-		}
-		annotations := part(secret.metadata, "annotations")
-		account := w.find(serviceAccountKind, secret.namespace, text(annotations, accountName))
-		switch known := text(annotations, accountUID); {
-		case account == nil && known == "":
-			continue // the ServiceAccount may be created later
-		case account == nil, known != "" && known != account.uid:
-			return w.remove(secret, nil)
-		}
-		encode := func(content string) string { return base64.StdEncoding.EncodeToString([]byte(content)) }
-		if act := w.patch(secret, fields{
-			"metadata": fields{"annotations": fields{accountUID: account.uid}},
-			"data": fields{
-				"token": encode("token of " + secret.namespace + "/" + account.name), "namespace": encode(secret.namespace),
-				"ca.crt": encode(w.options.RootCertificate),
-			},
-		}); act != nil {
-			return act
-		}
+func issueToken(w *state, secret *object) *Act {
+	if secret.deleting || text(secret.all, "type") != tokenType {
+		return nil
 	}
-	return nil
+	annotations := part(secret.metadata, "annotations")
+	account := w.find(serviceAccountKind, secret.namespace, text(annotations, accountName))
+	switch known := text(annotations, accountUID); {
+	case account == nil && known == "":
+		return nil // the ServiceAccount may be created later
+	case account == nil, known != "" && known != account.uid:
+		return w.remove(secret, nil)
+	}
+	encode := func(content string) string { return base64.StdEncoding.EncodeToString([]byte(content)) }
+	return w.patch(secret, fields{
+		"metadata": fields{"annotations": fields{accountUID: account.uid}},
+		"data": fields{
+			"token": encode("token of " + secret.namespace + "/" + account.name), "namespace": encode(secret.namespace),
+			"ca.crt": encode(w.options.RootCertificate),
+		},
+	})
 }
