@@ -49,6 +49,9 @@ rules:
       object: [Job *-resolve-*, Job *-verify-*, Job *-observe-*, Job *-plan-*, Job *-history-*]
     action: ignore
     reason: Only an Apply changes the database.
+  - match: {check: [field], object: [Lease], field: [spec.leaseTransitions]}
+    action: warn
+    reason: A recovery may acquire the Lease once more. Ptah relies on the epoch, not on this count.
   - match:
       check: [extra]
       object: [Job]

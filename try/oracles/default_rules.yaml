@@ -211,9 +211,6 @@ rules:
       field: ["status.*ontainerStatuses[*].restartCount", "status.*ontainerStatuses[*].lastState"]
     action: warn
     reason: A container may exit while it waits for another.
-  - match: {check: [field], object: [Lease], field: [spec.leaseTransitions]}
-    action: warn
-    reason: It counts the past holders, and a recovery may acquire the Lease once more.
   - match: {check: [deleted, kept, order], object: [Endpoints, EndpointSlice, ReplicaSet]}
     action: ignore
     reason: Built-in controllers replace and reorder these freely.

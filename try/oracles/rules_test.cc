@@ -61,7 +61,7 @@ std::vector<RuleExample> RuleExamples() {
       {kWarn, kField, "App", "status.term", {kFailover}, "crash"},
       {kWarn, kField, "Lease", "spec.holderIdentity", {kFailover}, "crash"},
       {kFail, kField, "Lease", "spec.holderIdentity", {}, "crash"},
-      {kWarn, kField, "Lease", "spec.leaseTransitions", {}, "crash"},
+      {kFail, kField, "Lease", "spec.leaseTransitions", {}, "crash"},  // It may be a fencing token.
       {kIgnore, kDeleted, "Pod/Deployment", "", {kUnfinished}, "crash"},
       {kWarn, kDeleted, "Slot", "", {kUnfinished, kDuplicate, kStartedPods}, "lost-response"},
       {kIgnore, kDeleted, "Deployment", "", {kUnfinished, kDuplicate}, "crash,slow-list"},
