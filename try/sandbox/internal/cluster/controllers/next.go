@@ -136,6 +136,9 @@ func (w *state) isDue(act *Act) bool { return act != nil && !w.options.Postponed
 func forEach(kind schema.GroupKind, rule func(*state, *object) *Act) func(*state) *Act {
 	return func(w *state) *Act {
 		for _, o := range w.kinds[kind] {
+			if o.awaitsClaim {
+				continue
+			}
 			if act := rule(w, o); w.isDue(act) {
 				return act
 			}

@@ -41,8 +41,12 @@ func claimChildren(parents schema.GroupKind, children ...schema.GroupKind) func(
 		}
 		for _, kind := range children {
 			for _, child := range w.kinds[kind] {
-				if act := claimChild(w, parent, child); w.isDue(act) {
+				act := claimChild(w, parent, child)
+				if w.isDue(act) {
 					return act
+				}
+				if act != nil {
+					parent.awaitsClaim = true
 				}
 			}
 		}

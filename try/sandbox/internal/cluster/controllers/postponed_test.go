@@ -64,3 +64,22 @@ func TestAPostponedDeletionHoldsUpNoOtherGarbage(t *testing.T) {
 		t.Errorf("what is left is %s, want %s", got, want)
 	}
 }
+
+func TestAReplicaSetDoesNotReplaceAPodThatItWaitsToAdopt(t *testing.T) {
+	s := newStore(t, `
+apiVersion: v1
+kind: Pod
+metadata: {name: orphan, namespace: a, labels: {app: web}}
+spec: {containers: [{name: c, image: i}]}
+---
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata: {name: web, namespace: a}
+spec:
+  selector: {matchLabels: {app: web}}
+  template: {metadata: {labels: {app: web}}, spec: {containers: [{name: c, image: i}]}}`)
+	s.settleWithout("orphan")
+	if got, want := fmt.Sprint(s.keys("Pod/")), "[Pod/a/orphan]"; got != want {
+		t.Errorf("the Pods are %s, want %s", got, want)
+	}
+}

@@ -22,6 +22,10 @@ type object struct {
 	namespace, name, uid   string
 	deleting               bool
 	controller             any // the controller owner reference, or nil
+
+	// awaitsClaim is set if the adoption or the release of a child is postponed. The later rules skip
+	// the object, because they would miscount its children.
+	awaitsClaim bool
 }
 
 func newObject(stored *unstructured.Unstructured) *object {
