@@ -92,7 +92,8 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   reports::Total(report);
   // A search that a limit has cut short cannot pass, and its gaps in coverage mean nothing.
   for (const reports::ScenarioReport& scenario : report.scenarios()) {
-    if (reports::IsIncomplete(scenario, report)) report.set_whole(false);
+    const bool has_timed_out = scenario.covers() == reports::kTimedOut;  // Even after a violation.
+    if (has_timed_out || reports::IsIncomplete(scenario, report)) report.set_whole(false);
   }
   if (report.whole()) {
     CheckFullRun(report);

@@ -109,6 +109,10 @@ class OutputTest(unittest.TestCase):
         self.assertIn("verdict: undecided; 2 of 2 scenarios not started within the time limit; "
                       "1 regression not replayed", self.stopgap(3, "gate --timeout 0s", self.root))
 
+    def test_an_exhaustive_search_that_times_out_is_no_pass(self):
+        self.assertIn("verdict: undecided",
+                      self.stopgap(3, "gate schema-edited --exhaustive --timeout 1s"))
+
     def test_a_time_limit_that_is_not_reached_turns_no_check_off(self):
         # The two scenarios of the small checkout do not reach every rule.
         self.assertEqual(self.stopgap(1, "gate --timeout 1h", self.root),

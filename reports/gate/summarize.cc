@@ -180,7 +180,7 @@ std::string CoverageText(const model::CheckResult& result) {
     case engine::Ended::kMemory:
       return "memory limit reached";
     case engine::Ended::kInterrupted:
-      return "timed out";
+      return kTimedOut;
     case engine::Ended::kFirstViolation:
       return "stopped at the first violation";
   }
@@ -307,8 +307,9 @@ bool HasThisBuildsProperties(const GateReport& report) {
 }
 
 bool IsIncomplete(const ScenarioReport& scenario, const GateReport& report) {
-  const bool tolerates_limits = report.exhaustive();
-  return scenario.verdict() == kUndecided && (!tolerates_limits || !scenario.error().empty());
+  const bool is_too_large = scenario.error().empty() && scenario.covers() != kTimedOut;
+  const bool is_tolerated = report.exhaustive() && is_too_large;
+  return scenario.verdict() == kUndecided && !is_tolerated;
 }
 
 }  // namespace reports

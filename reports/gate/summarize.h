@@ -27,11 +27,14 @@ std::string CoverageText(const model::CheckResult& result);
 // ScenarioReport.covers at the state limit, which unlike time and memory limits is deterministic.
 inline constexpr char kStateLimitReached[] = "state limit reached";
 
+// ScenarioReport.covers at the time limit.
+inline constexpr char kTimedOut[] = "timed out";
+
 // ScenarioReport.design when no steps are exchanged.
 inline constexpr char kCurrentDesign[] = "current";
 
-// Returns whether the scenario could not be run or reached a limit. Limits do not count with
-// --exhaustive only.
+// Returns whether the scenario could not be run or reached a limit. With --exhaustive, the limits
+// of states and memory do not count, but the time limit does.
 bool IsIncomplete(const ScenarioReport& scenario, const GateReport& report);
 
 // Returns one report for each changed convention.
