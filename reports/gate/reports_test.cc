@@ -74,6 +74,23 @@ TEST(CausesTest, AHangLeadsAndNamesTheRuleThatKeepsWaiting) {
   EXPECT_EQ(report.causes(0).where(0).source(), "b.cc:3");
 }
 
+TEST(CausesTest, NamesTheFailedWriteBeforeTheViolatingOne) {
+  GateReport report;
+  ViolationReport& violation = *report.add_scenarios()->add_violations();
+  violation.set_property("unmarked-apply-has-no-job");
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(R"(
+      steps {
+        events { kind: REQUEST text: "PATCH status" response: "409" source: "a.cc:1" }
+        events { kind: REQUEST text: "POST jobs" source: "a.cc:2" }
+        violations { property: "unmarked-apply-has-no-job" event: 1 }
+      })",
+                                                            violation.mutable_timeline()));
+  GatherCauses(report);
+  ASSERT_EQ(report.causes(0).where_size(), 2);
+  EXPECT_EQ(report.causes(0).where(1).what(),
+            "before that it requests \"PATCH status\", and gets an error (409)");
+}
+
 TEST(CausesTest, TheTitleStatesTheClauseThatFailed) {
   GateReport report;
   AddViolation("only-the-authorized-plan", "a.cc:5", 0, *report.add_scenarios())
