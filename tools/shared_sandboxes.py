@@ -18,7 +18,7 @@ import threading
 # It runs in place of the sandbox, and ends when the connection does.
 CLIENT = """#!/usr/bin/python3 -SE
 import json, os, socket, sys
-if "--forward" in sys.argv:
+if "--forward" in sys.argv or "--image" in sys.argv:
     os.execv({sandbox!r}, sys.argv)
 with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as connection:
     connection.connect({address!r})

@@ -19,11 +19,13 @@ import tempfile
 import textwrap
 import time
 import unittest
+import unittest.mock
 
 TREE = pathlib.Path(__file__).resolve().parents[1]
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TREE / "tools"))
 import cases  # noqa: E402
+import shared_sandboxes  # noqa: E402
 import try_setup  # noqa: E402
 from try_setup import NOBODY, give  # noqa: E402
 
@@ -78,7 +80,8 @@ class Fixture(unittest.TestCase):
         self.edit("redis.yaml", re.escape(f"{TREE}/examples/redis/"), "")
 
     def give_to_nobody(self):
-        self.program, self.environment = try_setup.install_for_nobody(STOPGAP, self.directory)
+        with unittest.mock.patch.dict(os.environ, shared_sandboxes.unshared()):
+            self.program, self.environment = try_setup.install_for_nobody(STOPGAP, self.directory)
 
     def edit(self, name, pattern, replacement):
         file = self.directory / name
@@ -249,6 +252,7 @@ class PodsTest(Fixture):
         self.assertRegex(self.stopgap(2, "check", config), r"stopgap.yaml:\d+.*none.tar")
 
     def test_a_container_inherits_no_descriptor(self):
+        self.environment = shared_sandboxes.unshared()
         with tempfile.TemporaryFile() as file, open(os.dup2(file.fileno(), 99)):
             config = self.leader(verify={"image": "shell", "command": "[ ! -e /proc/self/fd/99 ]"})
             self.stopgap(0, "check", config, pass_fds=[99])
@@ -257,6 +261,7 @@ class PodsTest(Fixture):
         mark = f"{os.getpid()}000"
         config = self.leader(verify={"image": "shell", "command": f"while :; do :; done # {mark}"})
         with subprocess.Popen([STOPGAP, "check", config], cwd=self.directory,
+                              env=shared_sandboxes.unshared(),
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
             wait_until(lambda: processes_with(f"# {mark}"))
             process.send_signal(signal.SIGKILL)
@@ -306,4 +311,5 @@ def load_tests(loader, *_):
 
 if __name__ == "__main__":
     try_setup.prepare(TRACER, "example-controllers")
+    shared_sandboxes.start()
     cases.main()
