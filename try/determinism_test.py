@@ -83,6 +83,7 @@ class DeterminismTest(unittest.TestCase):
         replay = self.stopgap("replay", "schedules/1/1.schedule")
         self.assertRegex(replay.stderr, r"differs from the recording at request \d+, ")
 
+    @unittest.skipUnless(NIGHTLY, "runs in tools/nightly, because kopf takes seconds to start")
     def test_kopf(self):
         self.check(["/usr/bin/python3", EXAMPLES / "left_behind.py"], "--faults=crash", {
             # Loading the system's certificates takes a fifth of each start.

@@ -5,8 +5,8 @@
                   [CASE...] [-- OPTIONS OF TRY]
 
 Without names, it runs all cases. With names, it also prints their reports.
-Unless --nightly is set, a bug that a crash exposes gets only crashes, and only the cases named
-fine-* get the slowest faults without asking for them.
+Unless --nightly is set, a bug that a crash exposes gets only crashes, as does its fixed version.
+Only the cases named fine-* then get the slowest faults without asking for them.
 --rename gives the custom kind and fields random names, and checks only the exit codes.
 --compare-cuts also runs each case with --whole-runs, and compares the findings.
 Exit codes: 0 all results are as expected; 1 one is not; 2 bad input.
@@ -84,7 +84,9 @@ def narrowed(case):
     """Returns a case without the faults that it is not about, unless it selects its own."""
     if case.name.startswith("fine-") or any("faults" in one for one in case.settings):
         return case
-    if case.trigger.startswith("crashes"):
+    if case.short:
+        faults = table.only(*case.short)
+    elif case.trigger.startswith("crashes"):
         faults = table.only("crash", "downtime")
     else:
         faults = table.only("no-api-outage", "no-nodes")

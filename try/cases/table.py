@@ -15,7 +15,8 @@ class Case:
     name: str
     settings: tuple  # Dictionaries with the keys of stopgap.yaml.
     finding: str = ""  # Pattern for the only bug's title or differences. If empty, the case passes.
-    trigger: str = ""  # Pattern for a fault sequence that exposes a bug.
+    trigger: str = ""  # Pattern for the faults that expose the bug, or did so before its fix.
+    short: tuple = ()  # The kinds of fault without --nightly, if the trigger is no crash.
     output: str = ""  # Pattern for the printed report.
     deny_ptrace: bool = False
     replays: bool = False  # Whether to replay the finding, exactly and by its triggers.
@@ -112,7 +113,8 @@ def bug(name, finding, trigger, *options, controller=None, **fields):
     """Returns the cases NAME, which must fail, and NAME-fixed, which must pass."""
     controller = controller or name
     return (Case(name, campaign(controller, *options), finding, trigger, **fields),
-            Case(f"{name}-fixed", campaign(controller, *options, variant="fixed"), **fields))
+            Case(f"{name}-fixed", campaign(controller, *options, variant="fixed"),
+                 trigger=trigger, **fields))
 
 
 def fine(name, *options):
@@ -127,7 +129,8 @@ CASES = (
         "expect": ["CronJob: has(object.status.lastSuccessfulTime)"],
         "processes": [{"command": [
             "sh", "-c", "exec ../../.stopgap/kubernetes/bin/kube-controller-manager --secure-port=0"
-            ' --kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false']}]},)),
+            ' --kubeconfig="$KUBECONFIG" --controllers=cronjob --leader-elect=false']}]},),
+         short=("crash",)),
     # The tick lies within the reference run, but after the end of a run with an early step.
     *bug("cron-suspended", "CronJob shop/backup.*suspend", "crashes", CHANGE,
          {"env": ["SCHEDULE=25 * * * *"], "faults": ["crash", "early-step"]}),
@@ -156,8 +159,10 @@ CASES = (
     fine("fine-version"),
     fine("fine-order"),
     *bug("rolls-deployment", "Deployment shop/db.*rolled needlessly", "crashes"),
-    *bug("claim-mounted", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED),
-    *bug("claim-idle", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED),
+    *bug("claim-mounted", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED,
+         short=("stale-state",)),
+    *bug("claim-idle", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED,
+         short=("stale-state",)),
     *bug("namespace-stuck", "shop(/main)? is stuck in deletion", "controller is down",
          {"steps": [{"delete": "Namespace/shop"}]}),
     *bug("two-down", r"Pod shop/db-\* has an outage", 'crashes after "delete Pod shop/db-0',
@@ -194,7 +199,8 @@ CASES = (
     *bug("default-password", "Secret shop/login.*password", 'crashes after "create ServiceAccount'),
     *bug("random-ids", "(?i)external", "crashes", cloud("random"), controller="cloud-leak"),
     *bug("pod-effect", "Job shop/step", "App are delayed|stale state", cloud("sequential"),
-         {"pod-stub": f"{CURL}ran -X POST -o /dev/null"}, controller="job-twice"),
+         {"pod-stub": f"{CURL}ran -X POST -o /dev/null"}, controller="job-twice",
+         short=("stale-state", "delayed-watch")),
     *bug("folder-retried", "external.*folders", 'response.*"POST Service shop/web /folders', APP),
     *bug("joins-twice", "external.*db-0", "crashes after.*external state", APP,
          output="(?s)^(?!.*heals late)"),
