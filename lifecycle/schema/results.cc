@@ -95,7 +95,7 @@ PassResult AcceptObserve(Pass& pass, StoredJob& job, const api::FramePayload& fr
     *next.mutable_target() = TargetRecordOf(pass, frame, pass.NowMs());
     next.clear_plan();
     next.set_phase(api::phase::kPlanning);
-    pass.SetCondition(api::condition::kDatabaseReachable, true, "Observed", "", next);
+    ShowDatabaseReached(pass, next);
     pass.SetCondition(api::condition::kDriftDetected, frame.observed_drift(), "Observed", "", next);
   });
 }

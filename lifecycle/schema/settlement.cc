@@ -110,6 +110,7 @@ PassResult ProveByObserve(Pass& pass, StoredJob& job, const api::FramePayload& f
     next.clear_plan();
     next.mutable_pending_observation()->set_plan_required(true);
     next.set_phase(api::phase::kVerifyingConvergence);
+    ShowDatabaseReached(pass, next);
     pass.SetCondition(api::condition::kDriftDetected, frame.observed_drift(), "Observed", "", next);
   }));
 }
@@ -254,10 +255,15 @@ void CloseApproval(Pass& pass, absl::string_view reason, absl::string_view why,
   pass.SetCondition(api::condition::kReady, false, reason, why, next);
 }
 
+void ShowDatabaseReached(Pass& pass, api::PtahSchemaStatus& next) {
+  pass.SetCondition(api::condition::kDatabaseReachable, true, "Observed", "", next);
+}
+
 void ShowRefusedPlan(Pass& pass, const api::FrameError& refusal, api::PtahSchemaStatus& next) {
   pass.client().Journal("record-a-protected-table");
   next.clear_plan();
   next.set_phase(api::phase::kBlocked);
+  ShowDatabaseReached(pass, next);
   pass.SetCondition(api::condition::kPlanReady, false, refusal.code(), refusal.message(), next);
   pass.SetCondition(api::condition::kInSync, false, refusal.code(), "", next);
   CloseApproval(pass, refusal.code(), refusal.message(), next);
@@ -276,6 +282,7 @@ void ShowPlanResult(Pass& pass, std::optional<api::PlanRecord> plan,
   if (changes) *next.mutable_plan() = *std::move(plan);
   next.set_phase(phase);
   const bool approval = absl::string_view(phase) == api::phase::kAwaitingApproval;
+  ShowDatabaseReached(pass, next);
   pass.SetCondition(api::condition::kPlanReady, changes, reason, "", next);
   pass.SetCondition(api::condition::kApprovalRequired, approval, not_ready, "", next);
   pass.SetCondition(api::condition::kInSync, !changes, reason, "", next);

@@ -33,6 +33,10 @@ bool UserSettledProof(const Pass& pass);
 // (accept-a-users-settlement). Requires that there is no claim and that the Apply cannot run.
 PassResult WaiveProof(Pass& pass);
 
+// Sets DatabaseReachable to True in `next`. The result of each Observe and Plan needs this, because
+// a failed earlier attempt has set the condition to False.
+void ShowDatabaseReached(Pass& pass, api::PtahSchemaStatus& next);
+
 // Sets the plan, phase and conditions in `next` from a Plan result. If `plan` is nullopt, sets
 // InSync with `in_sync_reason`.
 void ShowPlanResult(Pass& pass, std::optional<api::PlanRecord> plan,

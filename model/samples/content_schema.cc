@@ -219,10 +219,10 @@ class SchemaWrite {
     fields_.Copied(is_.target(), was_.active_operation().target(), "engine");
     fields_.Expect("plan", !is_.has_plan());
     IsNow("lastObservedAt", is_.target().last_observed_at_ms());
+    Shows(api::condition::kDatabaseReachable, true);
     Shows(api::condition::kDriftDetected, frame.observed_drift());
     if (is_.has_pending_observation()) return PhaseIs(api::phase::kVerifyingConvergence);
     PhaseIs(api::phase::kPlanning);
-    Shows(api::condition::kDatabaseReachable, true);
   }
 
   // Whether a plan or chunk is being deleted, or has lost its owner and awaits garbage collection.
@@ -266,6 +266,7 @@ class SchemaWrite {
          proof.apply_generation() != context_.after.meta->generation())) {
       return PhaseIs(api::phase::kPending);
     }
+    Shows(api::condition::kDatabaseReachable, true);
     fields_.Expect("plan", is_.has_plan() == changes);
     if (!changes) PhaseIs(api::phase::kInSync);
   }
