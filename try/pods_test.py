@@ -311,5 +311,6 @@ def load_tests(loader, *_):
 
 if __name__ == "__main__":
     try_setup.prepare(TRACER, "example-controllers")
-    shared_sandboxes.start()
+    if not sys.argv[1:]:  # The nightly tests compare the reports of new sandboxes.
+        shared_sandboxes.start()
     cases.main()
