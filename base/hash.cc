@@ -11,6 +11,8 @@ namespace base {
 static_assert(std::endian::native == std::endian::little,
               "Schedules store hashes of little-endian words.");
 
+uint64_t Hash64(absl::string_view text) { return XXH3_64bits(text.data(), text.size()); }
+
 Hasher& Hasher::Text(absl::string_view text) {
   Int(text.size());
   if (text.empty()) return *this;

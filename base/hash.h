@@ -30,6 +30,9 @@ struct HashOfHash {
 // Returns the two's complement bits of `value`, for Hasher::Int.
 inline uint64_t Bits(int64_t value) { return static_cast<uint64_t>(value); }
 
+// Returns the XXH3-64 hash of `text`. For a single short text, this is much faster than Hasher.
+uint64_t Hash64(absl::string_view text);
+
 // Encodes values as 64-bit words and hashes them. Strings are prefixed with their length, so
 // ("ab", "c") and ("a", "bc") differ. Types are not encoded: callers add fields in a fixed order.
 class Hasher {

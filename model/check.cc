@@ -71,7 +71,10 @@ std::vector<std::string> AskedGoals(const LoadedScenario& loaded) {
 }  // namespace
 
 struct Caches {
-  sim::Interner interner{&sim::ContentOfAnyAttempt};
+  explicit Caches(sim::Memoization memoization)
+      : interner(&sim::ContentOfAnyAttempt, memoization) {}
+
+  sim::Interner interner;
   const ReleaseAdmission webhook{sim::Releases()};
   const AdmissionMemo remembered{webhook};
   PassMemo passes;
@@ -80,7 +83,16 @@ struct Caches {
   samples::CarefulPasses careful;
 };
 
-std::shared_ptr<Caches> MakeCaches() { return std::make_shared<Caches>(); }
+std::shared_ptr<Caches> MakeCaches() { return std::make_shared<Caches>(sim::Memoization::kOn); }
+
+namespace {
+
+std::shared_ptr<Caches> CachesFor(const CheckOptions& options) {
+  if (!options.memo) return std::make_shared<Caches>(sim::Memoization::kOff);
+  return options.caches != nullptr ? options.caches : MakeCaches();
+}
+
+}  // namespace
 
 struct Workbench::Tools {
   Tools(const LoadedScenario& loaded, const CheckOptions& options)
@@ -88,7 +100,7 @@ struct Workbench::Tools {
         design(options.design),
         timing(options.timing),
         digest{.exact = options.exact},
-        caches(options.caches != nullptr && options.memo ? options.caches : MakeCaches()),
+        caches(CachesFor(options)),
         reviewer(options.memo ? caches->remembered : webhook),
         server(interner, {design.policy.reviews_deletions ? &reviewer : &without_deletions},
                sim::WorldHooks(), options.write_log),

@@ -50,7 +50,7 @@ struct CheckOptions {
   lifecycle::api::Timing timing{};  // The configuration of the controllers under test.
   bool exact = false;               // Hash absolute times and original resource versions.
   bool resync = true;               // Also run passes that are not due.
-  bool memo = true;                 // Memoize passes by the responses they receive.
+  bool memo = true;                 // Memoize passes, admission and facts about objects.
   bool journal = true;              // Record the rules that passes log.
   // Also check that the controller and the webhook agree on Jobs with one field changed.
   bool vary_jobs = true;

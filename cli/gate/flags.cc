@@ -92,7 +92,7 @@ void AddGate(const Parser& parser, Invocation& parsed) {
       "--exact", options.exact,
       "Do not canonicalize states; practical only for small scenarios with --faults-max 1");
   command.AddSwitch("--no-memo", options.no_memo,
-                    "Execute every pass instead of reusing memoized results");
+                    "Compute everything again instead of reusing memoized results");
   command.AddSwitch("--all-probes", options.all_probes, "Also run the probes that repeat a step");
   command.AddSwitch("--no-journal", options.no_journal,
                     "Do not record which rules each pass follows");

@@ -4,6 +4,7 @@
 #include <google/protobuf/message.h>
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
 
 #include "absl/strings/ascii.h"
@@ -125,12 +126,8 @@ std::string Base32Lower(absl::string_view bytes) {
 }
 
 Encoder& Encoder::Int(int64_t value) {
-  // Little-endian on every machine. Unrolled so that it compiles to one store.
-  const auto byte = [value](int i) {
-    return static_cast<char>(static_cast<uint64_t>(value) >> (8 * i));
-  };
-  const char bytes[8] = {byte(0), byte(1), byte(2), byte(3), byte(4), byte(5), byte(6), byte(7)};
-  bytes_.append(bytes, sizeof bytes);
+  static_assert(std::endian::native == std::endian::little, "Stored digests hash these bytes.");
+  bytes_.append(reinterpret_cast<const char*>(&value), sizeof value);
   return *this;
 }
 

@@ -21,6 +21,7 @@ ResourceView ViewOf(sim::Handle object) {
     const api::PtahSchema& schema = object->As<api::PtahSchema>();
     const api::PtahSchemaStatus& status = schema.status();
     view.family = sim::Family::kSchema;
+    view.object = object;
     view.key = &object->key;
     view.meta = &schema.metadata();
     view.schema = &schema;
@@ -32,6 +33,7 @@ ResourceView ViewOf(sim::Handle object) {
     const api::PtahMigration& migration = object->As<api::PtahMigration>();
     const api::PtahMigrationStatus& status = migration.status();
     view.family = sim::Family::kMigration;
+    view.object = object;
     view.key = &object->key;
     view.meta = &migration.metadata();
     view.migration = &migration;

@@ -33,6 +33,7 @@ bool IsTrue(const Conditions& conditions, absl::string_view type) {
 // null.
 struct ResourceView {
   sim::Family family = sim::Family::kSchema;
+  sim::Handle object = nullptr;
   const lifecycle::api::Key* key = nullptr;
   const lifecycle::api::ObjectMeta* meta = nullptr;
   const lifecycle::api::ActiveOperation* claim = nullptr;       // Null: no claim.

@@ -101,6 +101,9 @@ struct SentWrite {
 
   PassTrace trace;                 // Up to and including this write.
   engine::Run::Position position;  // Findings about this write are reported here.
+
+  // Returns the memo of the written object. Requires `stored`.
+  sim::Memo& memo() const { return *(before != nullptr ? before : after)->memo; }
 };
 
 // One increment of a telemetry counter.

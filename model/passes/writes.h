@@ -137,6 +137,9 @@ class WriteSet {
   uint64_t bits_ = 0;
 };
 
+// Lets a WriteSet be an argument of sim::Memo::Call.
+inline void AddToKey(WriteSet writes, base::Hasher& key) { key.Int(writes.bits()); }
+
 // Returns "dispatch-mark" or "copy-written+run-accounted", in their order; "unlisted" for the empty
 // set.
 std::string WriteNames(WriteSet writes);

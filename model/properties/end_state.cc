@@ -72,14 +72,17 @@ const sim::Database* DatabaseBehind(const sim::World& world, const std::string& 
   return index < 0 ? nullptr : &*world.truth.databases[index];
 }
 
+std::string CoordinationDigestOfSpec(sim::Handle resource) {
+  const api::TargetSpec& target = TargetOf(ViewOf(resource));
+  return lifecycle::rules::CoordinationDigest({.engine = target.engine(),
+                                               .namespace_ = resource->key.namespace_,
+                                               .coordination_key = target.coordination_key(),
+                                               .realm_name = target.realm_ref().name()});
+}
+
 const sim::Database* DatabaseOfSpec(const sim::World& world, const ResourceView& view) {
-  const api::TargetSpec& target = TargetOf(view);
-  const std::string coordination_digest =
-      lifecycle::rules::CoordinationDigest({.engine = target.engine(),
-                                            .namespace_ = view.key->namespace_,
-                                            .coordination_key = target.coordination_key(),
-                                            .realm_name = target.realm_ref().name()});
-  return DatabaseBehind(world, target.url_from().name(), coordination_digest);
+  return DatabaseBehind(world, TargetOf(view).url_from().name(),
+                        view.object->memo->Call<CoordinationDigestOfSpec>(view.object));
 }
 
 bool IsIdle(const ResourceView& view) {

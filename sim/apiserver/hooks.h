@@ -7,6 +7,7 @@
 #define SIM_APISERVER_HOOKS_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -37,8 +38,10 @@ class StoreHooks {
     return false;
   }
 
-  // Applies third-party mutating admission to a new Pod.
-  virtual void AdmitPod(const Cluster& /*cluster*/, lifecycle::api::PodSpec* /*pod*/) const {}
+  // Returns the names of the containers that third-party admission adds to a new Pod.
+  virtual std::vector<std::string> InjectedContainers(const Cluster& /*cluster*/) const {
+    return {};
+  }
   // Validates an update of a custom resource. Errors: Invalid.
   virtual absl::Status ValidateChange(const lifecycle::api::Key& /*key*/,
                                       const google::protobuf::Message& /*before*/,

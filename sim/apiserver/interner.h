@@ -20,6 +20,7 @@
 #include "base/hash.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/kind.h"
+#include "sim/apiserver/memo.h"
 
 namespace sim {
 
@@ -46,6 +47,7 @@ struct StoredObject {
   // Like `content`, but ignoring the attempt number and Job name of a retried claim. Computed by
   // Interner::AnyAttempt.
   std::optional<base::Hash128> content_of_any_attempt;
+  Memo* memo = nullptr;  // That of its Interner, for facts about this object.
 
   template <class T>
   const T& As() const {
@@ -80,7 +82,7 @@ class Interner {
                                                       const google::protobuf::Message&);
 
   // If `any_attempt` is null, StoredObject::content_of_any_attempt is never set.
-  explicit Interner(AnyAttempt any_attempt = nullptr);
+  explicit Interner(AnyAttempt any_attempt = nullptr, Memoization memoization = Memoization::kOn);
   ~Interner();
   Interner(const Interner&) = delete;
   Interner& operator=(const Interner&) = delete;
@@ -92,8 +94,10 @@ class Interner {
   // Returns the result of applying the patch `request` to `base` (see PatchedObject). Memoized.
   Handle Patched(Handle base, const lifecycle::api::Request& request);
 
-  // A memo table for other object transformations. `recipe` is a hash of all their inputs. Recall
-  // returns nullptr on a miss.
+  Memo& memo();
+
+  // A table for transformations that return an interned object. Unlike memo(), it forgets nothing.
+  // `recipe` is a hash of all their inputs. Recall returns nullptr on a miss.
   Handle Recall(const base::Hash128& recipe) const;
   void Remember(const base::Hash128& recipe, Handle result);
 

@@ -14,7 +14,8 @@
 
 namespace sim {
 
-// Returns the Pod in `create` with defaults applied. Errors: Forbidden.
+// Returns the Pod in `create` with defaults applied. The server passes only the objects of
+// the kinds for which api::ShapesPods() holds. Errors: Forbidden.
 absl::StatusOr<std::shared_ptr<lifecycle::api::Pod>> AdmitPod(
     const Cluster& cluster, const lifecycle::api::Request& create);
 

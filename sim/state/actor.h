@@ -105,6 +105,17 @@ PodRun* EditRun(World& world, absl::string_view pod_uid);
 const OperationTruth* OperationOf(const World& world, absl::string_view id);
 OperationTruth* EditOperation(World& world, absl::string_view id);
 
+// Returns the name and the status of `object`, which are all that a status update needs. The spec
+// of a Pod or a Job is large, so leaving it out saves most of the update's time.
+template <class T>
+std::shared_ptr<T> StatusBodyOf(const T& object) {
+  auto body = std::make_shared<T>();
+  body->mutable_metadata()->set_name(object.metadata().name());
+  body->mutable_metadata()->set_namespace_(object.metadata().namespace_());
+  if (object.has_status()) *body->mutable_status() = object.status();
+  return body;
+}
+
 }  // namespace sim
 
 #endif  // SIM_STATE_ACTOR_H_

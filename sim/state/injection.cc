@@ -4,8 +4,9 @@ namespace sim {
 
 constexpr char kInjected[] = "proxy";
 
-void InjectContainer(const World& world, lifecycle::api::PodSpec* pod) {
-  if (world.person.Left(Act::kStopInjection) > 0) pod->add_containers()->set_name(kInjected);
+std::vector<std::string> InjectedContainers(const World& world) {
+  if (world.person.Left(Act::kStopInjection) == 0) return {};
+  return {kInjected};
 }
 
 }  // namespace sim

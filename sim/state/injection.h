@@ -5,13 +5,16 @@
 #ifndef SIM_STATE_INJECTION_H_
 #define SIM_STATE_INJECTION_H_
 
-#include "lifecycle/api/core.pb.h"
+#include <string>
+#include <vector>
+
 #include "sim/state/world.h"
 
 namespace sim {
 
-// Adds the sidecar to `pod` if Act::kStopInjection is still in the budget.
-void InjectContainer(const World& world, lifecycle::api::PodSpec* pod);
+// Returns the name of the sidecar if Act::kStopInjection is still in the budget, and otherwise
+// none.
+std::vector<std::string> InjectedContainers(const World& world);
 
 }  // namespace sim
 

@@ -28,8 +28,8 @@ class WorldStoreHooks final : public StoreHooks {
   bool IsTerminating(const Cluster& cluster, const std::string& namespace_) const override {
     return Contains(WorldOf(cluster).truth.deleted_namespaces, namespace_);
   }
-  void AdmitPod(const Cluster& cluster, api::PodSpec* pod) const override {
-    InjectContainer(WorldOf(cluster), pod);
+  std::vector<std::string> InjectedContainers(const Cluster& cluster) const override {
+    return sim::InjectedContainers(WorldOf(cluster));
   }
   absl::Status ValidateChange(const api::Key& key, const google::protobuf::Message& before,
                               const google::protobuf::Message& after) const override {
