@@ -46,7 +46,6 @@ void SaveSchedules(const std::string& directory, reports::GateReport& report) {
 
 // Runs the checks that need every scenario: documents, safety records and cited tests.
 void CheckFullRun(reports::GateReport& report) {
-  CheckTable(report);
   for (std::string& stale : StaleReferencePages()) report.add_stale(std::move(stale));
   for (std::string& problem : reports::SafetyStateProblems(report)) {
     report.add_record_problems(std::move(problem));
@@ -95,6 +94,8 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
     const bool has_timed_out = scenario.covers() == reports::kTimedOut;  // Even after a violation.
     if (has_timed_out || reports::IsIncomplete(scenario, report)) report.set_whole(false);
   }
+  if (report.whole()) CheckTable(options.parallel, options.keep_going, report);
+  if (report.interrupted()) report.set_whole(false);
   if (report.whole()) {
     CheckFullRun(report);
   } else {

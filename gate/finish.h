@@ -3,6 +3,7 @@
 #ifndef GATE_FINISH_H_
 #define GATE_FINISH_H_
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -17,6 +18,8 @@ struct FinishOptions {
   reports::OutputFiles outputs;
   std::optional<reports::Shard> shard = {};
   bool verbose = false;
+  int parallel = kDefaultWorkers;              // For the scenarios of the table.
+  std::function<bool()> keep_going = nullptr;  // If set, returning false cancels them.
 };
 
 // Runs the gate-wide checks (coverage and documents), groups violations by cause, saves

@@ -288,7 +288,9 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   return FinishGate({.schedule_dir = options.schedule_dir,
                      .outputs = options.outputs,
                      .shard = shard,
-                     .verbose = options.verbose},
+                     .verbose = options.verbose,
+                     .parallel = request.parallel,
+                     .keep_going = [&] { return !request.IsInterrupted(); }},
                     std::move(report));
 }
 

@@ -14,11 +14,14 @@
 
 namespace gate {
 
+// The number of worker processes without --parallel.
+inline constexpr int kDefaultWorkers = 2;
+
 // Selects the scenarios to explore and controls the worker processes.
 struct ExploreOptions {
   std::vector<std::string> scenarios;  // Globs. Empty selects all.
   std::string design = "current";
-  int parallel = 2;
+  int parallel = kDefaultWorkers;
   bool quiet = false;
 };
 

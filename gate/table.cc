@@ -1,6 +1,8 @@
 #include "gate/table.h"
 
 #include <cstdio>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -11,6 +13,9 @@
 #include "base/status_macros.h"
 #include "gate/documents.h"
 #include "gate/explore.h"
+#include "gate/workers.h"
+#include "model/passes/prepare.h"
+#include "model/table/graph_bytes.h"
 #include "model/table/table.h"
 #include "reports/render/colour.h"
 #include "reports/render/json.h"
@@ -94,24 +99,75 @@ absl::Status ShowExamples(const TableOptions& options, const WriteTable& table) 
                           base::DidYouMean(options.example, ids));
 }
 
-}  // namespace
-
-absl::StatusOr<int> RunTable(const TableOptions& options) {
+absl::StatusOr<model::TableRequest> RequestForTable(const TableOptions& options) {
   model::TableRequest request = RequestForTable();
   ASSIGN_OR_RETURN(request.options.design, model::DesignByName(options.design));
-  if (!options.example.empty()) RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
   // Only the rows of --all have a slash in their ids.
   request.all =
       options.all || options.write || options.check || absl::StrContains(options.example, '/');
-  request.wants_examples = [&](absl::string_view id) {
+  request.wants_examples = [options](absl::string_view id) {
     return options.format != "markdown" || id == options.example;
   };
-  absl::StatusOr<WriteTable> derived = model::DeriveTable(request);
-  if (absl::IsResourceExhausted(derived.status())) {
-    base::Warn(derived.status().message());
+  return request;
+}
+
+}  // namespace
+
+absl::StatusOr<int> RunTable(const TableOptions& options) {
+  ASSIGN_OR_RETURN(const model::TableRequest request, RequestForTable(options));
+  if (!options.example.empty()) RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
+  const absl::StatusOr<model::TableGraphs> graphs =
+      ExploreInWorkers(request, model::ScenariosOfTable(request), kDefaultWorkers);
+  const bool is_incomplete =
+      absl::IsResourceExhausted(graphs.status()) || absl::IsInternal(graphs.status());
+  if (is_incomplete) {
+    base::Warn(graphs.status().message());
     return base::kExitIncomplete;
   }
-  ASSIGN_OR_RETURN(WriteTable table, std::move(derived));
+  RETURN_IF_ERROR(graphs.status());
+  return ShowTable(options, *graphs);
+}
+
+absl::StatusOr<model::TableGraphs> ExploreInWorkers(model::TableRequest request,
+                                                    const std::set<std::string>& scenarios,
+                                                    int parallel,
+                                                    const std::function<bool()>& keep_going) {
+  model::PrepareTypes();                         // Once, before forking.
+  request.options.caches = model::MakeCaches();  // Each worker fills its copy.
+  const std::vector<std::string> names(scenarios.begin(), scenarios.end());
+  std::vector<Task> tasks;
+  for (const std::string& name : names) {
+    tasks.push_back(
+        [&] { return model::table::GraphToBytes(model::ExploreForTable(request, name)); });
+  }
+
+  // Results are accepted in the order of the names, so that the error does not depend on timing.
+  std::map<size_t, std::optional<std::string>> waiting;
+  model::TableGraphs graphs;
+  const auto accept_next = [&]() -> absl::Status {
+    const std::string& name = names[graphs.size()];
+    const std::optional<std::string> bytes = std::move(waiting.extract(graphs.size()).mapped());
+    if (!bytes)
+      return absl::InternalError(
+          absl::StrCat(name, ": the table's worker process exited unexpectedly"));
+    ASSIGN_OR_RETURN(graphs[name], model::table::GraphFromBytes(*bytes));
+    return absl::OkStatus();
+  };
+  absl::Status status;
+  const auto take = [&](size_t task, const std::optional<std::string>& bytes) {
+    waiting[task] = bytes;
+    while (status.ok() && waiting.contains(graphs.size())) status = accept_next();
+    return status.ok();
+  };
+  RunTasks(tasks, parallel, take, keep_going, kWorkerBytes);
+  if (keep_going && !keep_going()) return absl::CancelledError("the run was interrupted");
+  RETURN_IF_ERROR(status);
+  return graphs;
+}
+
+absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGraphs& graphs) {
+  ASSIGN_OR_RETURN(const model::TableRequest request, RequestForTable(options));
+  ASSIGN_OR_RETURN(WriteTable table, model::DeriveTable(request, graphs));
   for (WriteTable::Section& section : *table.mutable_sections()) {
     for (WriteTable::Row& row : *section.mutable_rows()) RETURN_IF_ERROR(AddTimelines(row));
   }
@@ -136,14 +192,22 @@ uint32_t SentencesOfTable() {
   return reports::CountSentences(base::ReadFile(DocPath(kApplyPage)).value_or(""));
 }
 
-void CheckTable(reports::GateReport& report) {
+void CheckTable(int parallel, const std::function<bool()>& keep_going,
+                reports::GateReport& report) {
   model::TableRequest request = RequestForTable();
   for (const reports::ScenarioReport& scenario : report.scenarios()) {
     if (!request.observed.emplace_back().ParseFromString(scenario.table_observations()))
       report.add_table_problems(
           absl::StrCat("the observations of ", scenario.scenario(), " cannot be read"));
   }
-  const absl::StatusOr<WriteTable> table = model::DeriveTable(request);
+  const absl::StatusOr<model::TableGraphs> graphs =
+      ExploreInWorkers(request, model::ScenariosOfTable(request), parallel, keep_going);
+  const std::string error(graphs.status().message());
+  if (absl::IsCancelled(graphs.status())) return report.set_interrupted(true);
+  // The code under test may have aborted, which must not look like an outdated page.
+  if (absl::IsInternal(graphs.status())) return report.add_table_problems(error);
+  if (!graphs.ok()) return report.add_stale(error);
+  const absl::StatusOr<WriteTable> table = model::DeriveTable(request, *graphs);
   if (!table.ok()) return report.add_stale(std::string(table.status().message()));
   for (const std::string& message : table->counterexamples()) report.add_table_problems(message);
   for (std::string& stale : StaleRowsOf(kApplyPage, reports::ApplyTableMarkdown(*table)))

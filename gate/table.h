@@ -4,11 +4,14 @@
 #define GATE_TABLE_H_
 
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "gate/options.h"
+#include "model/table/table.h"
 #include "reports/report.pb.h"
 
 namespace gate {
@@ -17,9 +20,21 @@ namespace gate {
 // cannot be loaded; those of writing a file.
 absl::StatusOr<int> RunTable(const TableOptions& options);
 
+// The two halves of RunTable(), so that several tables can come from one exploration.
+//
+// Explores `scenarios` in up to `parallel` worker processes. Errors: Cancelled if `keep_going` is
+// set and returns false; Internal if a worker dies; otherwise that of model::ExploreForTable() for
+// the first scenario, by name, that has one.
+absl::StatusOr<model::TableGraphs> ExploreInWorkers(
+    model::TableRequest request, const std::set<std::string>& scenarios, int parallel,
+    const std::function<bool()>& keep_going = nullptr);
+// Derives the table from `graphs`, and prints, checks or saves it. Returns the exit code.
+absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGraphs& graphs);
+
 // Derives the table of an Apply. Adds to `report` the stops of its scenarios that contradict a
-// sentence, and the rows in which the checked-in page differs.
-void CheckTable(reports::GateReport& report);
+// sentence, and the rows in which the checked-in page differs. Marks the report as interrupted
+// instead if `keep_going` is set and returns false.
+void CheckTable(int parallel, const std::function<bool()>& keep_going, reports::GateReport& report);
 
 // Returns the number of sentences in the checked-in table, all of which CheckTable() checks.
 uint32_t SentencesOfTable();

@@ -11,7 +11,9 @@ int Conclude(reports::GateReport& report) {
   bool unreadable = (!report.canary().caught() && !report.interrupted()) ||
                     report.record_problems_size() > 0 || report.table_problems_size() > 0;
   const bool has_coverage_gap = report.vacuous_size() > 0 || report.coverage().problems_size() > 0;
-  bool undecided = false, stale = !report.stale().empty();
+  // An interruption after the last scenario still skips checks, such as that of the table.
+  bool undecided = report.interrupted();
+  bool stale = !report.stale().empty();
   for (const reports::RegressionReport& regression : report.regressions()) {
     unreadable |= regression.verdict() == reports::kViolated;
     stale |= regression.verdict() == reports::kDiverged;

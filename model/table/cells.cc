@@ -257,14 +257,15 @@ struct Observed {
   Course course;
   Common common;
   // Returns the text of a schedule that shows it. Empty for the observations of another scenario.
-  std::function<std::string()> example = {};
+  std::function<std::string(const ScheduleWriter&)> example = {};
 };
 
-std::string ScheduleOf(const Stop& stop, const Restart& restart, const Recovery& recovery) {
+std::string ScheduleOf(const Stop& stop, const Restart& restart, const Recovery& recovery,
+                       const ScheduleWriter& schedule_of) {
   Trail trail = {stop.from, {stop.hop}};
   absl::c_copy(restart.downtime, std::back_inserter(trail.hops));
   absl::c_copy(recovery.example, std::back_inserter(trail.hops));
-  return engine::FormatSchedule(stop.recoveries->graph().schedule_of(trail));
+  return schedule_of(stop.recoveries->graph(), trail);
 }
 
 // Whether `late` is `timely`, a recovery that waits for `deadline`, after an outage that has
@@ -328,7 +329,7 @@ class RecoveryText {
     if (!samples_.empty()) cases_ = Separate(samples_);
   }
 
-  void AddTo(WriteTable::Row& row, bool examples) const {
+  void AddTo(WriteTable::Row& row, const ScheduleWriter& schedule_of) const {
     std::string label = label_;
     const auto add = [&](std::string text) {
       WriteTable::Sentence* sentence = row.add_if_stopped();
@@ -344,8 +345,9 @@ class RecoveryText {
       if (at > 0 && label_.empty()) sentence.set_starts_line(true);
       for (const int outcome : one.outcomes) {
         if (courses_[outcome].actions.back().records_unknown) row.set_may_be_unknown(true);
-        if (examples)
-          sentence.add_examples()->set_schedule(Summarize(one, outcome).first->example());
+        if (schedule_of)
+          sentence.add_examples()->set_schedule(
+              Summarize(one, outcome).first->example(schedule_of));
       }
     }
   }
@@ -444,7 +446,7 @@ std::vector<RecoveryText> TextsOf(const std::vector<Observed>& observed) {
   if (schema.front().course != migration.front().course) return apart;
   const auto length = [](const std::vector<RecoveryText>& texts) {
     WriteTable::Row draft;
-    for (const RecoveryText& text : texts) text.AddTo(draft, /*examples=*/false);
+    for (const RecoveryText& text : texts) text.AddTo(draft, /*schedule_of=*/nullptr);
     size_t characters = 0;
     for (const WriteTable::Sentence& one : draft.if_stopped()) characters += one.text().size();
     return characters;
@@ -501,9 +503,8 @@ void AddHazards(absl::Span<const HazardResult> results, const RowScope& scope,
     WriteTable::Sentence& sentence = *row.add_if_stopped();
     sentence.set_text(std::string(SentenceOf(hazard, /*occurs=*/recoveries != nullptr)));
     sentence.set_starts_line(std::exchange(is_first, false));
-    if (recoveries == nullptr || !scope.examples) continue;
-    sentence.add_examples()->set_schedule(
-        engine::FormatSchedule(recoveries->graph().schedule_of(trail)));
+    if (recoveries == nullptr || !scope.schedule_of) continue;
+    sentence.add_examples()->set_schedule(scope.schedule_of(recoveries->graph(), trail));
   }
 }
 
@@ -654,7 +655,7 @@ std::optional<WriteTable::Row> DescribeRow(const RowSpec& spec, const RowScope& 
     row.add_if_stopped()->set_text(
         AsSentence((spec.before ? "just before this write, " : "") + stored));
   for (const RecoveryText& text : TextsOf(RecoveriesFrom(stops, spec, scope.simplest)))
-    text.AddTo(row, scope.examples);
+    text.AddTo(row, scope.schedule_of);
   AddUserActions(spec, scope, stops, row);
   AddHazards(absl::MakeSpan(hazards).subspan(leading), scope, row);
   return row;

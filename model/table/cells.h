@@ -5,6 +5,7 @@
 #ifndef MODEL_TABLE_CELLS_H_
 #define MODEL_TABLE_CELLS_H_
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,6 +16,9 @@
 
 namespace model::table {
 
+// Returns the text of a schedule that ends with `trail`.
+using ScheduleWriter = std::function<std::string(const Graph& graph, const Trail& trail)>;
+
 // The runs that a row describes. Nothing is owned.
 struct RowScope {
   std::vector<Recoveries*> graphs = {};         // For the next action and the recovery.
@@ -23,8 +27,7 @@ struct RowScope {
   const std::vector<RowSpec>* boundaries = nullptr;
   // Only the stops with the fewest faults in each family, and no fault while the process is down.
   bool simplest = false;
-
-  bool examples = false;
+  ScheduleWriter schedule_of = nullptr;  // If set, the sentences get examples.
 };
 
 // Returns the stops of one graph at the writes of `spec`, and the recoveries from them.

@@ -123,42 +123,47 @@ class DescribedRuns {
   uint32_t faults_ = 0;        // Of the current state.
 };
 
-// Everything that is needed to turn a trail into a schedule.
-struct Search {
-  Search(std::unique_ptr<Workbench> made, engine::ExploreOptions bounds)
-      : bench(std::move(made)),
-        system(bench->system()),
-        runs(system, bounds.faults_max + 1),
-        explorer(runs, std::move(bounds)) {}
-
-  // Executes `hop` from `state`, with the first choice of a fault that leads to its node.
-  engine::PathEntry Take(Hop hop, sim::World& state) {
-    std::vector<OperatorSystem::Step> steps;
-    system.Steps(state, steps);
-    const OperatorSystem::Step& step = steps.at(hop.step);
-    std::vector<engine::Picks> candidates(1);
-    for (size_t at = 0; at < candidates.size(); ++at) {
-      auto taken = engine::Retake(system, state, step, candidates[at], hop.crash_point, 0);
-      const engine::Key128 key = explorer.nodes().KeyOf(hop.to);
-      if (taken.state && system.Key(*taken.state) == key) {
-        engine::PathEntry entry = {
-            system.Label(state, step), taken.choices, {hop.crash_point, taken.crash_label}, key};
-        state = *std::move(taken.state);
-        return entry;
-      }
-      for (uint32_t point = 0; at == 0 && point < taken.options.size(); ++point) {
-        for (uint32_t option = 1; option < taken.options[point]; ++option)
-          candidates.push_back({engine::Pick{point, option}});
-      }
+// Executes `hop` from `state`, with the first choice of a fault that leads to the state with `key`.
+// Tries `picks` before each single fault.
+engine::PathEntry TakeHop(OperatorSystem& system, Hop hop, const engine::Picks& picks,
+                          engine::Key128 key, sim::World& state) {
+  std::vector<OperatorSystem::Step> steps;
+  system.Steps(state, steps);
+  const OperatorSystem::Step& step = steps.at(hop.step);
+  std::vector<engine::Picks> candidates(1, picks);
+  for (size_t at = 0; at < candidates.size(); ++at) {
+    auto taken = engine::Retake(system, state, step, candidates[at], hop.crash_point, 0);
+    if (taken.state && system.Key(*taken.state) == key) {
+      engine::PathEntry entry = {
+          system.Label(state, step), taken.choices, {hop.crash_point, taken.crash_label}, key};
+      state = *std::move(taken.state);
+      return entry;
     }
-    STOPGAP_UNREACHABLE("an edge of the graph cannot be taken again");
+    for (uint32_t point = 0; at == 0 && point < taken.options.size(); ++point) {
+      for (uint32_t option = 1; option < taken.options[point]; ++option)
+        candidates.push_back({engine::Pick{point, option}});
+    }
   }
+  STOPGAP_UNREACHABLE("an edge of the graph cannot be taken again");
+}
 
-  std::unique_ptr<Workbench> bench;
-  OperatorSystem& system;
-  DescribedRuns runs;
-  engine::Explorer<DescribedRuns> explorer;
-};
+std::vector<Arrival> ArrivalsAt(const engine::Nodes& nodes) {
+  std::vector<Arrival> arrivals;
+  for (uint32_t node = 0; node < nodes.size(); ++node) {
+    const engine::Hop hop = nodes.HopTo(node);
+    arrivals.push_back({.from = nodes.ParentOf(node),
+                        .hop = {.step = hop.step, .crash_point = hop.crash_point, .to = node},
+                        .picks = nodes.PicksOf(hop.picks),
+                        .key = nodes.KeyOf(node)});
+  }
+  return arrivals;
+}
+
+CheckOptions WithoutExtraPasses(CheckOptions options) {
+  options.search_only = true;
+  options.probe = false;
+  return options;
+}
 
 }  // namespace
 
@@ -229,19 +234,17 @@ absl::StatusOr<Graph> ExploreGraph(const LoadedScenario& scenario, const CheckOp
         absl::StrCat(scenario.path, ": the table needs a scenario with one resource"));
   }
   GraphRecorder recorder;
-  CheckOptions recorded = options;
-  recorded.search_only = true;
-  recorded.probe = false;
+  CheckOptions recorded = WithoutExtraPasses(options);
   recorded.observer = &recorder;
   ASSIGN_OR_RETURN(std::unique_ptr<Workbench> bench, Workbench::Make(scenario, recorded));
   engine::ExploreOptions bounds = BoundsOf(scenario, recorded);
   bounds.faults_max = faults_max;
   bounds.extra_crash = true;
   bounds.picks_per_step_max = 1;
-  const auto search = std::make_shared<Search>(std::move(bench), bounds);
-  search->system.Observe(&recorder);
-  const engine::Exploration exploration = search->explorer.Explore();
-  search->system.Observe(nullptr);
+  DescribedRuns runs(bench->system(), faults_max + 1);
+  engine::Explorer<DescribedRuns> explorer(runs, bounds);
+  bench->system().Observe(&recorder);
+  const engine::Exploration exploration = explorer.Explore();
   if (!engine::IsComplete(exploration.ended)) {
     return absl::ResourceExhaustedError(
         absl::StrCat(scenario.path, ": the search did not end within ", bounds.states_max,
@@ -251,17 +254,31 @@ absl::StatusOr<Graph> ExploreGraph(const LoadedScenario& scenario, const CheckOp
   for (uint32_t property = 0; property < Properties().size(); ++property) {
     if (exploration.properties[property].first &&
         Properties()[property].level != Level::kConvention)
-      graph.violated.emplace(InfoOf(static_cast<Property>(property)).name);
+      graph.violated.emplace_back(InfoOf(static_cast<Property>(property)).name);
   }
   graph.scenario = scenario.name;
-  graph.schedule_of = [search, scenario, options](const Trail& trail) {
-    engine::Path path = search->explorer.PathTo(trail.from);
-    sim::World state = search->explorer.StateOf(trail.from);
-    for (const Hop hop : trail.hops) path.entries.push_back(search->Take(hop, state));
-    return Recorded(scenario, options, path, engine::Replay(search->bench->system(), path),
-                    /*violates=*/"");
-  };
+  graph.arrivals = ArrivalsAt(explorer.nodes());
   return graph;
+}
+
+engine::Schedule ScheduleOfTrail(const LoadedScenario& scenario, const CheckOptions& options,
+                                 const Graph& graph, const Trail& trail) {
+  const auto bench = Workbench::Make(scenario, WithoutExtraPasses(options));
+  STOPGAP_CHECK(bench.ok(), bench.status().message());
+  OperatorSystem& system = (*bench)->system();
+
+  std::vector<Arrival> shortest_run;
+  for (uint32_t node = trail.from; node != 0; node = graph.arrivals[node].from)
+    shortest_run.push_back(graph.arrivals[node]);
+  absl::c_reverse(shortest_run);
+
+  engine::Path path;
+  sim::World state = system.Initial().front();
+  for (const Arrival& arrival : shortest_run)
+    path.entries.push_back(TakeHop(system, arrival.hop, arrival.picks, arrival.key, state));
+  for (const Hop hop : trail.hops)
+    path.entries.push_back(TakeHop(system, hop, /*picks=*/{}, graph.arrivals[hop.to].key, state));
+  return Recorded(scenario, options, path, engine::Replay(system, path), /*violates=*/"");
 }
 
 }  // namespace model::table

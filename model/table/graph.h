@@ -7,10 +7,8 @@
 #define MODEL_TABLE_GRAPH_H_
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -82,12 +80,19 @@ struct Trail {
   std::vector<Hop> hops;
 };
 
+// The last step of the shortest run to a node.
+struct Arrival {
+  uint32_t from = engine::kNoNode;  // kNoNode for the initial state.
+  Hop hop;
+  engine::Picks picks;
+  engine::Key128 key;  // Of the node's state.
+};
+
 struct Graph {
   std::string scenario;
-  std::vector<Node> nodes;         // The first is the initial state.
-  std::set<std::string> violated;  // Properties of states and writes, by name.
-  // Returns the schedule of the shortest run to `trail.from`, followed by the trail.
-  std::function<engine::Schedule(const Trail& trail)> schedule_of;
+  std::vector<Node> nodes;            // The first is the initial state.
+  std::vector<Arrival> arrivals;      // By node.
+  std::vector<std::string> violated;  // Properties of states and writes, by name.
 };
 
 // Builds the graph of a search over one resource, up to the end of its scenario.
@@ -115,6 +120,11 @@ class GraphRecorder final : public SearchObserver {
 // if it reaches its state limit.
 absl::StatusOr<Graph> ExploreGraph(const LoadedScenario& scenario, const CheckOptions& options,
                                    uint32_t faults_max);
+
+// Returns the schedule of the shortest run to `trail.from`, followed by the trail. Requires that
+// ExploreGraph() has returned `graph` for this scenario and these options, in any process.
+engine::Schedule ScheduleOfTrail(const LoadedScenario& scenario, const CheckOptions& options,
+                                 const Graph& graph, const Trail& trail);
 
 }  // namespace model::table
 

@@ -1,6 +1,6 @@
 #include "model/table/table.h"
 
-#include <deque>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <set>
@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/table/cells.h"
@@ -20,48 +21,48 @@ namespace model {
 namespace table {
 namespace {
 
-// Returns `base` with a manager that may stay down for any length of time after a stop.
-absl::StatusOr<LoadedScenario> WithSlowRestarts(const LoadedScenario& base) {
+constexpr uint64_t kGraphStatesMax = 100'000;
+
+// Loads a scenario, with a manager that may stay down for any length of time after a stop.
+absl::StatusOr<LoadedScenario> LoadWithSlowRestarts(const TableRequest& request,
+                                                    const std::string& name) {
+  ASSIGN_OR_RETURN(const LoadedScenario base, LoadNamedScenario(request.scenario_directory, name));
   Scenario scenario = *base.scenario;
   scenario.mutable_world()->set_slow_restarts(true);
   return ScenarioFromLines(base.name,
                            absl::StrSplit(FormatScenario(scenario), '\n', absl::SkipEmpty()));
 }
 
-// Explores each scenario once, when it is first needed.
-class Explored {
- public:
-  explicit Explored(const TableRequest& request)
-      : directory_(request.scenario_directory), options_(request.options) {
-    options_.caches = MakeCaches();
-    options_.journal = false;
-    options_.vary_jobs = false;
-    options_.states_max = options_.states_max.value_or(kStatesMax);
-  }
+CheckOptions OptionsOfGraphs(const TableRequest& request) {
+  CheckOptions options = request.options;
+  options.journal = false;
+  options.vary_jobs = false;
+  options.states_max = options.states_max.value_or(kGraphStatesMax);
+  return options;
+}
 
-  absl::StatusOr<std::vector<Recoveries*>> Of(const std::vector<std::string>& scenarios) {
+// The graphs that the sections so far have used.
+class UsedGraphs {
+ public:
+  explicit UsedGraphs(const TableGraphs& graphs) : graphs_(graphs) {}
+
+  // Returns the graphs of `scenarios`, each once.
+  std::vector<Recoveries*> Use(const std::vector<std::string>& scenarios) {
     std::vector<Recoveries*> graphs;
     for (const std::string& name : scenarios) {
-      if (!known_.contains(name)) {
-        ASSIGN_OR_RETURN(const LoadedScenario named, LoadNamedScenario(directory_, name));
-        ASSIGN_OR_RETURN(const LoadedScenario scenario, WithSlowRestarts(named));
-        ASSIGN_OR_RETURN(Graph graph, ExploreGraph(scenario, options_, FaultsMaxOf(name)));
-        const Graph& kept = graphs_.emplace_back(std::move(graph));
-        all_.push_back(&known_.try_emplace(name, kept).first->second);
-      }
-      if (!absl::c_linear_search(graphs, &known_.at(name))) graphs.push_back(&known_.at(name));
+      STOPGAP_CHECK(graphs_.contains(name), absl::StrCat("the table has no graph of ", name));
+      const auto [entry, is_new] = known_.try_emplace(name, graphs_.at(name));
+      if (is_new) all_.push_back(&entry->second);
+      if (!absl::c_linear_search(graphs, &entry->second)) graphs.push_back(&entry->second);
     }
     return graphs;
   }
 
-  // Returns every graph so far, in the order of exploration.
+  // Returns them in the order of their first use.
   const std::vector<Recoveries*>& all() const { return all_; }
 
  private:
-  static constexpr uint64_t kStatesMax = 100'000;
-  const std::string directory_;
-  CheckOptions options_;
-  std::deque<Graph> graphs_;
+  const TableGraphs& graphs_;
   std::map<std::string, Recoveries> known_;
   std::vector<Recoveries*> all_;
 };
@@ -69,6 +70,20 @@ class Explored {
 std::vector<std::string> ScenariosOf(const RowSpec& row) {
   std::vector<std::string> names = PlainScenarios();
   names.insert(names.end(), row.scenarios.begin(), row.scenarios.end());
+  return names;
+}
+
+// Returns the scenarios of the table of an Apply, some of them several times.
+std::vector<std::string> ScenariosOfAnApply(const Concessions& concessions) {
+  std::vector<std::string> names;
+  for (const RowSpec& row : ApplyRows(concessions)) {
+    absl::c_copy(ScenariosOf(row), std::back_inserter(names));
+    absl::c_copy(row.hazard_scenarios, std::back_inserter(names));
+  }
+  for (const AdmittedWindow window : concessions.windows) {
+    if (InfoOf(window).needs_stop)
+      absl::c_copy(ScenariosOf(RowOf(window)), std::back_inserter(names));
+  }
   return names;
 }
 
@@ -168,18 +183,21 @@ WriteTable::Sequence SequenceOf(const Graph& graph, const std::vector<RowSpec>& 
 
 class TableBuilder {
  public:
-  explicit TableBuilder(const TableRequest& request) : request_(request), explored_(request) {}
+  TableBuilder(const TableRequest& request, const TableGraphs& graphs)
+      : request_(request), used_(graphs) {}
 
   absl::StatusOr<WriteTable> Build() {
     table_.set_design(request_.options.design.name);
+    for (const std::string& name : ScenariosOfTable(request_)) {
+      ASSIGN_OR_RETURN(scenarios_[name], LoadWithSlowRestarts(request_, name));
+    }
     RETURN_IF_ERROR(AddApplySection());
     if (request_.all) {
-      RETURN_IF_ERROR(explored_.Of(FurtherScenarios()).status());
-
+      used_.Use(FurtherScenarios());
       AddSectionsOfEveryWrite();
     }
     std::set<std::string> violated;
-    for (const Recoveries* one : explored_.all())
+    for (const Recoveries* one : used_.all())
       violated.insert(one->graph().violated.begin(), one->graph().violated.end());
     for (const std::string& property : violated) table_.add_violated(property);
     return std::move(table_);
@@ -193,9 +211,17 @@ class TableBuilder {
     return section;
   }
 
+  std::string ScheduleText(const Graph& graph, const Trail& trail) const {
+    CheckOptions options = OptionsOfGraphs(request_);
+    options.caches = caches_;
+    return engine::FormatSchedule(
+        ScheduleOfTrail(scenarios_.at(graph.scenario), options, graph, trail));
+  }
+
   std::optional<WriteTable::Row> Describe(const RowSpec& spec, RowScope scope) {
-    scope.hazard_graphs = explored_.all();
-    scope.examples = request_.wants_examples && request_.wants_examples(spec.id);
+    scope.hazard_graphs = used_.all();
+    if (request_.wants_examples && request_.wants_examples(spec.id))
+      scope.schedule_of = std::bind_front(&TableBuilder::ScheduleText, this);
     return DescribeRow(spec, scope);
   }
 
@@ -221,7 +247,7 @@ class TableBuilder {
     WriteTable::Sentence& harm = *row.add_if_stopped();
     harm.set_text(absl::StrCat("Harm: ", info.harm));
     if (info.needs_stop) {
-      const auto described = Describe(spec, {.graphs = *explored_.Of(ScenariosOf(spec))});
+      const auto described = Describe(spec, {.graphs = used_.Use(ScenariosOf(spec))});
       if (described) row.MergeFrom(*described);
       return absl::OkStatus();
     }
@@ -238,23 +264,16 @@ class TableBuilder {
 
   absl::Status AddApplySection() {
     const std::vector<AdmittedWindow>& windows = ConcessionsOf(table_.design()).windows;
-    for (const RowSpec& row : rows_) {
-      RETURN_IF_ERROR(explored_.Of(ScenariosOf(row)).status());
-      RETURN_IF_ERROR(explored_.Of(row.hazard_scenarios).status());
-    }
-    for (const AdmittedWindow window : windows) {
-      if (InfoOf(window).needs_stop)
-        RETURN_IF_ERROR(explored_.Of(ScenariosOf(RowOf(window))).status());
-    }
+    used_.Use(ScenariosOfAnApply(ConcessionsOf(table_.design())));
     WriteTable::Section& section = AddSection("An Apply", ApplyConditions());
     std::multimap<const RowSpec*, AdmittedWindow> opened;
     for (const AdmittedWindow window : windows) {
-      const RowSpec* row = OpeningRow(window, rows_, explored_.all());
+      const RowSpec* row = OpeningRow(window, rows_, used_.all());
       opened.emplace(row == nullptr ? &rows_.back() : row, window);
     }
     for (const RowSpec& row : rows_) {
-      const RowScope scope = {.graphs = *explored_.Of(ScenariosOf(row)),
-                              .hazard_graphs = explored_.all(),
+      const RowScope scope = {.graphs = used_.Use(ScenariosOf(row)),
+                              .hazard_graphs = used_.all(),
                               .boundaries = &rows_};
       WriteTable::Row& added = AddRow(row, scope, section);
       for (const Disturbance disturbance : row.covers)
@@ -266,8 +285,7 @@ class TableBuilder {
       }
     }
     for (const char* scenario : {"schema-approved", "migration-approved"}) {
-      ASSIGN_OR_RETURN(const std::vector<Recoveries*> graphs, explored_.Of({scenario}));
-      *table_.add_sequences() = SequenceOf(graphs[0]->graph(), rows_);
+      *table_.add_sequences() = SequenceOf(used_.Use({scenario}).front()->graph(), rows_);
     }
     return absl::OkStatus();
   }
@@ -281,10 +299,10 @@ class TableBuilder {
           heading,
           {absl::StrCat("A row describes a stop just after the write, in the runs of each family "
                         "that reach it with the fewest faults among ",
-                        BoundText(explored_.all()), "."),
+                        BoundText(used_.all()), "."),
            "The process restarts at once, and no fault follows the stop."});
       for (const Write write : AllWrites()) {
-        auto row = Describe(RowOf(write, claim), {.graphs = explored_.all(), .simplest = true});
+        auto row = Describe(RowOf(write, claim), {.graphs = used_.all(), .simplest = true});
         if (!row) continue;
         *section.add_rows() = *std::move(row);
         reached |= write;
@@ -297,15 +315,30 @@ class TableBuilder {
 
   const TableRequest& request_;
   const std::vector<RowSpec> rows_ = ApplyRows(ConcessionsOf(request_.options.design.name));
-  Explored explored_;
+  UsedGraphs used_;
+  std::map<std::string, LoadedScenario> scenarios_;      // By name.
+  const std::shared_ptr<Caches> caches_ = MakeCaches();  // For the runs of the examples.
   WriteTable table_;
 };
 
 }  // namespace
 }  // namespace table
 
-absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request) {
-  return table::TableBuilder(request).Build();
+std::set<std::string> ScenariosOfTable(const TableRequest& request) {
+  std::vector<std::string> names =
+      table::ScenariosOfAnApply(ConcessionsOf(request.options.design.name));
+  if (request.all) absl::c_copy(table::FurtherScenarios(), std::back_inserter(names));
+  return {names.begin(), names.end()};
+}
+
+absl::StatusOr<table::Graph> ExploreForTable(const TableRequest& request,
+                                             const std::string& scenario) {
+  ASSIGN_OR_RETURN(const LoadedScenario loaded, table::LoadWithSlowRestarts(request, scenario));
+  return table::ExploreGraph(loaded, table::OptionsOfGraphs(request), table::FaultsMaxOf(scenario));
+}
+
+absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request, const TableGraphs& graphs) {
+  return table::TableBuilder(request, graphs).Build();
 }
 
 absl::StatusOr<CheckResult> CheckAndObserve(const LoadedScenario& scenario, CheckOptions options,

@@ -7,12 +7,15 @@
 #define MODEL_TABLE_TABLE_H_
 
 #include <functional>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "model/check.h"
+#include "model/table/graph.h"
 #include "model/table/table.pb.h"
 
 namespace model {
@@ -27,10 +30,20 @@ struct TableRequest {
   std::vector<TableObservations> observed = {};
 };
 
-// Explores the table's scenarios in this process, which takes some seconds. Deterministic. A
-// violated property is part of the result. Errors: InvalidArgument if a scenario cannot be loaded;
-// otherwise those of table::ExploreGraph().
-absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request);
+// Returns the names of the scenarios from which the table is derived.
+std::set<std::string> ScenariosOfTable(const TableRequest& request);
+
+// Explores one of those scenarios, which takes about a second. Errors: InvalidArgument if it cannot
+// be loaded; otherwise those of table::ExploreGraph().
+absl::StatusOr<table::Graph> ExploreForTable(const TableRequest& request,
+                                             const std::string& scenario);
+
+// The results of ExploreForTable(), by scenario.
+using TableGraphs = std::map<std::string, table::Graph>;
+
+// Requires a graph for each of ScenariosOfTable(), and ignores any others. Deterministic. A
+// violated property is part of the result. Errors: InvalidArgument if a scenario cannot be loaded.
+absl::StatusOr<WriteTable> DeriveTable(const TableRequest& request, const TableGraphs& graphs);
 
 // Checks `scenario` like Check(), and also sets `observations` to the stops at the writes of the
 // table of an Apply. Leaves them empty unless the design is the current one, the search is complete
