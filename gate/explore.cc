@@ -175,7 +175,8 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
   model::PrepareTypes();                                              // Once, before forking.
   const std::shared_ptr<model::Caches> caches = model::MakeCaches();  // Each worker fills its copy.
   const std::vector<model::LoadedScenario>& scenarios = request.scenarios;
-  const std::vector<size_t> by_size = SmallestFirst(scenarios);
+  const std::vector<size_t> by_size =
+      BySize(scenarios, request.stops_after ? SizeOrder::kSmallestFirst : SizeOrder::kLargestFirst);
   std::vector<size_t> by_start = by_size;
   std::stable_partition(by_start.begin(), by_start.end(), [&](size_t index) {
     return request.first.contains(scenarios[index].name);

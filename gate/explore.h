@@ -29,7 +29,7 @@ struct ExploreRequest {
   const volatile std::sig_atomic_t* interrupted = nullptr;  // If set, nonzero cancels the search.
   // The names of scenarios to start before all others. This affects only the progress messages.
   std::set<std::string> first;
-  // Called with each scenario's report, smallest scenario first.
+  // Called with each scenario's report, in the order of size; see ExploreAll().
   std::function<void(reports::ScenarioReport&)> on_report;
   // Called after `on_report`. Returns true to omit all larger scenarios.
   std::function<bool(const reports::ScenarioReport&)> stops_after;
@@ -54,9 +54,9 @@ struct Position {
 std::string Progress(const std::string& scenario, Position position,
                      const engine::Statistics& statistics);
 
-// Explores the scenarios in worker processes, smallest first, and returns the reports in the order
-// of the request. A scenario that crashed, was cancelled or did not start before the deadline has
-// `error` set.
+// Explores the scenarios in worker processes, and returns the reports in the order of the request.
+// Starts with the largest scenario, or with the smallest if the request has `stops_after`. A
+// scenario that crashed, was cancelled or did not start before the deadline has `error` set.
 std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request);
 
 // Returns the names of the scenarios whose schedules were last saved in `schedule_dir`.

@@ -99,7 +99,7 @@ TEST(ScenariosTest, PlusSelectsCompatiblePairs) {
 TEST(ScenariosTest, NewOnesComeFirstAndThenTheSmallestAsMeasured) {
   const TemporaryRoot tree("order");
   for (const char* name : {"a", "b", "c"}) tree.Add(name, "family: SCHEMA\n");
-  EXPECT_EQ(SmallestFirst(*ScenariosNamed({})), (std::vector<size_t>{0, 1, 2}));
+  EXPECT_EQ(BySize(*ScenariosNamed({}), SizeOrder::kSmallestFirst), (std::vector<size_t>{0, 1, 2}));
   reports::GateReport report;
   for (const auto& [name, passes] : {std::pair{"a", 100}, {"b", 20}, {"removed", 1}}) {
     reports::ScenarioReport& scenario = *report.add_scenarios();
@@ -107,7 +107,25 @@ TEST(ScenariosTest, NewOnesComeFirstAndThenTheSmallestAsMeasured) {
     scenario.set_passes(passes);
   }
   ASSERT_TRUE(base::WriteFile(OrderPath(), OrderText(report)).ok());
-  EXPECT_EQ(SmallestFirst(*ScenariosNamed({})), (std::vector<size_t>{2, 1, 0}));
+  EXPECT_EQ(BySize(*ScenariosNamed({}), SizeOrder::kSmallestFirst), (std::vector<size_t>{2, 1, 0}));
+}
+
+TEST(ExploringTest, StartsWithTheLargestUnlessItMayStopEarly) {
+  const TemporaryRoot tree("largest");
+  for (const char* name : {"large", "new", "small"}) tree.Add(name, "family: SCHEMA\n");
+  ASSERT_TRUE(base::WriteFile(OrderPath(), "small\nlarge\n").ok());
+  ExploreRequest request;
+  request.scenarios = *ScenariosNamed({});
+  request.deadline = absl::InfinitePast();  // Only the order matters.
+  std::vector<std::string> order;
+  request.on_report = [&](reports::ScenarioReport& report) { order.push_back(report.scenario()); };
+  ExploreAll(request);
+  EXPECT_EQ(absl::StrJoin(order, " "), "new large small");
+
+  order.clear();
+  request.stops_after = [](const reports::ScenarioReport&) { return false; };
+  ExploreAll(request);
+  EXPECT_EQ(absl::StrJoin(order, " "), "new small large");
 }
 
 TEST(ExploringTest, FormatsProgress) {

@@ -25,9 +25,10 @@ std::string OrderText(const reports::GateReport& report) {
   return text;
 }
 
-std::vector<size_t> SmallestFirst(const std::vector<model::LoadedScenario>& scenarios) {
-  const std::vector<std::string> lines =
-      absl::StrSplit(base::ReadFile(OrderPath()).value_or(""), '\n');
+std::vector<size_t> BySize(const std::vector<model::LoadedScenario>& scenarios,
+                           SizeOrder size_order) {
+  std::vector<std::string> lines = absl::StrSplit(base::ReadFile(OrderPath()).value_or(""), '\n');
+  if (size_order == SizeOrder::kLargestFirst) absl::c_reverse(lines);
   std::map<std::string, size_t> line_of;  // From 1; an unlisted name gets 0.
   for (size_t at = 0; at < lines.size(); ++at) line_of[lines[at]] = at + 1;
   std::vector<size_t> order(scenarios.size());

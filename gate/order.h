@@ -1,5 +1,5 @@
-// The order in which the gate explores its scenarios: smallest first, so that most bugs are
-// reported early. The sizes are measured and checked in, so that all runs agree on the order.
+// The order in which the gate explores its scenarios. The sizes are measured and checked in, so
+// that all runs agree on the order.
 //
 // The order changes no verdict, so the file need not be up to date.
 
@@ -21,9 +21,15 @@ std::string OrderPath();
 // Returns the contents for that file: the scenarios of `report`, with the fewest passes first.
 std::string OrderText(const reports::GateReport& report);
 
-// Returns the indices of `scenarios` in the file's order. Those that it does not list, such as new
-// ones, come first.
-std::vector<size_t> SmallestFirst(const std::vector<model::LoadedScenario>& scenarios);
+enum class SizeOrder {
+  kSmallestFirst,  // Finds most bugs early.
+  kLargestFirst,   // Ends sooner, because no worker is left alone with a large scenario.
+};
+
+// Returns the indices of `scenarios` by their size in that file. Those that it does not list, such
+// as new ones, come first in either order.
+std::vector<size_t> BySize(const std::vector<model::LoadedScenario>& scenarios,
+                           SizeOrder size_order);
 
 }  // namespace gate
 

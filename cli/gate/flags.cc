@@ -197,10 +197,12 @@ void AddReports(const Parser& parser, Invocation& parsed) {
                       kExitCodes}});
   AddReportFlags(promises, Kind::kPromises, parsed);
 
-  const Command order = command.AddCommand(
-      {.name = "order",
-       .summary = "List the scenarios by measured size, smallest first",
-       .paragraphs = {"The gate explores them in the order of scenarios/order.txt.", kExitCodes}});
+  const Command order =
+      command.AddCommand({.name = "order",
+                          .summary = "List the scenarios by measured size, smallest first",
+                          .paragraphs = {"The gate reads scenarios/order.txt to start with the "
+                                         "largest, or under --fail-fast with the smallest.",
+                                         kExitCodes}});
   AddWrite(order, AddReportFlags(order, Kind::kOrder, parsed), "scenarios/order.txt");
 
   const Command reference = command.AddCommand(
