@@ -49,6 +49,16 @@ TEST(GateVerdictTest, IsReadableWhenNothingIsWrong) {
   EXPECT_EQ(CodeOf(Good(), reports::kReadable), base::kExitOk);
 }
 
+TEST(GateVerdictTest, AnInterruptionAfterTheLastScenarioIsIncomplete) {
+  reports::GateReport report = Good();
+  report.set_interrupted(true);
+  EXPECT_EQ(Conclude(report), base::kExitIncomplete);
+  const reports::Result result = reports::ResultOf(report);
+  EXPECT_THAT(reports::GateText(result),
+              testing::StartsWith("verdict: undecided; the run was interrupted"));
+  EXPECT_THAT(result.incomplete(), testing::SizeIs(1));
+}
+
 TEST(GateVerdictTest, ARegressionWithoutAResultIsIncomplete) {
   reports::GateReport report = Good();
   report.add_regressions()->set_verdict(reports::kUndecided);

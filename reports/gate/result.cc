@@ -219,6 +219,11 @@ Result ResultOf(const GateReport& report) {
     }
   }
   AddRegressions(report, result);
+  if (report.interrupted() && result.incomplete().empty()) {
+    const std::string message = "the run was interrupted before its last checks";
+    AddCheck(kGateGroup, "the run is complete", Check::incomplete, result).set_message(message);
+    result.add_incomplete(message);
+  }
   for (const ChangeReport& change : report.changes())
     AddCheck("conventions", change.subject(), Check::changed, result)
         .set_message(ChangeLine(change));

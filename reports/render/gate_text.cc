@@ -114,6 +114,8 @@ std::string GateVerdict(const GateReport& report) {
     absl::StrAppend(&line, "; ", failed, of_all,
                     report.interrupted() ? " not explored because the run was interrupted"
                                          : " could not be run");
+  } else if (report.interrupted()) {
+    line += "; the run was interrupted before its last checks";
   }
   if (limited > 0) {
     absl::StrAppend(&line, "; ", limited, of_all, " only partly checked because of a limit");
