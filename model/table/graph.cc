@@ -77,7 +77,7 @@ bool IsBeyondTheEnd(const sim::World& state) {
   return state.truth.replanning != sim::Replanning::kNotFollowed;
 }
 
-bool IsInReading(const sim::World& state) {
+bool HasReadingClaim(const sim::World& state) {
   return absl::c_any_of(state.objects, [](const sim::Entry& entry) {
     const lifecycle::api::ActiveOperation* claim = ViewOf(entry.object).claim;
     return claim != nullptr && !IsApply(*claim);
@@ -113,7 +113,7 @@ class DescribedRuns {
     system_.Steps(state, steps);
     for (Step& step : steps) {
       if (step.pass || DisturbanceOf(state, *step.world) != Disturbance::kOutage) continue;
-      step.traits.faults = faults_max_ - faults_ + (IsInReading(state) ? 1 : 0);
+      step.traits.faults = faults_max_ - faults_ + (HasReadingClaim(state) ? 1 : 0);
     }
   }
 

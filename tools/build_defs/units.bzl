@@ -4,7 +4,9 @@ Parsing headers and instantiating templates takes two thirds of a source's compi
 macros share that work: they compile the sources of a target as one generated unit, with a
 precompiled header. Errors point to the original file and line.
 
-Names in unnamed namespaces must be unique across the sources of a target.
+The libraries of an entry of SHARED_UNITS form one unit together.
+
+Names in unnamed namespaces must be unique across the sources of a unit.
 """
 
 load(
@@ -13,6 +15,52 @@ load(
     _cc_library = "cc_library",
     _cc_test = "cc_test",
 )
+
+# Libraries that are compiled together, by the name of the unit. Each library keeps its own
+# dependencies and visibility. The members of a unit need the same precompiled header, and must not
+# depend on each other through a library outside the unit.
+#
+# A larger unit shortens the first build, and lengthens the build after an edit. So lifecycle/ has
+# no entry. Nor have model/passes and model/invariants, which include the controllers' headers.
+SHARED_UNITS = {
+    "gate": [
+        "//reports/gate:gate",
+        "//reports/tables:tables",
+        "//gate:gate",
+    ],
+    "process": [
+        "//base:command",
+        "//base:files",
+        "//base:subprocess",
+    ],
+    "protos": [
+        "//engine:schedule_cc_proto",
+        "//engine:timeline_cc_proto",
+        "//reports:report_cc_proto",
+        "//reports/render:sarif_cc_proto",
+    ],
+    "reports": [
+        "//reports:reports",
+        "//reports/render:render",
+    ],
+    "scenarios": [
+        "//model/conventions:conventions",
+        "//model/properties:properties",
+        "//model/scenarios:scenarios",
+    ],
+    "search": [
+        "//model:model",
+        "//model/swarm:swarm",
+        "//model/table:table",
+    ],
+    "sim": [
+        "//sim/state:state",
+        "//sim/kube:kube",
+        "//sim/ptah:ptah",
+        "//sim/users:users",
+        "//sim:actors",
+    ],
+}
 
 # The packages whose precompiled header has the lifecycle's protos. A change to those protos
 # rebuilds all of these packages.
@@ -39,45 +87,156 @@ OPTIONS = {
     "lifecycle_test": ["-Og"],
 }
 
-def _package_is_in(directories):
-    return any([(native.package_name() + "/").startswith(name + "/") for name in directories])
+# The static names that the code of every proto defines.
+_PROTO_STATICS = ["file_default_instances", "schemas"]
 
-def _precompiled_header(is_test):
-    header = "lifecycle" if _package_is_in(_LIFECYCLE_USERS) else "common"
+_PRIVATE = ["//visibility:private"]
+
+def _is_in(package, directories):
+    return any([(package + "/").startswith(name + "/") for name in directories])
+
+def _precompiled_header(package, is_test):
+    header = "lifecycle" if _is_in(package, _LIFECYCLE_USERS) else "common"
     if is_test:
         return header + "_test"
-    return "lifecycle_operator" if _package_is_in(["operator"]) else header
+    return "lifecycle_operator" if _is_in(package, ["operator"]) else header
 
-def _compile(rule, name, srcs, deps, is_test, **kwargs):
-    header = _precompiled_header(is_test)
-
+def _compile_with(header, rule, deps, **kwargs):
     # GCC treats included sources as headers and warns about their unnamed-namespace types.
     copts = ["-Wno-subobject-linkage"] + OPTIONS[header]
     for suffix in (".h", "_contents.h"):
         copts += ["-include", "tools/build_defs/" + header + suffix]
-    deps = deps + ["//tools/build_defs:" + header]
+    rule(deps = deps + ["//tools/build_defs:" + header], copts = copts, **kwargs)
 
-    # Generated protos define the same static names, so they cannot share a unit.
-    joined = [src for src in srcs if src.endswith(".cc") and not src.endswith(".pb.cc")]
+def _lines_to_include(source):
+    path = native.package_name() + "/" + source
+    include = '#include "%s"' % path
+    if not source.endswith(".pb.cc"):
+        return [include]
+    suffix = path.replace("/", "_").replace(".", "_")
+    return (["#define %s %s_%s" % (name, name, suffix) for name in _PROTO_STATICS] + [include] +
+            ["#undef " + name for name in _PROTO_STATICS])
+
+def _unit_file(name, is_generated):
+    """.bazelrc and the linters recognize generated code by the suffix .pb.cc."""
+    return name + ("_unit.pb.cc" if is_generated else "_unit.cc")
+
+def _join(name, sources, visibility, deps = []):
+    """Declares the file NAME_unit, which includes `sources`, and the library NAME_sources."""
+    lines = [line for source in sources for line in _lines_to_include(source)]
+    native.genrule(
+        name = name + "_unit",
+        outs = [_unit_file(name, is_generated = sources[0].endswith(".pb.cc"))],
+        cmd = "cat > $@ <<END\n%s\nEND" % "\n".join(lines),
+        visibility = visibility,
+    )
+    _cc_library(
+        name = name + "_sources",
+        textual_hdrs = sources,
+        deps = deps,
+        visibility = visibility,
+    )
+
+def _compile(rule, name, srcs, deps, is_test, **kwargs):
+    generated = [src for src in srcs if src.endswith(".pb.cc")]
+    handwritten = [src for src in srcs if src.endswith(".cc") and src not in generated]
+    joined = handwritten or generated
     if len(joined) > 1:
-        private = ["//visibility:private"]
-        paths = " ".join([native.package_name() + "/" + src for src in joined])
-        native.genrule(
-            name = name + "_unit",
-            outs = [name + "_unit.cc"],
-            cmd = "printf '#include \"%s\"\\n' " + paths + " > $@",
-            visibility = private,
-        )
-        _cc_library(name = name + "_sources", textual_hdrs = joined, visibility = private)
-        deps.append(":%s_sources" % name)
-        srcs = [name + "_unit.cc"] + [src for src in srcs if src not in joined]
-    rule(name = name, srcs = srcs, deps = deps, copts = copts, **kwargs)
+        _join(name, joined, _PRIVATE)
+        deps = deps + [":%s_sources" % name]
+        srcs = [":%s_unit" % name] + [src for src in srcs if src not in joined]
+    header = _precompiled_header(native.package_name(), is_test)
+    _compile_with(header, rule, deps, name = name, srcs = srcs, **kwargs)
+
+def _full_label(label):
+    """Returns "//sim/kube:kube" for "//sim/kube", or for ":kube" in that package."""
+    if label.startswith(":"):
+        return "//" + native.package_name() + label
+    return label if ":" in label else label + ":" + label.split("/")[-1]
+
+def _shared_unit_of(label):
+    for unit, members in SHARED_UNITS.items():
+        if _full_label(label) in members:
+            return unit
+    return None
+
+def _add_to_shared_unit(unit, name, srcs, deps, hdrs = [], visibility = None):
+    sources = [src for src in srcs if src.endswith(".cc")]
+    headers = ":%s_headers" % name
+
+    # Another member's library depends on the unit, so the unit needs only that member's headers.
+    _cc_library(
+        name = name + "_headers",
+        hdrs = hdrs + [src for src in srcs if src not in sources],
+        deps = [
+            _full_label(dep) + "_headers" if _shared_unit_of(dep) == unit else dep
+            for dep in deps
+        ],
+        visibility = visibility,
+    )
+    _join(name, sources, ["//tools/build_defs:__pkg__"], deps = [headers])
+    _cc_library(
+        name = name,
+        deps = [headers, "//tools/build_defs:%s_code" % unit],
+        visibility = visibility,
+    )
+
+def shared_unit(name):
+    """Compiles the entry `name` of SHARED_UNITS."""
+    members = SHARED_UNITS[name]
+    packages = [Label(member).package for member in members]
+    native.genrule(
+        name = name + "_unit",
+        srcs = [member + "_unit" for member in members],
+        outs = [_unit_file(name, is_generated = members[0].endswith("_cc_proto"))],
+        cmd = "cat $(SRCS) > $@",
+        visibility = _PRIVATE,
+    )
+    _compile_with(
+        _precompiled_header(packages[0], is_test = False),
+        _cc_library,
+        name = name + "_code",
+        srcs = [":%s_unit" % name],
+        deps = [member + "_sources" for member in members],
+        # The checks call back into model/properties, which depends on them.
+        alwayslink = "model/properties" in packages,
+        visibility = ["//%s:__pkg__" % package for package in depset(packages).to_list()],
+    )
 
 def cc_library(name, srcs = [], deps = [], **kwargs):
-    if srcs:
+    unit = _shared_unit_of(":" + name)
+    if unit:
+        _add_to_shared_unit(unit, name, srcs, deps, **kwargs)
+    elif srcs:
         _compile(_cc_library, name, srcs, deps, is_test = False, **kwargs)
     else:
         _cc_library(name = name, deps = deps, **kwargs)
+
+def cc_proto_library(name, srcs, imports = [], deps = [], **kwargs):
+    """Declares the code of protos, which unlike Bazel's own rule uses a precompiled header.
+
+    The code uses reflection instead of generated methods. That is fast enough for files, but not
+    for the simulated objects, which lifecycle/api generates.
+
+    Args:
+      name: Ends in _cc_proto.
+      srcs: The .proto files.
+      imports: The .proto files of other packages that `srcs` import.
+      deps: The libraries of `imports`.
+      **kwargs: Other attributes of cc_library.
+    """
+    sources = [src.replace(".proto", ".pb.cc") for src in srcs]
+    headers = [src.replace(".proto", ".pb.h") for src in srcs]
+    native.genrule(
+        name = name + "_generated",
+        srcs = srcs + imports,
+        outs = sources + headers,
+        cmd = "$(location //third_party:protoc) -I. --cpp_out=code_size:$(GENDIR) " +
+              " ".join(["$(location %s)" % src for src in srcs]),
+        tools = ["//third_party:protoc"],
+        visibility = _PRIVATE,
+    )
+    cc_library(name, sources, deps + ["//third_party:protobuf"], hdrs = headers, **kwargs)
 
 def cc_binary(name, srcs = [], deps = [], **kwargs):
     _compile(_cc_binary, name, srcs, deps, is_test = False, **kwargs)
