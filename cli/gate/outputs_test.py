@@ -106,8 +106,10 @@ class FilesTest(unittest.TestCase):
 class InterruptTest(unittest.TestCase):
     def test_reports_partial_results(self):
         with tempfile.TemporaryDirectory() as directory:
+            # With --fail-fast the smallest scenario comes first, so its result is there soon.
             with subprocess.Popen(
-                    [STOPGAP, "gate", "--junit", "gate.xml", "--verbose"], cwd=directory, text=True,
+                    [STOPGAP, "gate", "--junit", "gate.xml", "--verbose", "--fail-fast"],
+                    cwd=directory, text=True,
                     env=dict(os.environ, STOPGAP_ROOT=TREE), stdout=subprocess.PIPE) as gate:
                 for line in gate.stdout:
                     if "readable" in line:
