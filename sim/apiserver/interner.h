@@ -59,17 +59,17 @@ struct StoredObject {
 
   static uint64_t WordHash(absl::string_view word);
 
-  // Returns `digest(As<T>())`, computing it once per object. `digest` must be a pure function.
+  // Returns `digest(As<T>())`, memoized. `digest` must be a pure function.
   template <class T, base::Hash128 (*digest)(const T&)>
   base::Hash128 Digest() const {
-    return CachedDigest([](const StoredObject& object) { return digest(object.As<T>()); });
+    return memo->Call<DigestOfMessage<T, digest>>(this);
   }
 
  private:
-  using DigestFunction = base::Hash128 (*)(const StoredObject&);
-  base::Hash128 CachedDigest(DigestFunction digest) const;
-
-  mutable std::vector<std::pair<DigestFunction, base::Hash128>> digests_;
+  template <class T, base::Hash128 (*digest)(const T&)>
+  static base::Hash128 DigestOfMessage(const StoredObject* object) {
+    return digest(object->As<T>());
+  }
 };
 
 using Handle = const StoredObject*;

@@ -34,8 +34,7 @@ std::string SenderOf(const World& world, const std::string& user) {
   return user == kPersonUser && !world.acting_user.empty() ? world.acting_user : user;
 }
 
-api::Request CreateRequest(const std::string& user,
-                           std::shared_ptr<google::protobuf::Message> object) {
+api::Request CreateRequest(const std::string& user, api::MessagePtr object) {
   api::Request request;
   request.verb = api::Verb::kCreate;
   request.key = api::KeyOf(*object);
@@ -47,12 +46,12 @@ api::Request CreateRequest(const std::string& user,
 }  // namespace
 
 api::Response Create(const ApiServer& server, World& world, const std::string& user,
-                     std::shared_ptr<google::protobuf::Message> object) {
+                     api::MessagePtr object) {
   return server.Write(world, CreateRequest(SenderOf(world, user), std::move(object)));
 }
 
 bool MayCreate(const ApiServer& server, const World& world, const std::string& user,
-               std::shared_ptr<google::protobuf::Message> object) {
+               api::MessagePtr object) {
   return server.Admit(world, CreateRequest(SenderOf(world, user), std::move(object))).ok();
 }
 

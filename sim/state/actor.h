@@ -46,7 +46,7 @@ void ForEachOfKind(const World& world, lifecycle::api::Kind kind,
 // Send one request as `user` and return the response. If World::acting_user is set, it replaces
 // kPersonUser.
 lifecycle::api::Response Create(const ApiServer& server, World& world, const std::string& user,
-                                std::shared_ptr<google::protobuf::Message> object);
+                                lifecycle::api::MessagePtr object);
 lifecycle::api::Response Delete(
     const ApiServer& server, World& world, const std::string& user, const lifecycle::api::Key& key,
     lifecycle::api::Propagation propagation = lifecycle::api::Propagation::kBackground);
@@ -56,7 +56,7 @@ bool MayDelete(const ApiServer& server, const World& world, const std::string& u
                const lifecycle::api::Key& key);
 // Returns true if admission would accept the create.
 bool MayCreate(const ApiServer& server, const World& world, const std::string& user,
-               std::shared_ptr<google::protobuf::Message> object);
+               lifecycle::api::MessagePtr object);
 // Aborts if the response is an error.
 void CheckSucceeded(const lifecycle::api::Response& response);
 // Replaces the object or its status, using the current resourceVersion.
