@@ -198,8 +198,8 @@ def shared_unit(name):
         name = name + "_code",
         srcs = [":%s_unit" % name],
         deps = [member + "_sources" for member in members],
-        # The checks call back into model/properties, which depends on them.
-        alwayslink = "model/properties" in packages,
+        # A dependency may call back into a member, as the checks call model/properties.
+        alwayslink = True,
         visibility = ["//%s:__pkg__" % package for package in depset(packages).to_list()],
     )
 
