@@ -52,6 +52,17 @@ TEST(ReuseTest, CachesFilledByOtherScenariosChangeNothing) {
   }
 }
 
+TEST(ReuseTest, NoMemoAlsoTurnsOffTheMemoOfObjects) {
+  CheckOptions options;
+  options.caches = MakeCaches();
+  const LoadedScenario scenario = LoadNamedScenario("scenarios", "schema-always").value();
+  for (const bool memo : {true, false}) {
+    options.memo = memo;
+    const auto bench = Workbench::Make(scenario, options).value();
+    EXPECT_EQ(bench->server().interner().memo().is_on(), memo);
+  }
+}
+
 // Returns the result with all probes.
 CheckResult CompareProbes(const std::string& name, CheckOptions options) {
   options.caches = MakeCaches();

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "base/check.h"
 #include "engine/run.h"
 #include "lifecycle/api/env.h"
 #include "lifecycle/api/reconcile.h"
@@ -103,7 +104,10 @@ struct SentWrite {
   engine::Run::Position position;  // Findings about this write are reported here.
 
   // Returns the memo of the written object. Requires `stored`.
-  sim::Memo& memo() const { return *(before != nullptr ? before : after)->memo; }
+  sim::Memo& memo() const {
+    STOPGAP_CHECK(before != nullptr || after != nullptr, "the write has no object");
+    return *(before != nullptr ? before : after)->memo;
+  }
 };
 
 // One increment of a telemetry counter.
