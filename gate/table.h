@@ -20,14 +20,13 @@ namespace gate {
 // cannot be loaded; those of writing a file.
 absl::StatusOr<int> RunTable(const TableOptions& options);
 
-// The two halves of RunTable(), so that several tables can come from one exploration.
-//
 // Explores `scenarios` in up to `parallel` worker processes. Errors: Cancelled if `keep_going` is
 // set and returns false; Internal if a worker dies; otherwise that of model::ExploreForTable() for
 // the first scenario, by name, that has one.
 absl::StatusOr<model::TableGraphs> ExploreInWorkers(
     model::TableRequest request, const std::set<std::string>& scenarios, int parallel,
     const std::function<bool()>& keep_going = nullptr);
+
 // Derives the table from `graphs`, and prints, checks or saves it. Returns the exit code.
 absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGraphs& graphs);
 

@@ -92,7 +92,7 @@ void AddGate(const Parser& parser, Invocation& parsed) {
       "--exact", options.exact,
       "Do not canonicalize states; practical only for small scenarios with --faults-max 1");
   command.AddSwitch("--no-memo", options.no_memo,
-                    "Compute everything again instead of reusing memoized results");
+                    "Explore the scenarios without reusing memoized results");
   command.AddSwitch("--all-probes", options.all_probes, "Also run the probes that repeat a step");
   command.AddSwitch("--no-journal", options.no_journal,
                     "Do not record which rules each pass follows");
@@ -142,7 +142,7 @@ void AddTable(const Parser& parser, Invocation& parsed) {
       parser, "table",
       {"Explores a few scenarios and derives every cell from their runs.",
        "Exit codes: 0 success; 1 an explored run violates a property; 2 invalid input; 3 a limit "
-       "was reached; 4 with --check, a checked-in table is out of date."});
+       "was reached or a worker died; 4 with --check, a checked-in table is out of date."});
   auto& options = command.Bind<gate::TableOptions>(parsed);
   command.AddSwitch("--all", options.all,
                     "Add readings, every other write, user actions and counts");

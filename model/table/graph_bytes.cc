@@ -12,7 +12,8 @@ namespace model::table {
 namespace {
 
 // Passes the memory of each field to a function, which either reads or fills it. One list of fields
-// thus serves both directions. The structured bindings make a forgotten field a compile error.
+// thus serves both directions. After a struct gains a field, its structured binding does not
+// compile until the field is listed.
 class GraphArchive {
  public:
   explicit GraphArchive(absl::FunctionRef<void(void* data, size_t size)> copy) : copy_(copy) {}

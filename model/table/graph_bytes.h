@@ -1,7 +1,6 @@
 // Converts a Graph to bytes and back, so that a forked worker can return it.
 //
-// The bytes are valid only within one binary and must not be stored. They are no proto, because a
-// table's graphs have several hundred thousand edges and our protos are read by reflection.
+// The bytes are valid only within one binary and must not be stored.
 
 #ifndef MODEL_TABLE_GRAPH_BYTES_H_
 #define MODEL_TABLE_GRAPH_BYTES_H_
