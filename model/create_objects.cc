@@ -1,4 +1,4 @@
-// Creates objects in the simulated API server, for model/objects_test.py.
+// Creates objects in the simulated API server, for tests/gate/objects_test.py.
 //
 // Each input line is a kind, a space and an object as JSON. Each output line is a JSON object with
 // `stored` or an error `code`. For a Pod, `within` is whether the lifecycle accepts it as a Pod

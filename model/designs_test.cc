@@ -1,5 +1,5 @@
 // Runs one design's policy under another design's concessions, to test admitted windows in both
-// directions. gate/designs_test.py tests the designs as they are.
+// directions. tests/gate/designs_test.py tests the designs as they are.
 
 #include <gtest/gtest.h>
 

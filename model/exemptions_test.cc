@@ -1,5 +1,5 @@
 // Checks that each row of model/guarantees/exemptions.cc is needed: some run fails its clause, and
-// no earlier row covers that. gate/assumptions_test.py does so for the rows about hangs.
+// no earlier row covers that. tests/gate/assumptions_test.py does so for the rows about hangs.
 
 #include "model/guarantees/exemptions.h"
 

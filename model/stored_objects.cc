@@ -3,7 +3,7 @@
 //
 //   stored_objects SCENARIO_DIRECTORY
 //
-// model/objects_test.py submits them to a real API server.
+// tests/gate/objects_test.py submits them to a real API server.
 
 #include <google/protobuf/message.h>
 

@@ -4,7 +4,8 @@
     tools/conda_environment.py install GROUP    used by tools/install; GROUP is build or test
     tools/conda_environment.py lock             rewrites third_party/conda.lock from SPECS
 
-Needs `tools/install rattler`, and must run on Python 3.8. Exit code 1: it failed.
+Needs `tools/install rattler` and PYTHONPATH=.stopgap/rattler, and must run on Python 3.8.
+Exit code 1: it failed.
 """
 
 import asyncio
@@ -12,10 +13,9 @@ import os
 import pathlib
 import sys
 
-TREE = pathlib.Path(__file__).resolve().parent.parent
-sys.path.append(str(TREE / ".stopgap/rattler"))
-import rattler  # noqa: E402
+import rattler
 
+TREE = pathlib.Path(__file__).resolve().parent.parent
 LOCK = TREE / "third_party/conda.lock"
 STATE = TREE / ".stopgap/conda"
 CHANNEL = rattler.Channel("conda-forge")
@@ -30,7 +30,8 @@ SPECS = {
     ],
     "test": [
         "clang-format-19", "cpp-httplib 0.18.*", "curl", "gmock", "gtest", "libcurl", "libpq",
-        "prometheus-cpp", "python 3.12.*", "pyyaml", "rapidcheck", "shellcheck 0.10.*",
+        "prometheus-cpp", "pytest 8.*", "pytest-timeout", "pytest-xdist", "python 3.12.*", "pyyaml",
+        "rapidcheck", "shellcheck 0.10.*",
     ],
 }
 # try/tracer needs newer headers than those on which the sysroot depends.

@@ -1,94 +1,103 @@
-#!/usr/bin/env python3
-"""Counts the test cases of one `bazel test` run.
+"""Counts the test cases in the reports of Bazel and pytest.
 
-Prints `N passed, M failed[, K skipped]`, and exits with 1 if anything failed or nothing ran.
-
-    tools/count_tests.py --bazel_exit_code N EVENTS
-
-EVENTS is the output of --build_event_json_file. Cases are counted from each test's XML report. A
-test that crashed, timed out or never ran counts as one failure, as does a Bazel error without any
-failed test.
+A test that crashed, timed out or never ran counts as one failure, as does an error of either
+program without any failed test.
 """
 
-import argparse
+import collections
 import json
-import sys
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
 
-
-def cases_of(xml_text):
-    """Returns "passed", "failed" or "skipped" for each case of one test.xml."""
-    cases = []
-    for case in ElementTree.fromstring(xml_text).iter("testcase"):
-        if case.find("failure") is not None or case.find("error") is not None:
-            cases.append("failed")
-        elif case.get("status") == "notrun" or case.find("skipped") is not None:
-            cases.append("skipped")
-        else:
-            cases.append("passed")
-    return cases
+OUTCOMES = ("passed", "failed", "skipped")
+# The OUTCOMES of some cases of a target: a Bazel test, a Python file or a Go package.
+Result = collections.namedtuple("Result", "target outcomes seconds", defaults=[0])
 
 
-def result_of(test_result):
-    """Returns (cases, complete) for one testResult event. `complete` is false if the test failed
-    without a failing case."""
-    cases = []
-    for output in test_result.get("testActionOutput", []):
-        if output["name"] == "test.xml":
-            uri = urllib.parse.urlparse(output["uri"])
-            cases = read_cases(urllib.parse.unquote(uri.path))
-    # The test may have crashed between two cases.
-    complete = test_result.get("status") == "PASSED" or "failed" in cases
-    return cases, complete
-
-
-def read_cases(path):
-    """Returns the cases in an XML file, or none if it is missing or truncated."""
+def _read_cases(path):
+    """Returns the cases in a JUnit file, or none if it is missing or truncated."""
     try:
-        with open(path, "rb") as xml:
-            return cases_of(xml.read())
+        return list(ElementTree.parse(path).iter("testcase"))
     except (OSError, ElementTree.ParseError):
         return []
 
 
-def results_of(events):
-    """Returns (result_of() for each test shard, labels of the tests without a result)."""
-    tests, results = set(), {}
+def _outcome_of(case):
+    if case.find("failure") is not None or case.find("error") is not None:
+        return "failed"
+    if case.get("status") == "notrun" or case.find("skipped") is not None:
+        return "skipped"
+    return "passed"
+
+
+def _with_exit_code(results, program, exit_code):
+    if exit_code != 0 and not any("failed" in result.outcomes for result in results):
+        return [*results, Result(program, ["failed"])]
+    return results
+
+
+def read_events(file):
+    """Returns the events of --build_event_json_file. After a crash, the last may be incomplete."""
+    return [json.loads(line) for line in file.read_text("utf-8").split("\n")[:-1]]
+
+
+def built_targets(events):
+    return {event["id"]["targetCompleted"]["label"] for event in events
+            if event.get("completed", {}).get("success")}
+
+
+def _of_shard(label, test_result):
+    outcomes = []
+    for output in test_result.get("testActionOutput", []):
+        if output["name"] == "test.xml":
+            path = urllib.parse.unquote(urllib.parse.urlparse(output["uri"]).path)
+            outcomes = [_outcome_of(case) for case in _read_cases(path)]
+    if test_result.get("status") != "PASSED" and "failed" not in outcomes:
+        outcomes.append("failed")  # It may have crashed between two cases.
+    if test_result.get("cachedLocally"):
+        return Result(label, outcomes)
+    return Result(label, outcomes, int(test_result.get("testAttemptDurationMillis", 0)) / 1000)
+
+
+def of_bazel(events, exit_code):
+    """Returns the Results of one Bazel command."""
+    tests, shards = set(), {}
     for event in events:
-        identity = event["id"]
         if "testSize" in event.get("configured", {}):
-            tests.add(identity["targetConfigured"]["label"])
+            tests.add(event["id"]["targetConfigured"]["label"])
         if "testResult" in event:
-            run = identity["testResult"]
+            run = event["id"]["testResult"]
             # Only a shard's last attempt counts.
             key = (run["label"], run.get("run"), run.get("shard"))
-            results[key] = result_of(event["testResult"])
-    return list(results.values()), tests - {label for label, _, _ in results}
+            shards[key] = _of_shard(run["label"], event["testResult"])
+    never_ran = sorted(tests - {result.target for result in shards.values()})
+    results = [*shards.values(), *(Result(label, ["failed"]) for label in never_ran)]
+    return _with_exit_code(results, "Bazel", exit_code)
 
 
-def count(events, bazel_exit_code):
-    """Returns (passed, failed, skipped) over all events, given as decoded JSON objects."""
-    results, never_ran = results_of(events)
-    outcomes = [outcome for cases, _ in results for outcome in cases]
-    failed = outcomes.count("failed")
-    failed += sum(not complete for _, complete in results) + len(never_ran)
-    if bazel_exit_code != 0 and failed == 0:
-        failed = 1
-    return outcomes.count("passed"), failed, outcomes.count("skipped")
+def of_pytest(report, exit_code):
+    """Returns the Results in the JUnit file of pytest. A Go package counts as its own tests."""
+    results = []
+    for case in _read_cases(report):
+        if "name" not in case.attrib:  # It was interrupted.
+            continue
+        target, outcomes = case.get("file", "pytest"), [_outcome_of(case)]
+        properties = {one.get("name"): one.get("value") for one in case.iter("property")}
+        if "go_package" in properties:
+            target = properties["go_package"]
+            outcomes = list(json.loads(properties["go_outcomes"]).values())
+            if _outcome_of(case) == "failed" and "failed" not in outcomes:
+                outcomes.append("failed")
+        results.append(Result(target, outcomes, float(case.get("time", 0))))
+    return _with_exit_code(results, "pytest", exit_code) or [Result("pytest", ["failed"])]
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--bazel_exit_code", type=int, required=True)
-    parser.add_argument("events")
-    arguments = parser.parse_args()
-    with open(arguments.events, encoding="utf-8") as lines:
-        events = [json.loads(line) for line in lines if line.strip()]
-    passed, failed, skipped = count(events, arguments.bazel_exit_code)
-    print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
-    return 0 if failed == 0 and passed > 0 else 1
+def total(results):
+    """Returns the number of cases with each of the OUTCOMES."""
+    return tuple(sum(result.outcomes.count(outcome) for result in results) for outcome in OUTCOMES)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def rows(results):
+    """Yields a line for each result: its target, seconds and total(), separated by tabs."""
+    for result in results:
+        yield "\t".join(map(str, (result.target, result.seconds, *total([result])))) + "\n"

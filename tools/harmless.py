@@ -9,16 +9,12 @@ Exit codes: 0 all as listed; 1 one was not; 2 an entry does not apply or build.
 
 import argparse
 import json
-import os
 import pathlib
 import subprocess
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
-
-import mutants  # noqa: E402
+import mutants
 
 CHANGES = mutants.ROOT / "tools" / "harmless.toml"
 

@@ -3,7 +3,6 @@
 ShellCheck and Ruff.
 
     tools/lint.py           prints each finding as `file:line: message`; exits with 1 if any
-    --no-ruff, --only-ruff  divide the checks, because only Ruff needs a package from PyPI
 
 Most rules protect determinism: a scenario and schedule must produce identical output on every run,
 build mode and machine. To allow a forbidden API, give the reason in a comment ending in
@@ -17,10 +16,7 @@ import re
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
-import cases  # noqa: E402
-import vocabulary  # noqa: E402
+import vocabulary
 
 # The directories that each directory may include, in addition to base/. The longest matching key
 # applies. Bazel visibility restricts direct dependencies; this also covers transitive includes.
@@ -46,7 +42,6 @@ ALLOWED_INCLUDES = {
 # The code that the gate's results depend on, which must be deterministic and silent.
 SIMULATION = ("engine", "lifecycle", "model", "sim", "reports/gate", "reports/tables")
 DIRECTORIES = tuple(dict.fromkeys(directory.split("/")[0] for directory in ALLOWED_INCLUDES))
-# Bazel runs a symlink to this file; resolve it to find the source tree.
 TREE = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 COLUMNS = 100
 # File types without a column limit.
@@ -168,7 +163,7 @@ PATTERN_RULES = (
     Rule("codes",
          r"(?<![\w.-])(?:[A-Z]-\d{1,2}(?:\.\d+)?|[Ss]pec 0\d|k?[SLWE]\d\d(?:[A-Z]\w*)?)(?![\w-])",
          "use the rule, write or property name instead of a numeric code",
-         lambda file: file.top_dir not in ("try", "third_party"), raw=True),
+         lambda file: not _within(file.path, ("try", "tests/try", "third_party")), raw=True),
     Rule("disabled-test", r"\bDISABLED_\w+|\bGTEST_SKIP\b", "enable or remove the test"),
 )
 
@@ -429,21 +424,22 @@ LAYOUT = (include_guards, opening_comments, line_lengths, hash_iteration, string
           include_direction, api_server_is_generic, checks_are_independent, tests_are_built,
           unique_test_names, enumerators_are_names, names_exist,
           links_resolve)
+RULES = {rule.name: rule.check for rule in PATTERN_RULES} | {rule.__name__: rule for rule in LAYOUT}
 
 
-def check(files, root=None):
-    """Returns (name, findings) for every rule. PROGRAMS need the files on disk, under `root`."""
-    results = [(rule.name, list(rule.check(files))) for rule in PATTERN_RULES]
-    results += [(rule.__name__, list(rule(files))) for rule in LAYOUT]
-    if root is not None:
-        results += [(program.__name__, program(files, root)) for program in PROGRAMS]
-    return results
+def check(files):
+    """Returns (name, findings) for every rule."""
+    return [(name, list(rule(files))) for name, rule in RULES.items()]
+
+
+def report(findings):
+    return "".join(f"{one.path}:{one.line}: {one.message}\n" for one in findings)
 
 
 def read_tree(root):
     """Returns the project's text files under `root`, sorted by path."""
     files = []
-    for top in (*DIRECTORIES, "third_party", "tools", ".ci", "docs", "scenarios"):
+    for top in (*DIRECTORIES, "third_party", "tests", "tools", ".ci", "docs", "scenarios"):
         for directory, _, names in os.walk(os.path.join(root, top)):
             for name in names:
                 path = os.path.join(directory, name)
@@ -467,16 +463,10 @@ def _is_checked(path):
 
 def main():
     files = read_tree(TREE)
-    results = [] if "--only-ruff" in sys.argv else check(files, TREE)
-    if "--no-ruff" not in sys.argv:
-        results.append(("ruff", ruff(files, TREE)))
-    for _, findings in results:
-        for finding in findings:
-            print(f"{finding.path}:{finding.line}: {finding.message}")
-    cases.write_xml("lint", [
-        (name, "\n".join(f"{f.path}:{f.line}: {f.message}" for f in findings) or None)
-        for name, findings in results])
-    return 1 if any(findings for _, findings in results) else 0
+    findings = [one for _, found in check(files) for one in found]
+    findings += [one for program in (*PROGRAMS, ruff) for one in program(files, TREE)]
+    print(report(findings), end="")
+    return 1 if findings else 0
 
 
 if __name__ == "__main__":

@@ -30,11 +30,9 @@ import tempfile
 import time
 import tomllib
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
-import mutant_bodies  # noqa: E402
-import mutant_build  # noqa: E402
-import vocabulary  # noqa: E402
+import mutant_bodies
+import mutant_build
+import vocabulary
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 ENTRIES = ROOT / "tools" / "mutants.toml"

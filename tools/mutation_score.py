@@ -33,11 +33,9 @@ import sys
 import tempfile
 import tomllib
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
-import mutant_build  # noqa: E402
-import mutants  # noqa: E402
-import mutation_sites  # noqa: E402
+import mutant_build
+import mutants
+import mutation_sites
 
 RUNNER = "//model/mutation:run_mutant"
 EQUIVALENT = mutants.ROOT / "tools" / "equivalent_mutants.toml"

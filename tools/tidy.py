@@ -13,8 +13,7 @@ import pathlib
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-import compile_commands  # noqa: E402
+import compile_commands
 
 TREE = compile_commands.TREE
 

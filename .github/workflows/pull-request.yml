@@ -14,12 +14,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [gate, swarm, test, cases, try, other]  # See .ci/run.
+        part: [quick, try-tests, other-tests, search, swarm]  # See .ci/run.
     runs-on: ubuntu-latest
     container:
       image: debian:12
       options: --privileged --init  # The tests create namespaces, and trace and orphan processes.
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - run: apt-get update && apt-get install --yes git ca-certificates
       - uses: actions/checkout@v4

@@ -1,4 +1,4 @@
-// Writes schedules for conformance_test.py.
+// Writes schedules for tests/operator/conformance_test.py.
 //
 //   schedules SCENARIO_DIRECTORY OUTPUT_DIRECTORY WRITE SCENARIO...
 //     For the first occurrence of a durable write, one run with a crash before it and one with a

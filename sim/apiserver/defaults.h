@@ -1,6 +1,6 @@
 // The default values that kube-apiserver gives to built-in kinds in every create, update and patch.
 //
-// model/objects_test.py compares them with a real server's.
+// tests/gate/objects_test.py compares them with a real server's.
 //
 // See: docs/internals/api-server.md#defaults.
 

@@ -1,6 +1,6 @@
 // The admission plugins that modify a new Pod in a default kube-apiserver: LimitRanger,
 // ServiceAccount, Priority, DefaultTolerationSeconds and RuntimeClass. They run in that order,
-// before webhooks. model/objects_test.py compares them with a real server's.
+// before webhooks. tests/gate/objects_test.py compares them with a real server's.
 //
 // See: docs/internals/api-server.md#admission.
 

@@ -241,9 +241,12 @@ def cc_proto_library(name, srcs, imports = [], deps = [], **kwargs):
 def cc_binary(name, srcs = [], deps = [], **kwargs):
     _compile(_cc_binary, name, srcs, deps, is_test = False, **kwargs)
 
-def cc_test(name, srcs, deps = [], **kwargs):
-    """Prefer one per directory, because each parses GoogleTest's templates and is linked."""
-    _compile(_cc_test, name, srcs, deps, is_test = True, visibility = ["//:__pkg__"], **kwargs)
+def cc_test(name, srcs, deps = [], tier = "quick", **kwargs):
+    """Prefer one per directory and tier, because each parses GoogleTest's templates and is linked.
+
+    `tier` is "quick", "full" or "nightly". It becomes the tag by which tools/test selects.
+    """
+    _compile(_cc_test, name, srcs, deps, is_test = True, tags = [tier], **kwargs)
 
 def cc_static_binary(name, **kwargs):
     """A program for `tools/package`, which needs no library. Sanitizers cannot be linked so."""

@@ -16,7 +16,7 @@ class Case:
     settings: tuple  # Dictionaries with the keys of stopgap.yaml.
     finding: str = ""  # Pattern for the only bug's title or differences. If empty, the case passes.
     trigger: str = ""  # Pattern for the faults that expose the bug, or did so before its fix.
-    short: tuple = ()  # The kinds of fault without --nightly, if the trigger is no crash.
+    short: tuple = ()  # The kinds of fault in the full tier, if the trigger is no crash.
     output: str = ""  # Pattern for the printed report.
     deny_ptrace: bool = False
     replays: bool = False  # Whether to replay the finding, exactly and by its triggers.

@@ -1,4 +1,4 @@
-// The current controller-runtime, for building examples/controllers in try/clients_test.py. That
+// The current controller-runtime, for building examples/controllers in tests/try/clients_test.py. That
 // module itself stays at the sandbox's client-go, so that a first build compiles it only once.
 module stopgap.dev/example-controllers
 

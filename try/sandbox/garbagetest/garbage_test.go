@@ -2,7 +2,7 @@
 
 // Package garbagetest compares the simulator's garbage collector and namespace controller, in
 // $COLLECT_GARBAGE, with those of kube-controller-manager. Run it with
-// ./tools/test //sim/apiserver/recording:garbage_test.
+// ./tools/test tests/gate/garbage_test.py.
 package garbagetest
 
 import (

@@ -2,7 +2,7 @@
 
 // Package managertest tests the manager binary in $PTAH_MANAGER against kube-apiserver, with the
 // manifests in operator/config. It is in this module because the server's storage is. Jobs start only
-// in deletion_test.go. Run it with ./tools/test //operator/manager:cluster_test.
+// in deletion_test.go. Run it with ./tools/test tests/operator/cluster_test.py.
 package managertest
 
 import (

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/tier"
 )
 
 // spare is the sandbox of the tests that open their own campaign.
@@ -12,7 +13,7 @@ var spare *client
 
 // reused returns that sandbox, with an empty directory for snapshots.
 func reused(t *testing.T) *client {
-	skipIfShort(t)
+	tier.Full(t)
 	if spare == nil {
 		spare = launch(t)
 	}

@@ -21,6 +21,7 @@ import (
 	"stopgap.dev/sandbox/internal/cluster/snapshot"
 	"stopgap.dev/sandbox/internal/node/kubelet"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/tier"
 )
 
 // The test binary also acts as the sandbox and as the controllers, selected by these variables.
@@ -205,18 +206,10 @@ func writing(path string) []*protocol.Process {
 	return []*protocol.Process{{Files: []string{path + ":rw"}}}
 }
 
-// skipIfShort leaves a test that runs a campaign on a real API server to `tools/test --full`.
-func skipIfShort(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("runs a campaign")
-	}
-}
-
 // given returns the sandbox that most tests share. Each run restores its own snapshot.
 func given(t *testing.T) *client {
 	t.Helper()
-	skipIfShort(t)
+	tier.Full(t)
 	if shared == nil {
 		c := launch(t)
 		wanted := write(t, "wanted.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted}}\n---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: wanted-too}}")

@@ -26,6 +26,7 @@ import (
 	"stopgap.dev/sandbox/internal/cluster/controllers"
 	"stopgap.dev/sandbox/internal/cluster/snapshot"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/tier"
 )
 
 const (
@@ -105,9 +106,7 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T) *cluster {
-	if testing.Short() {
-		t.Skip("runs kube-controller-manager")
-	}
+	tier.Full(t)
 	server := apiservertest.Start(t)
 	c := &cluster{T: t, server: server, kinds: must(apiserver.NewKinds(server.Config)), store: must(snapshot.NewStore(t.TempDir(), server))}
 	must(0, c.store.HideExisting())

@@ -1,0 +1,186 @@
+"""End-to-end tests of the gate's assumptions and of --drop-assumption."""
+
+import json
+import re
+
+import pytest
+
+from support import TREE
+
+# Without the assumption, each of its scenarios violates one of these properties.
+VIOLATES = {
+    "executor-stops-on-time": {"proof-waits-for-the-executor", "one-executor-per-realm"},
+    "statement-ends-with-client": {"proof-waits-for-the-executor", "release-only-when-owed"},
+    "lost-commit-is-reported": {"every-verdict-is-sound"},
+    "namespace-outlives-its-runs": {"operator-stops-no-executor"},
+    "deletion-is-not-forced": {"operator-stops-no-executor", "no-run-is-forgotten"},
+    "status-is-not-lost": {"no-run-is-forgotten"},
+    "lease-is-not-removed": {"one-executor-per-realm"},
+    "job-runs-once": {"sql-runs-once"},
+    "job-is-stored-once": {"nothing-is-left-in-silence"},
+    "one-realm-per-database": {"one-executor-per-realm"},
+    "clocks-agree": {"proof-waits-for-the-executor"},
+    "rejections-end": {"recovery-ends"},
+    "crds-keep-the-records": {"claim-or-record"},
+    "warnings-are-delivered": {"no-run-is-forgotten"},
+}
+
+# A scenario that breaks the assumption on purpose. The simulator keeps the other assumptions.
+BROKEN_IN = {
+    "namespace-outlives-its-runs": "migration-namespace-deleted",
+    "deletion-is-not-forced": "migration-deletion-forced-rival",
+    "status-is-not-lost": "migration-status-lost-deleted",
+    "lease-is-not-removed": "migration-lease-taken",
+    "job-runs-once": "schema-second-pod",
+    "job-is-stored-once": "schema-create-late",
+    "rejections-end": "migration-forbidden",
+}
+
+
+def result_of(gate):
+    return json.loads((gate.directory / "json").read_text())
+
+
+def test_every_report_lists_them(gate):
+    formats = ("json", "junit", "sarif", "summary", "html")
+    printed = gate.run(0, "gate", "schema-always", "--faults-max=1",
+                       *(f"--{name}={name}" for name in formats))
+    assumptions = result_of(gate)["assumptions"]
+    assert [one["name"] for one in assumptions] == list(VIOLATES)
+    for one in assumptions:
+        assert one["name"] in printed
+        for name in formats:
+            assert one["name"] in (gate.directory / name).read_text(), name
+
+
+def test_a_run_that_keeps_them_has_no_excuse(gate):
+    printed = gate.run(0, "gate", "schema-always", "migration-always", "--faults-max=2")
+    assert "excused" not in printed
+    assert "*" not in printed
+
+
+@pytest.mark.parametrize("name, scenario", BROKEN_IN.items(), ids=list(BROKEN_IN))
+def test_what_is_excused_is_violated_without_the_assumption(gate, name, scenario):
+    printed = gate.run(0, "gate", scenario, "--json=json")
+    excused = result_of(gate)["gate"]["excused"]
+    assert name in {one["assumption"] for one in excused}
+    cases = sum(int(one["cases"]) for one in excused)
+    assert re.search(rf"excused: +\* {cases} violations", printed)
+    assert name + "*" in printed
+    properties = {one["property"] for one in excused}
+    assert properties & VIOLATES[name], properties
+    for guarantee in result_of(gate)["gate"]["guarantees"]:
+        is_marked = "holds*     " + guarantee["promise"] in printed
+        assert is_marked == (guarantee["name"] in properties), guarantee
+
+    gate.run(1, "gate", scenario, "--drop-assumption", name, "--json=json",
+             "--stop-at", min(properties & VIOLATES[name]))
+    excused = result_of(gate)["gate"].get("excused", [])
+    assert name not in {one["assumption"] for one in excused}
+
+
+def test_every_report_lists_what_is_excused(gate):
+    formats = ("junit", "sarif", "summary")
+    printed = gate.run(0, "gate", "schema-namespace-deleted", "--verbose", "--html=html",
+                       *(f"--{name}={name}" for name in formats))
+    for text in (printed, *((gate.directory / name).read_text() for name in formats)):
+        assert re.search(r"operator-stops-no-executor in \d+ cases, by namespace-out", text)
+    assert (
+        "holds*     neither the operator nor a deletion stops running SQL"
+        in (gate.directory / "summary").read_text())
+    assert '"excused":' in (gate.directory / "html").read_text()
+
+
+def test_a_replay_names_what_is_excused(gate):
+    printed = gate.run(0, "replay",
+                       str(TREE / "scenarios/regressions/held-lease-is-shortened.schedule"))
+    assert re.search(r"EXCUSED  every-verdict-is-sound at step \d+, by the assumption", printed)
+    assert "excused: the run breaks the assumption lease-is-not-removed" in printed
+
+
+def test_a_removed_lease_can_repeat_sql(gate):
+    for name in ("removed-lease-repeats-a-statement", "removed-lease-repeats-a-file"):
+        printed = gate.run(0, "replay", f"{TREE}/scenarios/regressions/{name}.schedule")
+        assert re.search("EXCUSED  sql-runs-once at .* lease-is-not-removed", printed)
+
+
+def test_a_witness_shows_an_excused_harm(gate):
+    gate.run(0, "witness", "schema-second-pod", "excuse sql-runs-once by job-runs-once")
+
+
+def test_a_lost_status_excuses_neither_claim_nor_record(gate):
+    gate.run(0, "witness", "migration-restored", "step start",
+             "excuse claim-or-record by status-is-not-lost")
+
+
+def test_a_terminating_namespace_hides_a_request_for_help(gate):
+    original = TREE / "scenarios/migration/migration-unknown-claim-dispatched.textproto"
+    (gate.directory / "own.textproto").write_text(
+        original.read_text() + 'person { what: "delete-namespace" }')
+    gate.run(0, "witness", "own.textproto",
+             "excuse recovery-ends by namespace-outlives-its-runs")
+
+
+def test_a_forced_deletion_counts_although_another_finalizer_delays_it(gate):
+    gate.run(0, "witness", "migration-deletion-forced", "act remove-finalizers",
+             "act delete-foreground",
+             "excuse no-run-is-forgotten by deletion-is-not-forced", "outcome Unknown")
+
+
+def test_a_restore_and_a_deletion_do_not_count_as_a_forced_deletion(gate):
+    (gate.directory / "own.textproto").write_text("""
+            about: "A replaced migration is deleted (operator-stops-no-executor)."
+            family: MIGRATION
+            policy: "Always"
+            files { version: 1 }
+            world { slow_runs: true }
+            person { what: "restore-without-status" }
+            person { what: "delete" }
+            dropped_assumptions: "deletion-is-not-forced"
+            faults_max: 3""")
+    assert re.search("dropped: +deletion-is-not", gate.run(0, "gate", "own.textproto"))
+
+
+@pytest.mark.parametrize("name, properties", VIOLATES.items(), ids=list(VIOLATES))
+def test_each_has_a_replayable_counterexample(gate, name, properties):
+    printed = gate.run(1, "gate", "--drop-assumption", name, "--json=json",
+                       "--stop-at", min(properties))
+    assert re.search(f"dropped: +{name}", printed)
+    result = result_of(gate)
+    for scenario in result["gate"]["scenarios"]:
+        violated = {one["property"] for one in scenario.get("violations", [])}
+        assert violated & properties, (scenario["scenario"], violated)
+    cause = result["causes"][0]
+    assert cause["property"] in gate.run(1, "replay", cause["schedule_file"])
+
+
+def test_a_counterexample_of_a_users_own_file_replays(gate):
+    own = gate.directory / "own.textproto"
+    original = TREE / "scenarios/migration/migration-deletion-forced.textproto"
+    own.write_text(original.read_text())
+    gate.run(1, "gate", own.name, "--drop-assumption=deletion-is-not-forced", "--json=json",
+             "--stop-at=no-run-is-forgotten")
+    schedule = result_of(gate)["causes"][0]["schedule_file"]
+    assert "no-run-is-forgotten" in gate.run(1, "replay", schedule)
+
+
+def test_endless_rejections_violate_no_guarantee(gate):
+    gate.run(1, "gate", "--drop-assumption=rejections-end", "--faults-max=1", "--json=json")
+    violated = {one["property"] for scenario in result_of(gate)["gate"]["scenarios"]
+                for one in scenario["violations"]}
+    assert violated <= VIOLATES["rejections-end"]
+
+
+def test_a_migration_also_needs_its_status(gate):
+    assert "was forgotten" in gate.run(
+        1, "gate", "migration-always", "--drop-assumption=status-is-not-lost", "--faults-max=1")
+
+
+def test_the_other_family_does_not_need_them(gate):
+    for scenario, name in (("schema-commit-lost", "lost-commit-is-reported"),
+                           ("migration-second-pod", "job-runs-once")):
+        gate.run(0, "gate", scenario, "--drop-assumption", name, "--faults-max=1")
+
+
+def test_an_unknown_name_lists_the_valid_ones(gate):
+    assert "clocks-agree" in gate.run(2, "gate", "--drop-assumption", "nope")

@@ -1,0 +1,50 @@
+"""Runs the README's examples of `gate` through the `stopgap` command."""
+
+import os
+import pathlib
+import re
+import subprocess
+
+import pytest
+
+from support import TREE
+from support.programs import Program
+
+pytestmark = pytest.mark.quick
+
+
+@pytest.fixture
+def stopgap(stopgap_program, gate_program, directory):
+    return Program(stopgap_program, directory, STOPGAP_GATE=gate_program)
+
+
+# It takes the longest, so it starts first.
+def test_the_table_is_the_checked_in_one(stopgap):
+    assert stopgap.report(0, "table") == (TREE / "docs/gate/durable-writes.md").read_text(
+        "utf-8"), "if the change is intended, run ./stopgap table --write"
+
+
+def test_a_planted_bug_is_found_and_replayed(stopgap):
+    stopgap.assert_as_in_readme(1, "gate schema-always --exchange mark,create --html report.html")
+    stopgap.assert_as_in_readme(1, "replay schedules/latest/1.schedule")
+
+
+def test_the_first_hole_kills_a_migration_halfway(stopgap):
+    assert re.search(
+        r"(?s)half done.*removes its finalizer.*collect garbage, stop.*admitted",
+        stopgap.report(0, f"replay {TREE}/docs/gate/killed-migration.schedule"))
+
+
+def test_bazel_runs_the_gate_in_the_callers_directory(gate_program, directory):
+    subprocess.run([TREE / "cli/gate/bazel_run.sh", "schema-always", "--quick", "--json=result"],
+                   env={"BUILD_WORKSPACE_DIRECTORY": TREE,
+                        "BUILD_WORKING_DIRECTORY": directory},
+                   cwd=pathlib.Path(gate_program).parents[2], stdout=subprocess.DEVNULL, check=True)
+    assert "result" in os.listdir(directory)
+
+
+def test_the_lifecycle_passes_in_shards(stopgap):
+    for shard in (1, 2):
+        stopgap.report(0, f"gate schema-always migration-always --exhaustive --shard {shard}/2 "
+                       f"--json {shard}.json")
+    assert "verdict: readable" in stopgap.report(0, "merge 1.json 2.json")

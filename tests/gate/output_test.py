@@ -1,0 +1,201 @@
+"""Tests what `gate` and `replay` tell their reader, and `gate --quick`."""
+
+import json
+import pathlib
+import re
+import shutil
+import textwrap
+
+import pytest
+
+from support import TREE
+
+
+@pytest.fixture(autouse=True)
+def small_checkout(gate):
+    """Makes the directory a checkout with one regression, so that a whole gate is quick."""
+    (gate.directory / "docs").symlink_to(TREE / "docs")
+    for name in ("schema/schema-always.textproto", "migration/migration-always.textproto",
+                 "regressions/lease-for-a-retired-claim.schedule"):
+        (gate.directory / "scenarios" / name).parent.mkdir(parents=True)
+        shutil.copy(TREE / "scenarios" / name, gate.directory / "scenarios" / name)
+
+
+def quick_gate_in_readme():
+    return textwrap.dedent(re.search(r"\$ \./stopgap gate --quick\n(.*?)    \.\.\.",
+                                     (TREE / "README.md").read_text(), re.S)[1])
+
+
+def assert_is_a_summary_of_a_quick_gate(printed):
+    assert len(printed.splitlines()) <= 20, printed
+    assert max(map(len, printed.splitlines())) <= 100, printed
+    for line in (r"searched: +\d+ scenarios",
+                 r"skipped: +the faults at [1-9]\d* steps; \d+ regressions?; [1-9]\d table sent",
+                 r"cut: +\d+ runs", r"not reached: .*\d+ of \d+ rules",
+                 "assumes: +executor-stops-on-time"):
+        assert re.search(line, printed), printed
+
+
+@pytest.mark.nightly
+def test_the_quick_gate_prints_what_the_readme_says_and_counts_what_it_left_out(gate):
+    printed = gate.report(0, "gate --quick")
+    assert printed.startswith(quick_gate_in_readme()), printed
+    assert not re.search("not reached: .* writes", printed)
+    assert_is_a_summary_of_a_quick_gate(printed)
+
+
+def test_a_small_quick_gate_has_the_readmes_wording_and_counts_what_it_left_out(gate):
+    def wording(text):
+        """Two scenarios give other counts, and test fewer guarantees."""
+        return re.sub(r"\d+|(holds\*?|untested) +", "_", text)
+
+    printed = gate.report(0, "gate --quick", gate.directory)
+    assert wording(printed).startswith(wording(quick_gate_in_readme())), printed
+    assert_is_a_summary_of_a_quick_gate(printed)
+
+
+def test_a_quick_result_never_passes_for_a_complete_one(gate):
+    formats = ("json", "junit", "sarif", "summary", "html")
+    gate.report(0, "gate --quick schema-always " + " ".join(f"--{f} {f}" for f in formats))
+    for name in formats:
+        assert "quick search" in (gate.directory / name).read_text(), name
+    gate.report(2, "report promises --from json")
+    gate.report(2, "gate --quick --drop-assumption job-runs-once")
+    assert "only one shard" in gate.report(0, "gate schema-always --shard 2/2 --json s")
+
+
+def test_only_a_checked_guarantee_holds(gate):
+    assert re.search("untested +two executors", gate.report(0, "gate schema-always --quick"))
+    assert "hold" not in gate.report(3, "gate schema-always --states-max 5")
+    printed = gate.report(0, "gate --quick --design newer migration-deleted-foreground")
+    assert re.search("admitted +neither the operator nor a deletion", printed)
+
+
+def test_quick_stops_before_and_after_each_write_in_fewer_states(gate):
+    def search(flags):
+        gate.report(0, f"gate schema-edited --json r.json {flags}")
+        return json.loads((gate.directory / "r.json").read_text())["gate"]["scenarios"][0]
+
+    quick = search("--quick")
+    assert int(quick["states"]) < int(search("")["states"])
+    stopped_at = {write["name"] for write in quick["writes"]
+                  if int(write["stops_before"]) and int(write["stops_after"])}
+    assert {"claim-written", "dispatch-mark", "job-created", "lease-released"} <= stopped_at
+
+
+def plant_regression(gate):
+    gate.report(1, "gate --quick schema-always --exchange mark,create")
+    shutil.copy(gate.directory / "schedules/latest/1.schedule",
+                gate.directory / "scenarios/regressions/planted.schedule")
+
+
+def run_shard(gate, number, code):
+    """Returns the names of the regressions that one of two shards replays."""
+    gate.report(code, f"gate --faults-max 2 --shard {number}/2 --json {number}", gate.directory)
+    report = json.loads((gate.directory / str(number)).read_text())["gate"]
+    return [pathlib.Path(one["file"]).stem for one in report["regressions"]]
+
+
+def test_shards_divide_the_regressions(gate):
+    plant_regression(gate)
+    assert run_shard(gate, 1, code=0) == ["lease-for-a-retired-claim"]
+    assert run_shard(gate, 2, code=1) == ["planted"]
+    assert "unreadable in 1 of 2 regressions" in gate.report(1, "merge 1 2", gate.directory)
+
+
+def test_a_merge_that_lacks_a_regression_is_incomplete(gate):
+    run_shard(gate, 1, code=0)
+    run_shard(gate, 2, code=0)
+    assert "and 1 saved regression" in gate.report(0, "merge 1 2", gate.directory)
+    plant_regression(gate)
+    assert "planted.schedule: no shard has replayed" in gate.report(3, "merge 1 2", gate.directory)
+    run_shard(gate, 2, code=1)
+    gate.report(2, "merge 1 2", gate.directory)  # The shards now had different regressions.
+
+
+def test_no_work_starts_after_the_time_limit(gate):
+    assert (
+        "verdict: undecided; 2 of 2 scenarios not started within the time limit; "
+        "1 regression not replayed" in gate.report(3, "gate --timeout 0s", gate.directory))
+
+
+def test_an_exhaustive_search_that_times_out_is_no_pass(gate):
+    assert "verdict: undecided" in gate.report(3, "gate schema-edited --exhaustive --timeout 1s")
+
+
+def test_a_time_limit_that_is_not_reached_turns_no_check_off(gate):
+    # The two scenarios of the small checkout do not reach every rule.
+    assert gate.report(1, "gate --timeout 1h", gate.directory) == gate.report(
+        1, "gate", gate.directory)
+
+
+def test_quick_counts_the_regressions_that_it_leaves_out(gate):
+    plant_regression(gate)
+    assert re.search("skipped: .*; 2 regressions;", gate.report(0, "gate --quick", gate.directory))
+
+
+def test_a_failed_regression_is_reported_like_any_violation(gate):
+    plant_regression(gate)
+    printed = gate.report(1, "gate --fail-fast --sarif r.sarif --junit r.xml", gate.directory)
+    message = "a Job exists for a claim without the dispatch mark"
+    for part in (f"VIOLATION 1  schema/a: {message}", "regressions/planted.schedule",
+                 "FAULT  the process stops", "verdict: unreadable in 1 of 2 regressions"):
+        assert part in printed
+    assert "0 scenarios" not in printed
+    gate.report(1, re.search(r"^  replay +\S+ (.*)", printed, re.M)[1])
+    for report in ("r.sarif", "r.xml"):
+        assert message in (gate.directory / report).read_text()
+
+
+def add_script(gate, script):
+    """Adds a what-if script to the scenario schema-always of the small checkout."""
+    scenario = gate.directory / "scenarios/schema/schema-always.textproto"
+    scenario.chmod(0o644)
+    with scenario.open("a") as file:
+        file.write('what_if { rule: "create-the-job" before: "job-created Apply" '
+                   f'script: "{script}" }}\n')
+
+
+def test_a_changed_convention_is_no_violation_and_ends_nothing(gate):
+    add_script(gate, "pass; requeue == 7")
+    printed = gate.report(4, "gate --fail-fast --faults-max 2 --junit r.xml --sarif r.sarif",
+                          gate.directory)
+    assert printed.count("CHANGED") == 1, printed
+    assert "VIOLAT" not in printed
+    for line in ("was +7", "now +2", "edit scenarios/schema/schema-always.textproto",
+                 "verdict: changed", "holds +no SQL is applied twice", "1 saved regression",
+                 "searched: +2 scenarios.* up to 2 faults"):
+        assert re.search(line, printed)
+    assert re.findall('<failure type="(.*?)"', (gate.directory / "r.xml").read_text()) == [
+        "changed"]
+    results = json.loads((gate.directory / "r.sarif").read_text())["runs"][0]["results"]
+    assert [result["level"] for result in results] == ["warning"]
+
+
+def test_a_broken_invariant_says_that_no_harm_was_found(gate):
+    add_script(gate, "pass; no job")
+    printed = gate.report(1, "gate --fail-fast --faults-max 1 schema-always", gate.directory)
+    assert re.search("VIOLATED +1 invariant; no harm was found within the search", printed)
+
+
+def test_the_search_goes_on_from_an_invariant_to_the_harm(gate):
+    printed = gate.report(1, "gate --fail-fast --exchange mark,create schema-job-deleted")
+    assert re.search("^VIOLATION 1 .*\n  harm +breaks the guarantee", printed)
+    assert "  first sign  " in printed
+
+
+def test_a_hang_names_the_resource_and_where_it_is_stuck(gate):
+    stuck = "migration/a never recovers: it stays in phase "
+    printed = gate.report(1, "gate --design older --faults-max 1 migration-elsewhere-killed")
+    assert f"VIOLATION 1  {stuck}" in printed
+    assert re.search("VIOLATED +once faults stop", printed)
+    assert stuck in gate.report(1, "replay schedules/latest/1.schedule")
+
+
+def test_a_replay_shows_warnings_and_the_end_state(gate):
+    printed = gate.report(0, f"replay {TREE}/docs/gate/killed-migration.schedule")
+    assert "EVENT  Warning " in printed
+    assert "HARM  A migration whose run was recorded as unknown" in printed
+    assert re.search(
+        r"\n  database +file 1: 1 of 2 .*\n  Lease +held .*\n"
+        r"  migration/a +gone\n", printed)

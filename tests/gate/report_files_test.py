@@ -1,0 +1,161 @@
+"""Tests the gate's report files with the tools that consume them.
+
+JUnit is read by junitparser, SARIF by sarif-tools and HTML by Chromium.
+"""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import time
+import types
+
+import pytest
+
+from support import TREE, browser
+from support.programs import Program, running
+
+pytestmark = [pytest.mark.installs("full-test"), pytest.mark.xdist_group("report_files")]
+
+# A dispatch bug that both scenarios detect.
+FAILING = ["gate", "schema-always", "migration-always", "--exchange", "mark,create", "--quiet"]
+
+
+@pytest.fixture(scope="module")
+def failing(gate_program, module_directory):
+    """The `directory` with every file of one gate that fails on GitHub, and its `output`."""
+    gate = Program(gate_program, module_directory, STOPGAP_CALLED="./stopgap")
+    run = gate.call(*FAILING, "--json", "gate.json", "--junit", "gate.xml", "--sarif", "gate.sarif",
+                    "--summary", "gate.md", "--html", "gate.html", GITHUB_ACTIONS="true")
+    return types.SimpleNamespace(directory=module_directory, output=run.stdout)
+
+
+@pytest.fixture
+def page(chromium, failing):
+    chromium.get("about:blank")
+    chromium.get(f"file://{failing.directory}/gate.html")
+    return chromium
+
+
+class TestFiles:
+    def title(self, failing):
+        cause, = json.loads((failing.directory / "gate.json").read_text())["causes"]
+        assert "Job" in cause["title"]
+        return cause["title"]
+
+    def test_junit_has_a_case_for_each_scenario(self, failing):
+        import junitparser
+
+        xml = junitparser.JUnitXml.fromfile(str(failing.directory / "gate.xml"))
+        failed = {case.name: case.result[0] for suite in xml for case in suite if case.result}
+        assert set(failed) == {"schema-always", "migration-always"}
+        assert (xml.tests, xml.failures, xml.errors) == (3, 2, 0)
+        assert failed["schema-always"].message == self.title(failing)
+
+    def test_sarif_names_the_line(self, failing):
+        from sarif import loader
+
+        file = loader.load_sarif_file(str(failing.directory / "gate.sarif"))
+        records = file.get_records()
+        assert len(records) == 1, records
+        assert records[0]["Location"] == "lifecycle/dispatch/driver.cc"
+        assert records[0]["Severity"] == "error"
+        with open(os.path.join(TREE, records[0]["Location"]), encoding="utf-8") as source:
+            line = source.read().split("\n")[records[0]["Line"] - 1]
+        assert "Create" in line
+
+    def test_annotates_only_on_github(self, failing, gate):
+        annotations = [line for line in failing.output.split("\n") if line.startswith("::error ")]
+        assert len([one for one in annotations if "file=lifecycle/" in one]) == 1
+        assert "::error" not in gate.call(*FAILING, GITHUB_ACTIONS="").stdout
+
+    def test_a_shard_leaves_annotations_to_merge(self, gate):
+        part = gate.call(*FAILING, "--shard", "1/1", "--json", "part.json",
+                         GITHUB_ACTIONS="true")
+        assert (part.returncode, part.stdout.count("::error")) == (1, 0), part.stderr
+        whole = gate.call("merge", "part.json", GITHUB_ACTIONS="true")
+        assert "::error file=lifecycle/" in whole.stdout
+
+    def test_summary_has_a_heading_for_each_cause(self, failing):
+        assert f"### 1. {self.title(failing)}" in (failing.directory / "gate.md").read_text()
+
+    def test_a_violation_outranks_a_write_error(self, gate):
+        run = gate.call(*FAILING, "--junit", "/dev/full")
+        assert run.returncode == 1, run.stderr
+        assert "/dev/full: cannot be written: No space left on device" in run.stderr
+
+
+class TestInterrupt:
+    def test_reports_partial_results(self, gate_program, directory):
+        import junitparser
+
+        # With --fail-fast the smallest scenario comes first, so its result is there soon.
+        with running(
+                [gate_program, "gate", "--junit", "gate.xml", "--verbose", "--fail-fast"],
+                cwd=directory, env=dict(os.environ, STOPGAP_ROOT=TREE), text=True,
+                stdout=subprocess.PIPE) as gate:
+            for line in gate.stdout:
+                if "readable" in line:
+                    break
+            gate.send_signal(signal.SIGTERM)
+            output = gate.stdout.read()
+            assert gate.wait() == 3, output
+        assert "not explored because the run was interrupted" in output
+        xml = junitparser.JUnitXml.fromfile(os.path.join(directory, "gate.xml"))
+        assert xml.errors > 100
+        assert xml.tests > xml.errors
+
+
+class TestPage:
+    """The page, offline, with a keyboard and nothing else."""
+
+    def press(self, page, *keys):
+        for key in keys:
+            page.switch_to.active_element.send_keys(key)
+
+    def address(self, page):
+        return page.current_url.partition("#")[2]
+
+    def test_is_small_and_self_contained(self, page, failing):
+        assert (failing.directory / "gate.html").stat().st_size < 5_000_000
+        assert page.get_log("browser") == []
+        asked = [json.loads(entry["message"])["message"] for entry in
+                 page.get_log("performance")]
+        urls = {one["params"]["request"]["url"].partition("#")[0] for one in asked
+                if one["method"] == "Network.requestWillBeSent"}
+        assert {url for url in urls if not url.startswith("file://")} == set()
+        assert browser.load_cpu_seconds(page) < 1
+
+    def test_keys_choose_a_step_and_the_address_names_it(self, page):
+        page.execute_script("location.hash = '#cause-1/step-0'")
+        time.sleep(0.2)
+        self.press(page, browser.ARROW_DOWN, browser.ARROW_DOWN)
+        assert self.address(page) == "cause-1/step-2"
+        assert "Stored after step 2" in page.page_source
+        self.press(page, browser.ARROW_UP)
+        assert self.address(page) == "cause-1/step-1"
+
+    def test_marks_the_violation(self, page):
+        assert page.find_elements("css selector", ".row.violation")
+
+    def test_the_matrix_marks_the_stop_of_the_violation(self, page):
+        assert browser.matrix_cell(page, "job-created", "stop after").text == "violation 1"
+        assert re.search(r"^\? \d+$", browser.matrix_cell(page, "job-created", "stop before").text)
+
+    def test_the_matrix_counts_api_faults(self, page):
+        assert re.search(r"^\? \d+$", browser.matrix_cell(page, "dispatch-mark", "conflict").text)
+
+    def test_shows_masked_fields(self, page, failing):
+        with open(failing.directory / "gate.html", encoding="utf-8") as file:
+            text = file.read().replace(
+                'id="data">{', 'id="data">{"masked_fields":[{"object":"Secret","field":"data.a"}],')
+        masked = failing.directory / "masked.html"
+        with open(masked, "w", encoding="utf-8") as file:
+            file.write(text)
+        page.get(f"file://{masked}")
+        assert "Secret data.a" in page.find_element("id", "notices").text
+
+    def test_fits_a_phone(self, page):
+        for width in (360, 1400):
+            assert browser.page_width(page, width) <= width

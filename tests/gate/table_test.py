@@ -1,0 +1,50 @@
+"""Tests `stopgap table`: the quotation in the README, and the other designs.
+
+Each derivation takes about a minute, so the tables of the other designs are nightly tests.
+"""
+
+import json
+import re
+
+import pytest
+
+from support import TREE
+
+PAGE = (TREE / "docs/gate/durable-writes.md").read_text()
+# The rows of the page "Mutation lifecycle".
+ROWS = ["finalizer", "claim", "epoch", "projection", "snapshot", "approval", "mark", "uid", "ttl",
+        "outcome", "release", "retirement"]
+
+
+def cell(row):
+    return " ".join(sentence["text"] for sentence in row["if_stopped"])
+
+
+def test_the_readme_quotes_the_table():
+    quoted = [line for line in (TREE / "README.md").read_text().splitlines()
+              if line.startswith("| `dispatchStarted`")]
+    assert len(quoted) == 1
+    assert quoted[0] in re.sub("<br><sub>.*?</sub>", "", PAGE)
+
+
+@pytest.mark.nightly(stage="designs")
+class TestOtherDesigns:
+    def test_an_admitted_window_has_its_own_row(self, gate):
+        table = json.loads(gate.report(0, "table --format json --design execution"))
+        rows = {row["id"]: row for row in table["sections"][0]["rows"]}
+        assert [name for name in rows if name not in ROWS] == [
+            "missing-job-is-unknown", "unclear-create-is-unknown",
+            "uncertain-release-is-unrecorded", "unresolved-run-does-not-hold-deletion",
+            "foreground-deletion-stops-the-executor", "lost-status-does-not-hold-deletion",
+            "lease-is-taken-for-a-retired-claim"]
+        assert re.search(
+            "^Harm: Running SQL is killed", cell(rows["unresolved-run-does-not-hold-deletion"]))
+        assert re.search(
+            "Lease is held and no release is pending.*never releases the Lease",
+            cell(rows["uncertain-release-is-unrecorded"]))
+        assert "waits" not in cell(rows["mark"])
+
+    def test_a_violation_is_named_and_fails(self, gate):
+        printed = gate.report(1, "table --design older")
+        assert re.search("Explored runs violate .*`recorded-job-was-read-back`", printed)
+        assert "row `ordinary-release-is-unrecorded`" in printed

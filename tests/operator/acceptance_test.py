@@ -1,0 +1,101 @@
+"""Tests the manager and the runner with kubectl, kube-apiserver and PostgreSQL.
+
+One run of a sandbox (try/sandbox/sandbox.proto) executes acceptance_steps.py.
+"""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import types
+
+import pytest
+
+import example
+from support import TREE
+from support.programs import running
+
+pytestmark = [pytest.mark.installs("ptah", "kubectl"), pytest.mark.xdist_group("acceptance")]
+
+FAMILIES = ("PtahMigration", "PtahSchema")
+STUBS_HOME = "/var/run/secrets/stopgap/commands-home"  # It has the socket of PostgreSQL.
+
+
+def ask(sandbox, request, awaited, writes):
+    """Sends a request and returns the response of the awaited type. Appends to `writes`."""
+    print(json.dumps(request, default=str), file=sandbox.stdin, flush=True)
+    for response in map(json.loads, sandbox.stdout):
+        assert "failed" not in response, response
+        if "write" in response:
+            writes.append(response["write"])
+        if awaited in response:
+            return response[awaited]
+    raise AssertionError("the sandbox exited")
+
+
+@pytest.fixture(scope="module")
+def steps(sandbox, module_directory, tracer, ptah_manager, ptah_runner):
+    """The observations of acceptance_steps.py in `seen`, and all `writes`."""
+    directory, writes = module_directory, []
+    settings = example.campaign(ptah_manager, ptah_runner, directory)
+    command = [sys.executable, "-B", example.HERE / "acceptance_steps.py",
+               TREE / ".stopgap/kubectl/bin/kubectl", directory / "seen",
+               *example.manager_command(ptah_manager)]
+    with running([os.environ["STOPGAP_SANDBOX"], "--directory", directory], text=True,
+                 stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        opened = ask(process, {"open": {
+            "assets": os.environ.get("KUBEBUILDER_ASSETS", os.environ["STOPGAP_KUBERNETES"]),
+            "tracer": tracer, "campaign": {
+                "processes": [{"files": [f"{directory}:rw", f"{STUBS_HOME}:/database:rw"]}],
+                "crds": settings["crds"], "invariant": settings["invariant"], "horizon": "2m",
+                "apply": [example.CONFIG / "rbac", example.CONFIG / "webhook",
+                          example.HERE / "namespace.yaml"],
+                "dependency": settings["dependency"],
+                "dependency_dump": settings["dependency-dump"], "pod_stub": settings["pod-stub"]},
+        }}, "opened", writes)
+        ended = ask(process, {"run": {"snapshot": opened["snapshot"], "command": command,
+                                      "timeout_ms": 600_000}}, "ended", writes)
+    assert ended["reason"] == "FINISHED", ended
+    seen = json.loads((directory / "seen").read_text())
+    assert "error" not in seen, (seen["error"], ended["output"])
+    return types.SimpleNamespace(seen=seen, writes=writes)
+
+
+def statuses(steps, step):
+    return [steps.seen[step][kind]["status"] for kind in FAMILIES]
+
+
+def test_an_unreachable_database_is_reported_and_the_claim_is_retried(steps):
+    error = "database is unreachable: .*not currently accepting"
+    assert re.search(f"PtahMigration: .*{error}", "\n".join(steps.seen["warnings"]))
+    assert re.search(error, str(steps.seen["unreachable"]["PtahSchema"]["status"]["conditions"]))
+    for first, later in zip(statuses(steps, "unreachable"), statuses(steps, "still unreachable")):
+        first, later = first["activeOperation"], later["activeOperation"]
+        assert first["id"] == later["id"]
+        assert first["attempt"] < later["attempt"]
+
+
+def test_nothing_changes_without_an_approval(steps):
+    assert {one["phase"] for one in statuses(steps, "planned")} == {"AwaitingApproval"}
+    assert steps.seen["planned"]["columns"] == []
+
+
+def test_each_approved_family_changes_the_database(steps):
+    assert {one["phase"] for one in statuses(steps, "approved")} == {"InSync"}
+    assert steps.seen["approved"]["columns"] == [
+        "customers.id", "customers.name", "orders.id", "orders.total"]
+
+
+def test_each_invariant_holds_for_the_operator_and_can_fail(steps):
+    start = [write.get("name") for write in steps.writes].index("violations-follow")
+    own, planted = ({one["invariant"] for write in part for one in write.get("violations", [])}
+                    for part in (steps.writes[:start], steps.writes[start:]))
+    assert own == set()
+    checks = example.yaml.safe_load((example.HERE / "checks.yaml").read_text())
+    assert planted == set(checks["invariant"])
+
+
+def test_every_row_of_the_table_has_a_workload():
+    table = (TREE / "docs/gate/durable-writes.md").read_text()
+    assert re.findall(r"<sub>row `(\w+)`", table) == list(example.ROWS)

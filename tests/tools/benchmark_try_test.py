@@ -1,0 +1,60 @@
+"""Tests benchmark_try.py with a fake `stopgap try`."""
+
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+import benchmark_try
+from support.programs import running
+
+# The Nth call takes its exit code and number of bugs from the Nth CODE:BUGS argument.
+FAKE = """
+import json, os, sys
+call = len(os.listdir())
+os.mkdir(str(call))
+code, bugs = sys.argv[6 + call].split(":")
+with open(sys.argv[3], "w") as file:
+    numbers = list(range(int(bugs)))
+    checks = [{"cause": numbers, "position": [run], "group": "g", "name": "f"} for run in (6, 2)]
+    causes = [{"number": number, "title": "t"} for number in numbers]
+    json.dump({"verdict": code, "checks": checks, "causes": causes}, file)
+sys.exit(int(code))
+"""
+
+
+def benchmark(*calls, flags=()):
+    script = pathlib.Path(benchmark_try.__file__).resolve()
+    with tempfile.TemporaryDirectory() as directory:
+        return subprocess.run([script, *flags, sys.executable, "-Sc", FAKE, "try", *calls],
+                              cwd=directory, text=True, check=False, capture_output=True)
+
+
+def test_reports_the_median_and_range_without_the_warmup():
+    run = benchmark("1:50", "1:9", "1:1", "1:2")
+    assert run.returncode == 0, run.stderr
+    assert re.search(r"bugs +2.0 +1.0 +9.0\n", run.stdout)
+    assert "  run 3 of g: t, when f\n" in run.stdout
+
+
+def test_reports_the_ratio_to_a_baseline():
+    run = benchmark("1:1", "1:4", flags=["--repeat=1", "--warmup=0", "--baseline=python3"])
+    assert re.search(r"bugs +1.0 +1.0 +1.0 +4.0 +0.25\n", run.stdout)
+
+
+def test_fails_if_the_verdicts_differ():
+    run = benchmark("0:1", "0:1", "1:1", "0:1")
+    assert (run.returncode, run.stdout.splitlines()[-1]) == (1, "verdicts: 0, 1, 0")
+
+
+def test_rejects_an_inconclusive_campaign():
+    assert "no verdict (exit code 3)" in benchmark("3:1").stderr
+
+
+def test_memory_includes_descendants():
+    child = "import sys; data = b'x' * (64 << 20); print(flush=True); sys.stdin.read()"
+    with running(["sh", "-c", '"$@"; true', "sh", sys.executable, "-c", child],
+                 stdin=subprocess.PIPE, stdout=subprocess.PIPE) as shell:
+        shell.stdout.readline()
+        assert benchmark_try.tree_memory_kib(shell.pid) // 1024 in range(64, 96)

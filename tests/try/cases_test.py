@@ -1,0 +1,132 @@
+"""Runs `stopgap try` on the cases in try/cases/table.py and checks each verdict and its cause.
+
+`./tools/test NAME` runs one case, and prints its report.
+"""
+
+import ctypes
+import dataclasses
+import errno
+import json
+import re
+import runpy
+import subprocess
+
+import pytest
+
+import table
+from support import TREE, shared_sandboxes, try_setup
+
+pytestmark = [
+    pytest.mark.usefixtures("shared_sandbox", "compiled_cases"),
+    pytest.mark.installs("kubernetes")]
+
+CASES = TREE / "try/cases"
+each_case = pytest.mark.parametrize("case", table.CASES, ids=lambda case: case.name)
+
+
+def deny_ptrace():
+    """Makes ptrace fail in this process and its descendants. See seccomp_rule_add(3)."""
+    allow, fail = 0x7FFF0000, 0x00050000 | errno.EPERM
+    library = ctypes.CDLL("libseccomp.so.2")
+    library.seccomp_init.restype = ctypes.c_void_p
+    context = ctypes.c_void_p(library.seccomp_init(allow))
+    ptrace = library.seccomp_syscall_resolve_name(b"ptrace")
+    if library.seccomp_rule_add(context, fail, ptrace, 0) or library.seccomp_load(context):
+        raise OSError("cannot install the seccomp filter")
+
+
+def renamed(case, directory):
+    """Returns a case with the names of $RENAME. Writes its objects to `directory`."""
+    rename = runpy.run_path(CASES / "renaming.py")["text"]  # Loading it reads the variable.
+    for file in CASES.glob("objects/*"):
+        (directory / file.name).write_text(rename(file.read_text("utf-8")), "utf-8")
+    settings = rename(json.dumps(case.settings)).replace('"objects/', f'"{directory}/')
+    return dataclasses.replace(case, settings=(*json.loads(settings), {"env": ["RENAME"]}))
+
+
+def narrowed(case):
+    """Returns a case without the faults that it is not about, unless it selects its own.
+
+    A bug that a crash exposes gets only crashes, as does its fixed version. Only the cases named
+    fine-* get the slowest faults without asking for them.
+    """
+    if case.name.startswith("fine-") or any("faults" in one for one in case.settings):
+        return case
+    if case.short:
+        faults = table.only(*case.short)
+    elif case.trigger.startswith("crashes"):
+        faults = table.only("crash", "downtime")
+    else:
+        faults = table.only("no-api-outage", "no-nodes")
+    return dataclasses.replace(case, settings=(*case.settings, faults))
+
+
+def run_case(program, case, directory, *flags):
+    """Checks the exit code of the campaign, and returns its output and its JSON result."""
+    result = directory / "result.json"
+    result.unlink(missing_ok=True)
+    run = subprocess.run(
+        [program, "try", "--parallel=1", "--verbose", *flags, "--json", result,
+         "--schedule-dir", directory, try_setup.write_config(directory, *case.settings)],
+        cwd=CASES, text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        env=shared_sandboxes.unshared() if case.deny_ptrace else None,
+        preexec_fn=deny_ptrace if case.deny_ptrace else None)
+    print(run.stdout)
+    assert run.returncode == (3 if case.is_inconclusive else 1 if case.finding else 0)
+    return run.stdout, json.loads(result.read_text("utf-8"))
+
+
+def assert_replays(program, directory):
+    for flags, verdict in (([], "reproduced exactly"), (["--env=UNUSED=1"], "BUG 1")):
+        run = subprocess.run([program, "replay", directory / "latest/1.schedule",
+                              f"--config={directory}/stopgap.yaml", *flags],
+                             cwd=CASES, text=True, check=False, capture_output=True)
+        assert run.returncode == 1 and verdict in run.stdout, run.stdout + run.stderr
+
+
+def check_case(program, case, directory, *flags):
+    """Checks the verdict and its cause. Returns the id and title of each bug and warning."""
+    output, result = run_case(program, case, directory, *flags)
+    assert re.search(case.output, output)
+    if case.finding:
+        assert len(result["causes"]) == 1, "one cause must give one finding"
+        bug, = result["causes"]
+        lines = [bug["title"], *(difference["text"] for difference in bug["differences"])]
+        assert any(re.search(case.finding, line) for line in lines), case.finding
+        assert any(re.search(case.trigger, faults) for faults in bug["seen_in"]), case.trigger
+        if case.replays:
+            assert_replays(program, directory)
+    findings = result.get("causes", []) + result.get("warnings", [])
+    return [(one["id"], one["title"]) for one in findings]
+
+
+@pytest.fixture
+def reports(tmp_path_factory):
+    """A directory that pytest keeps for a few sessions, so that a finding can be replayed."""
+    return tmp_path_factory.mktemp("case")
+
+
+@each_case
+def test_case(try_program, case, reports):
+    check_case(try_program, narrowed(case), reports)
+
+
+@pytest.mark.nightly(stage="try")
+@each_case
+def test_case_with_all_faults(try_program, case, reports):
+    check_case(try_program, case, reports)
+
+
+@pytest.mark.nightly(stage="try")
+@each_case
+def test_case_with_random_names(try_program, case, reports, monkeypatch, pytestconfig):
+    monkeypatch.setenv("RENAME", pytestconfig.getoption("seed"))
+    run_case(try_program, renamed(narrowed(case), reports), reports)
+
+
+@pytest.mark.nightly(stage="cuts")
+@each_case
+def test_cutting_runs_changes_no_finding(try_program, case, reports):
+    with_cuts = check_case(try_program, narrowed(case), reports)
+    whole = dataclasses.replace(narrowed(case), output="")  # Its report names no shortcuts.
+    assert check_case(try_program, whole, reports, "--whole-runs") == with_cuts

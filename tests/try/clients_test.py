@@ -1,0 +1,122 @@
+"""Runs `stopgap try` on a controller for each client library in examples/clients.
+
+With its bug, a controller gets only the in-cluster configuration, and must be reported. Without the
+bug, it gets KUBECONFIG, and must pass. The first campaign runs without root, so all users must be
+able to read the checkout. The builds take minutes, so only tools/nightly runs this.
+"""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+import pytest
+
+from support import TREE, try_setup
+
+pytestmark = [
+    pytest.mark.nightly(stage="clients"), pytest.mark.usefixtures("sandbox", "network"),
+    pytest.mark.installs("clients"), pytest.mark.xdist_group("clients")]
+
+EXAMPLES = TREE / "examples/controllers"
+STATE = TREE / ".stopgap"
+TOOLCHAINS = STATE / "toolchains/bin"
+
+
+def build(client, *command):
+    """Runs `command` in a copy of the client's sources, and returns the copy's directory."""
+    directory = STATE / "clients" / client
+    shutil.copytree(TREE / "examples/clients" / client, directory, dirs_exist_ok=True)
+    environment = dict(os.environ, PATH=f"{TOOLCHAINS}:{os.environ['PATH']}",
+                       CARGO_HOME=str(STATE / "clients/cargo"))
+    subprocess.run(command, cwd=directory, env=environment, check=True)
+    return directory
+
+
+class Campaigns:
+    """Runs campaigns with programs that every user can read."""
+
+    def __init__(self, program, parent):
+        self.parent, home = parent, parent / "home"
+        parent.chmod(0o755)
+        home.mkdir()
+        self.stopgap, self.environment = try_setup.install_for_nobody(program, home)
+
+    def campaign(self, command, expect, faults, user):
+        """Returns the exit code, the titles of the bugs and the output."""
+        directory = pathlib.Path(tempfile.mkdtemp(dir=self.parent))
+        config = try_setup.write_config(directory, {
+            "processes": [{"command": [str(word) for word in command]}],
+            "crds": [str(EXAMPLES / "crds.yaml")],
+            "apply": [str(EXAMPLES / "task.yaml")],
+            "expect": [expect]})
+        try_setup.give(directory, user)
+        run = subprocess.run(
+            [self.stopgap, "try", config, f"--faults={faults}", "--json=report.json"],
+            cwd=directory, env=self.environment, text=True, check=False, stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, **user)
+        assert run.returncode in (0, 1), run.stdout
+        assert "not deterministic" not in run.stdout
+        bugs = json.loads((directory / "report.json").read_text())["causes"]
+        return run.returncode, [bug["title"] for bug in bugs], run.stdout
+
+    def check(self, command, title, expect, faults="crash"):
+        """`title` is that of the first bug. `expect` fails a controller that does nothing."""
+        buggy = ["env", "--unset=KUBECONFIG", "WITH_BUG=1", *command]
+        code, titles, output = self.campaign(buggy, expect, faults, try_setup.NOBODY)
+        assert (code, titles[:1]) == (1, [title]), output
+        code, titles, output = self.campaign(command, expect, faults, user={})
+        assert (code, titles) == (0, []), output
+
+
+@pytest.fixture
+def campaigns(try_program, directory):
+    return Campaigns(try_program, directory)
+
+
+def test_controller_runtime(campaigns):
+    built = build("controller-runtime", TREE / "tools/go", "-C", EXAMPLES, "build",
+                  f"-modfile={TREE}/examples/clients/controller-runtime/go.mod",
+                  "-o", STATE / "clients/controller-runtime/controllers")
+    campaigns.check(["sh", "-c", 'exec "$0" random-name ${WITH_BUG:+--with-bug}',
+                     built / "controllers"],
+                    "Job default/backup-* was run more than once", "Task: has(object.status.job)")
+
+
+def test_old_client_go_and_fsnotify(campaigns):
+    built = build("client-go", TREE / "tools/go", "build", "-o", "controller")
+    campaigns.check([built / "controller"], "Missing ConfigMap default/backup",
+                    'Task: object.status.phase == "Published"', faults="crash,shutdown")
+
+
+def test_kopf(campaigns):
+    campaigns.check(["env", f"PYTHONPATH={STATE}/kopf", "/usr/bin/python3", "-m", "kopf", "run",
+                     "--standalone", "--all-namespaces",
+                     TREE / "examples/clients/kopf/controller.py"],
+                    "Missing Service default/backup", "StatefulSet: object.spec.replicas == 1")
+
+
+def test_client_node(campaigns):
+    built = build("node", "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund",
+                  f"--cache={STATE}/clients/npm")
+    campaigns.check([TOOLCHAINS / "node", built / "controller.js"],
+                    "Task default/backup: status.phase is InProgress instead of Ready",
+                    'Task: object.status.phase == "Ready"')
+
+
+def test_java_operator_sdk(campaigns):
+    # Maven does not remove the libraries of an earlier build.
+    shutil.rmtree(STATE / "clients/java", ignore_errors=True)
+    built = build("java", "mvn", "--batch-mode", "--quiet",
+                  f"-Dmaven.repo.local={STATE}/clients/maven") / "target"
+    campaigns.check(["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp",
+                     f"{built}/classes:{built}/dependency/*", "dev.example.TaskReconciler"],
+                    "Job default/backup-* was run more than once", "Task: has(object.status.job)")
+
+
+def test_kube_rs(campaigns):
+    built = build("rust", "cargo", "build", "--locked", "--quiet")
+    campaigns.check([built / "target/debug/task-controller"], "Missing ConfigMap default/backup",
+                    'Task: object.status.phase == "Published"')

@@ -1,0 +1,146 @@
+"""Debugs a real campaign's finding with Chromium, the saved files and kubectl."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import types
+
+import pytest
+
+from support import TREE, browser
+from support.programs import running
+
+pytestmark = [pytest.mark.installs("full-test"), pytest.mark.xdist_group("debugging")]
+
+EXAMPLES = TREE / "examples/controllers"
+
+PASSWORD, ENCODED = "correct-horse-battery", "Y29ycmVjdC1ob3JzZS1iYXR0ZXJ5"
+SECRET = {"apiVersion": "v1", "kind": "Secret", "stringData": {"key": PASSWORD},
+          "metadata": {"name": "login", "namespace": "default"}}
+CONTROLLER = 'seq 100; echo "using $(cat key)"; exec "$0" random-name --with-bug'
+CREATE = "create Job default/backup-*"
+
+
+@pytest.fixture(scope="module")
+def campaign(shared_sandbox, try_program, module_directory):
+    """The `directory` and the only `bug` of a campaign."""
+    directory = module_directory
+    (directory / "secret.yaml").write_text(json.dumps(SECRET))
+    (directory / "key").write_text(PASSWORD)
+    run = subprocess.run(
+        [try_program, "try", "--crds", EXAMPLES / "crds.yaml", "--apply", EXAMPLES / "task.yaml",
+         "--apply=secret.yaml", "--json=try.json", "--html=try.html", "--", "sh", "-c",
+         CONTROLLER, TREE / ".stopgap/example-controllers"],
+        cwd=directory, text=True, check=False, capture_output=True)
+    assert run.returncode == 1, run.stdout + run.stderr
+    bug, = json.loads((directory / "try.json").read_text())["causes"]
+    return types.SimpleNamespace(directory=directory, bug=bug)
+
+
+@pytest.fixture
+def page(chromium, campaign):
+    """The campaign's report, which must log no error."""
+    chromium.get("about:blank")
+    chromium.get(f"file://{campaign.directory}/try.html")
+    yield chromium
+    assert chromium.get_log("browser") == []
+
+
+def texts(page, selector):
+    return [one.text for one in page.find_elements("css selector", selector)]
+
+
+def test_the_page_opens_at_the_fault_and_shows_both_runs(page):
+    reference, failing = texts(page, ".row[aria-selected=true] > *")
+    assert (CREATE in reference, "crashes" in reference) == (True, False)
+    assert (CREATE in failing, "crashes" in failing) == (True, True)
+    assert any(CREATE in text for text in texts(page, ".row > .only"))
+    assert "Job default/backup-*2 exists only in the failing run" in texts(page, ".pane")[0]
+    for pane in texts(page, ".panes .pane"):
+        for part in ("Job default/backup-* is created", "using <redacted>", "earlier lines"):
+            assert part in pane
+
+
+def test_a_step_shows_the_log_that_follows_it(page):
+    last = page.execute_script("""
+            const cause = structuredClone(findings[0]), steps = cause.comparison.failing;
+            for (const step of steps) step.log = step === steps.at(-1) ? ["an error"] : [];
+            showComparison(cause);
+            return steps.length - 1;""")
+    assert f"until step {last}\nan error" in texts(page, ".panes .pane")[0]
+
+
+def test_the_failing_runs_value_has_the_colour_of_an_error(page):
+    colours = page.execute_script("""
+            const cause = structuredClone(findings[0]);
+            cause.comparison.state = [{fields: [{before: "right", after: "wrong"}], object: "A"}];
+            showComparison(cause);
+            const colour = selector => getComputedStyle(document.querySelector(selector)).color;
+            document.body.appendChild(document.createElement("i")).style.color = "var(--bad)";
+            return [".diff del", ".diff ins", "body > i"].map(colour);""")
+    assert [colour == colours[2] for colour in colours[:2]] == [False, True]
+
+
+def test_every_step_has_a_panel(page, campaign):
+    assert texts(page, "#step-0") == []
+    page.find_element("id", "unfold").click()
+    page.find_element("id", "step-0").click()
+    for row in range(len(campaign.bug["comparison"]["rows"])):
+        assert page.current_url.endswith(f"#cause-1/row-{row}")
+        assert re.search(r"run, step \d+", texts(page, ".panes")[0])
+        page.switch_to.active_element.send_keys(browser.ARROW_DOWN)
+
+
+def test_the_matrix_marks_only_the_failing_faults(page, campaign):
+    assert browser.matrix_cell(page, CREATE, "lost-request").text == "✓ 1"
+    cell = browser.matrix_cell(page, CREATE, "crash")
+    assert cell.text == "bug 1"
+    cell.click()
+    assert campaign.bug["title"] in texts(page, "#matrix .pane")[0]
+
+
+def test_the_page_of_try_fits_a_phone(page):
+    for width in (360, 1400):
+        assert browser.page_width(page, width) <= width
+
+
+def test_saves_whole_logs_and_objects_without_secret_values(campaign):
+    saved = campaign.directory / "schedules/1"
+    for name, starts in (("1", 2), ("1.reference", 1)):
+        lines = (saved / f"{name}.log").read_text().split("\n")
+        assert (lines.count("1"), lines.count("using <redacted>")) == (starts, starts)
+        objects = json.loads((saved / f"{name}.objects.json").read_text())["items"]
+        assert [one["kind"] for one in objects].count("Job") == starts
+        assert [one["data"] for one in objects if one["kind"] == "Secret"] == [
+            {"key": "<redacted>"}]
+    for file in (*saved.iterdir(), *campaign.directory.glob("try.*")):
+        assert not re.search(f"{PASSWORD}|{ENCODED}", file.read_text()), file
+
+
+def test_kubectl_sees_the_paused_step(campaign, try_program):
+    step = [one["label"] for one in campaign.bug["comparison"]["failing"]].index(CREATE)
+    with running([try_program, "replay", "schedules/1/1.schedule", "--trust",
+                  f"--pause-at={step}"],
+                 cwd=campaign.directory, text=True, stdout=subprocess.PIPE) as replay:
+        try:
+            output = ""
+            while "Ctrl-C" not in output and (line := replay.stdout.readline()):
+                output += line
+            assert f"Paused after step {step} (controller: {CREATE[:-1]}" in output
+            assert PASSWORD not in output
+            kubeconfig = re.search("KUBECONFIG=(.*)", output)[1]
+            kubectl = [TREE / ".stopgap/kubectl/bin/kubectl", "--kubeconfig", kubeconfig,
+                       "--cache-dir", campaign.directory / "cache", "get", "--output=name"]
+            # The run ends with two Jobs and their Pods.
+            assert re.search(
+                r"^task\S*/backup\njob.batch/backup-\w+\n$",
+                subprocess.check_output([*kubectl, "tasks,jobs,pods"], text=True))
+            denied = subprocess.run([*kubectl, "--token=other", "jobs"], text=True, check=False,
+                                    capture_output=True)
+            assert "logged in" in denied.stderr
+        finally:
+            replay.send_signal(signal.SIGINT)
+    assert replay.returncode == 1
+    assert not os.path.exists(kubeconfig)
