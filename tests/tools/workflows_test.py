@@ -127,6 +127,17 @@ class TestPresubmit:
         parts = load(WORKFLOWS / "pull-request.yml")["jobs"]["test"]["strategy"]["matrix"]["part"]
         assert sorted(one for part in parts for one in checks(part)) == sorted(set(checks()))
 
+    def test_the_gates_part_leaves_out_only_the_tests_of_try(self, directory):
+        everything, part = self.run(directory)[1], self.run(directory, "gate")[1]
+        assert set(everything) - set(part) == {"tools/test --remaining"}
+        remaining, = (command for command in part if command.startswith("tools/test --remaining"))
+        assert set(select_tests.AREAS) - set(remaining.split()) == {"try"}
+
+    def test_the_part_of_try_leaves_out_only_the_gate(self, directory):
+        command, = self.run(directory, "try")[1]
+        assert command.startswith("tools/test --full ")
+        assert set(select_tests.AREAS) - set(command.split()) == {"gate"}
+
     def test_it_ends_with_the_slowest_targets_and_one_total(self, directory):
         script = r'for n in {1..12}; do echo -e "t$n\t$n.5\t2\t0\t1"; done >>$STOPGAP_TEST_RESULTS'
         run, _ = self.run(directory, test_script=script)
