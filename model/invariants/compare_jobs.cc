@@ -319,4 +319,9 @@ std::vector<PropertyInfo> WebhookInvariants() {
   };
 }
 
+bool MatchesSnapshot(const api::Job& job, const api::ActiveOperation& claim) {
+  return lifecycle::rules::TemplateDigest(job.spec().template_(), claim.started_at_ms()) ==
+         claim.admission_snapshot().template_digest();
+}
+
 }  // namespace model

@@ -43,6 +43,8 @@ std::string HistoryRefused(const sim::World& world, const sim::Reading& reading)
 // whatever the request claimed (lifecycle/api/schema.proto).
 void ExpectAuthenticAuthor(const StepContext& context, Findings& findings);
 
+// Whether the Job's Pod template has the digest in the claim's admission snapshot.
+bool MatchesSnapshot(const lifecycle::api::Job& job, const lifecycle::api::ActiveOperation& claim);
 // Whether a read-only Job may still access its database: it can start a Pod, or one of its Pods has
 // neither stopped nor passed its deadline.
 bool MayStillRead(const CheckContext& context, const std::string& job_name,

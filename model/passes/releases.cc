@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "lifecycle/admission/operator_admission.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/env.h"
@@ -70,7 +71,7 @@ ReleaseAdmission::ReleaseAdmission(const std::vector<api::Configuration>& releas
   STOPGAP_CHECK(!releases.empty(), "at least one release is required");
   for (const api::Configuration& release : releases) {
     releases_.push_back(
-        {release.controller_image, lifecycle::admission::OperatorAdmission(release)});
+        {release.controller_image, std::make_unique<lifecycle::admission::OperatorAdmission>(release)});
   }
 }
 
@@ -78,9 +79,9 @@ api::AdmissionResponse ReleaseAdmission::Review(const api::AdmissionRequest& req
                                                 const api::DirectReader& reader) const {
   const std::string manager = ManagerOf(request);
   for (const Release& release : releases_) {
-    if (release.controller_image == manager) return CallWebhook(release.webhook, request, reader);
+    if (release.controller_image == manager) return CallWebhook(*release.webhook, request, reader);
   }
-  return CallWebhook(releases_.front().webhook, request, reader);
+  return CallWebhook(*releases_.front().webhook, request, reader);
 }
 
 }  // namespace model

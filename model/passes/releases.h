@@ -9,11 +9,11 @@
 #ifndef MODEL_PASSES_RELEASES_H_
 #define MODEL_PASSES_RELEASES_H_
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "lifecycle/admission/operator_admission.h"
 #include "lifecycle/api/admission.h"
 #include "lifecycle/api/configuration.h"
 
@@ -37,7 +37,8 @@ class ReleaseAdmission final : public lifecycle::api::Admission {
  private:
   struct Release {
     std::string controller_image;
-    lifecycle::admission::OperatorAdmission webhook;
+    // Behind its interface, so that an edit of the webhook's header rebuilds only this package.
+    std::unique_ptr<const lifecycle::api::Admission> webhook;
   };
   std::vector<Release> releases_;
 };

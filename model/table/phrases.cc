@@ -9,7 +9,6 @@
 #include "lifecycle/api/identity.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
-#include "lifecycle/rules/admission_snapshot.h"
 #include "model/invariants/queries.h"
 #include "model/passes/check_context.h"
 #include "model/passes/objects.h"
@@ -244,11 +243,6 @@ void SetObjectFacts(const sim::World& world, const ResourceView& view, Facts& fa
 bool IsForReading(const SentWrite& sent) {
   const ResourceView view = ViewIn(*sent.world_before, sent.trace.resource);
   return view.claim != nullptr && !HasApplyClaim(view);
-}
-
-bool MatchesSnapshot(const api::Job& job, const api::ActiveOperation& claim) {
-  return lifecycle::rules::TemplateDigest(job.spec().template_(), claim.started_at_ms()) ==
-         claim.admission_snapshot().template_digest();
 }
 
 // Whether a manager is within the time that it gives a missing Job's create (give-the-create-time).

@@ -22,6 +22,7 @@ load(
 #
 # A larger unit shortens the first build, and lengthens the build after an edit. So lifecycle/ has
 # no entry. Nor have model/passes and model/invariants, which include the controllers' headers.
+# For the same reason, the other entries include only lifecycle/api/ and few other headers of it.
 SHARED_UNITS = {
     "gate": [
         "//reports/gate:gate",
@@ -53,9 +54,11 @@ SHARED_UNITS = {
         "//model/swarm:swarm",
         "//model/table:table",
     ],
-    "sim": [
+    "sim_cluster": [
         "//sim/state:state",
         "//sim/kube:kube",
+    ],
+    "sim_ptah": [
         "//sim/ptah:ptah",
         "//sim/users:users",
         "//sim:actors",
