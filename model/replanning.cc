@@ -56,6 +56,7 @@ uint64_t ReplanningClassOf(const sim::World& ended) {
   base::Hasher hasher;
   for (const sim::Entry& entry : ended.objects) AbsorbObject(entry, hasher);
   for (const auto& database : ended.truth.databases) AbsorbDatabase(*database, hasher);
+  hasher.Hash(ended.truth.registry->Digest());
   // The remaining budget tells which user actions have happened.
   for (const auto& [act, left] : ended.person)
     hasher.Int(static_cast<uint64_t>(act.act)).Int(base::Bits(left));

@@ -141,6 +141,7 @@ bool Walk::RunUntilAtRest(absl::FunctionRef<bool()> is_known_to_recover) {
     if (!quiet.automatic.empty()) {
       Take({random.OneOf(quiet.automatic)});
     } else if (status_ != engine::StateStatus::kOpen) {
+      ++counts_.premises[static_cast<size_t>(PropertyNamed(kRecoveryEnds))];
       return true;
     } else if (quiet.clock && ++idle_rounds[system_.Key(state_)] < kIdleRoundsMax) {
       Take({*quiet.clock});

@@ -7,6 +7,8 @@
 #ifndef LIFECYCLE_API_RUNNER_CONTRACT_H_
 #define LIFECYCLE_API_RUNNER_CONTRACT_H_
 
+#include <string_view>
+
 namespace lifecycle::api {
 
 inline constexpr char kExecutorContainer[] = "ptah";
@@ -36,6 +38,9 @@ inline constexpr char kEnvRegistryPassword[] = "PTAH_REGISTRY_PASSWORD";
 inline constexpr char kEnvRegistryToken[] = "PTAH_REGISTRY_TOKEN";
 inline constexpr char kEnvRegistryDockerConfig[] = "PTAH_REGISTRY_DOCKER_CONFIG";
 inline constexpr char kEnvPlainHttp[] = "PTAH_PLAIN_HTTP";
+// The database URLs. They come from Secrets, which the manager never reads.
+inline constexpr char kEnvTargetUrl[] = "PTAH_TARGET_URL";
+inline constexpr char kEnvDevUrl[] = "PTAH_DEV_URL";
 // The engine of the database.
 inline constexpr char kEnvEngine[] = "PTAH_ENGINE";
 // Database session settings. Omitted unless the resource specifies them.
@@ -60,7 +65,17 @@ inline constexpr char kVerificationRefused[] = "VerificationRefused";
 inline constexpr char kProtectedTable[] = "ProtectedTable";
 // The registry has no artifact with the requested digest.
 inline constexpr char kArtifactNotFound[] = "ArtifactNotFound";
+// The artifact's files cannot be parsed.
+inline constexpr char kInvalidArtifact[] = "InvalidArtifact";
+// The database has rejected a statement.
+inline constexpr char kStatementFailed[] = "StatementFailed";
 }  // namespace error_code
+
+// Whether a reading with this error code would fail again for the same digest, so that only a new
+// Resolve can help (resolve-the-source-again).
+inline bool RulesOutTheDigest(std::string_view code) {
+  return code == error_code::kArtifactNotFound || code == error_code::kInvalidArtifact;
+}
 
 // At the deadline the executor signals its child to stop, and kills it after this fraction of the
 // termination grace period (end-the-run-in-time, leave-time-for-the-frame).

@@ -310,7 +310,7 @@ absl::Status RefuseUnbuildable(const Parts& parts, bool plan_present) {
 void AddTarget(const Parts& parts, Container* executor) {
   const api::SecretKeySelector& url =
       parts.claim.has_target() ? parts.claim.target().url_from() : parts.target.url_from();
-  AddSecret(executor, kEnvTargetUrl, url);
+  AddSecret(executor, api::kEnvTargetUrl, url);
 }
 
 // Sets a PtahSchema's database settings. All but the transaction mode come from the claim, so spec
@@ -387,7 +387,7 @@ absl::StatusOr<Job> BuildSchemaJob(const api::PtahSchema& schema, const ActiveOp
     SetScope(schema.spec().policy(), claim, executor);
   }
   if (claim.has_observation_dev()) {
-    AddSecret(executor, kEnvDevUrl, claim.observation_dev().url_from());
+    AddSecret(executor, api::kEnvDevUrl, claim.observation_dev().url_from());
   }
   if (claim.type() == api::operation::kPlan && claim.observation_protected_tables_size() > 0) {
     AddEnv(executor, api::kEnvProtectedTables,

@@ -33,10 +33,6 @@ namespace lifecycle::dispatch {
 // The key that holds a plan chunk in a projection ConfigMap (docs/lifecycle/objects.md#projection).
 inline constexpr char kProjectionKey[] = "plan";
 
-// Variables with the database URLs. They come from Secrets, which the manager never reads.
-inline constexpr char kEnvTargetUrl[] = "PTAH_TARGET_URL";
-inline constexpr char kEnvDevUrl[] = "PTAH_DEV_URL";
-
 // Returns the Job for a PtahSchema's claim. `plan` is the plan to apply, or null for other
 // operations. If the claim has no admission snapshot yet, only the snapshot annotation is missing.
 // Errors: FailedPrecondition for an unknown operation type or an Apply without a plan or deadlines.

@@ -277,8 +277,8 @@ struct SchemaReading {
 TEST(WorkloadTest, ReadOnlyJobGetsScopeFromClaim) {
   const SchemaReading sample;
   const api::Job job = sample.Build();
-  EXPECT_EQ(EnvValue(job, kEnvTargetUrl), "production");
-  EXPECT_EQ(EnvValue(job, kEnvDevUrl), "scratch") << "planning cleans it";
+  EXPECT_EQ(EnvValue(job, api::kEnvTargetUrl), "production");
+  EXPECT_EQ(EnvValue(job, api::kEnvDevUrl), "scratch") << "planning cleans it";
   EXPECT_EQ(EnvValue(job, api::kEnvArtifactReference),
             "registry.example/a@" + samples::Digest('6'));
   EXPECT_EQ(EnvValue(job, api::kEnvArtifactDigest), samples::Digest('6'));

@@ -49,7 +49,7 @@ PassResult Write(ActiveOperation claim, Pass& pass) {
   const char* phase = rules::MigrationOperation(claim.type()).phase;
   RETURN_IF_ERROR(pass.WriteStatus([&](api::PtahMigrationStatus& status) {
     *status.mutable_active_operation() = std::move(claim);
-    status.set_observed_generation(moment.generation);
+    ShowObservedGeneration(moment, status);
     status.clear_next_reconciliation_time_ms();
     ShowProgress(phase, moment, status);
   }));

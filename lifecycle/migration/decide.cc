@@ -110,8 +110,9 @@ PassResult ChooseClaim(Pass& pass) {
   if (phase == api::phase::kVerifying) return ClaimVerify(pass);
   if (phase == api::phase::kReading) return ClaimHistory(pass);
   if (phase == api::phase::kVerifyingHistory) {
-    const int64_t rest_ms = UntilDeadlineMs(pass);  // Set only where a failed run backs off.
-    return rest_ms > 0 ? PassResult::After(rest_ms) : ClaimHistory(pass);
+    // wait-after-a-failed-run: the tag may have a correction by the time of the next reading.
+    const bool has_failed = pass.status().last_run().outcome() == api::run_outcome::kFailed;
+    return has_failed ? WaitOrResolve(pass) : ClaimHistory(pass);
   }
   if (phase == api::phase::kAwaitingApproval || phase == api::phase::kPlanning) {
     return RefreshIsDue(pass) && !PlanNeedsApproval(pass) ? ClaimResolve(pass) : DecideByPlan(pass);

@@ -588,18 +588,34 @@ TEST_F(MigrationApplyTest, ALeftOverCopyOfARunThatIsAccountedGoesBeforeTheAccoun
   EXPECT_LT(Wrote("metadata.annotations"), Wrote("status.lastRun"));
 }
 
-TEST_F(MigrationApplyTest, AFailedRunLeavesNoRecordAndIsReadAgainAfterABackOffUnderAlways) {
+TEST_F(MigrationApplyTest, AFailedRunLeavesNoRecordAndIsResolvedAgainAfterAWait) {
+  for (const char* policy : {"Always", "OnApproval"}) {
+    SCOPED_TRACE(policy);
+    MigrationFixture fixture(policy);
+    fixture.PassUntilRecorded();
+    fixture.EndJobWithFrame(fixture.RunFrame("failed", {}));
+    EXPECT_EQ(fixture.Pass().requeue_after_ms, fixture.timing.default_failure_retry_ms);
+    EXPECT_EQ(fixture.status().last_run().outcome(), "Failed");
+    EXPECT_NE(fixture.status().last_run().message(), "");
+    EXPECT_FALSE(fixture.status().has_unresolved_run());
+    fixture.Pass();
+    EXPECT_FALSE(fixture.status().has_active_operation());
+    fixture.store.Advance(fixture.timing.default_failure_retry_ms);
+    fixture.Pass();
+    EXPECT_EQ(fixture.claim().type(), "Resolve");
+  }
+}
+
+TEST_F(MigrationApplyTest, AnEditEndsTheWaitAfterAFailedRun) {
   MigrationFixture& fixture = Given("Always");
   fixture.PassUntilRecorded();
   fixture.EndJobWithFrame(fixture.RunFrame("failed", {}));
-  EXPECT_EQ(fixture.Pass().requeue_after_ms, fixture.timing.default_failure_retry_ms);
-  EXPECT_EQ(fixture.status().last_run().outcome(), "Failed");
-  EXPECT_FALSE(fixture.status().has_unresolved_run());
   fixture.Pass();
-  EXPECT_FALSE(fixture.status().has_active_operation());
-  fixture.store.Advance(fixture.timing.default_failure_retry_ms);
+  fixture.EditMigration([](api::PtahMigration& migration) {
+    migration.mutable_metadata()->set_generation(migration.metadata().generation() + 1);
+  });
   fixture.Pass();
-  EXPECT_EQ(fixture.claim().type(), "History");
+  EXPECT_EQ(fixture.claim().type(), "Resolve");
 }
 
 TEST_F(MigrationApplyTest, ALostLogIsReadFromTheSummary) {
@@ -727,7 +743,7 @@ TEST_F(MigrationApplyTest, AReleaseThatFailsStaysRecordedAndTheNextPassMakesIt) 
 }
 
 TEST_F(MigrationApplyTest, PendingFilesProduceAnApprovablePlan) {
-  MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
+  MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
   fixture.EndJobWithFrame(fixture.HistoryFrame({4}));
   EXPECT_EQ(fixture.Pass().requeue_after_ms, 0);
   ASSERT_TRUE(fixture.status().has_plan());
@@ -738,7 +754,7 @@ TEST_F(MigrationApplyTest, PendingFilesProduceAnApprovablePlan) {
 
 // record-the-history: an existing plan with this name must have the same fingerprint.
 TEST_F(MigrationApplyTest, AnotherPlanUnderTheNameIsNotTaken) {
-  MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
+  MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
   fixture.EndJobWithFrame(fixture.HistoryFrame({4}));
   fixture.store.refuse = [&](const api::Request& request) {
     if (request.verb == api::Verb::kCreate && request.key.kind == api::Kind::kPtahMigrationPlan &&
@@ -857,7 +873,7 @@ TEST_F(MigrationApplyTest, HistoryThatDoesNotMatchTheClaimIsRetried) {
       [](api::FramePayload& frame) { frame.mutable_migration_history()->clear_fingerprint(); },
   };
   for (size_t i = 0; i < changes.size(); ++i) {
-    MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
+    MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
     api::FramePayload history = fixture.HistoryFrame({4});
     changes[i](history);
     fixture.EndJobWithFrame(history);
@@ -870,7 +886,7 @@ TEST_F(MigrationApplyTest, HistoryThatDoesNotMatchTheClaimIsRetried) {
 // docs/lifecycle/objects.md#ptahmigrationplan: what the API server would refuse is never written.
 TEST_F(MigrationApplyTest, AHistoryIsStoredWithinItsBounds) {
   for (const int files : {256, 257}) {
-    MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
+    MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
     std::vector<int64_t> pending;
     for (int file = 0; file < files; ++file) pending.push_back(4 + file);
     api::FramePayload history = fixture.HistoryFrame(pending);
@@ -880,7 +896,7 @@ TEST_F(MigrationApplyTest, AHistoryIsStoredWithinItsBounds) {
     fixture.Pass();
     EXPECT_EQ(fixture.status().has_plan(), files == 256);
   }
-  MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
+  MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
   api::FramePayload history = fixture.HistoryFrame({4});
   for (int file = 0; file < 70; ++file) {
     history.mutable_migration_history()->add_modified_versions(file + 1);
@@ -903,7 +919,7 @@ TEST_F(MigrationApplyTest, LongErrorIsTruncatedInStatus) {
 
 // authorize-the-claim: the retry delay applies only while the inputs are unchanged.
 TEST_F(MigrationApplyTest, ACorrectionDoesNotWaitForTheRetry) {
-  MigrationFixture& fixture = GivenAReadingAfter("failed", "OnApproval");
+  MigrationFixture& fixture = GivenAReadingAfter("applied", "OnApproval");
   const std::string id = fixture.claim().id();
   fixture.EndJob(false, "no frame here\n");
   fixture.store.Advance(fixture.timing.frame_window_ms);

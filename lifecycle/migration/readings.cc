@@ -118,7 +118,7 @@ PassResult AccountReading(const StoredJob& job, const api::FramePayload& payload
   const std::string& type = pass.claim().type();
   const bool verify = type == api::operation::kVerify;
   if (verify && IsRefusal(payload)) return AccountVerify(job, payload, pass);
-  if (payload.error().code() == api::error_code::kArtifactNotFound) {
+  if (api::RulesOutTheDigest(payload.error().code())) {
     return ResolveSourceAgain(job, payload.error().message(), pass);
   }
   if (!succeeded || payload.has_error()) {

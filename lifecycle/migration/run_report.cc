@@ -39,6 +39,8 @@ std::string MessageOf(const api::FramePayload& payload, const rules::SettleFacts
   if (!note.empty()) parts.push_back(note);
   // A termination summary has no error message, so supply one.
   if (parts.empty() && !facts.report_present) parts.push_back("the run did not start");
+  if (parts.empty() && facts.reported == rules::RunOutcome::kFailed)
+    parts.push_back("the run failed");
   if (parts.empty() && rules::LeavesUnresolvedRun(facts.reported)) {
     parts.push_back(facts.reported == rules::RunOutcome::kPartial
                         ? "the run stopped partway through a migration file"

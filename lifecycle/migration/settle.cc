@@ -83,13 +83,8 @@ api::UnresolvedRun UnresolvedRunOf(const RunJob& job, const RunAccount& account,
   return record;
 }
 
-// Under policy Always, a failed run would be replanned and repeated in a tight loop, so the next
-// reading waits for the failure interval
-// (docs/internals/decisions.md#back-off-after-a-failed-run-under-always).
-bool BacksOff(const RunAccount& account, const Pass& pass) {
-  return account.outcome == rules::RunOutcome::kFailed &&
-         pass.spec().policy().apply() == api::apply_policy::kAlways;
-}
+// wait-after-a-failed-run.
+bool HasFailed(const RunAccount& account) { return account.outcome == rules::RunOutcome::kFailed; }
 
 // Writes the annotation copy if needed, then replaces the claim with its outcome (copy-written,
 // run-accounted).
@@ -97,7 +92,7 @@ absl::Status StoreOutcome(const RunJob& job, const RunAccount& account, Retiring
                           Pass& pass) {
   const Moment moment{pass.NowMs(), pass.metadata().generation()};
   api::RunRecord last_run = LastRunOf(job, account, pass);
-  const bool backs_off = BacksOff(account, pass);
+  if (HasFailed(account)) pass.client().Journal("wait-after-a-failed-run");
   if (!rules::LeavesUnresolvedRun(account.outcome)) {
     return RetireClaim(
         retiring,
@@ -105,9 +100,8 @@ absl::Status StoreOutcome(const RunJob& job, const RunAccount& account, Retiring
           *status.mutable_last_run() = std::move(last_run);
           status.clear_plan();
           ShowPhase(rules::PhaseAfterRun(account.outcome), moment, status);
-          if (backs_off) {
-            status.set_next_reconciliation_time_ms(moment.now_ms + pass.FailureRetryMs());
-          }
+          if (HasFailed(account))
+            ShowFailedRun(moment.now_ms + pass.FailureRetryMs(), moment, status);
         },
         pass);
   }
@@ -194,7 +188,7 @@ PassResult AccountRun(const api::Stored<api::Job>& job, const RunAccount& accoun
                                            {.disposition = rules::Disposition::kAccounted}, pass);
   if (pass.has_claim() && rules::MayBePersistent(stored)) ReportUnstored(account, pass);
   RETURN_IF_ERROR(stored);
-  return BacksOff(account, pass) ? PassResult::After(pass.FailureRetryMs()) : PassResult::Now();
+  return HasFailed(account) ? PassResult::After(pass.FailureRetryMs()) : PassResult::Now();
 }
 
 PassResult RecordUncertainRun(const api::Stored<api::Job>* job, absl::string_view why,

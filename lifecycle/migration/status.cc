@@ -67,6 +67,13 @@ void SetCondition(absl::string_view type, bool value, absl::string_view reason,
                          *status.mutable_conditions());
 }
 
+void ShowObservedGeneration(const Moment& moment, api::PtahMigrationStatus& status) {
+  const bool is_new_spec = status.observed_generation() != moment.generation;
+  if (is_new_spec && dispatch::IsTrue(status.conditions(), api::condition::kReady))
+    SetReady(false, api::phase::kResolving, moment, status);
+  status.set_observed_generation(moment.generation);
+}
+
 void ShowProgress(const char* phase, const Moment& moment, api::PtahMigrationStatus& status) {
   status.set_phase(phase);
   SetWorking(true, moment, status);
@@ -141,6 +148,12 @@ void ShowFailed(absl::string_view message, int64_t retry_at_ms, const Moment& mo
   SetApprovalRequired(false, moment, status);
   SetCondition(api::condition::kReady, false, kOperationFailed, message, moment, status);
   ClearBlocked(moment, status);
+}
+
+void ShowFailedRun(int64_t retry_at_ms, const Moment& moment, api::PtahMigrationStatus& status) {
+  status.set_next_reconciliation_time_ms(retry_at_ms);
+  SetCondition(api::condition::kReady, false, kOperationFailed, status.last_run().message(), moment,
+               status);
 }
 
 void ShowInSync(const Moment& moment, api::PtahMigrationStatus& status) {

@@ -27,6 +27,9 @@ void SetCondition(absl::string_view type, bool value, absl::string_view reason,
                   absl::string_view message, const Moment& moment,
                   api::PtahMigrationStatus& status);
 
+// Records that the status describes the current spec. If that spec is new, Ready is False until a
+// reading has compared it with the database (resolve-a-new-generation).
+void ShowObservedGeneration(const Moment& moment, api::PtahMigrationStatus& status);
 // Sets `phase` and Progressing=True, for an active claim.
 void ShowProgress(const char* phase, const Moment& moment, api::PtahMigrationStatus& status);
 // Sets or clears the Progressing message about a Pod that does not match the claim
@@ -48,6 +51,8 @@ void ShowSuspended(const Moment& moment, api::PtahMigrationStatus& status);
 // Sets phase Failed and the next reconciliation time, `retry_at_ms`.
 void ShowFailed(absl::string_view message, int64_t retry_at_ms, const Moment& moment,
                 api::PtahMigrationStatus& status);
+// Shows the error of status.lastRun in Ready, and sets the next reconciliation time, `retry_at_ms`.
+void ShowFailedRun(int64_t retry_at_ms, const Moment& moment, api::PtahMigrationStatus& status);
 // Sets phase InSync, Progressing=False and Ready=True.
 void ShowInSync(const Moment& moment, api::PtahMigrationStatus& status);
 // Sets the phase for a published plan: AwaitingApproval if `approval_required`, otherwise Planning.

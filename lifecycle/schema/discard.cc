@@ -56,13 +56,13 @@ int64_t RetryDelayMs(Pass& pass) {
   return pass.proof() == nullptr ? delay_ms : std::min(delay_ms, pass.timing().supervision_poll_ms);
 }
 
+}  // namespace
+
 void SetFailure(Pass& pass, absl::string_view why, api::PtahSchemaStatus& next) {
   next.set_phase(api::phase::kFailed);
   next.set_next_reconciliation_time_ms(pass.NowMs() + pass.RetryMs());
   pass.SetCondition(api::condition::kReconciliationFailed, true, "OperationFailed", why, next);
 }
-
-}  // namespace
 
 dispatch::StepResult AwaitReaders(Pass& pass) {
   ClaimWork work(pass);

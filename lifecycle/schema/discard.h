@@ -19,6 +19,10 @@
 
 namespace lifecycle::schema {
 
+// Sets phase Failed in `next`, with the message `why` and the time of the next attempt. Without a
+// claim, that attempt starts with a Resolve.
+void SetFailure(Pass& pass, absl::string_view why, api::PtahSchemaStatus& next);
+
 // Call before ending an attempt of the claim. For a Plan outside a proof that would release the
 // realm, so this renews the Lease and ends the pass while a Pod can still read; Pods can outlive a
 // deleted or failed Job (reading-keeps-its-realm). Otherwise returns nullopt.

@@ -37,9 +37,9 @@ class SchemaHarvest final : public dispatch::Harvest {
     pass_.client().Journal("read-a-schema-run");
     if (!end().succeeded || frame.has_error() || frame.uncertain()) {
       pass_.client().Journal("unknown-if-schema-run-failed");
+      if (frame.has_error()) return RecordFailure(frame.error());
       return HandleFault(rules::HarvestFault::kUnreadableResult,
-                         frame.has_error() ? frame.error().message()
-                                           : "the run failed or reported an uncertain result");
+                         "the run failed or reported an uncertain result");
     }
     const api::ActiveOperation& claim = *pass_.claim();
     if (frame.coordination_digest() != claim.coordination_digest() ||
@@ -49,6 +49,13 @@ class SchemaHarvest final : public dispatch::Harvest {
                          "the run connected to a different database");
     }
     return RecordApplied(pass_, job_, *evidence());
+  }
+
+  // wait-after-a-failed-run: the proof comes first, so its record carries the error.
+  PassResult RecordFailure(const api::FrameError& error) {
+    const std::string& why = error.message().empty() ? error.code() : error.message();
+    return RecordUnknownOutcome(
+        pass_, {.job = &job_, .evidence = evidence(), .why = why, .has_failed = true});
   }
 
   PassResult Unaccounted(absl::string_view why) override {

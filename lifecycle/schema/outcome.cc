@@ -16,6 +16,8 @@ namespace {
 using api::ActiveOperation;
 using api::PendingObservation;
 
+constexpr size_t kFailureBytesMax = 1024;
+
 // Returns true if the claim has all that a proof needs, and agrees with the plan on database and
 // artifact.
 bool CanBeProven(const ActiveOperation& claim, const api::PtahSchemaStatus& status) {
@@ -150,6 +152,8 @@ PassResult RecordUnknownOutcome(Pass& pass, const Uncertain& uncertain, StatusEd
                                                          .executor_end_proven = end_proven,
                                                          .job = in_hand,
                                                          .evidence = evidence}));
+  if (uncertain.has_failed)
+    record.set_failure(std::string(uncertain.why.substr(0, kFailureBytesMax)));
   if (uncertain.job != nullptr) {
     api::Stored<api::Job> own = *uncertain.job;
     RETURN_IF_ERROR(SetCleanupTtl(pass, own));

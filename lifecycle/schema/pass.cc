@@ -84,6 +84,8 @@ void Pass::ClearOutdatedConditions(api::PtahSchemaStatus& next) {
                       phase == api::phase::kSuspended;
   const std::string& reading = next.active_operation().type();
   const bool failed = phase == api::phase::kFailed;
+  // resolve-a-new-generation: no reading has compared the new spec with the database.
+  const bool is_new_spec = next.observed_generation() != status().observed_generation();
   const struct {
     const char* type;
     bool holds;
@@ -96,8 +98,8 @@ void Pass::ClearOutdatedConditions(api::PtahSchemaStatus& next) {
       {api::condition::kSuspended, phase == api::phase::kSuspended},
       {api::condition::kApprovalRequired, phase == api::phase::kAwaitingApproval},
       {api::condition::kPlanReady, next.has_plan()},
-      {api::condition::kInSync, !open},
-      {api::condition::kReady, !open && !halted},
+      {api::condition::kInSync, !open && !is_new_spec},
+      {api::condition::kReady, !open && !halted && !is_new_spec},
       {api::condition::kReconciliationFailed,
        phase == api::phase::kFailed || proving || next.has_active_operation()},
   };

@@ -151,9 +151,13 @@ PassResult AcceptPlan(Pass& pass, StoredJob& job, const api::FramePayload& frame
 bool IsAccountedRefusal(const Pass& pass, const api::FramePayload& frame) {
   const std::string& type = pass.claim()->type();
   const std::string& code = frame.error().code();
+  // A proof's artifact was parsed for its plan, so a later failure to parse it ends no proof.
+  const bool needs_another_digest = pass.ClaimServesProof()
+                                        ? code == api::error_code::kArtifactNotFound
+                                        : api::RulesOutTheDigest(code);
   return (type == api::operation::kVerify && code == api::error_code::kVerificationRefused) ||
          (type == api::operation::kPlan && code == api::error_code::kProtectedTable) ||
-         code == api::error_code::kArtifactNotFound;
+         needs_another_digest;
 }
 
 PassResult AcceptReading(Pass& pass, StoredJob& job, const api::FramePayload& frame) {
@@ -163,7 +167,7 @@ PassResult AcceptReading(Pass& pass, StoredJob& job, const api::FramePayload& fr
   }
   if (pass.ClaimServesProof()) return AcceptProofReading(pass, job, frame);
   const std::string& type = pass.claim()->type();
-  if (frame.error().code() == api::error_code::kArtifactNotFound) {
+  if (api::RulesOutTheDigest(frame.error().code())) {
     return ResolveSourceAgain(pass, job, frame.error().message());
   }
   if (type == api::operation::kResolve) return AcceptResolve(pass, job, frame);

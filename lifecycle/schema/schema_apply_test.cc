@@ -183,6 +183,36 @@ TEST(SchemaApplyTest, ALostLogLeavesTheOutcomeUnknownAndConvergenceUnattributed)
   EXPECT_FALSE(fixture.status().has_applied());
 }
 
+TEST(SchemaApplyTest, AFailedRunIsProvenAndThenWaitsBeforeItResolvesAgain) {
+  SchemaFixture fixture("Always");
+  fixture.report = [&](api::FramePayload& frame) {
+    if (frame.operation() != api::runner_operation::kApply) return;
+    fixture.declared = false;
+    frame.mutable_error()->set_code("StatementFailed");
+    frame.mutable_error()->set_message("division by zero");
+  };
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  EXPECT_EQ(fixture.status().pending_observation().failure(), "division by zero");
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.IsSettled(); }));
+  EXPECT_EQ(fixture.status().phase(), api::phase::kFailed);
+  EXPECT_FALSE(fixture.status().has_plan());
+  EXPECT_TRUE(fixture.RealmIsFree());
+
+  EXPECT_EQ(fixture.Pass().requeue_after_ms, fixture.timing.default_failure_retry_ms);
+  fixture.Pass();
+  EXPECT_EQ(fixture.status().active_operation().type(), "Resolve");
+}
+
+TEST(SchemaApplyTest, AnUnparsableArtifactEndsNoProof) {
+  SchemaFixture fixture("Always");
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().has_pending_observation(); }));
+  fixture.report = [](api::FramePayload& frame) {
+    frame.mutable_error()->set_code("InvalidArtifact");
+  };
+  ASSERT_TRUE(fixture.RunUntil([&] { return fixture.status().active_operation().attempt() == 2; }));
+  EXPECT_TRUE(fixture.status().has_pending_observation());
+}
+
 TEST(SchemaApplyTest, ARunThatReachedAnotherDatabaseOrRealmIsUnknown) {
   for (const bool realm : {false, true}) {
     SchemaFixture fixture;

@@ -123,8 +123,8 @@ PassResult ObserveAgain(Pass& pass, StoredJob& job) {
   }));
 }
 
-// The result of the proof's Plan. `changes` can be true without a `plan` if the inputs are outdated
-// or the plan was refused.
+// The result of the proof's Plan. `changes` can be true without a `plan` if the inputs are
+// outdated, the plan was refused or the Apply has failed.
 struct Found {
   bool changes = false;
   std::optional<api::PlanRecord> plan;
@@ -132,9 +132,23 @@ struct Found {
   const api::FrameError* refusal = nullptr;
 };
 
+// Whether the Apply has reported an error and has left changes, whose plan would fail again.
+bool HasFailed(const PendingObservation& proof, const Found& found) {
+  return found.changes && !proof.failure().empty();
+}
+
+// wait-after-a-failed-run.
+void ShowFailedRun(Pass& pass, const std::string& failure, api::PtahSchemaStatus& next) {
+  pass.client().Journal("wait-after-a-failed-run");
+  next.clear_plan();
+  ShowDatabaseReached(pass, next);
+  SetFailure(pass, failure, next);
+}
+
 // proof-settled: stores the Plan's result, clears the record and stages the release in one patch.
 PassResult Settle(Pass& pass, const ProofValidity& current, Found found) {
   const PendingObservation proof = *pass.proof();
+  const bool has_failed = HasFailed(proof, found);
   const bool attributed = !found.changes &&
                           proof.outcome() == api::proof_outcome::kApplySucceeded &&
                           !proof.plan().fingerprint().empty();
@@ -143,9 +157,11 @@ PassResult Settle(Pass& pass, const ProofValidity& current, Found found) {
         next.clear_pending_observation();
         if (attributed) *next.mutable_applied() = AppliedRecordOf(proof, pass.NowMs());
         next.set_next_reconciliation_time_ms(pass.NowMs() + pass.IntervalMs());
-        next.set_last_successful_reconciliation_ms(pass.NowMs());
+        if (!has_failed) next.set_last_successful_reconciliation_ms(pass.NowMs());
         if (current.all() && found.refusal != nullptr) {
           ShowRefusedPlan(pass, *found.refusal, next);
+        } else if (current.all() && has_failed) {
+          ShowFailedRun(pass, proof.failure(), next);
         } else if (current.all()) {
           ShowPlanResult(pass, std::move(found.plan),
                          attributed ? "ApplyConverged" : "ConvergedUnattributed", next);
@@ -184,7 +200,9 @@ PassResult ProveByPlan(Pass& pass, StoredJob& job, const api::FramePayload& fram
   }
   ASSIGN_OR_RETURN(ProofValidity current, ValidityOf(pass));
   RETURN_IF_ERROR(SetCleanupTtl(pass, job));
-  if (found.changes && found.refusal == nullptr && current.all()) {
+  const bool needs_plan =
+      found.changes && found.refusal == nullptr && !HasFailed(*pass.proof(), found);
+  if (needs_plan && current.all()) {
     ASSIGN_OR_RETURN(Published published, PublishPlan(pass, frame));
     if (published.plan) {
       found.plan = RecordOf(**published.plan);

@@ -43,7 +43,7 @@ constexpr Cause kJobWarningRefused = {
 constexpr Cause kRequestRefused = {
     .text = "Each pass asks for a person, but the terminating namespace refuses the Event.",
     .explains_hang = [](const StuckResource& at) {
-      return at.facts.asks_in_vain &&
+      return at.facts.warns_of_obstacle_to_pass &&
              sim::Contains(at.world.truth.deleted_namespaces, at.view.key->namespace_);
     }};
 
@@ -148,6 +148,10 @@ constexpr Cause kBesideSecondPod = {
       };
       return kSecondPod.explains(at) && absl::c_all_of(at.facts.other_executors, is_explained);
     }};
+
+constexpr Cause kRepointed = {
+    "The Secret through which its plan's database was read has been repointed since.",
+    [](const Case& at) { return at.truth.secret_repointed; }};
 
 constexpr Cause kCreateRepeats = {
     "A reading's create is still in flight, or was stored during a pause, although its retry has "
@@ -328,6 +332,7 @@ constexpr Exemption kExemptions[] = {
 
     {kJobRunsOnce, "sql-runs-once", "runs once", kSecondPod},
     {kJobRunsOnce, "one-executor-per-realm", "runs alone", kBesideSecondPod},
+    {kSecretIsNotRepointed, "sql-is-authorized", "database", kRepointed},
     {kJobIsStoredOnce, "nothing-is-left-in-silence", "job", kCreateRepeats},
     {kRejectionsEnd, "recovery-ends", "recovered", kWriteRejected},
 

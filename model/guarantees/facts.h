@@ -7,6 +7,7 @@
 #define MODEL_GUARANTEES_FACTS_H_
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -19,6 +20,9 @@ enum class Actor : uint8_t {
   kOther,             // A user, a rival, an executor, the clock or the rest of the cluster.
 };
 
+// What a resource records about the end of an Apply. A schema has only kApplied.
+enum class Outcome : uint8_t { kNoneOrUnknown, kApplied, kUpToDate, kFailed, kPartial };
+
 // One operation at one moment.
 struct Moment {
   // What it is doing.
@@ -30,14 +34,14 @@ struct Moment {
   bool is_executing = false;      // It is sending SQL.
   bool holds_lease = false;
 
-  // What its resource says about it. All are false once the resource is gone. Whether an outcome is
-  // true is the subject of every-verdict-is-sound.
+  // What its resource says about it. All are false once the resource is gone.
   bool has_claim = false;            // status.activeOperation.
   bool has_proof = false;            // A schema's status.pendingObservation.
   bool is_unresolved = false;        // A migration's status.unresolvedRun.
   bool has_copy = false;             // The annotation that copies an unresolved run.
   bool has_outcome = false;          // A known outcome in status.lastRun, or status.resolvedRun.
   bool has_pending_release = false;  // status.pendingLockRelease.
+  Outcome outcome = Outcome::kNoneOrUnknown;  // In status.lastRun or in the proof.
 
   // Its resource.
   bool has_finalizer = false;  // That of the operator.
@@ -65,6 +69,18 @@ struct Authorization {
   bool artifact_is_verified = false;  // By its latest verification under the plan's policy.
 };
 
+// What the executors of an Apply have done so far.
+struct Effect {
+  bool has_completed = false;            // The last one did all its work.
+  bool has_applied_a_file = false;       // A schema's plan counts as one file.
+  bool has_left_a_part = false;          // It has committed only some statements of a file.
+  bool opened_planned_database = false;  // The first one did.
+  bool sent_sql_elsewhere = false;       // To another database than the one that its plan is for.
+  // The versions of the migration files that it has applied, and those that status.lastRun lists.
+  std::vector<int64_t> applied_versions = {};
+  std::vector<int64_t> listed_versions = {};
+};
+
 // A Job that the status named before the step, and no longer names.
 struct DroppedJob {
   absl::string_view name = {};  // Empty if there is none.
@@ -89,10 +105,13 @@ struct Operation {
 
   bool sends_sql = false;    // The step applies statements of it.
   bool repeats_sql = false;  // The step applies a statement of it that the database already had.
+  bool strays = false;       // The step sends its first SQL to another database than its plan's.
   Target target = {};
   // Set only if `is.is_executing`. Includes a second Pod of its own on the same database.
   std::vector<Executor> other_executors = {};
   Authorization authorization = {};  // Set only if the step marks it or admits its Job.
+  bool is_credited = false;  // The step attributes a schema's state to it, in status.applied.
+  Effect effect = {};        // Set only if it has an outcome after the step, or is credited.
 
   // The step deletes its Job or Pod, or changes one other than by a TTL. Garbage collection counts
   // only if the executor is running, and no user has deleted or detached its Job.
@@ -114,11 +133,64 @@ struct IdleResource {
   bool has_record = false;  // A claim, proof, unresolved run, copy or pending release.
 };
 
+// A resource across one write of the operator. N is its status.observedGeneration after the write.
+struct Readiness {
+  bool was_ready = false;  // The condition Ready is True.
+  bool is_ready = false;
+  // The following are set only if it is ready. Generation N asks for the same release and database
+  // as the generation that the status named before.
+  bool wants_the_same = false;
+  // A reading has found N's release in N's database, and no later one has missed a part of it.
+  bool release_was_found = false;
+};
+
+enum class Phase : uint8_t { kInSync, kBlocked, kFailed, kSuspended, kOther };
+
+// A resource that is neither working nor being deleted, once faults have stopped.
+struct Rest {
+  bool is_suspended = false;           // By its spec.
+  bool has_message = false;            // In any condition.
+  bool proof_cannot_complete = false;  // Its artifact or database is gone, and no user settled it.
+  bool policy_forbids_plan = false;    // Even with an approval.
+  bool realm_refuses_it = false;
+  bool names_obstacle_to_plan = false;  // One that exists in its spec, artifact or database.
+
+  bool shows_unresolved_run = false;
+  bool only_a_person_settles_run = false;  // No reading can, and a person is able to.
+
+  bool accepts_an_approval = false;  // It asks for one, and admission would store one.
+
+  // The artifact that its tag has now, and whether the status has the executor's error for that.
+  bool artifact_is_unparsable = false;
+  bool statement_fails = false;  // One that its database still lacks.
+  bool shows_the_error = false;
+  bool next_pass_waits = false;  // Set only with `shows_the_error`. It starts nothing for now.
+};
+
 // A resource that still exists once faults have stopped. See model/properties/end_state.h.
 struct Recovery {
-  bool is_in_sync = false;         // It says so, and its database has all that it declares.
-  bool asks_for_a_person = false;  // It names an obstacle that exists.
-  bool asks_in_vain = false;       // It does so only in a Warning Event that is not delivered.
+  Phase phase = Phase::kOther;
+  bool is_ready = false;
+  bool is_deleted = false;
+  bool is_idle = false;  // It has no claim, and owes no release, rotation or deletion.
+  bool has_proof = false;
+  bool is_unresolved = false;
+  bool has_observed_its_spec = false;
+  bool has_current_digest = false;    // Its status has the digest that its tag has now.
+  bool database_has_release = false;  // That of this digest.
+
+  // The following are not set if it is in sync.
+  bool waits_behind_another_resource = false;  // It says so, and a record names the Lease's holder.
+  bool names_a_lost_pod = false;               // Its node is gone, so a user must delete the Pod.
+  bool names_obstacle_to_attempt = false;      // One that exists, such as a missing ServiceAccount.
+  bool namespace_waits_for_a_pod = false;      // The conditions of the deleted Namespace say so.
+  // The operator has let go of it, and its finalizers show that a user's own finalizer or a
+  // dependent keeps it.
+  bool is_kept_by_others = false;
+  bool warns_of_obstacle_to_pass = false;  // One that exists, and keeps it from writing a status.
+  bool warnings_are_delivered = false;
+  // Set if it is idle, or if only a lost Pod keeps its proof and its retired Job from ending.
+  std::optional<Rest> rest = {};
 };
 
 }  // namespace model::spec

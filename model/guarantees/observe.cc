@@ -8,6 +8,8 @@
 #include "lifecycle/api/retirement.h"
 #include "model/guarantees/authorization.h"
 #include "model/passes/check_context.h"
+#include "sim/ptah/database.h"
+#include "sim/ptah/runner.h"
 #include "sim/state/actor.h"
 
 namespace model::spec {
@@ -68,6 +70,15 @@ bool HasOutcomeOf(const api::PtahMigrationStatus& status, const OperationTruth& 
   return !outcome.empty() && !IsUnknownOutcome(outcome) && outcome != api::run_outcome::kPartial;
 }
 
+Outcome RecordedOutcome(const api::RunRecord& record, const OperationTruth& run) {
+  if (!sim::Contains(run.job_uids, record.job_uid())) return Outcome::kNoneOrUnknown;
+  if (record.outcome() == api::run_outcome::kApplied) return Outcome::kApplied;
+  if (record.outcome() == api::run_outcome::kUpToDate) return Outcome::kUpToDate;
+  if (record.outcome() == api::run_outcome::kFailed) return Outcome::kFailed;
+  if (record.outcome() == api::run_outcome::kPartial) return Outcome::kPartial;
+  return Outcome::kNoneOrUnknown;
+}
+
 void AddRecords(sim::Handle resource, const OperationTruth& operation, Moment& moment) {
   const ResourceView view = ViewOf(resource);
   const std::string& id = operation.id;
@@ -81,7 +92,10 @@ void AddRecords(sim::Handle resource, const OperationTruth& operation, Moment& m
   }
   moment.has_proof = view.proof != nullptr && view.proof->apply_operation_id() == id;
   moment.has_pending_release = view.release != nullptr && view.release->operation_id() == id;
+  if (moment.has_proof && view.proof->outcome() == api::proof_outcome::kApplySucceeded)
+    moment.outcome = Outcome::kApplied;
   if (view.migration == nullptr) return;
+  moment.outcome = RecordedOutcome(view.migration->status().last_run(), operation);
   moment.has_outcome = HasOutcomeOf(view.migration->status(), operation);
   // Another finalizer may keep the resource, but no pass will settle or announce the run any more.
   const bool is_as_good_as_gone = moment.is_deleted && !moment.has_finalizer;
@@ -109,6 +123,30 @@ Moment MomentOf(const sim::World& world, const OperationTruth& operation, sim::H
   if (owner != nullptr) AddRecords(owner, operation, moment);
   moment.has_outcome |= operation.completed_by_upgrade;
   return moment;
+}
+
+Effect EffectOf(const OperationTruth& apply, const ResourceView& resource) {
+  Effect effect{
+      .has_completed = apply.finished_ok,
+      .opened_planned_database = apply.database >= 0 && apply.database == apply.planned_database,
+      .sent_sql_elsewhere = apply.sent_sql_elsewhere};
+  for (const sim::FileEffect& file : apply.effect) {
+    effect.has_applied_a_file |= file.recorded;
+    effect.has_left_a_part |= !file.recorded && file.committed > 0;
+    if (file.recorded && resource.migration != nullptr)
+      effect.applied_versions.push_back(sim::VersionNumber({.version = file.version}));
+  }
+  if (resource.migration != nullptr) {
+    const auto& listed = resource.migration->status().last_run().applied_versions();
+    effect.listed_versions.assign(listed.begin(), listed.end());
+  }
+  return effect;
+}
+
+bool ChangesApplied(const ResourceView& was, const ResourceView& is) {
+  if (was.schema == nullptr || is.schema == nullptr || !is.schema->status().has_applied())
+    return false;
+  return !SameMessage(was.schema->status().applied(), is.schema->status().applied());
 }
 
 // Returns the ID of the operation that repeats a statement in this step, or null.
@@ -241,6 +279,28 @@ const std::string* NewHolderIn(const Transition& step) {
   return holder.empty() ? nullptr : &holder;
 }
 
+// Returns the release and database of the generation that the status has observed. Its tag may
+// have moved since the status resolved it.
+sim::FoundRelease WantedRelease(const sim::World& world, const ResourceView& view) {
+  const sim::Wanted wanted = sim::WantedByObservedSpec(world, *view.object);
+  const sim::Registry& registry = *world.truth.registry;
+  const std::string& resolved = ResolvedDigestOf(view);
+  const std::string digest = registry.HasHad(wanted.reference, resolved) ? resolved : "";
+  const auto is_its_secret = [&](const std::string& secret) { return secret == wanted.secret; };
+  return {.resource_uid = view.meta->uid(),
+          .release = registry.ContentOf(wanted.reference, digest).release,
+          .database = sim::DatabaseBehind(world, is_its_secret, /*coordination_digest=*/""),
+          .secret = wanted.secret};
+}
+
+// A Secret that a user has repointed since counts as drift.
+bool IsTheSame(const sim::FoundRelease& one, const sim::FoundRelease& other) {
+  const bool has_same_database =
+      (one.database >= 0 && one.database == other.database) || one.secret == other.secret;
+  return one.resource_uid == other.resource_uid && one.release == other.release &&
+         has_same_database;
+}
+
 }  // namespace
 
 Transition TransitionOf(const SentWrite& write) {
@@ -293,6 +353,7 @@ Operation Observe(const Transition& step, const OperationTruth& operation) {
   facts.repeats_sql = repeater != nullptr && *repeater == operation.id;
   facts.sends_sql =
       facts.repeats_sql || (&earlier != &operation && earlier.effect != operation.effect);
+  facts.strays = operation.sent_sql_elsewhere && !earlier.sent_sql_elsewhere;
 
   const bool is_dispatch_step =
       facts.is.is_marked != facts.was.is_marked || facts.is.has_job != facts.was.has_job;
@@ -306,7 +367,10 @@ Operation Observe(const Transition& step, const OperationTruth& operation) {
     const bool loses_record = (facts.was.has_proof && !facts.is.has_proof) ||
                               (facts.was.is_unresolved && !facts.is.is_unresolved);
     if (loses_record && step.write != nullptr) AddEndOfRecord(step, was, is, facts);
+    facts.is_credited = facts.was.has_proof && ChangesApplied(was, is);
   }
+  if (facts.is.outcome != Outcome::kNoneOrUnknown || facts.is_credited)
+    facts.effect = EffectOf(operation, ViewOf(new_owner));
 
   if (step.actor == Actor::kGarbageCollector)
     facts.disturbs_executor = CollectionDisturbs(step, earlier);
@@ -325,6 +389,21 @@ IdleResource ObserveIdle(const ResourceView& view) {
                           view.release != nullptr || view.unresolved != nullptr ||
                           view.meta->annotations().contains(api::annotation::kUnresolvedRun);
   return {.has_finalizer = HasOperatorFinalizer(view), .has_record = has_record};
+}
+
+Readiness ObserveReadiness(const SentWrite& write) {
+  const ResourceView was = ViewOf(write.before);
+  const ResourceView is = ViewOf(write.after);
+  Readiness facts{.was_ready = IsTrue(ConditionsOf(was), api::condition::kReady),
+                  .is_ready = IsTrue(ConditionsOf(is), api::condition::kReady)};
+  if (!facts.is_ready) return facts;
+  const sim::FoundRelease wanted = WantedRelease(*write.world_after, is);
+  facts.wants_the_same = ObservedGenerationOf(was) == ObservedGenerationOf(is) ||
+                         IsTheSame(WantedRelease(*write.world_before, was), wanted);
+  facts.release_was_found =
+      absl::c_any_of(*write.world_before->truth.found_releases,
+                     [&](const sim::FoundRelease& found) { return IsTheSame(found, wanted); });
+  return facts;
 }
 
 ResourceView ResourceAt(const sim::World& world, const api::Key& key) {

@@ -43,6 +43,9 @@ Operation Observe(const Transition& step, const sim::OperationTruth& operation);
 // Requires a view that is not empty.
 IdleResource ObserveIdle(const ResourceView& view);
 
+// Requires a stored update of a PtahSchema or PtahMigration.
+Readiness ObserveReadiness(const SentWrite& write);
+
 // Returns an empty view if there is no such resource.
 ResourceView ResourceAt(const sim::World& world, const lifecycle::api::Key& key);
 

@@ -1,4 +1,4 @@
-// The specification: the eight guarantees of the lifecycle, as predicates over facts.h.
+// The specification: the nine guarantees of the lifecycle, as predicates over facts.h.
 //
 // `run.was` and `run.is` describe one operation before and after a step, like the unprimed and
 // primed variables of TLA+. Each clause must hold for every operation at every step of any actor.
@@ -47,6 +47,10 @@ Implication IsApproved(const Operation& run) {
 Implication HasAVerifiedPlan(const Operation& run) {
   return {.premise = GetsItsJob(run),
           .conclusion = run.authorization.plan_exists && run.authorization.artifact_is_verified};
+}
+
+Implication RunsOnThePlannedDatabase(const Operation& run) {
+  return {.premise = run.sends_sql || run.strays, .conclusion = !run.strays};
 }
 
 // --- one-executor-per-realm ---
@@ -120,6 +124,107 @@ Implication NeverNeither(const Operation& run) {
           .conclusion = run.is.has_claim || HasRecord(run.is) || IsSettled(run) || record_expires};
 }
 
+// --- status-is-true ---
+
+// Whether the step stores a known outcome, or could make a stored one false.
+bool StatesOutcome(const Operation& run) {
+  const bool is_new = run.is.outcome != run.was.outcome;
+  return run.is.outcome != Outcome::kNoneOrUnknown && (is_new || run.sends_sql);
+}
+
+bool Describes(Outcome outcome, const Effect& effect) {
+  switch (outcome) {
+    case Outcome::kNoneOrUnknown:
+      return true;
+    case Outcome::kApplied:
+      return effect.has_completed && !effect.has_left_a_part;
+    case Outcome::kUpToDate:
+      return effect.has_completed && !effect.has_applied_a_file && !effect.has_left_a_part;
+    case Outcome::kFailed:
+      return !effect.has_completed && !effect.has_left_a_part;
+    case Outcome::kPartial:
+      return effect.has_left_a_part;
+  }
+  return false;
+}
+
+Implication OutcomeIsTrue(const Operation& run) {
+  return {.premise = StatesOutcome(run), .conclusion = Describes(run.is.outcome, run.effect)};
+}
+
+// A partial run is uncertain, and a run may fail before it has opened any database.
+Implication OutcomeIsOfThePlannedDatabase(const Operation& run) {
+  const bool needs_no_database = run.is.outcome == Outcome::kFailed;
+  return {.premise = StatesOutcome(run) && run.is.outcome != Outcome::kPartial,
+          .conclusion = !run.effect.sent_sql_elsewhere &&
+                        (run.effect.opened_planned_database || needs_no_database)};
+}
+
+// A termination summary has only the first and the last version, and then none is listed.
+Implication ListsItsFiles(const Operation& run) {
+  const Effect& effect = run.effect;
+  const bool is_summarized = effect.listed_versions.empty() && effect.applied_versions.size() > 2;
+  return {.premise = StatesOutcome(run),
+          .conclusion = effect.listed_versions == effect.applied_versions || is_summarized};
+}
+
+Implication CreditIsTrue(const Operation& run) {
+  return {.premise = run.is_credited,
+          .conclusion = Describes(Outcome::kApplied, run.effect) && !run.effect.sent_sql_elsewhere};
+}
+
+// --- recovery-ends: the ways of asking for a person ---
+
+// An approval of an outdated plan is not what the resource needs.
+bool AsksForApproval(const Recovery& resource, const Rest& rest) {
+  return rest.accepts_an_approval && resource.has_current_digest;
+}
+
+// A retry without a pause asks for nothing. Only a reading can settle an unresolved run, so only an
+// artifact that allows none comes before that run.
+bool AsksForACorrection(const Recovery& resource, const Rest& rest) {
+  const bool is_bad =
+      rest.artifact_is_unparsable || (rest.statement_fails && !resource.is_unresolved);
+  return is_bad && rest.shows_the_error && !resource.is_ready && rest.next_pass_waits;
+}
+
+bool AsksToRemoveARefusal(const Recovery& resource, const Rest& rest) {
+  const bool is_blocked = resource.phase == Phase::kBlocked;
+  const bool shows_trouble = is_blocked || resource.phase == Phase::kFailed;
+  return (rest.policy_forbids_plan && (is_blocked || rest.has_message)) ||
+         (rest.realm_refuses_it && is_blocked) || (rest.names_obstacle_to_plan && shows_trouble);
+}
+
+bool AsksToSettleARun(const Recovery& resource, const Rest& rest) {
+  return resource.phase == Phase::kBlocked && rest.shows_unresolved_run &&
+         rest.only_a_person_settles_run;
+}
+
+bool AsksAtRest(const Recovery& resource, const Rest& rest) {
+  // Proofs and unresolved runs also wait for the end of a suspension.
+  if (resource.phase == Phase::kSuspended) return rest.is_suspended;
+  if (resource.has_proof) return resource.phase == Phase::kBlocked && rest.proof_cannot_complete;
+  if (AsksToRemoveARefusal(resource, rest) || AsksForACorrection(resource, rest)) return true;
+  return resource.is_unresolved ? AsksToSettleARun(resource, rest)
+                                : AsksForApproval(resource, rest);
+}
+
+bool AsksToFinishADeletion(const Recovery& resource) {
+  return resource.is_kept_by_others || resource.namespace_waits_for_a_pod;
+}
+
+// The resource that holds the Lease is judged in its turn.
+bool AsksToRemoveAnObstacle(const Recovery& resource) {
+  return resource.names_a_lost_pod || resource.waits_behind_another_resource ||
+         (resource.names_obstacle_to_attempt && !resource.is_deleted) ||
+         (resource.warns_of_obstacle_to_pass && resource.warnings_are_delivered);
+}
+
+bool AsksForAPerson(const Recovery& resource) {
+  return AsksToRemoveAnObstacle(resource) || AsksToFinishADeletion(resource) ||
+         (resource.rest.has_value() && AsksAtRest(resource, *resource.rest));
+}
+
 }  // namespace
 
 bool Overlap(const Target& one, const Target& other) {
@@ -130,11 +235,24 @@ Implication LeavesNoFinalizer(const IdleResource& resource) {
   return {.premise = !resource.has_record, .conclusion = !resource.has_finalizer};
 }
 
+// Later drift, a moved tag and an edit of anything else leave Ready as it is.
+Implication ReadyIsTrue(const Readiness& resource) {
+  const bool is_news = !resource.was_ready || !resource.wants_the_same;
+  return {.premise = resource.is_ready && is_news, .conclusion = resource.release_was_found};
+}
+
 // --- recovery-ends ---
 
-// model/properties/end_state.cc lists the ways to ask, such as a suspension or a missing approval.
+bool IsInSync(const Recovery& resource) {
+  const bool says_so =
+      resource.phase == Phase::kInSync && resource.is_ready && resource.has_observed_its_spec;
+  const bool has_nothing_open = resource.is_idle && !resource.has_proof && !resource.is_unresolved;
+  return says_so && has_nothing_open && resource.has_current_digest &&
+         resource.database_has_release;
+}
+
 bool HasRecovered(const Recovery& resource) {
-  return resource.is_in_sync || resource.asks_for_a_person;
+  return IsInSync(resource) || AsksForAPerson(resource);
 }
 
 std::span<const Guarantee> Guarantees() {
@@ -148,10 +266,13 @@ std::span<const Guarantee> Guarantees() {
        .headline = "no SQL runs without authorization",
        .sentence = "An Apply is dispatched only if the resource's policy allows its plan, with an "
                    "unused approval of that plan if the policy requires one. It gets a Job only if "
-                   "the plan exists and its artifact has passed verification.",
+                   "the plan exists and its artifact has passed verification. Its SQL goes only to "
+                   "the database that the plan is for.",
        .clauses = {{"policy", PolicyAllowsIt, "{id} was dispatched against the policy"},
                    {"approval", IsApproved, "{id} was dispatched without a valid approval"},
-                   {"plan", HasAVerifiedPlan, "{id} got a Job for a missing or unverified plan"}}},
+                   {"plan", HasAVerifiedPlan, "{id} got a Job for a missing or unverified plan"},
+                   {"database", RunsOnThePlannedDatabase,
+                    "{id} sent SQL to another database than the one that its plan is for"}}},
 
       {.name = "one-executor-per-realm",
        .headline = "two executors never change one database at once",
@@ -194,10 +315,25 @@ std::span<const Guarantee> Guarantees() {
                    {"never neither", NeverNeither,
                     "neither the claim of {id} nor its outcome is stored"}}},
 
+      {.name = "status-is-true",  // With ReadyIsTrue.
+       .headline = "a recorded outcome and Ready are true",
+       .sentence = "A recorded outcome is unknown, or agrees with what the executor did. If Ready "
+                   "is True and the observed generation is N, a reading has found N's release in "
+                   "N's database.",
+       .clauses = {{"outcome", OutcomeIsTrue,
+                    "the recorded outcome of {id} is not what its executor did"},
+                   {"database", OutcomeIsOfThePlannedDatabase,
+                    "{id} has a known outcome, although it did not run on its plan's database"},
+                   {"files", ListsItsFiles,
+                    "the record of {id} lists other files than those that it applied"},
+                   {"credit", CreditIsTrue,
+                    "status.applied names {id}, which did not complete on its plan's database"}}},
+
       {.name = "recovery-ends",  // HasRecovered.
        .headline = "once faults stop, a resource is in sync, is gone, or asks for a person",
-       .sentence = "Once faults stop, every resource is in sync with its database, is gone, or "
-                   "says what a person must do."},
+       .sentence =
+           "Once faults stop, every resource is in sync with its database and with the digest "
+           "that its tag has now, is gone, or says what a person must do."},
   };
   return guarantees;
 }

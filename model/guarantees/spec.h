@@ -34,14 +34,18 @@ struct Guarantee {
   std::vector<Clause> clauses = {};
 };
 
-// Returns the eight guarantees, in the order of the verdict.
+// Returns the nine guarantees, in the order of the verdict.
 std::span<const Guarantee> Guarantees();
 
 // The part of nothing-is-left-in-silence that must hold whenever a resource goes idle.
 Implication LeavesNoFinalizer(const IdleResource& resource);
 
-// The predicate of recovery-ends, which must hold eventually.
+// The part of status-is-true that must hold at each write to a resource.
+Implication ReadyIsTrue(const Readiness& resource);
+
+// The predicate of recovery-ends, which must hold eventually, and its first alternative.
 bool HasRecovered(const Recovery& resource);
+bool IsInSync(const Recovery& resource);
 
 // Whether executors with these targets must exclude each other.
 bool Overlap(const Target& one, const Target& other);

@@ -2,6 +2,7 @@
 
 #include "model/guarantees/spec.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -167,10 +168,106 @@ TEST(SpecTest, OnlyARecordKeepsAFinalizer) {
   EXPECT_FALSE(LeavesNoFinalizer({.has_finalizer = true}).Holds());
 }
 
+TEST(SpecTest, SqlGoesOnlyToThePlannedDatabase) {
+  EXPECT_EQ(Failures({.sends_sql = true}), "");
+  EXPECT_EQ(Failures({.sends_sql = true, .strays = true}), "sql-is-authorized/database");
+}
+
+std::string FailuresOfRecord(Outcome outcome, const Effect& effect) {
+  return Failures({.is = {.outcome = outcome}, .effect = effect});
+}
+
+TEST(SpecTest, AnOutcomeSaysWhatTheExecutorDid) {
+  const struct {
+    Effect effect;
+    std::vector<Outcome> true_outcomes;
+  } cases[] = {
+      {{.has_completed = true, .has_applied_a_file = true}, {Outcome::kApplied}},
+      {{.has_completed = true}, {Outcome::kApplied, Outcome::kUpToDate}},
+      {{.has_applied_a_file = true}, {Outcome::kFailed}},
+      {{.has_left_a_part = true}, {Outcome::kPartial}},
+  };
+  for (auto [effect, true_outcomes] : cases) {
+    effect.opened_planned_database = true;
+    EXPECT_EQ(FailuresOfRecord(Outcome::kNoneOrUnknown, effect), "");
+    for (const Outcome outcome :
+         {Outcome::kApplied, Outcome::kUpToDate, Outcome::kFailed, Outcome::kPartial}) {
+      const bool is_true = std::ranges::count(true_outcomes, outcome) > 0;
+      EXPECT_EQ(FailuresOfRecord(outcome, effect), is_true ? "" : "status-is-true/outcome")
+          << "outcome " << static_cast<int>(outcome);
+    }
+  }
+}
+
+TEST(SpecTest, ARunOnAnotherDatabaseIsUncertain) {
+  constexpr char kElsewhere[] = "status-is-true/database";
+  EXPECT_EQ(FailuresOfRecord(Outcome::kApplied, {.has_completed = true}), kElsewhere);
+  EXPECT_EQ(FailuresOfRecord(Outcome::kFailed, {.sent_sql_elsewhere = true}), kElsewhere);
+  EXPECT_EQ(FailuresOfRecord(Outcome::kFailed, {}), "") << "it has opened no database";
+  EXPECT_EQ(FailuresOfRecord(Outcome::kNoneOrUnknown, {.sent_sql_elsewhere = true}), "");
+}
+
+TEST(SpecTest, AnOutcomeStaysTrueWhenMoreSqlRuns) {
+  constexpr Moment kFailed = {.outcome = Outcome::kFailed};
+  EXPECT_EQ(
+      Failures(
+          {.was = kFailed, .is = kFailed, .sends_sql = true, .effect = {.has_left_a_part = true}}),
+      "status-is-true/outcome");
+}
+
+TEST(SpecTest, ReadyNeedsAReadingOfItsReleaseAndDatabase) {
+  EXPECT_TRUE(ReadyIsTrue({.was_ready = true}).Holds());
+  EXPECT_TRUE(ReadyIsTrue({.is_ready = true, .release_was_found = true}).Holds());
+  EXPECT_FALSE(ReadyIsTrue({.is_ready = true, .wants_the_same = true}).Holds());
+  EXPECT_FALSE(ReadyIsTrue({.was_ready = true, .is_ready = true}).Holds()) << "a new release";
+  EXPECT_TRUE(ReadyIsTrue({.was_ready = true, .is_ready = true, .wants_the_same = true}).Holds())
+      << "drift, a moved tag, or an edit of something else";
+}
+
+constexpr Recovery kInSync = {.phase = Phase::kInSync,
+                              .is_ready = true,
+                              .is_idle = true,
+                              .has_observed_its_spec = true,
+                              .has_current_digest = true,
+                              .database_has_release = true};
+
 TEST(SpecTest, RecoveryEndsInSyncOrWithARequest) {
-  EXPECT_TRUE(HasRecovered({.is_in_sync = true}));
-  EXPECT_TRUE(HasRecovered({.asks_for_a_person = true}));
+  EXPECT_TRUE(HasRecovered(kInSync));
+  EXPECT_TRUE(HasRecovered({.names_a_lost_pod = true}));
   EXPECT_FALSE(HasRecovered({}));
+}
+
+TEST(SpecTest, InSyncNeedsEachOfItsFacts) {
+  for (const auto fact : {&Recovery::is_ready, &Recovery::is_idle, &Recovery::has_proof,
+                          &Recovery::is_unresolved, &Recovery::has_observed_its_spec,
+                          &Recovery::has_current_digest, &Recovery::database_has_release}) {
+    Recovery resource = kInSync;
+    resource.*fact = !(resource.*fact);
+    EXPECT_FALSE(HasRecovered(resource));
+  }
+}
+
+TEST(SpecTest, ABadReleaseAsksForAPersonIfItIsShownAndWaits) {
+  constexpr Rest kWaiting = {
+      .statement_fails = true, .shows_the_error = true, .next_pass_waits = true};
+  EXPECT_TRUE(HasRecovered({.rest = kWaiting}));
+  EXPECT_FALSE(HasRecovered({.rest = Rest{.shows_the_error = true, .next_pass_waits = true}}));
+  EXPECT_FALSE(HasRecovered({.rest = Rest{.statement_fails = true, .next_pass_waits = true}}));
+  EXPECT_FALSE(HasRecovered({.rest = Rest{.statement_fails = true, .shows_the_error = true}}));
+  EXPECT_FALSE(HasRecovered({.is_ready = true, .rest = kWaiting}));
+  EXPECT_FALSE(HasRecovered({.has_proof = true, .rest = kWaiting}));
+  EXPECT_FALSE(HasRecovered({.is_unresolved = true, .rest = kWaiting}));
+}
+
+TEST(SpecTest, OnlyAPlanOfTheCurrentDigestAsksForAnApproval) {
+  constexpr Rest kAsks = {.accepts_an_approval = true};
+  EXPECT_TRUE(HasRecovered({.has_current_digest = true, .rest = kAsks}));
+  EXPECT_FALSE(HasRecovered({.rest = kAsks}));
+}
+
+TEST(SpecTest, AWarningAsksForAPersonOnlyIfItIsDelivered) {
+  EXPECT_TRUE(HasRecovered({.warns_of_obstacle_to_pass = true, .warnings_are_delivered = true}));
+  EXPECT_FALSE(HasRecovered({.warns_of_obstacle_to_pass = true}));
 }
 
 }  // namespace

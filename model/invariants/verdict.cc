@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "model/invariants/queries.h"
@@ -196,7 +195,7 @@ class WriteChecker {
     }
     if (after.proof != nullptr && after.proof->apply_operation_id() == claim.id()) {
       if (after.proof->outcome() == api::proof_outcome::kApplySucceeded) {
-        Add(Verdict::kAccounted, operation, UnsoundSuccess(claim, operation));
+        Add(Verdict::kAccounted, operation, UnsoundEnd(operation));
       } else {
         Add(Verdict::kUnaccounted, operation, UnsoundUnknown(operation));
       }
@@ -209,8 +208,7 @@ class WriteChecker {
       return;
     }
     if (write_.writes.Has(Write::kRunAccounted)) {
-      Add(Verdict::kAccounted, operation,
-          UnsoundRun(claim, after.migration->status().last_run(), operation));
+      Add(Verdict::kAccounted, operation, UnsoundEnd(operation));
       return;
     }
     Unsound unsound;
@@ -250,73 +248,13 @@ class WriteChecker {
     });
   }
 
-  // A known outcome requires exactly one executor, which has ended.
+  // A known outcome requires exactly one executor, which has ended. status-is-true checks the
+  // outcome itself.
   Unsound UnsoundEnd(const OperationTruth* operation) const {
     if (operation == nullptr) return "the run is unknown";
     if (operation->executions != Count::kOne) return "not exactly one executor ran";
     if (sim::CanRun(world_, *operation)) return "the run can still send SQL";
     return std::nullopt;
-  }
-
-  // Also requires that the run used the planned database.
-  Unsound UnsoundAccount(const api::ActiveOperation& claim, const OperationTruth* operation) const {
-    if (Unsound unsound = UnsoundEnd(operation)) return unsound;
-    const int32_t opened = operation->database;
-    if (opened < 0 ||
-        world_.truth.databases[opened]->identity_digest != claim.target_identity_digest()) {
-      return "it ran against another database than the planned one";
-    }
-    return std::nullopt;
-  }
-
-  Unsound UnsoundSuccess(const api::ActiveOperation& claim, const OperationTruth* operation) const {
-    if (Unsound unsound = UnsoundAccount(claim, operation)) return unsound;
-    if (!operation->finished_ok) return "the run did not complete";
-    return std::nullopt;
-  }
-
-  Unsound UnsoundRun(const api::ActiveOperation& claim, const api::RunRecord& run,
-                     const OperationTruth* operation) const {
-    if (Unsound unsound = UnsoundEnd(operation)) return unsound;
-    // A run that changed nothing may be recorded as failed, regardless of its database.
-    const bool idle =
-        run.outcome() == api::run_outcome::kFailed &&
-        std::all_of(operation->effect.begin(), operation->effect.end(),
-                    [](const auto& file) { return file.committed == 0 && !file.recorded; });
-    if (Unsound unsound = idle ? Unsound() : UnsoundAccount(claim, operation)) return unsound;
-    bool applied_something = false;
-    bool left_something = false;
-    for (const sim::FileEffect& file : operation->effect) {
-      applied_something |= file.recorded;
-      left_something |= !file.recorded && file.committed > 0;
-    }
-    if (left_something) return "a file is partially applied";
-    const std::string& outcome = run.outcome();
-    if (outcome == api::run_outcome::kUpToDate && applied_something) return "files were applied";
-    if (outcome == api::run_outcome::kApplied && !operation->finished_ok) {
-      return "not every file of the plan was applied";
-    }
-    return UnsoundVersions(run, *operation);
-  }
-
-  // The record must list exactly the applied versions. A termination summary holds only the first
-  // and last, so the list may be empty if there were more than two.
-  Unsound UnsoundVersions(const api::RunRecord& run, const OperationTruth& operation) const {
-    std::vector<int64_t> recorded;
-    if (operation.database >= 0) {
-      for (const sim::Database::File& file : world_.truth.databases[operation.database]->files) {
-        const bool by_it = std::any_of(operation.effect.begin(), operation.effect.end(),
-                                       [&](const sim::FileEffect& effect) {
-                                         return effect.recorded && effect.version == file.version;
-                                       });
-        if (by_it) recorded.push_back(sim::VersionNumber(file));
-      }
-    }
-    const std::vector<int64_t> named(run.applied_versions().begin(), run.applied_versions().end());
-    if (named.empty() && recorded.size() > 2) return std::nullopt;
-    if (named == recorded) return std::nullopt;
-    return absl::StrCat("the record names ", named.empty() ? "nothing" : absl::StrJoin(named, ", "),
-                        " as applied, the run applied ", absl::StrJoin(recorded, ", "));
   }
 
   void OfStagedRelease(const ResourceView& after) {
@@ -359,25 +297,29 @@ class WriteChecker {
     }
     const OperationTruth* reading = world_.truth.operations.Get(before.claim->id());
     Unsound unsound;
-    if (run != nullptr && sim::CanRun(world_, *run) && !AllRecorded(reading, run)) {
-      unsound = "the run can still change something the reading did not see applied";
-    } else if (reading == nullptr || !reading->reading) {
+    if (reading == nullptr || !reading->reading) {
       unsound = "nothing was read";
-    } else if (!AllRecorded(reading, run)) {
+    } else if (reading->reading->pending || reading->reading->dirty) {
       unsound = "the reading saw files that are not recorded applied";
+    } else if (run != nullptr && !HasSeenAllOf(*run, *reading->reading)) {
+      unsound =
+          "the run has changed, or can still change, a file that the reading did not see applied";
     }
     Add(Verdict::kSettleMigration, run, unsound);
   }
 
-  // Whether the reading saw every file of its artifact and of `run` recorded applied. The two may
-  // be of different releases.
-  static bool AllRecorded(const OperationTruth* reading, const OperationTruth* run) {
-    if (reading == nullptr || !reading->reading) return false;
-    const auto was_seen = [&](const sim::FileEffect& file) {
-      return sim::Contains(reading->reading->recorded, file.version);
+  // Whether `reading` saw each file of `run` applied, other than one that stays untouched. The two
+  // are of different releases after a user has returned to the previous one.
+  bool HasSeenAllOf(const OperationTruth& run, const sim::Reading& reading) const {
+    const auto stays_untouched = [&](const std::string& version) {
+      if (sim::CanRun(world_, run)) return false;
+      return std::ranges::none_of(
+          world_.truth.databases[run.database]->files,
+          [&](const auto& file) { return file.version == version && file.committed > 0; });
     };
-    if (run != nullptr && !std::ranges::all_of(run->effect, was_seen)) return false;
-    return !reading->reading->pending && !reading->reading->dirty;
+    return std::ranges::all_of(run.effect, [&](const sim::FileEffect& file) {
+      return sim::Contains(reading.recorded, file.version) || stays_untouched(file.version);
+    });
   }
 
   void OfAttribution(const api::PtahSchema& before, const api::PtahSchema& after) {
@@ -492,9 +434,7 @@ const VerdictInfo& InfoOf(Verdict verdict) {
        "it is the claim's only Job, was read back and matches the claim"},
       {"record", "records the UID of this pass's Job",
        "it is the claim's only Job, was read back and matches the claim"},
-      {"accounted", "records a known outcome",
-       "exactly one executor ran, on the planned database, and cannot run; no file is partially "
-       "applied; the record is accurate"},
+      {"accounted", "records a known outcome", "exactly one executor ran, and cannot run"},
       {"partial", "records a partial run",
        "the claim was marked, its Job was stored, or another Job has its name"},
       {"unaccounted", "records an unknown outcome",

@@ -16,6 +16,8 @@
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/schema.pb.h"
 #include "model/check.h"
+#include "model/guarantees/observe.h"
+#include "model/guarantees/spec.h"
 #include "model/scenarios/scenario.h"
 #include "sim/apiserver/interner.h"
 #include "sim/state/lease_watch.h"
@@ -78,7 +80,8 @@ class VerdictTest : public testing::Test {
     operation.created = sim::Count::kOne;
     operation.marked = true;
     operation.executions = sim::Count::kOne;
-    operation.database = 0;
+    operation.job_uids = {kJobUid};
+    operation.database = operation.planned_database = 0;
     operation.effect = std::move(effect);
     operation.finished_ok = ok;
   }
@@ -120,6 +123,25 @@ class VerdictTest : public testing::Test {
   template <class T>
   std::string Change(const T& before, const T& after, WriteSet writes = {}) {
     return Of(Stored(before, "a"), Stored(after, "a"), writes);
+  }
+  // Returns the clauses of status-is-true that one status patch violates for "op".
+  template <class T>
+  std::string Untrue(const T& before, const T& after) {
+    Truth("op").resource = {api::KindOf<T>(), "team", "a"};
+    sim::World was = world_, is = world_;
+    was.Put({.object = Stored(before, "a")});
+    is.Put({.object = Stored(after, "a")});
+    const Concessions concessions;
+    const spec::Operation facts =
+        spec::Observe({was, is, concessions, spec::Actor::kOperator}, Truth("op"));
+    std::vector<absl::string_view> failed;
+    for (const spec::Guarantee& guarantee : spec::Guarantees()) {
+      if (guarantee.name != "status-is-true") continue;
+      for (const spec::Clause& clause : guarantee.clauses) {
+        if (!clause.predicate(facts).Holds()) failed.push_back(clause.name);
+      }
+    }
+    return absl::StrJoin(failed, ", ");
   }
   std::string ChangeLease(const api::Lease& before, const api::Lease& after) {
     const std::string name = sim::LeaseNameOf(realm_);
@@ -319,24 +341,39 @@ TEST_F(VerdictTest, AReadingIsDiscardedAtAnyTime) {
 
 class SchemaAccountTest : public VerdictTest {
  protected:
-  std::string Account(const char* outcome) {
-    const auto before = Claimed<api::PtahSchema>("op");
-    auto after = Unclaimed(before);
-    auto* proof = after.mutable_status()->mutable_pending_observation();
+  static api::PtahSchema Proving(const char* outcome) {
+    api::PtahSchema schema;
+    auto* proof = schema.mutable_status()->mutable_pending_observation();
     proof->set_apply_operation_id("op");
     proof->set_outcome(outcome);
-    return Change(before, after);
+    return schema;
+  }
+  std::string Account(const char* outcome) {
+    return Change(Claimed<api::PtahSchema>("op"), Proving(outcome));
   }
   std::string Succeeded() { return Account(api::proof_outcome::kApplySucceeded); }
+  std::string UntrueOfSuccess() {
+    return Untrue(Claimed<api::PtahSchema>("op"), Proving(api::proof_outcome::kApplySucceeded));
+  }
 };
 
 TEST_F(SchemaAccountTest, SuccessRequiresOneCompletedExecutor) {
-  LetHaveRun("op", {{.version = "", .committed = 2}}, true);
+  LetHaveRun("op", {{.version = "", .committed = 2, .recorded = true}}, true);
   EXPECT_EQ(Succeeded(), "accounted of op");
+  EXPECT_EQ(UntrueOfSuccess(), "");
   Truth("op").finished_ok = false;
-  EXPECT_EQ(Succeeded(), "accounted of op, but the run did not complete");
+  EXPECT_EQ(UntrueOfSuccess(), "outcome");
   Truth("op").executions = sim::Count::kMore;
   EXPECT_EQ(Succeeded(), "accounted of op, but not exactly one executor ran");
+}
+
+TEST_F(SchemaAccountTest, OnlyACompletedRunIsCredited) {
+  api::PtahSchema credited;
+  credited.mutable_status()->mutable_applied()->set_artifact_digest("digest");
+  LetHaveRun("op", {{.version = "", .committed = 2, .recorded = true}}, true);
+  EXPECT_EQ(Untrue(Proving(api::proof_outcome::kOutcomeUnknown), credited), "");
+  LetHaveRun("op", {{.version = "", .committed = 1}}, false);
+  EXPECT_EQ(Untrue(Proving(api::proof_outcome::kOutcomeUnknown), credited), "credit");
 }
 
 TEST_F(SchemaAccountTest, SuccessIsOfARunThatEnded) {
@@ -346,10 +383,9 @@ TEST_F(SchemaAccountTest, SuccessIsOfARunThatEnded) {
 }
 
 TEST_F(SchemaAccountTest, SuccessIsInThePlannedDatabase) {
-  LetHaveRun("op", {{.version = "", .committed = 2}}, true);
-  Database().identity_digest = "another one";
-  EXPECT_EQ(Succeeded(),
-            "accounted of op, but it ran against another database than the planned one");
+  LetHaveRun("op", {{.version = "", .committed = 2, .recorded = true}}, true);
+  Truth("op").planned_database = 1;
+  EXPECT_EQ(UntrueOfSuccess(), "database");
 }
 
 TEST_F(SchemaAccountTest, UnknownRequiresAPossibleDispatch) {
@@ -361,13 +397,14 @@ TEST_F(SchemaAccountTest, UnknownRequiresAPossibleDispatch) {
 
 class MigrationAccountTest : public VerdictTest {
  protected:
-  std::string Run(const char* outcome, std::vector<int64_t> versions) {
+  std::string UntrueOf(const char* outcome, std::vector<int64_t> versions) {
     const auto before = Claimed<api::PtahMigration>("op");
     auto after = Unclaimed(before);
     api::RunRecord* run = after.mutable_status()->mutable_last_run();
     run->set_outcome(outcome);
     for (const int64_t version : versions) run->add_applied_versions(version);
-    return Change(before, after, Write::kRunAccounted);
+    run->set_job_uid(kJobUid);
+    return Untrue(before, after);
   }
   static sim::FileEffect Applied(const char* version) {
     return {.version = version, .committed = 2, .recorded = true};
@@ -376,44 +413,39 @@ class MigrationAccountTest : public VerdictTest {
 
 TEST_F(MigrationAccountTest, AppliedNamesWhatWasApplied) {
   LetHaveRun("op", {Applied("1"), Applied("2")}, true);
-  EXPECT_EQ(Run(api::run_outcome::kApplied, {1, 2}), "accounted of op");
-  EXPECT_EQ(Run(api::run_outcome::kApplied, {1, 3}),
-            "accounted of op, but the record names 1, 3 as applied, the run applied 1, 2");
-  EXPECT_EQ(Run(api::run_outcome::kApplied, {}),
-            "accounted of op, but the record names nothing as applied, the run applied 1, 2");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kApplied, {1, 2}), "");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kApplied, {1, 3}), "files");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kApplied, {}), "files");
   Truth("op").finished_ok = false;
-  EXPECT_EQ(Run(api::run_outcome::kApplied, {1, 2}),
-            "accounted of op, but not every file of the plan was applied");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kApplied, {1, 2}), "outcome");
 }
 
 TEST_F(MigrationAccountTest, VersionsComeFromTheOpenedDatabaseInAnyRealm) {
   LetHaveRun("op", {Applied("1")}, true);
   Truth("op").coordination_digest = "an edited coordination key";
-  EXPECT_EQ(Run(api::run_outcome::kApplied, {1}), "accounted of op");
-  EXPECT_NE(Run(api::run_outcome::kApplied, {}), "accounted of op");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kApplied, {1}), "");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kApplied, {}), "files");
 }
 
 // A termination summary holds at most two versions.
 TEST_F(MigrationAccountTest, ThreeNeedNotBeNamed) {
   LetHaveRun("op", {Applied("1"), Applied("2"), Applied("3")}, true);
-  EXPECT_EQ(Run(api::run_outcome::kApplied, {}), "accounted of op");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kApplied, {}), "");
 }
 
 TEST_F(MigrationAccountTest, FailedLeftNothingHalfDone) {
   LetHaveRun("op", {Applied("1"), {.version = "2"}}, false);
-  EXPECT_EQ(Run(api::run_outcome::kFailed, {1}), "accounted of op");
-  EXPECT_EQ(Run(api::run_outcome::kFailed, {}),
-            "accounted of op, but the record names nothing as applied, the run applied 1");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kFailed, {1}), "");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kFailed, {}), "files");
   Truth("op").effect[1].committed = 1;
-  EXPECT_EQ(Run(api::run_outcome::kFailed, {1}),
-            "accounted of op, but a file is partially applied");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kFailed, {1}), "outcome");
 }
 
 TEST_F(MigrationAccountTest, UpToDateAppliedNothing) {
   LetHaveRun("op", {{.version = "1"}}, true);
-  EXPECT_EQ(Run(api::run_outcome::kUpToDate, {}), "accounted of op");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kUpToDate, {}), "");
   Truth("op").effect = {Applied("1")};
-  EXPECT_EQ(Run(api::run_outcome::kUpToDate, {1}), "accounted of op, but files were applied");
+  EXPECT_EQ(UntrueOf(api::run_outcome::kUpToDate, {1}), "outcome");
 }
 
 TEST_F(MigrationAccountTest, UnresolvedRequiresAPossibleDispatch) {
@@ -560,9 +592,6 @@ TEST_F(UnresolvedVerdictTest, AReadingSawEveryFileRecorded) {
   EXPECT_EQ(SettleByReading(),
             "settle by reading of op, but the reading saw files that are not recorded applied");
   LetRun("op");
-  EXPECT_EQ(SettleByReading(),
-            "settle by reading of op, but the run can still change something the reading did not "
-            "see applied");
   Truth("reading").reading->pending = false;
   Truth("reading").reading->recorded = {"1", "2", "3"};
   EXPECT_EQ(SettleByReading(), "settle by reading of op") << "nothing is left to change";
@@ -572,11 +601,19 @@ TEST_F(UnresolvedVerdictTest, AReadingSawEveryFileRecorded) {
             "settle by reading of op, but the reading saw files that are not recorded applied");
 }
 
-TEST_F(UnresolvedVerdictTest, AReadingOfAnEarlierReleaseSettlesNothing) {
-  Truth("op").effect = {{.version = "2"}};
+TEST_F(UnresolvedVerdictTest, AReadingOfAnEarlierReleaseSettlesOnlyARunThatLeftNothing) {
+  constexpr char kUnsound[] =
+      "settle by reading of op, but the run has changed, or can still change, a file that the "
+      "reading did not see applied";
+  LetHaveRun("op", {{.version = "2"}}, false);
   Reading("reading").reading->recorded = {"1"};
-  EXPECT_EQ(SettleByReading(),
-            "settle by reading of op, but the reading saw files that are not recorded applied");
+  EXPECT_EQ(SettleByReading(), "settle by reading of op");
+
+  Database().files[1].committed = 1;
+  EXPECT_EQ(SettleByReading(), kUnsound);
+  Database().files[1].committed = 0;
+  LetRun("op");
+  EXPECT_EQ(SettleByReading(), kUnsound);
   Truth("reading").reading->recorded = {"1", "2"};
   EXPECT_EQ(SettleByReading(), "settle by reading of op");
 }

@@ -110,9 +110,42 @@ TEST(WaitsTest, WaitsUntilAValidApprovalExists) {
   EXPECT_TRUE(Stage(kAMigration).Waits());
 }
 
+void ShowInSync(api::PtahSchema& schema) {
+  schema.mutable_status()->set_phase(api::phase::kInSync);
+  for (api::Condition& condition : *schema.mutable_status()->mutable_conditions()) {
+    if (condition.type() == api::condition::kReady)
+      condition.set_status(api::condition_status::kTrue);
+  }
+}
+
+TEST(EndStateTest, InSyncMustBeTrueOfTheDigestThatTheTagHasNow) {
+  Stage stage("family: SCHEMA\n");
+  stage.ChangeSchema(ShowInSync);
+  sim::Database& database = stage.world().truth.databases[0].Edit();
+  database.in_force = database.statements;
+  EXPECT_EQ(stage.End().Status(), engine::StateStatus::kSettled);
+  stage.world().truth.registry.Edit().MoveTag(stage.Schema().spec().desired().oci_ref(), {});
+  EXPECT_EQ(stage.End().Status(), engine::StateStatus::kOpen);
+}
+
+TEST(EndStateTest, AFailureAsksForAPersonOnlyUntilItsTagIsCorrected) {
+  Stage stage("family: SCHEMA\nartifacts: UNPARSABLE\n");
+  EXPECT_TRUE(stage.Waits());
+  stage.world().truth.registry.Edit().MoveTag(stage.Schema().spec().desired().oci_ref(), {});
+  EXPECT_FALSE(stage.Waits());
+}
+
+TEST(EndStateTest, AFailureAsksForAPersonOnlyWithAPause) {
+  Stage stage("family: SCHEMA\nartifacts: UNPARSABLE\n");
+  const int64_t now_ms = stage.world().now_ms;
+  stage.ChangeSchema(
+      [&](auto& schema) { schema.mutable_status()->set_next_reconciliation_time_ms(now_ms); });
+  EXPECT_FALSE(stage.Waits());
+}
+
 TEST(EndStateTest, InSyncMustBeTrueOfTheDatabase) {
   Stage stage("family: SCHEMA\n");
-  stage.ChangeSchema([](auto& schema) { schema.mutable_status()->set_phase(api::phase::kInSync); });
+  stage.ChangeSchema(ShowInSync);
   EXPECT_EQ(stage.End().Status(), engine::StateStatus::kOpen);
   sim::Database& database = stage.world().truth.databases[0].Edit();
   database.in_force = database.statements;

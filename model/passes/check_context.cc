@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "lifecycle/api/frame.h"
 #include "lifecycle/api/identity.h"
+#include "lifecycle/api/json.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/runner_contract.h"
@@ -183,6 +186,19 @@ std::optional<api::TerminationSummary> SummaryOf(const sim::World& world,
   return std::nullopt;
 }
 
+std::optional<api::FramePayload> LoggedFrame(const sim::World& world,
+                                             const api::ActiveOperation* claim) {
+  const auto pods = PodsOf(world, claim == nullptr ? "" : claim->job_uid());
+  const sim::PodLog* log = pods.size() == 1 ? world.logs.Get(pods[0]->metadata().uid()) : nullptr;
+  if (log == nullptr || log->text == nullptr || log->lost || log->faulted || log->unreadable)
+    return std::nullopt;
+  for (const absl::string_view line : absl::StrSplit(*log->text, '\n')) {
+    api::FramePayload frame;
+    if (absl::StartsWith(line, "{") && api::FromJson(line, &frame).ok()) return frame;
+  }
+  return std::nullopt;
+}
+
 std::string ReportOf(const OperationTruth& operation) {
   size_t recorded = 0;
   bool half = false;
@@ -315,10 +331,13 @@ int64_t NextTimeOf(const ResourceView& view) {
                                 : view.migration->status().next_reconciliation_time_ms();
 }
 
+const std::string& ResolvedDigestOf(const ResourceView& view) {
+  return view.schema != nullptr ? view.schema->status().source().digest()
+                                : view.migration->status().artifact().digest();
+}
+
 bool IsWithoutItsArtifact(const sim::World& world, const api::PendingObservation& proof) {
-  const api::OciAccess& source = proof.source();
-  return sim::IsGoneFromTheRegistry(source.digest(), source.resolved_reference(),
-                                    world.truth.pushes);
+  return world.truth.registry->IsDeleted(proof.source().digest());
 }
 
 bool EndIsSeen(const sim::World& world, const std::string& namespace_, const std::string& job_name,

@@ -127,6 +127,9 @@ bool EndIsSeen(const sim::World& world, const std::string& namespace_, const std
 // exactly one Pod and its frame is valid.
 std::optional<lifecycle::api::FramePayload> FrameOf(const sim::World& world,
                                                     const sim::OperationTruth* operation);
+// Returns the frame of any claim's only Pod, or nullopt if a fault has affected its log.
+std::optional<lifecycle::api::FramePayload> LoggedFrame(
+    const sim::World& world, const lifecycle::api::ActiveOperation* claim);
 // Like FrameOf(), for the termination summary of a migration's Apply.
 std::optional<lifecycle::api::TerminationSummary> SummaryOf(const sim::World& world,
                                                             const sim::OperationTruth* operation);
@@ -174,6 +177,9 @@ const google::protobuf::RepeatedPtrField<lifecycle::api::Condition>& ConditionsO
 int64_t IntervalMs(const ResourceView& view, const lifecycle::api::Timing& timing);
 int64_t FailureRetryMs(const ResourceView& view, const lifecycle::api::Timing& timing);
 int64_t WindowMs(const ResourceView& view, const lifecycle::api::Timing& timing);
+
+// Returns the digest that the resource's status has resolved, or an empty string.
+const std::string& ResolvedDigestOf(const ResourceView& view);
 
 // Whether the registry has deleted the artifact that the proof needs to compare with the database
 // (end-a-proof-without-its-artifact).

@@ -70,8 +70,8 @@ absl::Status MayStart(const api::Configuration& release, const api::DirectReader
 ReleaseAdmission::ReleaseAdmission(const std::vector<api::Configuration>& releases) {
   STOPGAP_CHECK(!releases.empty(), "at least one release is required");
   for (const api::Configuration& release : releases) {
-    releases_.push_back(
-        {release.controller_image, std::make_unique<lifecycle::admission::OperatorAdmission>(release)});
+    releases_.push_back({release.controller_image,
+                         std::make_unique<lifecycle::admission::OperatorAdmission>(release)});
   }
 }
 

@@ -21,6 +21,7 @@
 #include "sim/ptah/database.h"
 #include "sim/ptah/runner.h"
 #include "sim/state/old_crd.h"
+#include "sim/users/artifacts.h"
 
 namespace model {
 namespace {
@@ -85,20 +86,25 @@ const sim::Database* DatabaseOfSpec(const sim::World& world, const ResourceView&
                         view.object->memo->Call<CoordinationDigestOfSpec>(view.object));
 }
 
+// Returns the content that the resource's tag has now.
+sim::Content ContentOfSpec(const sim::World& world, const ResourceView& view) {
+  return world.truth.registry->ContentOf(ArtifactSpecOf(view).oci_ref());
+}
+
 bool IsIdle(const ResourceView& view) {
   return view.claim == nullptr && !IsDeleting(view) && !IsOwed(view);
 }
 
-bool IsInSync(const sim::World& world, const ResourceView& view) {
-  const bool has_record = view.proof != nullptr || view.unresolved != nullptr;
-  if (*view.phase != api::phase::kInSync || !IsIdle(view) || has_record) return false;
-  if (ObservedGenerationOf(view) != view.meta->generation()) return false;
+spec::Phase PhaseOf(const ResourceView& view) {
+  if (*view.phase == api::phase::kInSync) return spec::Phase::kInSync;
+  if (*view.phase == api::phase::kBlocked) return spec::Phase::kBlocked;
+  if (*view.phase == api::phase::kFailed) return spec::Phase::kFailed;
+  return *view.phase == api::phase::kSuspended ? spec::Phase::kSuspended : spec::Phase::kOther;
+}
+
+bool DatabaseHasRelease(const sim::World& world, const ResourceView& view) {
   const sim::Database* database = DatabaseOfSpec(world, view);
-  if (database == nullptr) return false;
-  // The spec may have returned to an earlier release than the latest.
-  const sim::Database declared =
-      sim::AsOfRelease(*database, sim::ReleaseOf(ArtifactSpecOf(view).oci_ref()));
-  return view.schema != nullptr ? sim::IsDeclared(declared) : sim::PendingFiles(declared).empty();
+  return database != nullptr && sim::HasRelease(view.family, *database, ContentOfSpec(world, view));
 }
 
 // Returns the Lease that the resource's claim or proof needs, if another operation holds it.
@@ -227,9 +233,9 @@ void AddObstaclesOfSchema(const sim::Database& database, const api::PtahSchema& 
   }
 }
 
-void AddObstaclesOfMigration(const sim::Database& database, const api::PtahMigration& migration,
+void AddObstaclesOfMigration(const sim::Database& database, const sim::Content& content,
                              Obstacles& obstacles) {
-  const sim::Reading history = sim::ReadingOf(database, migration.spec().artifact().oci_ref());
+  const sim::Reading history = sim::ReadingOf(database, content);
   if (history.dirty) obstacles.push_back(api::reason::kHistoryDirty);
   if (history.ahead) obstacles.push_back(api::reason::kHistoryAhead);
   if (history.rewritten) obstacles.push_back(api::reason::kHistoryModified);
@@ -255,20 +261,9 @@ Obstacles ObstaclesToAPlan(const sim::World& world, const ResourceView& view) {
   if (view.schema != nullptr) {
     AddObstaclesOfSchema(*database, *view.schema, obstacles);
   } else {
-    AddObstaclesOfMigration(*database, *view.migration, obstacles);
+    AddObstaclesOfMigration(*database, ContentOfSpec(world, view), obstacles);
   }
   return obstacles;
-}
-
-// Whether the status shows the failure of a migration file that can never succeed.
-bool ShowsFailingFile(const sim::World& world, const ResourceView& view) {
-  if (view.migration == nullptr ||
-      view.migration->status().last_run().outcome() != api::run_outcome::kFailed)
-    return false;
-  const sim::Database* database = DatabaseOfSpec(world, view);
-  if (database == nullptr) return false;
-  const std::vector<int32_t> pending = sim::PendingFiles(*database);
-  return !pending.empty() && database->files[pending.front()].fails_at >= 0;
 }
 
 // Whether no reading can complete the proof, and no user has settled it.
@@ -328,71 +323,96 @@ std::string WhereItIsStuck(const ResourceView& view) {
 
 }  // namespace
 
-bool EndState::NextPassWarnsOf(const ResourceView& view, const std::string& subject) const {
+std::optional<PassRecord> EndState::NextPass(const ResourceView& view) const {
   const size_t newest = world_.processes.size() - 1;
   const std::vector<sim::Work>& works = world_.processes[newest].work;
   for (size_t work = 0; work < works.size(); ++work) {
-    if (works[work].resource != *view.key) continue;
-    const PassRecord pass = runner_.Record(world_, {newest, work});
-    return spec::HasWarnedOf(pass.trace, subject == kUnnamed ? pass.result->status.message()
-                                                             : absl::string_view(subject));
+    if (works[work].resource == *view.key) return runner_.Record(world_, {newest, work});
   }
-  return false;
+  return std::nullopt;
 }
 
-bool EndState::UnresolvedRunAsks(const ResourceView& view) const {
-  if (!StatusNames(view, api::reason::kApplyOutcomeUnknown)) return false;
+bool EndState::NextPassWaits(const ResourceView& view) const {
+  if (NextTimeOf(view) == 0) return false;
+  const std::optional<PassRecord> pass = NextPass(view);
+  if (!pass || !pass->result || pass->result->requeue_after_ms.value_or(0) <= 0) return false;
+  return !pass->trace.writes.Has(Write::kClaimWritten);
+}
+
+bool EndState::WarnsOfObstacleToPass(const ResourceView& view) const {
+  const Obstacles obstacles = ObstaclesToAPass(world_, view);
+  const std::optional<PassRecord> pass = obstacles.empty() ? std::nullopt : NextPass(view);
+  if (!pass || !pass->result) return false;
+  return absl::c_any_of(obstacles, [&](absl::string_view obstacle) {
+    return spec::HasWarnedOf(pass->trace,
+                             obstacle == kUnnamed ? pass->result->status.message() : obstacle);
+  });
+}
+
+bool EndState::OnlyAPersonSettlesRun(const ResourceView& view) const {
   const sim::Database* database = DatabaseOfSpec(world_, view);
   if (database == nullptr) return false;
   const std::string& opened = view.unresolved->target_identity_digest();
   const bool can_be_read = opened.empty() || opened == database->identity_digest;
-  const bool reading_settles_it = can_be_read && sim::PendingFiles(*database).empty();
+  const bool reading_settles_it = can_be_read && DatabaseHasRelease(world_, view);
   if (reading_settles_it) return false;
   // Without acknowledgments, a person can only complete the run by hand.
   if (!runner_.concessions().has_acknowledgment) return can_be_read;
   return actors_.AwaitsAcknowledgment(world_, *view.key);
 }
 
-bool EndState::IdleResourceAsks(const ResourceView& view) const {
-  const std::string& phase = *view.phase;
-  // Proofs and unresolved runs also wait for the suspension to end (pause-a-suspended-proof,
-  // read-acknowledgments-early).
-  if (phase == api::phase::kSuspended) return IsSuspended(view);
-  const bool is_blocked = phase == api::phase::kBlocked;
-  if (view.proof != nullptr)
-    return is_blocked && ProofCannotComplete(world_, view, runner_.concessions());
-  const bool is_forbidden =
-      !PlanUidOf(view).empty() && !spec::NotPermitted(world_, view, true).empty();
-  if (is_forbidden && (is_blocked || HasAMessage(view))) return true;
-  if (is_blocked && IsRefusedByRealm(world_, view)) return true;
-  const bool shows_trouble = is_blocked || phase == api::phase::kFailed;
-  if (shows_trouble && StatusNamesAny(view, ObstaclesToAPlan(world_, view))) return true;
-  if (view.unresolved != nullptr) return is_blocked && UnresolvedRunAsks(view);
-  return ShowsFailingFile(world_, view) || actors_.AwaitsApproval(world_, *view.key);
-}
+spec::Rest EndState::RestOf(const ResourceView& view) const {
+  spec::Rest rest{.is_suspended = IsSuspended(view), .has_message = HasAMessage(view)};
+  if (view.proof != nullptr) {
+    rest.proof_cannot_complete = ProofCannotComplete(world_, view, runner_.concessions());
+    return rest;
+  }
+  rest.policy_forbids_plan =
+      !PlanUidOf(view).empty() && !spec::NotPermitted(world_, view, /*approved=*/true).empty();
+  rest.realm_refuses_it = IsRefusedByRealm(world_, view);
+  rest.names_obstacle_to_plan = StatusNamesAny(view, ObstaclesToAPlan(world_, view));
+  rest.accepts_an_approval = actors_.AwaitsApproval(world_, *view.key);
+  if (view.unresolved != nullptr) {
+    rest.shows_unresolved_run = StatusNames(view, api::reason::kApplyOutcomeUnknown);
+    rest.only_a_person_settles_run = OnlyAPersonSettlesRun(view);
+  }
 
-bool EndState::StatusAsks(const ResourceView& view) const {
-  if (DeletionWaitsForADependent(world_, view)) return true;
-  if (WaitsBehindAnotherResource(world_, view) || StatusNamesAny(view, LostPods(world_)))
-    return true;
-  if (NamespaceWaitsForAPod(world_, view) || DeletionWaitsForItsUser(view)) return true;
-  const bool has_no_work = IsIdle(view) || RetirementWaitsWithItsProof(world_, view);
-  if (has_no_work && IdleResourceAsks(view)) return true;
-  return !IsDeleting(view) && StatusNamesAny(view, ObstaclesToAnAttempt(world_, view));
-}
-
-bool EndState::WarningAsks(const ResourceView& view) const {
-  return absl::c_any_of(ObstaclesToAPass(world_, view), [&](const std::string& obstacle) {
-    return NextPassWarnsOf(view, obstacle);
-  });
+  const sim::Content content = ContentOfSpec(world_, view);
+  const sim::Database* database = DatabaseOfSpec(world_, view);
+  rest.artifact_is_unparsable = content.is_unparsable;
+  rest.statement_fails =
+      database != nullptr && sim::HasFailingStatement(view.family, *database, content);
+  rest.shows_the_error =
+      sim::StatusShowsError(*view.object, content.is_unparsable ? sim::kUnparsableMessage
+                                                                : sim::kRejectedStatementMessage);
+  rest.next_pass_waits = rest.shows_the_error && NextPassWaits(view);
+  return rest;
 }
 
 spec::Recovery EndState::RecoveryOf(const ResourceView& view) const {
-  if (IsInSync(world_, view)) return {.is_in_sync = true};
-  if (StatusAsks(view)) return {.asks_for_a_person = true};
-  if (!WarningAsks(view)) return {};
-  const bool is_delivered = sim::DeliversEvents(world_, view.key->namespace_);
-  return {.asks_for_a_person = is_delivered, .asks_in_vain = !is_delivered};
+  const std::string& reference = ArtifactSpecOf(view).oci_ref();
+  spec::Recovery facts{
+      .phase = PhaseOf(view),
+      .is_ready = IsTrue(ConditionsOf(view), api::condition::kReady),
+      .is_deleted = IsDeleting(view),
+      .is_idle = IsIdle(view),
+      .has_proof = view.proof != nullptr,
+      .is_unresolved = view.unresolved != nullptr,
+      .has_observed_its_spec = ObservedGenerationOf(view) == view.meta->generation(),
+      .has_current_digest = ResolvedDigestOf(view) == world_.truth.registry->Resolve(reference),
+      .database_has_release = DatabaseHasRelease(world_, view)};
+  if (spec::IsInSync(facts)) return facts;
+
+  facts.waits_behind_another_resource = WaitsBehindAnotherResource(world_, view);
+  facts.names_a_lost_pod = StatusNamesAny(view, LostPods(world_));
+  facts.names_obstacle_to_attempt = StatusNamesAny(view, ObstaclesToAnAttempt(world_, view));
+  facts.namespace_waits_for_a_pod = NamespaceWaitsForAPod(world_, view);
+  facts.is_kept_by_others =
+      DeletionWaitsForADependent(world_, view) || DeletionWaitsForItsUser(view);
+  facts.warns_of_obstacle_to_pass = WarnsOfObstacleToPass(view);
+  facts.warnings_are_delivered = sim::DeliversEvents(world_, view.key->namespace_);
+  if (facts.is_idle || RetirementWaitsWithItsProof(world_, view)) facts.rest = RestOf(view);
+  return facts;
 }
 
 engine::StateStatus EndState::Status(const spec::Exemption** used) const {
@@ -402,7 +422,7 @@ engine::StateStatus EndState::Status(const spec::Exemption** used) const {
     const ResourceView view = ViewOf(entry.object);
     if (view.key == nullptr) continue;
     const spec::Recovery recovery = RecoveryOf(view);
-    if (!recovery.is_in_sync) status = engine::StateStatus::kWaiting;
+    if (!spec::IsInSync(recovery)) status = engine::StateStatus::kWaiting;
     if (spec::HasRecovered(recovery)) continue;
     exemption = spec::FindExemptionOfHang({world_, view, recovery});
     if (exemption == nullptr) return engine::StateStatus::kOpen;

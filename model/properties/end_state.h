@@ -1,13 +1,15 @@
-// The end state: what must hold once faults have stopped. This is its only definition; the
-// exhaustive search and the random walks both use it.
+// The end state: what must hold once faults have stopped. The exhaustive search and the random
+// walks both use it.
 //
 // Every resource is in sync, is gone, or tells its users what a person must do. Neither claim is
-// taken on trust: "in sync" must be true of the database, and the obstacle must exist.
+// taken on trust: "in sync" must be true of the database, and the obstacle must exist. This
+// file observes those facts, and HasRecovered in model/guarantees/spec.cc judges them.
 //
 // See: docs/internals/design.md#recovery.
 #ifndef MODEL_PROPERTIES_END_STATE_H_
 #define MODEL_PROPERTIES_END_STATE_H_
 
+#include <optional>
 #include <string>
 
 #include "engine/run.h"
@@ -36,11 +38,12 @@ class EndState {
 
  private:
   spec::Recovery RecoveryOf(const ResourceView& view) const;
-  bool StatusAsks(const ResourceView& view) const;
-  bool WarningAsks(const ResourceView& view) const;
-  bool IdleResourceAsks(const ResourceView& view) const;
-  bool UnresolvedRunAsks(const ResourceView& view) const;
-  bool NextPassWarnsOf(const ResourceView& view, const std::string& subject) const;
+  spec::Rest RestOf(const ResourceView& view) const;
+  bool OnlyAPersonSettlesRun(const ResourceView& view) const;
+  bool WarnsOfObstacleToPass(const ResourceView& view) const;
+  bool NextPassWaits(const ResourceView& view) const;
+  // Returns the newest manager's next pass over the resource, or nullopt if it has none.
+  std::optional<PassRecord> NextPass(const ResourceView& view) const;
 
   const sim::World& world_;
   const sim::Actors& actors_;

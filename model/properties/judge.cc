@@ -47,6 +47,16 @@ void JudgeIdleResource(const PassContext& context, Findings& findings) {
   });
 }
 
+void JudgeReadiness(const CheckContext& context, Findings& findings) {
+  const spec::Implication result = spec::ReadyIsTrue(spec::ObserveReadiness(context.write));
+  if (!result.premise) return;
+  findings.Expect(result.conclusion, [&] {
+    return absl::StrCat(
+        context.Name(), ": is Ready at generation ", ObservedGenerationOf(context.after),
+        ", although no reading has found that generation's release in its database");
+  });
+}
+
 }  // namespace
 
 void Judge(const spec::Transition& step, Findings& findings) {
@@ -92,6 +102,7 @@ std::vector<PropertyInfo> GuaranteedProperties() {
       {"no-run-is-forgotten", Risk::kForgotten},
       {"nothing-is-left-in-silence", Risk::kStuck},
       {"claim-or-record", Risk::kForgotten},
+      {"status-is-true", Risk::kMisreported},
       {"recovery-ends", Risk::kStuck}};
   std::vector<PropertyInfo> properties;
   for (const spec::Guarantee& guarantee : spec::Guarantees()) {
@@ -106,6 +117,7 @@ std::vector<PropertyInfo> GuaranteedProperties() {
                               : "After each stored write and each step of any actor."});
     if (guarantee.name == "nothing-is-left-in-silence")
       properties.back().after_pass = {JudgeIdleResource};
+    if (guarantee.name == "status-is-true") properties.back().at_change = {JudgeReadiness};
   }
   return properties;
 }

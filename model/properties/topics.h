@@ -19,6 +19,7 @@ Topic DecisionInvariants;
 Topic LeaseInvariants;
 Topic OutcomeInvariants;
 Topic LifecycleInvariants;
+Topic FailedReleaseInvariants;
 Topic RecordInvariants;
 Topic RotationInvariants;
 Topic RealmInvariants;
@@ -42,14 +43,20 @@ Topic SampledProperties;
 }
 
 // Among equally short violations, reports prefer that of the earlier topic.
-inline constexpr Topic* kTopics[] = {
-    GuaranteedProperties, AuthorizationInvariants, DispatchInvariants,        StateInvariants,
-    DecisionInvariants,   LeaseInvariants,         OutcomeInvariants,         LifecycleInvariants,
-    RecordInvariants,     RotationInvariants,      RealmInvariants,           RecoveryInvariants,
-    SummaryInvariants,    RerunInvariants,         WebhookInvariants,         JobInvariants,
-    PodInvariants,        ConditionInvariants,     UnknownOutcomeInvariants,  WaitInvariants,
-    ReadInvariants,       WriteInvariants,         VerdictInvariants,         TelemetryConventions,
-    WriteConventions,     PollConventions,         samples::SampledProperties};
+inline constexpr Topic* kTopics[] = {GuaranteedProperties,    AuthorizationInvariants,
+                                     DispatchInvariants,      StateInvariants,
+                                     DecisionInvariants,      LeaseInvariants,
+                                     OutcomeInvariants,       LifecycleInvariants,
+                                     FailedReleaseInvariants, RecordInvariants,
+                                     RotationInvariants,      RealmInvariants,
+                                     RecoveryInvariants,      SummaryInvariants,
+                                     RerunInvariants,         WebhookInvariants,
+                                     JobInvariants,           PodInvariants,
+                                     ConditionInvariants,     UnknownOutcomeInvariants,
+                                     WaitInvariants,          ReadInvariants,
+                                     WriteInvariants,         VerdictInvariants,
+                                     TelemetryConventions,    WriteConventions,
+                                     PollConventions,         samples::SampledProperties};
 
 }  // namespace model
 

@@ -35,9 +35,6 @@ void CheckDispatcher(const CheckContext& context, const api::ManagerRecord& reco
 const api::Condition& ConditionOf(const Conditions& conditions, absl::string_view type);
 // Returns the value of a label, or an empty string.
 std::string LabelOf(const api::ObjectMeta& meta, const std::string& key);
-// Returns the payload in the log of the claim's only Pod, or nullopt if there is none.
-std::optional<api::FramePayload> LoggedFrame(const sim::World& world,
-                                             const api::ActiveOperation* claim);
 
 }  // namespace model::samples
 

@@ -74,7 +74,9 @@ class MigrationWrite {
   void Claim() {
     const api::ActiveOperation& claim = is_.active_operation();
     Shows(api::condition::kProgressing, true);
-    Shows(api::condition::kReady, IsTrue(was_.conditions(), api::condition::kReady));
+    // A refresh keeps Ready. For a new generation, status-is-true says whether it may stay.
+    if (is_.observed_generation() == was_.observed_generation())
+      Shows(api::condition::kReady, IsTrue(was_.conditions(), api::condition::kReady));
     if (claim.type() != api::operation::kResolve) fields_.Copied(claim, is_, "source=artifact");
     if (IsApply(claim))
       fields_.Copied(claim, is_,

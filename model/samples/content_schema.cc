@@ -58,9 +58,15 @@ class SchemaWrite {
     Shows(api::condition::kApplying, IsApply(claim));
     // Starting an operation changes nothing that is known about the artifact or the database.
     for (const char* type : {api::condition::kArtifactResolved, api::condition::kDatabaseReachable,
-                             api::condition::kDriftDetected, api::condition::kPlanReady,
-                             api::condition::kInSync, api::condition::kReady}) {
+                             api::condition::kDriftDetected, api::condition::kPlanReady}) {
       Shows(type, IsTrue(was_.conditions(), type));
+    }
+    // A refresh keeps both. For a new generation, status-is-true says whether Ready may stay.
+    if (is_.observed_generation() == was_.observed_generation()) {
+      Shows(api::condition::kInSync, IsTrue(was_.conditions(), api::condition::kInSync));
+      Shows(api::condition::kReady, IsTrue(was_.conditions(), api::condition::kReady));
+    } else if (!IsTrue(is_.conditions(), api::condition::kReady)) {
+      Shows(api::condition::kInSync, false);
     }
     if (is_.has_pending_observation()) {
       fields_.Copied(is_, is_.pending_observation(), "observed_generation=apply_generation");
@@ -257,8 +263,10 @@ class SchemaWrite {
     if (changes && !is_.has_plan() && FoundItsNameOccupied()) {
       return PhaseIs(was_.has_pending_observation() ? api::phase::kPending : api::phase::kFailed);
     }
-    IsNow("lastSuccessfulReconciliation", is_.last_successful_reconciliation_ms());
     const api::PendingObservation& proof = was_.pending_observation();
+    const bool has_failed = changes && !proof.failure().empty();
+    fields_.Pin("lastSuccessfulReconciliation", is_.last_successful_reconciliation_ms(),
+                has_failed ? was_.last_successful_reconciliation_ms() : context_.WallMs());
     if (!changes && proof.outcome() == api::proof_outcome::kApplySucceeded) Applied();
     // After a proof with outdated inputs, the readings restart (settle-the-proof).
     if (was_.has_pending_observation() &&
@@ -267,7 +275,7 @@ class SchemaWrite {
       return PhaseIs(api::phase::kPending);
     }
     Shows(api::condition::kDatabaseReachable, true);
-    fields_.Expect("plan", is_.has_plan() == changes);
+    fields_.Expect("plan", is_.has_plan() == (changes && !has_failed));
     if (!changes) PhaseIs(api::phase::kInSync);
   }
 

@@ -2,15 +2,12 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/digest.h"
-#include "lifecycle/api/json.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/patch.h"
 #include "model/passes/check_context.h"
@@ -221,19 +218,6 @@ const api::Condition& ConditionOf(const Conditions& conditions, absl::string_vie
     if (condition.type() == type) return condition;
   }
   return api::Condition::default_instance();
-}
-
-std::optional<api::FramePayload> LoggedFrame(const sim::World& world,
-                                             const api::ActiveOperation* claim) {
-  const auto pods = PodsOf(world, claim == nullptr ? "" : claim->job_uid());
-  const sim::PodLog* log = pods.size() == 1 ? world.logs.Get(pods[0]->metadata().uid()) : nullptr;
-  if (log == nullptr || log->text == nullptr || log->lost || log->faulted || log->unreadable)
-    return std::nullopt;
-  for (const absl::string_view line : absl::StrSplit(*log->text, '\n')) {
-    api::FramePayload frame;
-    if (absl::StartsWith(line, "{") && api::FromJson(line, &frame).ok()) return frame;
-  }
-  return std::nullopt;
 }
 
 std::string LabelOf(const api::ObjectMeta& meta, const std::string& key) {

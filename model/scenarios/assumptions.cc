@@ -160,6 +160,19 @@ constexpr AssumptionInfo kAssumptions[] = {
             "the database.",
      .mitigation = "Before changing a key or URL, suspend every resource of the database and wait "
                    "for their Jobs."},
+    {.assumption = sim::Assumption::kSecretIsNotRepointed,
+     .name = "secret-is-not-repointed",
+     .statement = "A Secret leads to the same database from the reading for a plan until the start "
+                  "of that plan's Apply.",
+     .faults = "person { what: 'repoint' } world { other_database: true }",
+     .scenarios = "schema-approved migration-approved",
+     .checked = "The Secret is repointed at any time. A run that reaches another database is "
+                "recorded as uncertain, and an edit of the spec never takes a plan there "
+                "(schema-repointed, migration-approved-then-repointed).",
+     .without = "SQL that was approved for one database runs on another.",
+     .why = "The kubelet reads the Secret when the Pod starts. The operator's documentation "
+            "compares the databases only afterwards, in the run's report.",
+     .mitigation = "Put a new URL into a new Secret, and name that Secret in the spec."},
     {.assumption = sim::Assumption::kClocksAgree,
      .name = "clocks-agree",
      .statement = "Each manager's clock is within 10 seconds of an executor's.",

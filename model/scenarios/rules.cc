@@ -138,7 +138,9 @@ constexpr Named kPassesRules[] = {
      .definition = "After a spec edit, restart the readings with a Resolve.",
      .notes = "An edit is pending while `status.observedGeneration` differs from "
               "`metadata.generation`. An ordinary claim records the current generation. A proof's "
-              "claim records the Apply's, so an edit during the proof is detected afterward."},
+              "claim records the Apply's, so an edit during the proof is detected afterward. "
+              "The write that records a new generation also sets `Ready` to False, until a reading "
+              "has found the release in the database."},
     {.name = "claim-by-phase",
      .definition = "If the resource has no outstanding obligation and is not blocked by an earlier "
                    "rule, select the next claim from its phase.",
@@ -606,6 +608,14 @@ constexpr Named kOutcomesRules[] = {
      .definition = "Record the reported outcome of a migration's Apply, retire its claim, and "
                    "release the realm.",
      .notes = "Files that remain pending are planned again and need a new approval."},
+    {.name = "wait-after-a-failed-run",
+     .definition = "After an Apply has failed, show its error, wait for "
+                   "`execution.failureRetryInterval`, and restart with a Resolve.",
+     .notes = "The same SQL would fail again, and its correction may be under the same tag. A "
+              "migration waits in `VerifyingHistory`, with the error in `Ready`. A schema first "
+              "completes its proof, whose record carries the error, and waits in `Failed` if "
+              "changes remain. An edit of the spec ends the wait. The next plan needs its own "
+              "approval, and a half-applied file leaves an unresolved run instead."},
     {.name = "check-a-reading",
      .definition =
          "Validate a reading's result against its claim, and retry the reading if they disagree."},
@@ -631,13 +641,15 @@ constexpr Named kOutcomesRules[] = {
     {.name = "resolve-the-source-again",
      .part_of = "check-a-reading",
      .definition =
-         "Drop a reading and restart with a Resolve if its artifact is no longer in the registry, "
-         "or if a schema's Plan opened a different database than the Observe did.",
-     .notes = "Typical causes are an overwritten tag or a failover. The claim pins the old digest, "
-              "so retries would fail forever. The resource shows `Failed` with the executor's "
-              "message and resolves after `execution.failureRetryInterval`. The error code "
-              "`ArtifactNotFound` distinguishes this from a registry outage, which is retried. For "
-              "proofs, see end-a-proof-without-its-artifact."},
+         "Drop a reading and restart with a Resolve if its artifact is no longer in the registry "
+         "or cannot be parsed, or if a schema's Plan opened a different database than the Observe "
+         "did.",
+     .notes = "Typical causes are a bad release, an overwritten tag or a failover. The claim pins "
+              "the old digest, so retries would fail forever. The resource shows `Failed` with the "
+              "executor's message and resolves after `execution.failureRetryInterval`. The error "
+              "codes `ArtifactNotFound` and `InvalidArtifact` distinguish this from a registry "
+              "outage, which is retried. A proof's reading is not dropped; see "
+              "end-a-proof-without-its-artifact."},
     {.name = "record-a-reading",
      .definition = "Set the Job's cleanup TTL, then store the reading's result and retire its "
                    "claim in one status patch."},

@@ -85,7 +85,7 @@ class Validator {
     for (absl::Status (Validator::*check)() const :
          {&Validator::CheckNames, &Validator::CheckClaimants, &Validator::CheckDatabase,
           &Validator::CheckNumbers, &Validator::CheckFiles, &Validator::CheckPeople,
-          &Validator::CheckGoals, &Validator::CheckRulesAndWrites}) {
+          &Validator::CheckArtifacts, &Validator::CheckGoals, &Validator::CheckRulesAndWrites}) {
       RETURN_IF_ERROR((this->*check)());
     }
     return absl::OkStatus();
@@ -236,6 +236,14 @@ class Validator {
   }
 
   absl::Status CheckFiles() const {
+    const auto is_applied = [](const Scenario::File& file) { return file.applied(); };
+    const bool has_statements_to_run =
+        Families().schema ||
+        !std::all_of(scenario_.files().begin(), scenario_.files().end(), is_applied);
+    const Scenario::Artifact first =
+        scenario_.artifacts().empty() ? Scenario::GOOD : scenario_.artifacts(0);
+    if (!has_statements_to_run && first != Scenario::GOOD && first != Scenario::UNPARSABLE)
+      return Expected(whole_.LineOf("artifacts", 0), "a file that is not applied, which can fail");
     int64_t last = 0;
     for (int i = 0; i < scenario_.files_size(); ++i) {
       const Scenario::File& file = scenario_.files(i);
@@ -260,6 +268,37 @@ class Validator {
            group != sim::ActGroup::kClusterObject &&
            std::all_of(act.by().begin(), act.by().end(),
                        [](char letter) { return letter >= 'a' && letter <= 'z'; });
+  }
+
+  // Returns how many artifacts setup and the users can build. Requires valid action names.
+  int ArtifactsBuilt() const {
+    int built = 1 + scenario_.earlier_releases();
+    for (const std::string& name : scenario_.earlier_acts()) {
+      if (sim::BuildsArtifact(sim::ParseAct(name).value().act))
+        built += scenario_.earlier_releases();
+    }
+    for (const Scenario::Act& act : scenario_.person()) {
+      if (sim::BuildsArtifact(sim::ParseAct(act.what()).value().act))
+        built += std::max(1, act.times());
+    }
+    return built;
+  }
+
+  // A bad artifact that is never built would pass unnoticed. A walk draws its actions at random.
+  absl::Status CheckArtifacts() const {
+    const int built = ArtifactsBuilt();
+    if (!scenario_.endless() && scenario_.artifacts_size() > built) {
+      return Expected(
+          whole_.LineOf("artifacts", 0),
+          absl::StrCat("an action such as push-tag for each of the artifacts: ",
+                       scenario_.artifacts_size(), " are listed, and ", built, " can be built"));
+    }
+    if (!scenario_.earlier_acts().empty()) return absl::OkStatus();
+    for (int i = 0; i < std::min(scenario_.earlier_releases(), scenario_.artifacts_size()); ++i) {
+      if (scenario_.artifacts(i) != Scenario::GOOD)
+        return Expected(whole_.LineOf("artifacts", 0), "GOOD artifacts for the earlier_releases");
+    }
+    return absl::OkStatus();
   }
 
   absl::Status CheckPeople() const {

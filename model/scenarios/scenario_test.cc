@@ -98,6 +98,12 @@ TEST(ScenarioTest, ReportsTheLineOfTheInvalidValue) {
        "policy OnApproval, Always or Never"},
       {"family: MIGRATION\nfiles { version: 1 fails_at: 1 }\nfiles {\n version: 2\n fails_at: 3 }",
        5, "fails_at from 0 to 2, got 3"},
+      {"family: SCHEMA\nartifacts: GOOD\nartifacts: UNPARSABLE\n", 2,
+       "2 are listed, and 1 can be built"},
+      {"family: SCHEMA\nearlier_releases: 1\nartifacts: UNPARSABLE\n", 3,
+       "GOOD artifacts for the earlier_releases"},
+      {"family: MIGRATION\nfiles { version: 1 applied: true }\nartifacts: LAST_STATEMENT_FAILS\n",
+       3, "a file that is not applied"},
       {"family: MIGRATION\nfiles { version: 2 }\nfiles {\n statements: 1\n version: 2 }", 5,
        "increasing versions"},
       {"family: MIGRATION\nfiles { version: 2 }\nfiles {\n statements: 1 }", 3,
@@ -206,8 +212,11 @@ void BreakEachEnumerator(google::protobuf::Message& message,
                                                : *r->MutableMessage(&message, field),
                           visit);
     } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_ENUM) {
-      ASSERT_FALSE(field->is_repeated()) << field->full_name() << " is not covered by this test";
-      r->SetEnumValue(&message, field, kUndefined);
+      if (field->is_repeated()) {
+        r->AddEnumValue(&message, field, kUndefined);
+      } else {
+        r->SetEnumValue(&message, field, kUndefined);
+      }
       visit(field->name());
       r->ClearField(&message, field);
     }
@@ -392,8 +401,11 @@ class Filler {
         return r->SetUInt32(&message, field, below_(3));
       case FieldDescriptor::CPPTYPE_INT64:
         return r->SetInt64(&message, field, below_(3));
-      case FieldDescriptor::CPPTYPE_ENUM:
-        return r->SetEnumValue(&message, field, below_(field->enum_type()->value_count()));
+      case FieldDescriptor::CPPTYPE_ENUM: {
+        const int value = below_(field->enum_type()->value_count());
+        if (field->is_repeated()) return r->AddEnumValue(&message, field, value);
+        return r->SetEnumValue(&message, field, value);
+      }
       case FieldDescriptor::CPPTYPE_STRING:
         if (field->is_repeated()) return r->AddString(&message, field, TextOf(field));
         return r->SetString(&message, field, TextOf(field));
@@ -450,6 +462,10 @@ class Filler {
     }
     if (scenario.window_seconds() != 0) scenario.set_window_seconds(30);
     if (scenario.earlier_releases() == 0) scenario.clear_earlier_acts();
+    if (!scenario.endless()) scenario.clear_artifacts();
+    if (!scenario.artifacts().empty()) scenario.set_artifacts(0, Scenario::GOOD);
+    if (scenario.earlier_acts().empty() && scenario.earlier_releases() > 1)
+      scenario.clear_artifacts();
     if (!schema) scenario.clear_statements();
     if (!migration) scenario.clear_files();
     if (migration && scenario.files_size() == 0) scenario.add_files();

@@ -29,6 +29,7 @@
 #include "sim/ptah/database.h"
 #include "sim/state/actor.h"
 #include "sim/state/names.h"
+#include "sim/users/artifacts.h"
 #include "sim/users/cluster_objects.h"
 #include "sim/users/users.h"
 
@@ -129,7 +130,7 @@ void FillTarget(const Scenario& scenario, const Claimant& claimant, api::TargetS
 }
 
 void FillArtifact(api::ArtifactSpec& artifact) {
-  artifact.set_oci_ref("registry.example/orders:v1");
+  artifact.set_oci_ref(kFirstReference);
   artifact.mutable_registry_auth_from()->set_name("registry-account");
   artifact.mutable_registry_auth_from()->set_token_key("robot");
   artifact.mutable_transport()->set_plain_http(true);
@@ -348,7 +349,6 @@ void AddFiles(const Scenario& scenario, sim::Database& database) {
     one.version = absl::StrCat(file.version());
     one.statements = file.statements() == 0 ? 2 : file.statements();
     one.transactional = file.transactional();
-    one.fails_at = file.fails_at() - 1;
     one.recorded = file.applied();
     one.committed = file.applied() ? one.statements : 0;
     database.files.push_back(std::move(one));
@@ -387,6 +387,34 @@ void AddOtherDatabase(const Scenario& scenario, sim::World& world) {
   world.truth.databases.emplace(world.truth.databases.begin() + 1, std::move(other));
 }
 
+sim::Defect DefectOf(Scenario::Artifact artifact) {
+  switch (artifact) {
+    case Scenario::UNPARSABLE:
+      return sim::Defect::kUnparsable;
+    case Scenario::FIRST_STATEMENT_FAILS:
+      return sim::Defect::kFirstStatementFails;
+    case Scenario::LAST_STATEMENT_FAILS:
+      return sim::Defect::kLastStatementFails;
+    default:
+      return sim::Defect::kNone;
+  }
+}
+
+// The databases must have their statements and files.
+void PushFirstArtifact(const Scenario& scenario, sim::World& world) {
+  std::vector<sim::Defect> defects;
+  for (int at = 0; at < scenario.artifacts_size(); ++at)
+    defects.push_back(DefectOf(scenario.artifacts(at)));
+  world.truth.registry.Edit().SetNextDefects(std::move(defects));
+  sim::Content content;
+  for (const Scenario::File& file : scenario.files()) {
+    if (file.fails_at() > 0)
+      content.files_fail_at[absl::StrCat(file.version())] = file.fails_at() - 1;
+  }
+  content = sim::BuildArtifact(world, std::move(content));
+  world.truth.registry.Edit().AddTag(kFirstReference, std::move(content));
+}
+
 void AddWork(const Claimant& claimant, sim::World& world) {
   std::vector<sim::Work>& works = world.processes[0].work;
   sim::Work work;
@@ -397,20 +425,23 @@ void AddWork(const Claimant& claimant, sim::World& world) {
   works.insert(at, std::move(work));
 }
 
-// Returns whether the resource has published a plan or is Blocked, with no claim or pending
-// release.
+// Whether the resource's readings have ended without a plan, and it waits for a user.
+bool IsHalted(const ResourceView& view) {
+  return *view.phase == api::phase::kBlocked || *view.phase == api::phase::kFailed;
+}
+
+// Returns whether the resource has published a plan or is halted, with no claim or pending release.
 bool IsReady(const ResourceView& view) {
   const bool plan = view.schema != nullptr ? view.schema->status().has_plan()
                                            : view.migration->status().has_plan();
-  return (plan || *view.phase == api::phase::kBlocked) && view.claim == nullptr &&
-         view.release == nullptr;
+  return (plan || IsHalted(view)) && view.claim == nullptr && view.release == nullptr;
 }
 
-// Returns whether only the reading that produces the plan remains, or the resource is Blocked
+// Returns whether only the reading that produces the plan remains, or the resource is halted
 // before it, for example by its realm.
 bool IsAtLastReading(const ResourceView& view) {
   const char* phase = view.schema != nullptr ? api::phase::kPlanning : api::phase::kReading;
-  return (*view.phase == phase || *view.phase == api::phase::kBlocked) && view.claim == nullptr &&
+  return (*view.phase == phase || IsHalted(view)) && view.claim == nullptr &&
          view.release == nullptr;
 }
 
@@ -769,6 +800,7 @@ absl::StatusOr<sim::World> InitialWorld(const Scenario& scenario, const sim::Api
     if (!claimant.later) begin(claimant);
   }
   AddOtherDatabase(scenario, world);
+  PushFirstArtifact(scenario, world);
   if (scenario.earlier_releases() > 0 && !scenario.others().empty())
     return absl::FailedPreconditionError(
         "scenario setup applies no earlier_releases with `others`");

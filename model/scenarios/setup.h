@@ -20,6 +20,8 @@ class Scenario;
 // The namespace and name of a scenario's first resource.
 inline constexpr char kScenarioNamespace[] = "shop";
 inline constexpr char kScenarioResource[] = "a";
+// The artifact with which every resource starts.
+inline constexpr char kFirstReference[] = "registry.example/orders:v1";
 
 // Receives the steps of setup. Between them, setup also modifies the store directly.
 class SetupObserver {

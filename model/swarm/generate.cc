@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/state/act.h"
@@ -25,6 +27,9 @@ constexpr Act kEveryday[] = {Act::kDelete,  Act::kDeleteForeground, Act::kSuspen
                              Act::kUpgrade, Act::kReboot,           Act::kDeleteJob, Act::kDrift,
                              Act::kRepair};
 
+constexpr Act kCorrections[] = {Act::kPushTag, Act::kShipCorrection, Act::kRevertRelease,
+                                Act::kUndo};
+
 constexpr char kEarlierRelease[] = "earlier_releases: 1";
 
 class ScenarioDraw {
@@ -36,7 +41,9 @@ class ScenarioDraw {
     DrawResources();
     DrawDatabase();
     DrawSettings();
-    if (!can_apply_unaided_ || !random_.Percent(30)) return;
+    const bool has_earlier_release = can_apply_unaided_ && random_.Percent(30);
+    DrawArtifacts(has_earlier_release);
+    if (!has_earlier_release) return;
     Add(kEarlierRelease);
     if (has_schema_) {
       Maybe(40, {"earlier_acts: 'delete-job'", "earlier_acts: 'settle-proof'"});
@@ -67,6 +74,29 @@ class ScenarioDraw {
     return true;
   }
 
+  // A correction can be bad too, and so can a release that the walk ships.
+  void DrawArtifacts(bool has_earlier_release) {
+    if (!random_.Percent(20)) return;
+    if (has_earlier_release || random_.Percent(25)) Add("artifacts: GOOD");
+    do {
+      Add("artifacts: ",
+          random_.OneOf({"UNPARSABLE", "FIRST_STATEMENT_FAILS", "LAST_STATEMENT_FAILS"}));
+    } while (random_.Percent(25));
+  }
+
+  bool HasBadArtifact() const {
+    return absl::c_any_of(lines_, [](const std::string& line) {
+      return absl::StartsWith(line, "artifacts:") || absl::StrContains(line, "fails_at");
+    });
+  }
+
+  // In some walks, nobody corrects the release.
+  void DrawCorrections() {
+    for (const Act act : kCorrections) {
+      if (random_.Percent(50)) acts_[act] = random_.Between(1, 2);
+    }
+  }
+
   void DrawActs() {
     const std::vector<Act> all = sim::ListableActs();
     for (int count = random_.Between(0, 8); count > 0; --count) {
@@ -77,7 +107,11 @@ class ScenarioDraw {
     if (random_.Percent(35)) acts_[random_.OneOf({Act::kOverlap, Act::kRollOut})] = 1;
     // A walk has up to three releases.
     const int later_releases_max = absl::c_linear_search(lines_, kEarlierRelease) ? 1 : 2;
-    if (random_.Percent(25)) acts_[Act::kShipRelease] = random_.Between(1, later_releases_max);
+    if (random_.Percent(25)) {
+      const Act release = random_.OneOf({Act::kShipRelease, Act::kShipRelease, Act::kPushRelease});
+      acts_[release] = random_.Between(1, later_releases_max);
+    }
+    if (HasBadArtifact()) DrawCorrections();
   }
 
   const char* DrawFamily() {

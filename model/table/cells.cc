@@ -131,9 +131,11 @@ NextByFamily NextActionsOf(const RowSpec& spec, const std::vector<Occurrence>& o
   NextByFamily by_family;
   std::set<std::pair<const Recoveries*, uint32_t>> ends;
   for (const auto& [recoveries, edge, index] : occurrences) {
-    const bool follows_a_fault =
-        NodeOf(recoveries, edge->from).faults > 0 || edge->writes[index].after_fault;
-    if (follows_a_fault && !spec.needs_a_fault) continue;
+    const auto& from = NodeOf(recoveries, edge->from);
+    // A bad release makes its Job fail without any fault.
+    const bool follows_a_failure =
+        from.faults > 0 || edge->writes[index].after_fault || from.facts.Has({Fact::kJobFailed});
+    if (follows_a_failure && !spec.needs_a_fault) continue;
     NextActions& next = by_family[IsOfSchema(recoveries)];
     const auto following =
         std::find_if(edge->writes.begin() + static_cast<ptrdiff_t>(index) + 1, edge->writes.end(),

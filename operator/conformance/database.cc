@@ -11,10 +11,11 @@ std::string StatementSql(const sim::Database::File& file, int32_t index) {
   return absl::Substitute("INSERT INTO replay.executed VALUES ($0, $1);\n", file.version, index);
 }
 
-std::string FileSql(const sim::Database::File& file) {
+std::string FileSql(const sim::Database::File& file, const sim::Content& content) {
+  const int32_t fails_at = content.FailsAt(file.version);
   std::string sql;
   for (int32_t index = 0; index < file.statements; ++index) {
-    sql += index == file.fails_at ? "SELECT 1 / 0;\n" : StatementSql(file, index);
+    sql += index == fails_at ? "SELECT 1 / 0;\n" : StatementSql(file, index);
     if (!file.transactional) sql += "COMMIT;\n";
   }
   return sql;
@@ -22,18 +23,19 @@ std::string FileSql(const sim::Database::File& file) {
 
 }  // namespace
 
-std::map<std::string, std::string> ArtifactOf(const sim::Database& database) {
+std::map<std::string, std::string> ArtifactOf(const sim::Database& database,
+                                              const sim::Content& content) {
   std::map<std::string, std::string> files;
   for (int32_t number = 1; number <= database.statements; ++number) {
     absl::StrAppend(&files["declared.table"], "c", number, " integer\n");
   }
   for (const sim::Database::File& file : database.files) {
-    files[file.version + "_migration.sql"] = FileSql(file);
+    files[file.version + "_migration.sql"] = FileSql(file, content);
   }
   return files;
 }
 
-std::string StateSql(const sim::Database& database) {
+std::string StateSql(const sim::Database& database, const sim::Content& content) {
   // The replica role turns the ledger's trigger off.
   std::string sql = R"(
       SET session_replication_role = replica; SET client_min_messages = warning;
@@ -48,7 +50,7 @@ std::string StateSql(const sim::Database& database) {
     for (int32_t index = 0; index < file.committed; ++index) sql += StatementSql(file, index);
     if (!file.recorded && !file.dirty) continue;
     absl::SubstituteAndAppend(&sql, "INSERT INTO ptah_history VALUES ($0, '$1', $2);", file.version,
-                              lifecycle::api::DigestOf(FileSql(file)), file.dirty);
+                              lifecycle::api::DigestOf(FileSql(file, content)), file.dirty);
   }
   return sql;
 }

@@ -20,10 +20,12 @@ namespace conformance {
 inline constexpr int32_t kSchemaStatementsMax = 3;
 
 // Returns the contents of the artifact's files, by name.
-std::map<std::string, std::string> ArtifactOf(const sim::Database& database);
+std::map<std::string, std::string> ArtifactOf(const sim::Database& database,
+                                              const sim::Content& content);
 
-// Returns SQL that puts PostgreSQL into the state of `database`, from any state.
-std::string StateSql(const sim::Database& database);
+// Returns SQL that puts PostgreSQL into the state of `database`, from any state. The history
+// gets the checksums of the files in `content`.
+std::string StateSql(const sim::Database& database, const sim::Content& content);
 
 // DescribeState returns one line with the tables, the applied statements, the history, and whether
 // any statement ran twice. The query kDescribeStateSql prints this line for PostgreSQL.

@@ -58,7 +58,10 @@ std::string LimitOfUser(const sim::WorldStep& step, const sim::World& end) {
     case Act::kEditReference:
     case Act::kInstallOlder:
     case Act::kInstallRewritten:
+    case Act::kPushRelease:
     case Act::kPushTag:
+    case Act::kPushTagAndPrune:
+    case Act::kShipCorrection:
       return "the registry has only one artifact for each release";
     case Act::kShipRelease:
       return LimitOfRelease(*end.truth.databases.front());
@@ -86,6 +89,7 @@ std::string LimitOf(const model::Scenario& scenario, const sim::World& initial) 
   if (initial.truth.databases.size() != 1) return "there is only one database";
   if (std::string limit = LimitOfRelease(*initial.truth.databases.front()); !limit.empty())
     return limit;
+  if (!scenario.artifacts().empty()) return "only a migration file can have a defect";
   if (scenario.chunk_bytes() != 0) return "the manager has no flag for the chunk size";
   if (scenario.clock_ahead_seconds() != 0) return "all processes share one clock";
   if (scenario.foreign() != model::Scenario::NOTHING) return "no newer manager exists";

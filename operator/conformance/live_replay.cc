@@ -10,6 +10,7 @@
 #include "base/files.h"
 #include "base/status_macros.h"
 #include "lifecycle/dispatch/design.h"
+#include "model/scenarios/setup.h"
 #include "operator/conformance/cluster.h"
 #include "operator/conformance/database.h"
 #include "operator/conformance/manager.h"
@@ -37,6 +38,15 @@ std::string ProgramOf(const std::string& design) {
 }
 
 const sim::Database& DatabaseIn(const sim::World& world) { return *world.truth.databases.front(); }
+
+int32_t LatestRelease(const sim::World& world) {
+  return std::max(DatabaseIn(world).schema_release, DatabaseIn(world).migration_release);
+}
+
+sim::Content LatestContent(const sim::World& world) {
+  return world.truth.registry->ContentOf(
+      sim::WithTag(model::kFirstReference, LatestRelease(world), sim::kTagFirst));
+}
 
 // Takes the steps of a trace. Errors: as in mirror.h.
 class Replayer {
@@ -76,8 +86,8 @@ class Replayer {
       RETURN_IF_ERROR(Restart(step, step.end));
     }
     const sim::Database& database = DatabaseIn(step.end);
-    RETURN_IF_ERROR(PushLatestRelease(database));
-    RETURN_IF_ERROR(cluster_.RunSql(StateSql(database)).status());
+    RETURN_IF_ERROR(PushLatestRelease(step.end));
+    RETURN_IF_ERROR(cluster_.RunSql(StateSql(database, LatestContent(step.end))).status());
     for (const sim::Entry& entry : step.end.objects) {
       const api::Key& key = entry.object->key;
       if (key.kind != api::Kind::kPtahSchema && key.kind != api::Kind::kPtahMigration) continue;
@@ -89,12 +99,12 @@ class Replayer {
   }
 
   // Adds the latest release to the registry, unless the registry has it.
-  absl::Status PushLatestRelease(const sim::Database& database) {
-    const int32_t latest = std::max(database.schema_release, database.migration_release);
+  absl::Status PushLatestRelease(const sim::World& world) {
+    const int32_t latest = LatestRelease(world);
     if (std::exchange(latest_release_, latest) == latest) return absl::OkStatus();
     const std::string directory = absl::StrCat(installation_.temporary, kRepositoryPath,
                                                sim::WithTag("", latest, sim::kTagFirst), "/");
-    for (const auto& [name, content] : ArtifactOf(database)) {
+    for (const auto& [name, content] : ArtifactOf(DatabaseIn(world), LatestContent(world))) {
       RETURN_IF_ERROR(base::WriteFile(directory + name, content));
     }
     return absl::OkStatus();
@@ -146,9 +156,10 @@ class Replayer {
         if (sim::ReleaseStarted(action) || action.Is(sim::Act::kReboot)) {
           RETURN_IF_ERROR(Restart(step, step.end));
         }
-        RETURN_IF_ERROR(PushLatestRelease(DatabaseIn(step.end)));
+        RETURN_IF_ERROR(PushLatestRelease(step.end));
         if (DescribeState(DatabaseIn(step.before)) != DescribeState(DatabaseIn(step.end))) {
-          RETURN_IF_ERROR(cluster_.RunSql(StateSql(DatabaseIn(step.end))).status());
+          const std::string sql = StateSql(DatabaseIn(step.end), LatestContent(step.end));
+          RETURN_IF_ERROR(cluster_.RunSql(sql).status());
         }
         return RepeatRequests(step);
       default:  // Take has set the clock, and Manager injects the faults of logs.

@@ -5,9 +5,11 @@
 It starts the manager, and writes its observations to RESULT_FILE as JSON.
 """
 
+import contextlib
 import json
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -16,13 +18,17 @@ import traceback
 
 HERE = pathlib.Path(__file__).resolve().parent
 DB_HOME = "/database"  # acceptance_test.py mounts it.
+REGISTRY = pathlib.Path(DB_HOME, "registry")  # The Pods read it there.
 MANAGER = "system:serviceaccount:ptah-system:ptah-operator"
 
 
+def kubectl_command(*arguments, user="alice"):
+    return [sys.argv[1], f"--as={user}", "--as-group=system:masters", "--namespace=default",
+            *arguments]
+
+
 def kubectl(*arguments, user="alice", **options):
-    return subprocess.check_output(
-        [sys.argv[1], f"--as={user}", "--as-group=system:masters", "--namespace=default",
-         *arguments], text=True, **options)
+    return subprocess.check_output(kubectl_command(*arguments, user=user), text=True, **options)
 
 
 def sql(database, statement):
@@ -41,6 +47,19 @@ def observe(seconds):
     return {one["kind"]: one for one in json.loads(kubectl("get", kinds, "-o=json"))["items"]}
 
 
+def observe_when(is_done):
+    """Like `observe`, but waits until `is_done` accepts the migration's and schema's status."""
+    for _ in range(30):
+        objects = observe(10)
+        if is_done(objects["PtahMigration"]["status"], objects["PtahSchema"]["status"]):
+            break
+    return objects
+
+
+def are_in_sync(*statuses):
+    return all(status["phase"] == "InSync" for status in statuses)
+
+
 def columns():
     return sql("postgres", "SELECT table_name || '.' || column_name FROM information_schema.columns"
                 " WHERE table_name IN ('orders', 'customers') ORDER BY 1").split()
@@ -57,7 +76,76 @@ def approval(family, objects):
                  "planFingerprint": plan["spec"]["fingerprint"]}})
 
 
+@contextlib.contextmanager
+def watching(resource, statuses):
+    """Appends each status that `resource` has during the block to `statuses`."""
+    file = pathlib.Path(sys.argv[2]).with_name(resource.replace("/", "-"))
+    command = kubectl_command("get", resource, "--watch", "-o=jsonpath={.status}{'\\n'}")
+    with file.open("w") as output, subprocess.Popen(command, stdout=output) as watch:
+        try:
+            yield
+        finally:
+            watch.terminate()
+    statuses.extend(json.loads(line) for line in file.read_text().splitlines())
+
+
+def push(repository, tag, base, files):
+    """Points `tag` at the artifact of the tag `base` with `files`. The old artifact stays."""
+    directory, new = REGISTRY / repository / tag, REGISTRY / "new"
+    shutil.copytree(REGISTRY / repository / base, new)
+    for name, text in files.items():
+        (new / name).write_text(text)
+    if directory.exists():
+        directory.rename(directory.with_name(f"{tag}-old"))
+    new.rename(directory)
+
+
+def edit(resource, spec):
+    kubectl("patch", resource, "--type=merge", "--patch", json.dumps({"spec": spec}))
+
+
+def ship_and_correct_bad_releases(seen):
+    table = (REGISTRY / "customers/v1/customers.table").read_text()
+    push("customers", "v2", "v1", {"customers.table": table + "xmin integer\n"})  # A system column.
+    push("orders", "v2", "v1", {"003_add_note.sql": "ALTER TABLE odrers ADD note text;"})
+    history = seen["statuses while failing"] = {"PtahMigration": [], "PtahSchema": []}
+    with (watching("ptahmigration/orders", history["PtahMigration"]),
+          watching("ptahschema/customers", history["PtahSchema"])):
+        time.sleep(1)
+        always = {"policy": {"apply": "Always"}}
+        edit("ptahmigration/orders", {"artifact": {"ociRef": "oci://orders:v2"}, **always})
+        edit("ptahschema/customers", {"desired": {"ociRef": "oci://customers:v2"}, **always})
+        observe_when(lambda _, schema: schema["phase"] == "Failed")
+        seen["failing"] = {**observe(40), "columns": columns()}  # Both have begun to retry.
+    push("customers", "v2", "v1", {"customers.table": table + "x_min integer\n"})
+    push("orders", "v2", "v1", {"003_add_note.sql": "ALTER TABLE orders ADD note text;"})
+    seen["corrected"] = {**observe_when(are_in_sync), "columns": columns()}
+
+
+def correct_a_half_applied_file(seen):
+    def rows():
+        return sql("postgres", "SELECT id FROM orders ORDER BY 1").split()
+
+    first = "INSERT INTO orders VALUES (1); COMMIT;"
+    push("orders", "v3", "v2", {"004_fill.sql": f"{first} INSERT INTO odrers VALUES (2);"})
+    edit("ptahmigration/orders", {"artifact": {"ociRef": "oci://orders:v3"},
+                                  "policy": {"transactionMode": "none"}})
+    observe_when(lambda migration, _: "unresolvedRun" in migration)
+    push("orders", "v3", "v2", {"004_fill.sql": f"{first} INSERT INTO orders VALUES (2);"})
+    edit("ptahmigration/orders", {"interval": "12h"})  # Any edit resolves the tag again.
+    seen["half applied"] = {**observe(70), "rows": rows()}
+    sql("postgres", "DELETE FROM orders; DELETE FROM ptah_history WHERE dirty")
+    migration = seen["half applied"]["PtahMigration"]
+    kubectl("apply", "-f", "-", input=json.dumps({
+        "apiVersion": migration["apiVersion"], "kind": "PtahMigrationRunAcknowledgment",
+        "metadata": {"name": "undone"},
+        "spec": {"migrationRef": {"name": "orders", "uid": migration["metadata"]["uid"]},
+                 "operationID": migration["status"]["unresolvedRun"]["operationID"]}}))
+    seen["acknowledged"] = {**observe_when(are_in_sync), "rows": rows()}
+
+
 def take_steps(seen):
+    shutil.copytree(HERE / "registry", REGISTRY)
     allow_connections(False)
     time.sleep(5)
     kubectl("apply", "-f", HERE / "resources.yaml")
@@ -71,6 +159,8 @@ def take_steps(seen):
     kubectl("apply", "-f", "-",
             input="".join(approval(family, seen["planned"]) for family in ("Migration", "Schema")))
     seen["approved"] = {**observe(100), "columns": columns()}
+    ship_and_correct_bad_releases(seen)
+    correct_a_half_applied_file(seen)
 
 
 def violate_invariants():

@@ -65,7 +65,7 @@ absl::StatusOr<Rows> Database::RowsOf(PGresult* result) {
     std::fputs(PQerrorMessage(connection_.get()), stderr);
     const char* state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     if (state == nullptr) return Failure(kUnreachable, "the database returned no result");
-    return Failure("StatementFailed",
+    return Failure(api::error_code::kStatementFailed,
                    absl::StrCat("a statement failed with SQLSTATE ", state, "; see the Pod's log"));
   }
   Rows rows(PQntuples(result));

@@ -24,7 +24,7 @@ absl::StatusOr<Migrations> ParseMigrations(const Files& files) {
     int64_t version = 0;
     if (!name.ends_with(".sql") || !absl::SimpleAtoi(key, &version) || version <= 0 ||
         migrations.contains(version) || sql.find('\0') != std::string::npos) {
-      return Failure("InvalidArtifact",
+      return Failure(api::error_code::kInvalidArtifact,
                      name + ": expected a text file VERSION_NAME.sql with a unique version");
     }
     api::PlannedMigration& migration = migrations[version];

@@ -38,12 +38,13 @@ absl::StatusOr<Tables> DeclaredTables(const Files& files, Database& database) {
   Tables tables;
   for (const auto& [name, text] : OwnFiles(files, ".table", ".sql")) {
     if (!name.ends_with(".table"))
-      return Failure("InvalidArtifact", name + ": expected NAME.table");
+      return Failure(api::error_code::kInvalidArtifact, name + ": expected NAME.table");
     Columns& columns = tables[name.substr(0, name.rfind('.'))];
     for (const absl::string_view line : absl::StrSplit(text, '\n', absl::SkipWhitespace())) {
       const Row words = absl::StrSplit(absl::StripAsciiWhitespace(line), absl::MaxSplits(' ', 1));
       if (words.size() != 2 || columns.contains(words[0])) {
-        return Failure("InvalidArtifact", name + ": expected one line COLUMN TYPE per column");
+        return Failure(api::error_code::kInvalidArtifact,
+                       name + ": expected one line COLUMN TYPE per column");
       }
       ASSIGN_OR_RETURN(columns[words[0]], database.CanonicalType(words[1]));
     }

@@ -5,7 +5,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "base/check.h"
 #include "lifecycle/api/digest.h"
 #include "lifecycle/api/plan_content.h"
@@ -18,6 +17,16 @@ namespace {
 
 constexpr int64_t kHistoryContractVersion = 1;
 
+// Returns a checksum of the file's text, which a correction of its failing statement changes.
+std::string ChecksumOf(const Database::File& file, const Content& content) {
+  api::Encoder encoder;
+  encoder.Text("ptah-migration-v1").Text(file.version).Int(file.statements);
+  encoder.Bool(file.transactional);
+  const int32_t fails_at = content.FailsAt(file.version);
+  if (fails_at >= 0) encoder.Int(fails_at);
+  return encoder.Digest();
+}
+
 // Returns a fingerprint of the revision table, including dirty rows. Plans record it as their
 // premise.
 std::string HistoryFingerprint(const Database& database) {
@@ -25,17 +34,17 @@ std::string HistoryFingerprint(const Database& database) {
   encoder.Text("ptah-history-v1");
   for (const Database::File& file : database.files) {
     if (!file.recorded && !file.dirty) continue;
-    encoder.Text(file.version).Text(ChecksumOf(file)).Bool(file.dirty);
+    encoder.Text(file.version).Text(ChecksumOf(file, {})).Bool(file.dirty);
   }
   return encoder.Digest();
 }
 
-api::PlannedMigration PlannedOf(const Database::File& file) {
+api::PlannedMigration PlannedOf(const Database::File& file, const Content& content) {
   api::PlannedMigration planned;
   planned.set_version(VersionNumber(file));
   planned.set_version_key(file.version);
   planned.set_description(absl::StrCat("migration ", file.version));
-  planned.set_checksum(ChecksumOf(file));
+  planned.set_checksum(ChecksumOf(file, content));
   planned.set_transaction_mode(file.transactional ? "file" : "none");
   return planned;
 }
@@ -58,22 +67,9 @@ std::string StatementAt(int32_t at) {
   }
 }
 
-constexpr char kReleasePrefix[] = "release";
-
-struct ParsedTag {
-  int32_t release = 1;
-  absl::string_view variant;
-};
-
-ParsedTag ParseTag(absl::string_view reference) {
-  const absl::string_view tagged = reference.substr(0, reference.find('@'));
-  const absl::string_view tag = tagged.substr(tagged.rfind(':') + 1);
-  const size_t hyphen = tag.find('-');
-  absl::string_view number = tag.substr(0, hyphen);
-  int32_t release = 1;
-  if (absl::ConsumePrefix(&number, kReleasePrefix) && absl::SimpleAtoi(number, &release))
-    return {release, tag.substr(hyphen + 1)};
-  return {.variant = tag};
+// Returns how many statements the schema of `release` has.
+int32_t StatementsInRelease(const Database& database, int32_t release) {
+  return database.statements - std::max(0, database.schema_release - release);
 }
 
 // Returns how many of the database's files, from the first one, `release` has.
@@ -82,44 +78,50 @@ size_t FilesInRelease(const Database& database, int32_t release) {
   return database.files.size() - static_cast<size_t>(later_releases);
 }
 
-// The same for the artifact at `reference`.
-size_t FilesInArtifact(const Database& database, absl::string_view reference) {
-  const bool lacks_last =
-      ArtifactOf(reference) == Artifact::kWithoutLast && !database.files.empty();
-  return FilesInRelease(database, ReleaseOf(reference)) - (lacks_last ? 1 : 0);
+// The same for an artifact.
+size_t FilesInArtifact(const Database& database, const Release& release) {
+  const bool lacks_last = release.variant == Variant::kWithoutLast && !database.files.empty();
+  return FilesInRelease(database, release.number) - (lacks_last ? 1 : 0);
+}
+
+void AddFailingSchemaStatement(Defect defect, const Database& database, Content& content) {
+  const int32_t release = content.release.number;
+  const int32_t first = release == 1 ? 0 : StatementsInRelease(database, release - 1);
+  const int32_t end = StatementsInRelease(database, release);
+  const bool fails_earlier = content.schema_fails_at >= 0;
+  if (first == end || fails_earlier) return;
+  content.schema_fails_at = defect == Defect::kFirstStatementFails ? first : end - 1;
+}
+
+void AddFailingFile(Defect defect, const Database& database, Content& content) {
+  const int32_t release = content.release.number;
+  size_t first = release == 1 ? 0 : FilesInRelease(database, release - 1);
+  const size_t end = FilesInRelease(database, release);
+  while (first < end && database.files[first].recorded) ++first;
+  if (first == end) return;
+  if (defect == Defect::kFirstStatementFails) {
+    content.files_fail_at[database.files[first].version] = 0;
+  } else {
+    const Database::File& last = database.files[end - 1];
+    content.files_fail_at[last.version] = last.statements - 1;
+  }
+}
+
+// Returns the statements of the plan with this digest among those that fail at `fails_at`.
+std::optional<PlannedStatements> FindPlan(const Database& database, absl::string_view engine,
+                                          absl::string_view content_digest, int32_t fails_at) {
+  for (int32_t later_releases = 0; later_releases < database.schema_release; ++later_releases) {
+    Database planned;
+    planned.statements = database.statements - later_releases;
+    for (; !IsDeclared(planned); ++planned.in_force) {
+      if (PlanToDeclared(planned, engine, fails_at).content_digest == content_digest)
+        return PlannedStatements{planned.in_force, planned.statements, fails_at};
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace
-
-std::string ArtifactDigestOf(absl::string_view reference, int32_t pushes) {
-  const size_t at = reference.rfind("@sha256:");
-  if (at != absl::string_view::npos && api::IsDigest(reference.substr(at + 1))) {
-    return std::string(reference.substr(at + 1));
-  }
-  const std::string again = pushes == 0 ? "" : absl::StrCat(" pushed again ", pushes);
-  return api::DigestOf(absl::StrCat("artifact:", reference, again));
-}
-
-bool IsGoneFromTheRegistry(absl::string_view digest, absl::string_view reference, int32_t pushes) {
-  const absl::string_view tag = reference.substr(0, reference.find('@'));
-  for (int32_t before = 0; before < pushes; ++before) {
-    if (digest == ArtifactDigestOf(tag, before)) return true;
-  }
-  return false;
-}
-
-Artifact ArtifactOf(absl::string_view reference) {
-  const absl::string_view tag = ParseTag(reference).variant;
-  if (tag == kTagWithoutLast) return Artifact::kWithoutLast;
-  return tag == kTagFirstRewritten ? Artifact::kFirstRewritten : Artifact::kFirst;
-}
-
-int32_t ReleaseOf(absl::string_view reference) { return ParseTag(reference).release; }
-
-std::string WithTag(absl::string_view reference, int32_t release, absl::string_view variant) {
-  const std::string prefix = release == 1 ? "" : absl::StrCat(kReleasePrefix, release, "-");
-  return absl::StrCat(reference.substr(0, reference.rfind(':') + 1), prefix, variant);
-}
 
 void AddRelease(Family family, Database& database) {
   if (family == Family::kSchema && database.statements > 0) {
@@ -148,7 +150,35 @@ Database AsOfRelease(const Database& database, int32_t release) {
   return seen;
 }
 
-SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine) {
+Content WithDefect(Content content, Defect defect, const Database& database) {
+  switch (defect) {
+    case Defect::kNone:
+      break;
+    case Defect::kUnparsable:
+      content.is_unparsable = true;
+      break;
+    case Defect::kFirstStatementFails:
+    case Defect::kLastStatementFails:
+      AddFailingSchemaStatement(defect, database, content);
+      AddFailingFile(defect, database, content);
+      break;
+  }
+  return content;
+}
+
+bool HasFailingStatement(Family family, const Database& database, const Content& content) {
+  if (family == Family::kSchema) return content.schema_fails_at >= database.in_force;
+  return std::ranges::any_of(database.files, [&](const Database::File& file) {
+    return !file.recorded && content.FailsAt(file.version) >= 0;
+  });
+}
+
+bool HasRelease(Family family, const Database& database, const Content& content) {
+  const Reading reading = ReadingOf(database, content);
+  return family == Family::kSchema ? reading.declared : !reading.pending && !reading.dirty;
+}
+
+SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine, int32_t fails_at) {
   SchemaPlan plan;
   plan.dialect = api::DialectOfEngine(engine);
   plan.statement_count = database.statements - database.in_force;
@@ -156,7 +186,8 @@ SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine) {
   api::PlanContent content;
   content.dialect = plan.dialect;
   for (int32_t at = database.in_force; at < database.statements; ++at) {
-    content.statements.push_back(StatementAt(at));
+    // A table that has rows cannot get such a column.
+    content.statements.push_back(StatementAt(at) + (at == fails_at ? " NOT NULL" : ""));
     if (at == kGrants) content.privilege_changes = {"grant"};
     if (at == kDrops) content.destructive = true;
   }
@@ -170,13 +201,8 @@ SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine) {
 std::optional<PlannedStatements> StatementsOfPlan(const Database& database,
                                                   absl::string_view engine,
                                                   absl::string_view content_digest) {
-  for (int32_t later_releases = 0; later_releases < database.schema_release; ++later_releases) {
-    Database planned;
-    planned.statements = database.statements - later_releases;
-    for (; !IsDeclared(planned); ++planned.in_force) {
-      if (PlanToDeclared(planned, engine).content_digest == content_digest)
-        return PlannedStatements{planned.in_force, planned.statements};
-    }
+  for (int32_t fails_at = -1; fails_at < database.statements; ++fails_at) {
+    if (const auto plan = FindPlan(database, engine, content_digest, fails_at)) return plan;
   }
   return std::nullopt;
 }
@@ -203,15 +229,6 @@ int64_t VersionNumber(const Database::File& file) {
   return version;
 }
 
-std::string ChecksumOf(const Database::File& file) {
-  return api::Encoder()
-      .Text("ptah-migration-v1")
-      .Text(file.version)
-      .Int(file.statements)
-      .Bool(file.transactional)
-      .Digest();
-}
-
 std::vector<int32_t> PendingFiles(const Database& database) {
   std::vector<int32_t> pending;
   for (size_t at = 0; at < database.files.size(); ++at) {
@@ -220,18 +237,18 @@ std::vector<int32_t> PendingFiles(const Database& database) {
   return pending;
 }
 
-std::string PendingSequence(const Database& database) {
+std::string PendingSequence(const Database& database, const Content& content) {
   std::string sequence;
   for (const int32_t at : PendingFiles(database)) {
     const Database::File& file = database.files[at];
     absl::StrAppend(&sequence, sequence.empty() ? "" : ",", VersionNumber(file), ":",
-                    ChecksumOf(file));
+                    ChecksumOf(file, content));
   }
   return sequence;
 }
 
-api::MigrationHistoryReport ReadHistory(const Database& database, absl::string_view reference) {
-  const size_t in_artifact = FilesInArtifact(database, reference);
+api::MigrationHistoryReport ReadHistory(const Database& database, const Content& content) {
+  const size_t in_artifact = FilesInArtifact(database, content.release);
   api::MigrationHistoryReport report;
   report.set_contract_version(kHistoryContractVersion);
   report.set_fingerprint(HistoryFingerprint(database));
@@ -242,13 +259,13 @@ api::MigrationHistoryReport ReadHistory(const Database& database, absl::string_v
     report.set_applied_count(report.applied_count() + 1);
     report.set_current_version(std::max(report.current_version(), VersionNumber(file)));
   }
-  if (ArtifactOf(reference) == Artifact::kFirstRewritten) {
+  if (content.release.variant == Variant::kFirstRewritten) {
     report.add_modified_versions(VersionNumber(database.files.front()));
   }
   for (const int32_t at : PendingFiles(database)) {
     if (static_cast<size_t>(at) >= in_artifact) break;
     const Database::File& file = database.files[at];
-    *report.add_pending() = PlannedOf(file);
+    *report.add_pending() = PlannedOf(file, content);
     if (VersionNumber(file) < report.current_version()) {
       report.add_out_of_order_versions(VersionNumber(file));
     }
@@ -261,14 +278,15 @@ bool IsDirty(const Database& database) {
                      [](const Database::File& file) { return file.dirty; });
 }
 
-Reading ReadingOf(const Database& database, absl::string_view reference) {
-  const size_t in_artifact = FilesInArtifact(database, reference);
+Reading ReadingOf(const Database& database, const Content& content) {
+  const size_t in_artifact = FilesInArtifact(database, content.release);
   Reading reading;
   reading.database = database.identity_digest;
   // A database used only by migrations has no declared schema to match.
   const bool has_schema = database.files.empty() || database.statements > 0;
-  const int32_t later_statements = std::max(0, database.schema_release - ReleaseOf(reference));
-  reading.declared = has_schema && database.in_force == database.statements - later_statements;
+  // A plan never drops the statements of a later release.
+  reading.declared =
+      has_schema && database.in_force >= StatementsInRelease(database, content.release.number);
   for (size_t at = 0; at < database.files.size(); ++at) {
     const Database::File& file = database.files[at];
     if (file.recorded) reading.recorded.push_back(file.version);
@@ -276,7 +294,7 @@ Reading ReadingOf(const Database& database, absl::string_view reference) {
     reading.ahead |= file.recorded && at >= in_artifact;
   }
   reading.dirty = IsDirty(database);
-  reading.rewritten = ArtifactOf(reference) == Artifact::kFirstRewritten;
+  reading.rewritten = content.release.variant == Variant::kFirstRewritten;
   return reading;
 }
 

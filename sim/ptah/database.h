@@ -1,4 +1,4 @@
-// Queries on the simulated databases and artifact registry: schema plans, migration history and
+// Queries on the simulated databases and their releases: schema plans, migration history and
 // digests.
 //
 // The runner and scenario setup share these pure functions, so a plan that a scenario starts with
@@ -24,35 +24,22 @@ namespace sim {
 // variable expansion.
 inline constexpr char kAuditTable[] = "audit$$log";
 
-// Resolves an OCI reference. Returns its pinned digest, or a digest derived from the reference and
-// `pushes` (Truth::pushes).
-std::string ArtifactDigestOf(absl::string_view reference, int32_t pushes);
-// Returns true if `digest` belongs to an earlier push of `reference`, which the registry has
-// dropped.
-bool IsGoneFromTheRegistry(absl::string_view digest, absl::string_view reference, int32_t pushes);
-
-// Variants of a migration artifact, selected by tag: the original, one without the last file, and
-// one with a modified first file. Users switch only after the affected file is applied, so all
-// variants have the same pending files.
-enum class Artifact { kFirst, kWithoutLast, kFirstRewritten };
-inline constexpr char kTagWithoutLast[] = "v0";
-inline constexpr char kTagFirst[] = "v1";
-inline constexpr char kTagFirstRewritten[] = "v1-rewritten";
-// Returns the variant that the tag of an OCI reference selects; kFirst for an unrecognized tag.
-Artifact ArtifactOf(absl::string_view reference);
-
 // ---- Releases ----
 
-// Returns the number of the release that the tag of an OCI reference names: 1 for "orders:v1", and
-// 2 for "orders:release2-v1".
-int32_t ReleaseOf(absl::string_view reference);
-// Returns `reference` with the tag of another release and variant, such as 2 and kTagFirst.
-std::string WithTag(absl::string_view reference, int32_t release, absl::string_view variant);
 // Adds the statement or the file of the next release, unless `family` does not use the database.
 void AddRelease(Family family, Database& database);
 // Returns `database` as a run with the artifact of `release` sees it, without the later statements
 // and files. The later statements and files that have been applied remain.
 Database AsOfRelease(const Database& database, int32_t release);
+
+// Returns `content` with `defect` in the statements that its release adds to `database`. A later
+// release of a schema has only one statement, which is both its first and its last.
+Content WithDefect(Content content, Defect defect, const Database& database);
+// Whether a resource of `family` cannot reach the release of `content` in `database`, because a
+// statement that is still to be applied always fails.
+bool HasFailingStatement(Family family, const Database& database, const Content& content);
+// Whether `database` has all that `content` declares for a resource of `family`.
+bool HasRelease(Family family, const Database& database, const Content& content);
 
 // ---- Schema ----
 
@@ -66,7 +53,9 @@ struct SchemaPlan {
   int64_t statement_count = 0;  // 0: nothing to change, and `bytes` is empty.
 };
 // Returns a plan of the statements not yet applied to `database`. `engine` determines its dialect.
-SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine);
+// `fails_at` is Content::schema_fails_at.
+SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine,
+                          int32_t fails_at = -1);
 
 // The statements of a plan, from the index `first` to `end` - 1. A simulated schema is determined
 // by Database::in_force, so `first` is also the plan's fingerprint. As in Ptah, the fingerprint
@@ -74,6 +63,7 @@ SchemaPlan PlanToDeclared(const Database& database, absl::string_view engine);
 struct PlannedStatements {
   int32_t first = 0;
   int32_t end = 0;
+  int32_t fails_at = -1;  // The index of the one that the database rejects, or -1.
 };
 // Returns the statements of the plan with this content digest, or nullopt if no state and release
 // of `database` has that plan.
@@ -94,23 +84,19 @@ std::string DriftReportDigest(const Database& database);
 
 // Returns the file's version as a number. Aborts if it is not numeric.
 int64_t VersionNumber(const Database::File& file);
-// Returns a checksum of the file's content.
-std::string ChecksumOf(const Database::File& file);
 // Returns the indexes of the files not recorded as applied, in order.
 std::vector<int32_t> PendingFiles(const Database& database);
 // Returns the files that `ptah migrations up` would apply, as comma-separated "version:checksum"
 // pairs (lifecycle/api/runner_contract.h).
-std::string PendingSequence(const Database& database);
-// Returns the report of a History operation, which compares the revision table with the artifact at
-// `reference`.
+std::string PendingSequence(const Database& database, const Content& content = {});
+// Returns the report of a History operation, which compares the revision table with `content`.
 lifecycle::api::MigrationHistoryReport ReadHistory(const Database& database,
-                                                   absl::string_view reference = kTagFirst);
+                                                   const Content& content = {});
 // Returns true if a row of the revision table is dirty.
 bool IsDirty(const Database& database);
 
-// Returns the database state that a read-only Job with the artifact at `reference` would observe
-// now.
-Reading ReadingOf(const Database& database, absl::string_view reference);
+// Returns the database state that a read-only Job with this artifact would observe now.
+Reading ReadingOf(const Database& database, const Content& content);
 
 }  // namespace sim
 

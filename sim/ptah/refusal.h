@@ -17,6 +17,7 @@ enum class Refusal {
   kTooLate,         // dispatchNotAfter has passed (start-nothing-late).
   kNoDatabase,      // The Pod's settings match no database.
   kNoArtifact,      // Migration: the artifact is no longer in the registry.
+  kUnparsable,      // Migration: the artifact cannot be parsed.
   kWrongPlan,       // The mounted plan does not have the expected digest.
   kStalePlan,       // Schema: the plan was made for another state of the database.
   kNothingPending,  // Migration: all files are already applied.

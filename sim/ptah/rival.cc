@@ -141,7 +141,7 @@ void ChangeDatabase(World& world, size_t rival, bool next_migration) {
 }
 
 // Ends the round, releasing the Lease if the rival still holds it.
-void Release(const ApiServer& server, World& world, size_t index) {
+void EndRound(const ApiServer& server, World& world, size_t index) {
   const Rival& rival = world.rivals[index];
   if (Holds(world, rival)) {
     auto lease = std::make_shared<api::Lease>(*LeaseOf(world, rival));
@@ -236,7 +236,7 @@ void OfferRivals(const ActorContext& context, const World& world, std::vector<Wo
 void TakeRivalStep(const ActorContext& context, World& world, const WorldStep& step) {
   const size_t index = step.As<RivalStep>().rival;
   if (step.Is(RivalStep::kAcquire)) return Acquire(context, world, index);
-  if (step.Is(RivalStep::kRelease)) return Release(context.server, world, index);
+  if (step.Is(RivalStep::kRelease)) return EndRound(context.server, world, index);
   Rival& rival = world.rivals[index];
   rival.state = step.Is(RivalStep::kBegin) ? Rival::State::kRunning : Rival::State::kRan;
   ChangeDatabase(world, index, step.Is(RivalStep::kMoveHistory));

@@ -34,7 +34,7 @@ const Database& DatabaseIn(const RunView& view) {
 
 // Returns the run's database without the releases that its artifact lacks.
 Database DatabaseAsSeenBy(const RunView& view) {
-  return AsOfRelease(DatabaseIn(view), ReleaseOf(view.instructions.artifact_reference));
+  return AsOfRelease(DatabaseIn(view), ContentOfRun(view).release.number);
 }
 
 // Parses one environment variable into `instructions`.
@@ -127,22 +127,24 @@ int32_t FileAfter(const std::vector<int32_t>& sequence, int32_t file) {
 // Returns the number of statements left in `file`, including the one that records it. Sets `ends`
 // if the child exits in this file, because a statement fails or the file is already recorded or
 // dirty.
-int32_t LeftInFile(const Database::File& file, int32_t statement, bool& ends) {
+int32_t LeftInFile(const Database::File& file, int32_t fails_at, int32_t statement, bool& ends) {
   if (statement == 0 && (file.recorded || file.dirty)) {
     ends = true;
     return 0;
   }
-  ends = file.fails_at >= 0;
-  return (ends ? file.fails_at : file.statements + 1) - statement;
+  ends = fails_at >= 0;
+  return (ends ? fails_at : file.statements + 1) - statement;
 }
 
 int32_t LeftInSequence(const RunView& view, int32_t file, int32_t statement) {
   const Database& database = DatabaseIn(view);
   const std::vector<int32_t> sequence = SequenceFiles(view.instructions, database);
+  const Content content = ContentOfRun(view);
   int32_t left = 0;
   bool ends = false;
   while (!ends && file <= sequence.back()) {
-    left += LeftInFile(database.files[file], statement, ends);
+    const Database::File& next = database.files[file];
+    left += LeftInFile(next, content.FailsAt(next.version), statement, ends);
     statement = 0;
     file = FileAfter(sequence, file);
   }
@@ -175,7 +177,8 @@ void RunSchemaStatement(Database& database, PodRun& run, const PlannedStatements
   ++run.statement;
   if (FileEffect* effect = EffectOn(operation, "")) {
     ++effect->committed;
-    effect->recorded = database.in_force >= plan.end;
+    // A user may have undone an earlier statement by now, which is drift and no part of the run.
+    effect->recorded = effect->recorded || run.statement == plan.end;
   }
 }
 
@@ -218,14 +221,13 @@ void ReportNotStarted(absl::string_view code, absl::string_view message, RunRepo
 
 // Whether the registry has dropped the run's artifact.
 bool FindsNoArtifact(const RunView& view) {
-  return IsGoneFromTheRegistry(view.instructions.artifact_digest,
-                               view.instructions.artifact_reference, view.world.truth.pushes);
+  return view.world.truth.registry->IsDeleted(view.instructions.artifact_digest);
 }
 
 void ReportSource(const RunView& view, RunReport& report) {
   const std::string reference(view.instructions.artifact_reference);
   const std::string digest = view.instructions.artifact_digest.empty()
-                                 ? ArtifactDigestOf(reference, view.world.truth.pushes)
+                                 ? view.world.truth.registry->Resolve(reference)
                                  : std::string(view.instructions.artifact_digest);
   const bool pinned = reference.find("@sha256:") != std::string::npos;
   report.frame.set_resolved_digest(digest);
@@ -269,7 +271,8 @@ bool IsProtected(const api::Pod& pod, absl::string_view table) {
 
 // A plan that would change a protected table is not printed.
 void ReportPlan(const Database& database, const RunView& view, RunReport& report) {
-  const SchemaPlan plan = PlanToDeclared(database, view.instructions.engine);
+  const SchemaPlan plan =
+      PlanToDeclared(database, view.instructions.engine, ContentOfRun(view).schema_fails_at);
   if (ChangesAudit(database, plan) && IsProtected(view.pod, kAuditTable)) {
     report.frame.set_child_exit_code(1);
     return Fail(api::error_code::kProtectedTable, "the plan changes a protected table", report);
@@ -284,6 +287,10 @@ void ReportNoArtifact(RunReport& report) {
   ReportNotStarted(api::error_code::kArtifactNotFound, "the registry has no such artifact", report);
 }
 
+void ReportUnparsable(RunReport& report) {
+  ReportNotStarted(api::error_code::kInvalidArtifact, kUnparsableMessage, report);
+}
+
 void ReportReading(const RunView& view, RunReport& report) {
   const absl::string_view operation = view.instructions.operation;
   if (Is(operation, api::runner_operation::kResolve)) return ReportSource(view, report);
@@ -292,12 +299,13 @@ void ReportReading(const RunView& view, RunReport& report) {
   if (view.database < 0) {
     return ReportNotStarted("DatabaseUnreachable", kNoDatabaseMessage, report);
   }
+  const Content content = ContentOfRun(view);
+  if (content.is_unparsable) return ReportUnparsable(report);
   const Database database = DatabaseAsSeenBy(view);
   if (Is(operation, api::runner_operation::kObserve)) return ReportDrift(database, report);
   if (Is(operation, api::runner_operation::kPlan)) return ReportPlan(database, view, report);
   if (Is(operation, api::runner_operation::kMigrationHistory)) {
-    *report.frame.mutable_migration_history() =
-        ReadHistory(database, view.instructions.artifact_reference);
+    *report.frame.mutable_migration_history() = ReadHistory(database, content);
     return;
   }
   ReportNotStarted("UnknownOperation", "unknown operation", report);
@@ -305,10 +313,16 @@ void ReportReading(const RunView& view, RunReport& report) {
 
 void ReportSchemaApply(const RunView& view, ExitCause cause, RunReport& report) {
   report.frame.set_mutation_started(true);
-  report.did_all = StatementsLeft(view) == 0;
-  if (cause == ExitCause::kFinished || (cause == ExitCause::kStopped && report.did_all)) return;
+  const bool has_sent_all = StatementsLeft(view) == 0;
+  const bool has_failing_statement = PlanOfRun(view).value().fails_at >= 0;
+  report.did_all = has_sent_all && !has_failing_statement;
+  const bool ends_by_itself =
+      cause == ExitCause::kFinished || (cause == ExitCause::kStopped && has_sent_all);
+  if (ends_by_itself && !has_failing_statement) return;
   report.frame.set_uncertain(true);
   report.frame.set_child_exit_code(1);
+  if (ends_by_itself)
+    return Fail(api::error_code::kStatementFailed, kRejectedStatementMessage, report);
   Fail("Interrupted", "the child was ended before it was done", report);
 }
 
@@ -373,8 +387,16 @@ void Summarize(RunReport& report) {
   report.summary = std::move(summary);
 }
 
+// Returns the index of the failing statement in the file that the run has reached, or -1.
+int32_t FailingStatementOfFile(const RunView& view) {
+  return ContentOfRun(view).FailsAt(DatabaseIn(view).files[view.run.file].version);
+}
+
 void ReportMigrationApply(const RunView& view, ExitCause cause, RunReport& report) {
   SetMigrationOutcome(MigrationOutcome(view, cause), report);
+  const bool is_rejected = !report.did_all && cause == ExitCause::kFinished &&
+                           view.run.statement == FailingStatementOfFile(view);
+  if (is_rejected) report.frame.mutable_error()->set_message(kRejectedStatementMessage);
   AddVersions(view, *report.frame.mutable_migration_run());
 }
 
@@ -391,6 +413,8 @@ void ReportRefusal(Refusal refusal, const RunView& view, RunReport& report) {
       return ReportNotStarted("DatabaseUnreachable", kNoDatabaseMessage, report);
     case Refusal::kNoArtifact:
       return ReportNoArtifact(report);
+    case Refusal::kUnparsable:
+      return ReportUnparsable(report);
     case Refusal::kWrongPlan:
       return ReportNotStarted("PlanMismatch", "the mounted plan has an unexpected digest", report);
     case Refusal::kStalePlan:
@@ -472,6 +496,18 @@ RunView ViewOf(const World& world, const PodRun& run) {
   return RunView{world, run, pod, InstructionsOf(pod), run.database};
 }
 
+Content ContentOfRun(const RunView& view) {
+  return view.world.truth.registry->ContentOf(view.instructions.artifact_reference,
+                                              view.instructions.artifact_digest);
+}
+
+std::string SecretOfRun(const RunView& view) {
+  for (const api::EnvVar& variable : ExecutorOf(view.pod.spec())->env()) {
+    if (variable.name() == api::kEnvTargetUrl) return variable.value_from().secret_key_ref().name();
+  }
+  return "";
+}
+
 Refusal RefusalOf(const RunView& view) {
   if (!HasRequiredInstructions(view.instructions)) return Refusal::kIncomplete;
   if (view.world.now_ms >= view.instructions.dispatch_not_after_ms) return Refusal::kTooLate;
@@ -483,10 +519,12 @@ Refusal RefusalOf(const RunView& view) {
     return is_fresh ? Refusal::kNone : Refusal::kStalePlan;
   }
   if (FindsNoArtifact(view)) return Refusal::kNoArtifact;
+  const Content content = ContentOfRun(view);
+  if (content.is_unparsable) return Refusal::kUnparsable;
   const Database& database = DatabaseIn(view);
   if (SiblingPodRuns(view)) return Refusal::kLocked;
   if (IsDirty(database)) return Refusal::kDirty;
-  const std::string pending = PendingSequence(DatabaseAsSeenBy(view));
+  const std::string pending = PendingSequence(DatabaseAsSeenBy(view), content);
   if (pending.empty()) return Refusal::kNothingPending;
   return pending == view.instructions.expect_sequence ? Refusal::kNone : Refusal::kMoved;
 }
@@ -498,7 +536,8 @@ int32_t StatementsLeft(const RunView& view) {
   const Database& database = DatabaseIn(view);
   if (Is(view.instructions.operation, api::runner_operation::kApply)) {
     const PlannedStatements plan = PlanOfRun(view).value();
-    return plan.end - (waiting ? plan.first : view.run.statement);
+    const int32_t end = plan.fails_at >= 0 ? plan.fails_at : plan.end;
+    return end - (waiting ? plan.first : view.run.statement);
   }
   if (!waiting) return LeftInSequence(view, view.run.file, view.run.statement);
   return LeftInSequence(view, SequenceFiles(view.instructions, database).front(), 0);
@@ -545,6 +584,8 @@ void RunStatements(World& world, const std::string& pod_uid, int32_t statements)
   if (is_interleaved && operation != nullptr)
     operation->interleaved_without_lease |=
         operation->lease_removed || database.changed_without_lease;
+  if (operation != nullptr && statements > 0)
+    operation->sent_sql_elsewhere |= view.database != operation->planned_database;
   for (int32_t done = 0; done < statements; ++done) {
     if (migration) {
       RunMigrationStatement(database, *run, view.instructions, operation);

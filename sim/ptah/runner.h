@@ -54,6 +54,9 @@ int64_t KillTimeOf(const Instructions& instructions);
 
 // What an executor reports if its URL leads to no database.
 inline constexpr char kNoDatabaseMessage[] = "there is no database to open";
+// What it reports if it cannot parse its artifact, and if the database rejects a statement.
+inline constexpr char kUnparsableMessage[] = "the artifact cannot be parsed";
+inline constexpr char kRejectedStatementMessage[] = "the database has rejected a statement";
 
 // Returns the index in Truth::databases of the database that a client would connect to, or -1.
 // Matches by Secret, then by coordination digest, then falls back to the only database.
@@ -74,6 +77,11 @@ struct RunView {
 };
 // Returns the view of `run`. Aborts if `run.pod` is null.
 RunView ViewOf(const World& world, const PodRun& run);
+
+// Returns what the artifact that the run fetches holds.
+Content ContentOfRun(const RunView& view);
+// Returns the name of the Secret from which the executor takes its database's URL, or "".
+std::string SecretOfRun(const RunView& view);
 
 // Returns the number of statements that the child will still execute unless interrupted. 0 for
 // read-only and refused runs.

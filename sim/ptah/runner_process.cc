@@ -38,17 +38,42 @@ void NoteVerification(World& world, const std::string& verification,
   if (at == known.end() || *at != verification) known.insert(at, verification);
 }
 
-void NoteEnd(World& world, const PodRun& run, const Instructions& instructions,
-             const RunReport& report, ExitCause cause, Output output) {
+// Updates Truth::found_releases after a reading for `operation`.
+void NoteRelease(World& world, const OperationTruth& operation, const RunView& view) {
+  const Content content = ContentOfRun(view);
+  const FoundRelease read = {.resource_uid = operation.resource_uid,
+                             .release = content.release,
+                             .database = view.database,
+                             .secret = SecretOfRun(view)};
+  if (HasRelease(operation.family, *world.truth.databases[view.database], content)) {
+    if (!world.truth.found_releases->contains(read)) world.truth.found_releases.Edit().insert(read);
+    return;
+  }
+  // A later release includes the earlier ones.
+  const auto is_refuted = [&](const FoundRelease& found) {
+    const bool has_same_target = found.database == read.database || found.secret == read.secret;
+    return found.resource_uid == read.resource_uid && has_same_target &&
+           found.release.number >= read.release.number;
+  };
+  if (std::ranges::any_of(*world.truth.found_releases, is_refuted))
+    std::erase_if(world.truth.found_releases.Edit(), is_refuted);
+}
+
+void NoteEnd(World& world, const RunView& view, const RunReport& report, ExitCause cause,
+             Output output) {
+  const PodRun& run = view.run;
+  const Instructions& instructions = view.instructions;
   OperationTruth* operation = EditOperation(world, run.operation_id);
   if (operation == nullptr) return;
   if (instructions.mutating) operation->finished_ok = report.did_all;
-  // A manager cannot foresee these refusals.
+  // A manager cannot foresee these failures.
   const std::string& error = report.frame.error().code();
   const bool clock_is_behind =
       !world.processes.empty() && world.processes.front().wall_offset_ms < 0;
-  operation->disturbed |=
-      error == "StalePlan" || (error == "DispatchDeadlineExceeded" && clock_is_behind);
+  const bool is_rejected_schema = instructions.operation == api::runner_operation::kApply &&
+                                  error == api::error_code::kStatementFailed;
+  operation->disturbed |= is_rejected_schema || error == "StalePlan" ||
+                          (error == "DispatchDeadlineExceeded" && clock_is_behind);
   const bool read = output != Output::kNone && cause != ExitCause::kProtocolMismatch &&
                     cause != ExitCause::kOutage;
   if (instructions.operation == absl::string_view(api::runner_operation::kVerify) && read) {
@@ -57,11 +82,21 @@ void NoteEnd(World& world, const PodRun& run, const Instructions& instructions,
                                   instructions.policy_digest),
                      report.frame);
   }
-  const bool fetched = report.frame.error().code() != api::error_code::kArtifactNotFound;
-  if (instructions.reads && run.database >= 0 && read && fetched) {
-    operation->reading =
-        ReadingOf(*world.truth.databases[run.database], instructions.artifact_reference);
+  const bool has_artifact =
+      error != api::error_code::kArtifactNotFound && error != api::error_code::kInvalidArtifact;
+  if (instructions.reads && run.database >= 0 && read && has_artifact) {
+    operation->reading = ReadingOf(*world.truth.databases[run.database], ContentOfRun(view));
+    if (operation->open) NoteRelease(world, *operation, view);
   }
+}
+
+// Whether the run uses the Secret of its plan's reading, which now leads elsewhere because a user
+// has repointed it. For a misrouted run, that lasts only while it starts.
+bool HasRepointedSecret(const RunView& view, const OperationTruth& apply, bool is_misrouted) {
+  if (apply.planned_database < 0 || view.database == apply.planned_database) return false;
+  if (SecretOfRun(view) != apply.planned_secret) return false;
+  const Database& planned = *view.world.truth.databases[apply.planned_database];
+  return is_misrouted || planned.former_secret == apply.planned_secret;
 }
 
 class Runner final : public ContainerProcess {
@@ -99,6 +134,8 @@ class Runner final : public ContainerProcess {
     operation->executions = Increment(operation->executions);
     if (!instructions.mutating) return;
     if (operation->database < 0) operation->database = run.database;
+    operation->secret_repointed |=
+        HasRepointedSecret(ViewOf(world, run), *operation, /*is_misrouted=*/database.has_value());
     NoteIntent(world, pod, instructions, *operation);
   }
 
@@ -115,7 +152,7 @@ class Runner final : public ContainerProcess {
     if (output == Output::kLogAndMessage && report.summary.has_value()) {
       result.termination_message = SummaryText(report);
     }
-    NoteEnd(world, run, view.instructions, report, cause, output);
+    NoteEnd(world, view, report, cause, output);
     return result;
   }
 

@@ -22,33 +22,77 @@ TestJob Reader(const char* operation) { return {.operation = operation}; }
 
 // ---- Releases ----
 
+Content OfRelease(int32_t number) { return {.release = {.number = number}}; }
+
 TEST(ArtifactReleaseTest, ATagNamesItsReleaseAndVariant) {
   const std::string second = WithTag("host:5000/orders:v1", 2, kTagWithoutLast);
   EXPECT_EQ(second, "host:5000/orders:release2-v0");
-  EXPECT_EQ(ReleaseOf(second + "@sha256:0"), 2);
-  EXPECT_EQ(ArtifactOf(second), Artifact::kWithoutLast);
-  EXPECT_EQ(ReleaseOf("host:5000/orders:v1-rewritten"), 1);
+  EXPECT_EQ(ReleaseInTag(second + "@sha256:0").number, 2);
+  EXPECT_EQ(ReleaseInTag(second).variant, Variant::kWithoutLast);
+  EXPECT_EQ(ReleaseInTag("host:5000/orders:v1-rewritten").number, 1);
 }
 
 TEST(ArtifactReleaseTest, AReadingSeesOnlyTheFilesOfItsRelease) {
   Database database;
   database.files = {{.version = "1", .statements = 1, .committed = 1, .recorded = true}};
   AddRelease(Family::kMigration, database);
-  EXPECT_EQ(ReadHistory(database, "orders:v1").pending_size(), 0);
-  EXPECT_EQ(ReadHistory(database, "orders:release2-v1").pending_size(), 1);
+  EXPECT_EQ(ReadHistory(database, OfRelease(1)).pending_size(), 0);
+  EXPECT_EQ(ReadHistory(database, OfRelease(2)).pending_size(), 1);
 
   database.files[1].recorded = true;
-  EXPECT_TRUE(ReadingOf(database, "orders:v1").ahead);
-  EXPECT_FALSE(ReadingOf(database, "orders:release2-v1").ahead);
+  EXPECT_TRUE(ReadingOf(database, OfRelease(1)).ahead);
+  EXPECT_FALSE(ReadingOf(database, OfRelease(2)).ahead);
 }
 
-TEST(ArtifactReleaseTest, ASchemaMatchesOnlyItsOwnRelease) {
+TEST(ArtifactReleaseTest, ASchemaStopsAtItsFailingStatement) {
+  ActorWorld at;
+  at.UseSchema(3);
+  at.world.truth.registry.Edit().MoveTag(kTestReference, {.schema_fails_at = 1});
+  at.AddJob(SchemaApply());
+  at.Take(StepKind::kStartPod);
+  at.Take(RunStep::kFinish);
+
+  EXPECT_EQ(at.TheDatabase().in_force, 1);
+  EXPECT_EQ(at.Frame(SchemaApply())->error().code(), "StatementFailed");
+  EXPECT_FALSE(at.TheOperation().finished_ok);
+}
+
+TEST(ArtifactReleaseTest, AReadingCannotUseAnUnparsableArtifact) {
+  const TestJob history = Reader(api::runner_operation::kMigrationHistory);
+  ActorWorld at;
+  at.world.truth.registry.Edit().MoveTag(kTestReference, {.is_unparsable = true});
+  at.AddJob(history);
+  at.Take(StepKind::kStartPod);
+  at.Take(RunStep::kFinish);
+
+  EXPECT_EQ(at.Frame(history)->error().code(), "InvalidArtifact");
+  EXPECT_EQ(at.TheOperation().reading.has_value(), false);
+}
+
+TEST(ArtifactReleaseTest, ADefectIsInTheStatementsThatItsReleaseAdds) {
+  Database database;
+  database.statements = 2;
+  database.files = {{.version = "1", .statements = 2}, {.version = "2", .statements = 3}};
+  AddRelease(Family::kSchema, database);
+  AddRelease(Family::kMigration, database);
+  const Content first = WithDefect(OfRelease(1), Defect::kLastStatementFails, database);
+  EXPECT_EQ(first.schema_fails_at, 1);
+  EXPECT_EQ(first.FailsAt("2"), 2);
+  const Content second = WithDefect(OfRelease(2), Defect::kFirstStatementFails, database);
+  EXPECT_EQ(second.schema_fails_at, 2);
+  EXPECT_EQ(second.FailsAt("2"), -1);
+  EXPECT_EQ(second.FailsAt("3"), 0);
+}
+
+TEST(ArtifactReleaseTest, ASchemaMatchesAReleaseOnceItHasItsStatements) {
   Database database;
   database.statements = 2;
   AddRelease(Family::kSchema, database);
+  database.in_force = 2;
+  EXPECT_TRUE(ReadingOf(database, OfRelease(1)).declared);
+  EXPECT_FALSE(ReadingOf(database, OfRelease(2)).declared);
   database.in_force = 3;
-  EXPECT_FALSE(ReadingOf(database, "orders:v1").declared);
-  EXPECT_TRUE(ReadingOf(database, "orders:release2-v1").declared);
+  EXPECT_TRUE(ReadingOf(database, OfRelease(2)).declared);
 }
 
 TEST(ArtifactReleaseTest, AStartedSchemaApplyKeepsItsPlan) {
@@ -380,7 +424,8 @@ TEST(MigrationRunTest, HistoryIsComparedWithTheInstalledArtifact) {
   at.UseMigration({{.statements = 1}, {.statements = 1}});
   for (Database::File& file : at.world.truth.databases[0].Edit().files) file.recorded = true;
   const auto read = [&](absl::string_view tag) {
-    return ReadHistory(at.TheDatabase(), absl::StrCat("host:5000/orders:", tag, "@sha256:0"));
+    return ReadHistory(at.TheDatabase(),
+                       Registry().ContentOf(absl::StrCat("host:5000/orders:", tag)));
   };
   EXPECT_EQ(read(kTagFirst).artifact_version(), 2);
   EXPECT_EQ(read(kTagFirst).modified_versions_size(), 0);

@@ -26,6 +26,7 @@ constexpr ActInfo kActInfo[] = {
     {Act::kDeletePlan, "delete-plan", ActGroup::kDecision},
     {Act::kDeleteHeldPlan, "delete-held-plan", ActGroup::kDecision},
     {Act::kRepair, "repair", ActGroup::kDecision},
+    {Act::kUndo, "undo", ActGroup::kDecision},
     {Act::kAcknowledge, "acknowledge", ActGroup::kDecision},
     {Act::kSettleProof, "settle-proof", ActGroup::kDecision},
     {Act::kSettleOtherProof, "settle-other-proof", ActGroup::kDecision},
@@ -39,6 +40,11 @@ constexpr ActInfo kActInfo[] = {
     {Act::kEditAsAnother, "edit-as-another", ActGroup::kEdit},
     {Act::kEditReference, "edit-reference", ActGroup::kEdit},
     {Act::kShipRelease, "ship-release", ActGroup::kEdit},
+    {Act::kPushRelease, "push-release", ActGroup::kEdit},
+    {Act::kPushTag, "push-tag", ActGroup::kEdit},
+    {Act::kShipCorrection, "ship-correction", ActGroup::kEdit},
+    {Act::kRevertRelease, "revert-release", ActGroup::kEdit},
+    {Act::kPushTagAndPrune, "push-tag-and-prune", ActGroup::kEdit},
     {Act::kForgeAuthor, "forge-author", ActGroup::kEdit},
     {Act::kDelete, "delete", ActGroup::kEdit},
     {Act::kDeleteForeground, "delete-foreground", ActGroup::kEdit},
@@ -75,7 +81,6 @@ constexpr ActInfo kActInfo[] = {
     {Act::kEditUrl, "edit-url", ActGroup::kEdit},
     {Act::kEditKey, "edit-key", ActGroup::kEdit},
     {Act::kRepoint, "repoint", ActGroup::kEdit},
-    {Act::kPushTag, "push-tag", ActGroup::kEdit},
     {Act::kPermit, "permit", ActGroup::kEdit},
     {Act::kSign, "sign", ActGroup::kEdit},
     {Act::kWithdrawSignature, "withdraw-signature", ActGroup::kEdit},
@@ -135,6 +140,11 @@ absl::string_view ActName(Act act) { return kActInfo[static_cast<size_t>(act)].n
 bool TargetsResource(Act act) {
   return GroupOf(act) == ActGroup::kEdit && act != Act::kDeleteJob && act != Act::kDeleteLease &&
          act != Act::kBlankLease && act != Act::kEmptyLease && act != Act::kForceDeletePod;
+}
+
+bool BuildsArtifact(Act act) {
+  return act == Act::kShipRelease || act == Act::kPushRelease || act == Act::kPushTag ||
+         act == Act::kShipCorrection || act == Act::kPushTagAndPrune;
 }
 
 std::string AlterActName(api::Kind kind) {

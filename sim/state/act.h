@@ -41,6 +41,8 @@ enum class Act : uint8_t {
   kDeleteHeldPlan,
   // Completes a partly applied migration by hand and records all its files as applied.
   kRepair,
+  // Undoes the statements of a partly applied migration file by hand, and removes its dirty row.
+  kUndo,
   // Creates an acknowledgment for a migration's unresolved run.
   kAcknowledge,
   // Annotates a schema to end its pending proof. Counts as a fault unless the schema is Blocked.
@@ -69,8 +71,19 @@ enum class Act : uint8_t {
   // Changes the artifact reference to another artifact with the same content.
   kEditReference,
   // Pushes the next release of the artifact under a new tag, and points the spec at that tag. The
-  // release has one more migration file or schema statement. The registry keeps earlier releases.
+  // release has one more migration file or schema statement, and keeps any earlier defect.
   kShipRelease,
+  // Pushes the next release under the same tag, as with a tag such as `latest`.
+  kPushRelease,
+  // Builds the release again and pushes it under the same tag. That corrects a bad release. This
+  // and the next two actions are free while an idle resource shows that its release has failed.
+  kPushTag,
+  // Pushes the correction of a bad release under a new tag, and points the spec at that tag.
+  kShipCorrection,
+  // Points the spec from a bad release back at the previous one.
+  kRevertRelease,
+  // Like push-tag, and also deletes the artifacts that have lost the tag.
+  kPushTagAndPrune,
   // Overwrites the spec-author annotation. Admission must revert the change.
   kForgeAuthor,
   // Deletes the resource, and its dependents afterwards. This is kubectl's default.
@@ -147,9 +160,6 @@ enum class Act : uint8_t {
   kEditKey,
   // Changes the URL in the Secret to the second database, or back to the first.
   kRepoint,
-  // Pushes a rebuilt artifact with the same files under the same tag. The registry drops the old
-  // digest.
-  kPushTag,
   // Relaxes a policy that blocks the resource: Never becomes Always, destructive plans are allowed
   // and no table is protected.
   kPermit,
@@ -272,6 +282,9 @@ absl::string_view ActName(Act act);
 // Returns true if the action targets a PtahSchema or PtahMigration, so that a scenario can restrict
 // it to one resource.
 bool TargetsResource(Act act);
+
+// Returns true if the action builds an artifact, which gets the registry's next defect.
+bool BuildsArtifact(Act act);
 
 // Identifies one entry of an ActBudget: an action and its scope.
 struct ActKey {

@@ -22,6 +22,7 @@ enum class Assumption : uint8_t {
   kJobRunsOnce,
   kJobIsStoredOnce,
   kOneRealmPerDatabase,
+  kSecretIsNotRepointed,
   kClocksAgree,
   kRejectionsEnd,
   kCrdsKeepTheRecords,

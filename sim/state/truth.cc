@@ -87,6 +87,33 @@ void BindPlanAndApproval(const StoredObject& object, const api::ActiveOperation&
   }
 }
 
+// Returns the identity digest of the database that the plan with this UID is for, or null.
+const std::string* TargetOfPlan(const World& world, const std::string& plan_uid) {
+  for (const Entry& entry : world.objects) {
+    const StoredObject& plan = *entry.object;
+    if (api::MetaOf(*plan.message).uid() != plan_uid) continue;
+    if (plan.key.kind == api::Kind::kPtahSchemaPlan)
+      return &plan.As<api::PtahSchemaPlan>().spec().target_identity_digest();
+    if (plan.key.kind == api::Kind::kPtahMigrationPlan)
+      return &plan.As<api::PtahMigrationPlan>().spec().target_identity_digest();
+  }
+  return nullptr;
+}
+
+void BindPlannedDatabase(const World& world, const api::ActiveOperation& claim,
+                         OperationTruth& apply) {
+  // A paused pass can claim a plan that a user has just deleted.
+  const std::string* of_plan = TargetOfPlan(world, apply.plan_uid);
+  const std::string& identity = of_plan != nullptr ? *of_plan : claim.target_identity_digest();
+  for (size_t at = 0; at < world.truth.databases.size(); ++at) {
+    if (world.truth.databases[at]->identity_digest == identity)
+      apply.planned_database = static_cast<int32_t>(at);
+  }
+  for (const PlannedSpec& planned : world.truth.planned) {
+    if (planned.plan_uid == apply.plan_uid) apply.planned_secret = planned.secret;
+  }
+}
+
 OperationTruth NewOperation(const StoredObject& object, const std::string& id) {
   OperationTruth operation;
   operation.id = id;
@@ -118,6 +145,7 @@ void LearnClaim(World& world, const StoredObject& object, const api::ActiveOpera
   operation.grace_ms = claim.termination_grace_period_seconds() * 1000;
   if (operation.mutating) {
     BindPlanAndApproval(object, claim, &operation);
+    BindPlannedDatabase(world, claim, operation);
     world.truth.apply_claims = std::min(world.truth.apply_claims + 1, world.truth.apply_claims_max);
   }
   world.truth.operations.Edit(claim.id()) = std::move(operation);
@@ -256,12 +284,36 @@ void ObservePlanned(World& world, Handle before, Handle after) {
   const bool schema = after->key.kind == api::Kind::kPtahSchema;
   PlannedSpec now{uid, is,
                   schema ? DesiredSpecOf(after->As<api::PtahSchema>().spec())
-                         : DesiredSpecOf(after->As<api::PtahMigration>().spec())};
+                         : DesiredSpecOf(after->As<api::PtahMigration>().spec()),
+                  WantedBy(*after).secret};
   if (known) {
     *at = std::move(now);
   } else {
     planned.insert(at, std::move(now));
   }
+}
+
+int64_t ObservedGenerationIn(const StoredObject& resource) {
+  return resource.key.kind == api::Kind::kPtahSchema
+             ? resource.As<api::PtahSchema>().status().observed_generation()
+             : resource.As<api::PtahMigration>().status().observed_generation();
+}
+
+// Maintains Truth::observed_specs, and forgets the readings of a resource that is gone.
+void ObserveWanted(World& world, const StoredObject& before, Handle after) {
+  const api::ObjectMeta& meta = api::MetaOf(*before.message);
+  const auto is_its_own = [&](const auto& record) { return record.resource_uid == meta.uid(); };
+  std::vector<ObservedSpec>& observed = world.truth.observed_specs;
+  if (after == nullptr) std::erase_if(world.truth.found_releases.Edit(), is_its_own);
+  if (after == nullptr || ObservedGenerationIn(before) != ObservedGenerationIn(*after)) {
+    std::erase_if(observed, is_its_own);
+    return;
+  }
+  const bool is_edited = meta.generation() != api::MetaOf(*after->message).generation();
+  if (!is_edited || std::ranges::any_of(observed, is_its_own)) return;
+  if (WantedBy(before) == WantedBy(*after)) return;
+  observed.push_back({meta.uid(), WantedBy(before)});
+  std::ranges::sort(observed, {}, &ObservedSpec::resource_uid);
 }
 
 const std::string& CopyOf(Handle object) {
@@ -302,6 +354,7 @@ void ObserveRepairs(World& world, const StoredObject& before, const StoredObject
 
 void ObserveResource(World& world, Handle before, Handle after) {
   ObservePlanned(world, before, after);
+  if (before != nullptr) ObserveWanted(world, *before, after);
   const Accounts was = AccountsOf(before);
   const Accounts is = AccountsOf(after);
   if (is.claim != nullptr) {
@@ -478,6 +531,26 @@ std::string RealmOf(absl::string_view namespace_, const api::TargetSpec& target)
 bool DeliversEvents(const World& world, const std::string& namespace_) {
   return world.truth.assumptions.Has(Assumption::kWarningsAreDelivered) &&
          !Contains(world.truth.deleted_namespaces, namespace_);
+}
+
+Wanted WantedBy(const StoredObject& resource) {
+  if (resource.key.kind == api::Kind::kPtahSchema) {
+    const api::PtahSchemaSpec& spec = resource.As<api::PtahSchema>().spec();
+    return {spec.desired().oci_ref(), spec.target().url_from().name()};
+  }
+  const api::PtahMigrationSpec& spec = resource.As<api::PtahMigration>().spec();
+  return {spec.artifact().oci_ref(), spec.target().url_from().name()};
+}
+
+Content WantedContent(const World& world, const StoredObject& resource) {
+  return world.truth.registry->ContentOf(WantedBy(resource).reference);
+}
+
+Wanted WantedByObservedSpec(const World& world, const StoredObject& resource) {
+  for (const ObservedSpec& observed : world.truth.observed_specs) {
+    if (observed.resource_uid == api::MetaOf(*resource.message).uid()) return observed.wanted;
+  }
+  return WantedBy(resource);
 }
 
 void SetFinalizerRemoved(World& world, const std::string& resource_uid, bool is_removed) {

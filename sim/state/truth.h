@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@
 #include "lifecycle/api/kind.h"
 #include "sim/apiserver/interner.h"
 #include "sim/state/assumption.h"
+#include "sim/state/registry.h"
 #include "sim/values/cow.h"
 #include "sim/values/cow_map.h"
 
@@ -86,6 +88,10 @@ struct OperationTruth {
   std::string realm;
   std::string plan_uid;
   std::string approval_uid;  // Empty when none was required.
+  // Mutating only: the index of the database that its plan is for, or -1, and the Secret through
+  // which that database was read.
+  int32_t planned_database = -1;
+  std::string planned_secret;
   int64_t dispatch_not_after_ms = 0;
   int64_t execution_not_after_ms = 0;
   int64_t grace_ms = 0;
@@ -105,11 +111,12 @@ struct OperationTruth {
   // The manager process that knows that the Job was never created: its create was rejected, and
   // none of its later writes to the claim had an unknown outcome. Empty if there is none.
   std::string refused_to;
-  bool realm_moved = false;        // It lost the Lease after sending a Job create.
-  int32_t database = -1;           // Index of the first executor's database, or -1.
-  std::vector<FileEffect> effect;  // Mutating only: one entry per file to apply.
-  bool finished_ok = false;        // Mutating only: the executor completed all its work.
-  // A fault affected its Job, Pod or log, or its executor refused it for a cause that no manager
+  bool realm_moved = false;         // It lost the Lease after sending a Job create.
+  int32_t database = -1;            // Index of the first executor's database, or -1.
+  std::vector<FileEffect> effect;   // Mutating only: one entry per file to apply.
+  bool finished_ok = false;         // Mutating only: the executor completed all its work.
+  bool sent_sql_elsewhere = false;  // To another database than `planned_database`.
+  // A fault affected its Job, Pod or log, or a schema's executor failed for a cause that no manager
   // can foresee. Either can justify an unknown outcome (fault-free-outcome-is-known).
   bool disturbed = false;
   std::optional<Reading> reading;  // Read-only: the latest observation.
@@ -129,6 +136,8 @@ struct OperationTruth {
   bool lease_removed = false;
   // Another operation wrote while it ran, and one of the two has `lease_removed`.
   bool interleaved_without_lease = false;
+  // When its executor started, `planned_secret` led to another database.
+  bool secret_repointed = false;
 
   friend bool operator==(const OperationTruth&, const OperationTruth&) = default;
 };
@@ -145,6 +154,7 @@ struct Database {
   std::string identity_digest;  // The identity that a connected runner reports.
   // The Secret that holds its URL. If empty, Pods find the database by coordination digest.
   std::string secret;
+  std::string former_secret;  // The Secret that held its URL until a user repointed that.
   // Schema: the number of statements in the declared schema, and how many of them are applied.
   int32_t statements = 0;
   int32_t in_force = 0;
@@ -153,7 +163,6 @@ struct Database {
     std::string version;
     int32_t statements = 0;
     bool transactional = true;
-    int32_t fails_at = -1;  // Index of a statement that fails, or -1.
     int32_t committed = 0;
     bool recorded = false;
     bool dirty = false;
@@ -180,7 +189,31 @@ struct PlannedSpec {
   std::string resource_uid;
   std::string plan_uid;
   base::Hash128 desired_spec;  // See DesiredSpecOf().
+  std::string secret;          // It has the database's URL.
   friend bool operator==(const PlannedSpec&, const PlannedSpec&) = default;
+};
+
+// The artifact and the database that a spec asks for.
+struct Wanted {
+  std::string reference;
+  std::string secret;
+  friend bool operator==(const Wanted&, const Wanted&) = default;
+};
+
+// What the spec of status.observedGeneration asked for, if a user has changed that since.
+struct ObservedSpec {
+  std::string resource_uid;
+  Wanted wanted;
+};
+
+// A reading for a resource has found all of a release in a database, and no later one has missed a
+// part of it.
+struct FoundRelease {
+  std::string resource_uid;
+  Release release;
+  int32_t database = -1;  // An index in Truth::databases.
+  std::string secret;     // It led the reading to the database.
+  friend auto operator<=>(const FoundRelease&, const FoundRelease&) = default;
 };
 
 // The default user, who also created every resource.
@@ -227,10 +260,10 @@ struct Truth {
   // "RESOURCE_UID ARTIFACT_DIGEST POLICY_DIGEST" for each artifact of a resource and each policy
   // under which that artifact passed its latest verification, sorted.
   std::vector<std::string> verified_under;
-  std::vector<PlannedSpec> planned;  // Ordered by resource UID.
-  // The number of times that the artifact tags were overwritten. The registry retains only the
-  // latest push.
-  int32_t pushes = 0;
+  std::vector<PlannedSpec> planned;          // Ordered by resource UID.
+  std::vector<ObservedSpec> observed_specs;  // Ordered by resource UID.
+  Cow<std::set<FoundRelease>> found_releases;
+  Cow<Registry> registry;
   // Spec authors, sorted. Fields not covered here were written by kPersonUser.
   std::vector<PartAuthor> authors;
   // A user tried to write a manager-owned status, or succeeded (only-manager-writes-status).
@@ -248,6 +281,13 @@ struct Truth {
 // Whether an Event that is sent now in this namespace reaches its users. The API server stores none
 // in a terminating namespace.
 bool DeliversEvents(const World& world, const std::string& namespace_);
+
+// Return what a PtahSchema or PtahMigration asks for now, and what it asked for in the generation
+// that its status has observed.
+Wanted WantedBy(const StoredObject& resource);
+Wanted WantedByObservedSpec(const World& world, const StoredObject& resource);
+// Returns the content that the tag in the resource's spec has now.
+Content WantedContent(const World& world, const StoredObject& resource);
 
 // Sets OperationTruth::finalizer_removed for the operations of the resource with this UID.
 void SetFinalizerRemoved(World& world, const std::string& resource_uid, bool is_removed);
@@ -269,6 +309,7 @@ void ForgetRefusals(World& world, const std::string& process,
 // - Deleting a Lease, or changing its holder or epoch, sets the holder's `realm_moved`.
 // - Acquiring a Lease clears the holder's `lease_removed`.
 // - A new plan in a status is recorded with the current spec.
+// - An edit of the artifact or the Secret is remembered until the status has observed it.
 // - An account is settled when the status has neither a claim nor a record for it.
 void ObserveStore(World& world, Handle before, Handle after);
 

@@ -41,12 +41,13 @@ void AbsorbReading(const std::optional<Reading>& reading, base::Hasher& hasher) 
 // Omits times and Job names, which AbsorbOperations hashes because they cannot be cached.
 base::Hash128 OperationDigest(const std::string&, const OperationTruth& operation) {
   const auto& [id, family, resource, resource_uid, type, mutating, nonce, holder,
-               coordination_digest, realm, plan_uid, approval_uid, dispatch_not_after_ms,
-               execution_not_after_ms, grace_ms, created, creates_in_flight, job_names, repeated,
-               job_uids, job_orders, read_back, executions, marked, marked_at_ms, refused_to,
-               realm_moved, database, effect, finished_ok, disturbed, reading, open, rewritten,
-               status_erased, resource_replaced, finalizer_removed, completed_by_upgrade,
-               got_second_pod, lease_removed, interleaved_without_lease] = operation;
+               coordination_digest, realm, plan_uid, approval_uid, planned_database, planned_secret,
+               dispatch_not_after_ms, execution_not_after_ms, grace_ms, created, creates_in_flight,
+               job_names, repeated, job_uids, job_orders, read_back, executions, marked,
+               marked_at_ms, refused_to, realm_moved, database, effect, finished_ok,
+               sent_sql_elsewhere, disturbed, reading, open, rewritten, status_erased,
+               resource_replaced, finalizer_removed, completed_by_upgrade, got_second_pod,
+               lease_removed, interleaved_without_lease, secret_repointed] = operation;
   base::Hasher hasher;
   hasher.Text(id).Int(static_cast<uint64_t>(family));
   hasher.Int(static_cast<uint64_t>(resource.kind)).Text(resource.namespace_).Text(resource.name);
@@ -69,6 +70,8 @@ base::Hash128 OperationDigest(const std::string&, const OperationTruth& operatio
   hasher.Bool(open).Bool(rewritten).Bool(lease_removed).Bool(interleaved_without_lease);
   hasher.Bool(status_erased).Bool(resource_replaced).Bool(finalizer_removed);
   hasher.Bool(completed_by_upgrade).Bool(got_second_pod);
+  hasher.Int(base::Bits(planned_database)).Text(planned_secret);
+  hasher.Bool(sent_sql_elsewhere).Bool(secret_repointed);
   return hasher.Finish();
 }
 
@@ -81,27 +84,32 @@ base::Hash128 ApprovalDigest(const std::string& uid, const ApprovalTruth& approv
 }
 
 base::Hash128 DatabaseDigest(const Database& database) {
-  const auto& [coordination_digest, identity_digest, secret, statements, in_force, files,
-               schema_release, migration_release, last_changed_by, changed_by_hand,
+  const auto& [coordination_digest, identity_digest, secret, former_secret, statements, in_force,
+               files, schema_release, migration_release, last_changed_by, changed_by_hand,
                changed_without_lease, repeats] = database;
   // Within a scenario, these follow from the number of statements and files.
   static_cast<void>(schema_release);
   static_cast<void>(migration_release);
   base::Hasher hasher;
-  hasher.Text(coordination_digest).Text(identity_digest).Text(secret);
+  hasher.Text(coordination_digest).Text(identity_digest).Text(secret).Text(former_secret);
   hasher.Int(base::Bits(statements))
       .Int(base::Bits(in_force))
       .Text(last_changed_by)
       .Int(files.size());
   hasher.Bool(changed_by_hand).Bool(changed_without_lease).Int(base::Bits(repeats));
   for (const Database::File& file : files) {
-    const auto& [version, file_statements, transactional, fails_at, committed, recorded, dirty] =
-        file;
-    hasher.Text(version)
-        .Int(base::Bits(file_statements))
-        .Bool(transactional)
-        .Int(base::Bits(fails_at));
+    const auto& [version, file_statements, transactional, committed, recorded, dirty] = file;
+    hasher.Text(version).Int(base::Bits(file_statements)).Bool(transactional);
     hasher.Int(base::Bits(committed)).Bool(recorded).Bool(dirty);
+  }
+  return hasher.Finish();
+}
+
+base::Hash128 FoundReleasesDigest(const std::set<FoundRelease>& all) {
+  base::Hasher hasher;
+  for (const auto& [resource_uid, release, database, secret] : all) {
+    hasher.Text(resource_uid).Int(base::Bits(database)).Text(secret);
+    hasher.Int(base::Bits(release.number)).Int(static_cast<uint64_t>(release.variant));
   }
   return hasher.Finish();
 }
@@ -197,9 +205,9 @@ void AbsorbRivals(const World& world, base::Hasher& hasher) {
 
 base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   const auto& [operations, approvals, rejections, databases, second_pods, kills_at_deadline,
-               assumptions, verified_under, planned, pushes, authors, status_tampering_tried,
-               status_tampered, tampered_copies, deleted_namespaces, apply_claims, apply_claims_max,
-               replanning] = world.truth;
+               assumptions, verified_under, planned, observed_specs, found_releases, registry,
+               authors, status_tampering_tried, status_tampered, tampered_copies,
+               deleted_namespaces, apply_claims, apply_claims_max, replanning] = world.truth;
   // Constant within a scenario.
   static_cast<void>(second_pods);
   static_cast<void>(kills_at_deadline);
@@ -225,10 +233,14 @@ base::Hash128 TruthDigest(const World& world, const DigestOptions& options) {
   hasher.Int(verified_under.size());
   for (const std::string& policy : verified_under) hasher.Text(policy);
   hasher.Int(planned.size());
-  for (const auto& [resource_uid, plan_uid, desired_spec] : planned) {
-    hasher.Text(resource_uid).Text(plan_uid).Hash(desired_spec);
+  for (const auto& [resource_uid, plan_uid, desired_spec, secret] : planned) {
+    hasher.Text(resource_uid).Text(plan_uid).Hash(desired_spec).Text(secret);
   }
-  hasher.Int(base::Bits(pushes));
+  hasher.Int(observed_specs.size());
+  for (const auto& [resource_uid, wanted] : observed_specs)
+    hasher.Text(resource_uid).Text(wanted.reference).Text(wanted.secret);
+  hasher.Hash(found_releases.Digest(FoundReleasesDigest));
+  hasher.Hash(registry.Digest([](const Registry& one) { return one.Digest(); }));
   hasher.Int(authors.size());
   for (const auto& [resource_uid, part, user] : authors) {
     hasher.Text(resource_uid).Text(part).Text(user);

@@ -431,7 +431,8 @@ TEST_F(TruthTest, RecordsTheSpecWhenAPlanIsFirstReferenced) {
   migration_.mutable_status()->mutable_plan()->set_uid("first");
   Save();
   const base::Hash128 desired_spec = DesiredSpecOf(migration_.spec());
-  const std::vector<PlannedSpec> planned = {{migration_.metadata().uid(), "first", desired_spec}};
+  const std::vector<PlannedSpec> planned = {
+      {migration_.metadata().uid(), "first", desired_spec, ""}};
   EXPECT_EQ(store_.world.truth.planned, planned);
   migration_.mutable_spec()->mutable_policy()->set_lock_timeout_seconds(7);
   migration_ = store_.Patch(migration_);

@@ -38,13 +38,15 @@ bool Mutates(const TestJob& job) {
          job.operation == api::runner_operation::kMigrationApply;
 }
 
-void Instruct(const TestJob& job, const Database& database, int64_t now_ms,
-              api::Container* executor) {
+void Instruct(const TestJob& job, const World& world, api::Container* executor) {
+  const Database& database = *world.truth.databases.front();
+  const Content content = world.truth.registry->ContentOf(kTestReference);
+  const int64_t now_ms = world.now_ms;
   AddEnv(executor, api::kEnvOperation, job.operation);
   AddEnv(executor, api::kEnvOperationId, job.operation_id);
   AddEnv(executor, api::kEnvProtocolVersion, "1");
   AddEnv(executor, api::kEnvEngine, "postgresql");
-  AddEnv(executor, api::kEnvArtifactReference, "registry/app:v1");
+  AddEnv(executor, api::kEnvArtifactReference, kTestReference);
   AddEnv(executor, api::kEnvCoordinationDigest, database.coordination_digest);
   if (!Mutates(job)) return;
   AddInstant(executor, api::kEnvDispatchNotAfter, now_ms + job.window_ms);
@@ -53,11 +55,12 @@ void Instruct(const TestJob& job, const Database& database, int64_t now_ms,
          job.grace_seconds == 0 ? "" : absl::StrCat(job.grace_seconds));
   if (job.operation == api::runner_operation::kMigrationApply) {
     AddEnv(executor, api::kEnvExpectSequence,
-           job.sequence.empty() ? PendingSequence(database) : job.sequence);
+           job.sequence.empty() ? PendingSequence(database, content) : job.sequence);
   } else {
     AddEnv(executor, api::kEnvPlanContentDigest,
-           job.plan_digest.empty() ? PlanToDeclared(database, "postgres").content_digest
-                                   : job.plan_digest);
+           job.plan_digest.empty()
+               ? PlanToDeclared(database, "postgres", content.schema_fails_at).content_digest
+               : job.plan_digest);
   }
 }
 
@@ -101,14 +104,17 @@ void ActorWorld::UseSchema(int32_t statements, int32_t in_force) {
 
 void ActorWorld::UseMigration(const std::vector<TestFile>& files) {
   Database database = EmptyDatabase();
+  Content content;
   for (const TestFile& file : files) {
     Database::File made;
     made.version = absl::StrCat(database.files.size() + 1);
     made.statements = file.statements;
     made.transactional = file.transactional;
-    made.fails_at = file.fails_at;
+    if (file.fails_at >= 0) content.files_fail_at[made.version] = file.fails_at;
     database.files.push_back(std::move(made));
   }
+  world.truth.registry = {};
+  world.truth.registry.Edit().AddTag(kTestReference, std::move(content));
   world.truth.databases = {Cow<Database>(std::move(database))};
 }
 
@@ -142,7 +148,7 @@ void ActorWorld::AddJob(const TestJob& job) {
   api::Container* executor = pod->add_containers();
   executor->set_name(api::kExecutorContainer);
   executor->set_image("executor");
-  Instruct(job, TheDatabase(), world.now_ms, executor);
+  Instruct(job, world, executor);
   Mount(job.mounts, pod);
   Add(std::move(stored));
 }

@@ -20,6 +20,9 @@
 
 namespace sim {
 
+// The artifact of every TestJob.
+inline constexpr char kTestReference[] = "registry/app:v1";
+
 inline constexpr int64_t kTestStartMs = 1'000'000;
 
 // The settings of a test Job. The defaults describe a migration Apply.

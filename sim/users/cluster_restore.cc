@@ -17,26 +17,29 @@ namespace api = lifecycle::api;
 namespace {
 
 // Makes the next commit of an Apply of a resource of `kind`. Returns false if there is none.
-bool CommitNext(api::Kind kind, Database& database) {
+bool CommitNext(api::Kind kind, const Content& content, Database& database) {
+  if (content.is_unparsable) return false;
   if (kind == api::Kind::kPtahSchema) {
-    if (IsDeclared(database)) return false;
+    if (IsDeclared(database) || database.in_force == content.schema_fails_at) return false;
     ++database.in_force;
     return true;
   }
   const std::vector<int32_t> pending = PendingFiles(database);
   if (pending.empty()) return false;
   Database::File& file = database.files[pending.front()];
-  if (file.transactional ? file.fails_at >= 0 : file.fails_at == file.committed) return false;
+  const int32_t fails_at = content.FailsAt(file.version);
+  if (file.transactional ? fails_at >= 0 : fails_at == file.committed) return false;
   file.recorded = file.transactional || file.committed == file.statements;
   file.dirty = !file.recorded;
   file.committed = file.recorded ? file.statements : file.committed + 1;
   return true;
 }
 
-void RunLostApply(const Entry& resource, int32_t commits, Database& database) {
+void RunLostApply(const Entry& resource, int32_t commits, World& world) {
   const api::Kind kind = resource.object->key.kind;
-
-  for (int32_t done = 0; done < commits; ++done) CommitNext(kind, database);
+  const Content content = WantedContent(world, *resource.object);
+  Database& database = world.truth.databases.front().Edit();
+  for (int32_t done = 0; done < commits; ++done) CommitNext(kind, content, database);
   database.last_changed_by = "an Apply lost in a restore";
 }
 
@@ -51,7 +54,8 @@ void OfferClusterRestores(const KubeContext& context, const World& world,
     ForEachOfKind(world, kind, [&](const Entry& resource) {
       const api::Key& key = resource.object->key;
       Database ahead = database;
-      for (int32_t commits = 1; CommitNext(kind, ahead); ++commits) {
+      const Content content = WantedContent(world, *resource.object);
+      for (int32_t commits = 1; CommitNext(kind, content, ahead); ++commits) {
         OfferStep(steps, {.action = RestoreStep{commits}, .target = key, .cost = 1},
                   absl::StrCat("back up the cluster, apply ", api::ShortName(key), " up to commit ",
                                commits, ", restore the backup"));
@@ -76,8 +80,7 @@ void RestoreCluster(const KubeContext& context, World& world, const WorldStep& s
     RestartProcess(world, process);
     process.cache = nullptr;
   }
-  RunLostApply(*world.Find(step.target), step.As<RestoreStep>().commits,
-               world.truth.databases.front().Edit());
+  RunLostApply(*world.Find(step.target), step.As<RestoreStep>().commits, world);
   world.truth.apply_claims = std::max(world.truth.apply_claims, 1);
 }
 

@@ -21,8 +21,10 @@
 #include "lifecycle/api/schema.pb.h"
 #include "sim/kube/kubelet.h"
 #include "sim/ptah/database.h"
+#include "sim/ptah/runner.h"
 #include "sim/users/act_handler.h"
 #include "sim/users/administrator.h"
+#include "sim/users/artifacts.h"
 #include "sim/users/backup.h"
 
 namespace sim {
@@ -95,11 +97,9 @@ api::ArtifactSpec& MutableArtifact(api::PtahMigrationSpec& spec) {
   return *spec.mutable_artifact();
 }
 
-void EditReference(const ApiServer& server, World& world, const Entry& entry) {
-  EditSpec(server, world, entry, [](auto& spec) {
-    api::ArtifactSpec& artifact = MutableArtifact(spec);
-    artifact.set_oci_ref(absl::StrCat(artifact.oci_ref(), ".1"));
-  });
+void SetReference(const ActContext& at, const std::string& reference) {
+  EditSpec(at.server, at.world, at.entry,
+           [&](auto& spec) { MutableArtifact(spec).set_oci_ref(reference); });
 }
 
 // ---- Policy and realm ----
@@ -199,26 +199,26 @@ void SetBadExclude(const ApiServer& server, World& world, const Entry& entry, bo
 
 // ---- Artifact variants ----
 
-Artifact ArtifactInstalled(const Entry& entry) {
-  if (entry.object->key.kind != api::Kind::kPtahMigration) return Artifact::kFirst;
-  return ArtifactOf(entry.object->As<api::PtahMigration>().spec().artifact().oci_ref());
+Variant VariantInstalled(const Entry& entry) {
+  if (entry.object->key.kind != api::Kind::kPtahMigration) return Variant::kFirst;
+  return ReleaseInTag(entry.object->As<api::PtahMigration>().spec().artifact().oci_ref()).variant;
 }
 
-// Whether every database has applied the file that `artifact` omits or modifies.
-bool ArePast(Artifact artifact, const World& world) {
+// Whether every database has applied the file that `variant` omits or modifies.
+bool ArePast(Variant variant, const World& world) {
   return std::all_of(world.truth.databases.begin(), world.truth.databases.end(),
-                     [artifact](const Cow<Database>& database) {
+                     [variant](const Cow<Database>& database) {
                        const std::vector<Database::File>& files = database->files;
                        if (files.empty()) return false;
-                       return artifact == Artifact::kWithoutLast ? files.back().recorded
-                                                                 : files.front().recorded;
+                       return variant == Variant::kWithoutLast ? files.back().recorded
+                                                               : files.front().recorded;
                      });
 }
 
 void Install(const ApiServer& server, World& world, const Entry& entry, absl::string_view tag) {
   ChangeObject<api::PtahMigration>(server, world, entry, [tag](api::PtahMigration& migration) {
     std::string& reference = *migration.mutable_spec()->mutable_artifact()->mutable_oci_ref();
-    reference = WithTag(reference, ReleaseOf(reference), tag);
+    reference = WithTag(reference, ReleaseInTag(reference).number, tag);
   });
 }
 
@@ -229,18 +229,15 @@ bool MayShipRelease(const World& world, const Entry& entry) {
   const auto is_of_its_family = [&](const Entry& other) {
     return other.object->key.kind == entry.object->key.kind;
   };
-  return ArtifactInstalled(entry) == Artifact::kFirst &&
+  return VariantInstalled(entry) == Variant::kFirst &&
          absl::c_count_if(world.objects, is_of_its_family) == 1;
 }
 
-void ShipRelease(const ActContext& at) {
-  EditSpec(at.server, at.world, at.entry, [](auto& spec) {
-    std::string& reference = *MutableArtifact(spec).mutable_oci_ref();
-    reference = WithTag(reference, ReleaseOf(reference) + 1, kTagFirst);
-  });
-  const Family family =
-      at.step.target.kind == api::Kind::kPtahSchema ? Family::kSchema : Family::kMigration;
-  for (Cow<Database>& database : at.world.truth.databases) AddRelease(family, database.Edit());
+// Whether an idle resource tells its user that the artifact under its tag has failed.
+bool ShowsFailedRelease(const Entry& entry) {
+  const bool shows_error = StatusShowsError(*entry.object, kUnparsableMessage) ||
+                           StatusShowsError(*entry.object, kRejectedStatementMessage);
+  return shows_error && ClaimOf(entry).type().empty();
 }
 
 // ---- Blocking policies and drift ----
@@ -629,7 +626,10 @@ class EditOffers {
       Offer(Act::kEditSpec, key, 1);
       Offer(Act::kEditAsAnother, key, 1);
       Offer(Act::kEditReference, key, 1);
-      if (MayShipRelease(world_, entry)) Offer(Act::kShipRelease, key, 1);
+      if (MayShipRelease(world_, entry)) {
+        Offer(Act::kShipRelease, key, 1);
+        Offer(Act::kPushRelease, key, 1);
+      }
       if (OtherDatabase(world_) >= 0 && !IsPointedAway(parts)) Offer(Act::kEditUrl, key, 1);
       if (!parts.target.coordination_key().empty() && MayLeaveTheRealm(world_, key))
         Offer(Act::kEditKey, key, 1);
@@ -650,7 +650,8 @@ class EditOffers {
     } else if (!parts.policy.name().empty()) {
       Offer(Act::kRestorePolicy, key, 0);
     }
-    Offer(Act::kPushTag, key, 1);
+    OfferCorrections(entry, parts);
+    Offer(Act::kPushTagAndPrune, key, 1);
     Offer(Act::kSign, key, 0);
     if (world_.person.Left(Act::kSign) == 0) Offer(Act::kWithdrawSignature, key, 1);
     Offer(Act::kStopInjection, key, 0);
@@ -673,7 +674,7 @@ class EditOffers {
     Offer(Act::kMisspellEngine, key, 1);
     if (key.kind == api::Kind::kPtahMigration) OfferArtifacts(entry);
     if (HasBadExclude(entry) || parts.target.engine() == kBadEngine ||
-        ArtifactInstalled(entry) != Artifact::kFirst) {
+        VariantInstalled(entry) != Variant::kFirst) {
       Offer(Act::kCorrectSpec, key, 0);
     }
     if (CanBeRepointed(parts)) Offer(Act::kRepoint, key, IsPointedAway(parts) ? 0 : 1);
@@ -682,6 +683,20 @@ class EditOffers {
       if (existing == nullptr) Offer(Act::kOccupyProjection, key, 1);
       if (existing != nullptr && IsForeign(*existing)) Offer(Act::kFreeProjection, key, 0);
     }
+  }
+
+  // A correction that answers a failure is help. At any other time, it disturbs the resource.
+  void OfferCorrections(const Entry& entry, const EditedPlaces& parts) {
+    const api::Key& key = entry.object->key;
+    const auto is_left = [&](Act act) { return world_.person.Left(act, key) > 0; };
+    if (!is_left(Act::kPushTag) && !is_left(Act::kShipCorrection) && !is_left(Act::kRevertRelease))
+      return;
+    const bool is_bad = HasBadArtifact(world_, *entry.object);
+    const int32_t cost = is_bad && ShowsFailedRelease(entry) ? 0 : 1;
+    Offer(Act::kPushTag, key, cost);
+    if (!is_bad || parts.meta.deletion_timestamp_ms() != 0) return;
+    Offer(Act::kShipCorrection, key, cost);
+    if (!PreviousRelease(*entry.object).empty()) Offer(Act::kRevertRelease, key, cost);
   }
 
   // Removing an unreadable copy is a required manual repair, whichever action damaged it.
@@ -693,10 +708,10 @@ class EditOffers {
   }
 
   void OfferArtifacts(const Entry& entry) {
-    if (ArtifactInstalled(entry) != Artifact::kFirst) return;
+    if (VariantInstalled(entry) != Variant::kFirst) return;
     const api::Key& key = entry.object->key;
-    if (ArePast(Artifact::kWithoutLast, world_)) Offer(Act::kInstallOlder, key, 1);
-    if (ArePast(Artifact::kFirstRewritten, world_)) Offer(Act::kInstallRewritten, key, 1);
+    if (ArePast(Variant::kWithoutLast, world_)) Offer(Act::kInstallOlder, key, 1);
+    if (ArePast(Variant::kFirstRewritten, world_)) Offer(Act::kInstallRewritten, key, 1);
   }
 
   // A repoint exchanges the first two databases, so it does not concern the resources of a third.
@@ -770,9 +785,11 @@ void ChangeLease(const ApiServer& server, World& world, const Entry& entry, Chan
 
 void Repoint(World& world) {
   std::vector<Cow<Database>>& databases = world.truth.databases;
-  std::string first = databases[0]->secret;
-  databases[0].Edit().secret = databases[1]->secret;
-  databases[1].Edit().secret = std::move(first);
+  Database& first = databases[0].Edit();
+  Database& second = databases[1].Edit();
+  first.former_secret = first.secret;
+  second.former_secret = second.secret;
+  std::swap(first.secret, second.secret);
 }
 
 template <class Change>
@@ -796,7 +813,7 @@ void RaiseLockTimeout(const ActContext& at, const char* user) {
 
 void Correct(const ActContext& at) {
   if (HasBadExclude(at.entry)) return SetBadExclude(at.server, at.world, at.entry, false);
-  if (ArtifactInstalled(at.entry) != Artifact::kFirst) {
+  if (VariantInstalled(at.entry) != Variant::kFirst) {
     return Install(at.server, at.world, at.entry, kTagFirst);
   }
   EditTarget(at, [](api::TargetSpec& target) { target.set_engine(kGoodEngine); });
@@ -826,8 +843,28 @@ constexpr ActHandler kEdits[] = {
     {Act::kEditSpec, [](const ActContext& at) { RaiseLockTimeout(at, kPersonUser); }},
     {Act::kEditAsAnother, [](const ActContext& at) { RaiseLockTimeout(at, kOtherPersonUser); }},
     {Act::kEditReference,
-     [](const ActContext& at) { EditReference(at.server, at.world, at.entry); }},
-    {Act::kShipRelease, ShipRelease},
+     [](const ActContext& at) {
+       SetReference(at, PushCopyUnderNewTag(at.world, *at.entry.object));
+     }},
+    {Act::kShipRelease,
+     [](const ActContext& at) {
+       SetReference(at, PushNextReleaseUnderNewTag(at.world, *at.entry.object));
+     }},
+    {Act::kPushRelease,
+     [](const ActContext& at) { PushNextReleaseUnderSameTag(at.world, *at.entry.object); }},
+    {Act::kPushTag,
+     [](const ActContext& at) { PushCorrectionUnderSameTag(at.world, *at.entry.object); }},
+    {Act::kShipCorrection,
+     [](const ActContext& at) {
+       SetReference(at, PushCorrectionUnderNewTag(at.world, *at.entry.object));
+     }},
+    {Act::kRevertRelease,
+     [](const ActContext& at) { SetReference(at, PreviousRelease(*at.entry.object)); }},
+    {Act::kPushTagAndPrune,
+     [](const ActContext& at) {
+       PushCorrectionUnderSameTag(at.world, *at.entry.object);
+       at.world.truth.registry.Edit().Prune(WantedBy(*at.entry.object).reference);
+     }},
     {Act::kEditUrl,
      [](const ActContext& at) {
        const std::string& secret = at.world.truth.databases[OtherDatabase(at.world)]->secret;
@@ -933,7 +970,6 @@ constexpr ActHandler kEdits[] = {
     {Act::kRestoreWithoutStatus, RestoreResource},
     {Act::kDropStatus, RestoreResource},
     {Act::kRepoint, [](const ActContext& at) { Repoint(at.world); }},
-    {Act::kPushTag, [](const ActContext& at) { ++at.world.truth.pushes; }},
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "lifecycle/api/realm.pb.h"
 #include "lifecycle/api/schema.pb.h"
 #include "sim/ptah/database.h"
+#include "sim/ptah/runner.h"
 #include "sim/testing/actor_testing.h"
 #include "sim/users/administrator.h"
 
@@ -96,8 +97,36 @@ TEST(EditTest, ReferenceEditSelectsAnotherArtifact) {
   const api::PtahMigration before = at.Migration();
   at.Do(Act::kEditReference);
   EXPECT_EQ(at.Migration().metadata().generation(), before.metadata().generation() + 1);
-  EXPECT_NE(ArtifactDigestOf(at.Migration().spec().artifact().oci_ref(), 0),
-            ArtifactDigestOf(before.spec().artifact().oci_ref(), 0));
+  const Registry& registry = *at.world.truth.registry;
+  EXPECT_NE(registry.Resolve(at.Migration().spec().artifact().oci_ref()),
+            registry.Resolve(before.spec().artifact().oci_ref()));
+}
+
+TEST(EditTest, ACorrectionIsFreeOnlyWhileTheStatusShowsTheFailure) {
+  Edited at;
+  const std::string tag = at.Migration().spec().artifact().oci_ref();
+  at.world.truth.registry.Edit().MoveTag(tag, {.files_fail_at = {{"1", 0}}});
+  at.world.person.Edit(Act::kPushTag) = 2;
+  EXPECT_EQ(at.Find(Act::kPushTag)->cost, 1);
+
+  api::PtahMigrationStatus status;
+  status.add_conditions()->set_message(kRejectedStatementMessage);
+  at.SetStatus(status);
+  EXPECT_EQ(at.Find(Act::kPushTag)->cost, 0);
+  at.Take(Act::kPushTag);
+  EXPECT_EQ(at.world.truth.registry->ContentOf(tag).FailsAt("1"), -1);
+  EXPECT_EQ(at.Find(Act::kPushTag)->cost, 1) << "nothing is left to correct";
+}
+
+TEST(EditTest, ABadReleaseCanBeReverted) {
+  Edited at;
+  at.world.truth.registry.Edit().SetNextDefects({Defect::kUnparsable});
+  at.world.person.Edit(Act::kRevertRelease) = 1;
+  EXPECT_FALSE(at.Offers(Act::kRevertRelease));
+  at.Do(Act::kShipRelease);
+  EXPECT_EQ(at.Migration().spec().artifact().oci_ref(), "release2-v1");
+  at.Take(Act::kRevertRelease);
+  EXPECT_EQ(at.Migration().spec().artifact().oci_ref(), "v1");
 }
 
 TEST(EditTest, DeletionWaitsForTheFinalizer) {
@@ -549,15 +578,17 @@ TEST(EditTest, SwitchesArtifactsAfterApplyAndReverts) {
   EXPECT_EQ(at.Find(Act::kInstallRewritten)->cost, 1);
   EXPECT_FALSE(at.Offers(Act::kInstallOlder)) << "its last file is not applied";
   EXPECT_FALSE(at.Offers(Act::kCorrectSpec));
-  const auto installed = [&] { return ArtifactOf(at.Migration().spec().artifact().oci_ref()); };
+  const auto installed = [&] {
+    return ReleaseInTag(at.Migration().spec().artifact().oci_ref()).variant;
+  };
 
   at.Take(Act::kInstallRewritten);
-  EXPECT_EQ(installed(), Artifact::kFirstRewritten);
+  EXPECT_EQ(installed(), Variant::kFirstRewritten);
   at.Take(Act::kCorrectSpec);
-  EXPECT_EQ(installed(), Artifact::kFirst);
+  EXPECT_EQ(installed(), Variant::kFirst);
   at.world.truth.databases[0].Edit().files[1].recorded = true;
   at.Take(Act::kInstallOlder);
-  EXPECT_EQ(installed(), Artifact::kWithoutLast);
+  EXPECT_EQ(installed(), Variant::kWithoutLast);
 }
 
 TEST(EditTest, ASchemaThatDriftsLacksAStatementAgain) {

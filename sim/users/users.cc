@@ -278,6 +278,21 @@ void Repair(World& world, const api::PtahMigration& migration) {
   database.changed_by_hand = true;
 }
 
+bool CanBeUndone(const World& world, const Entry& entry) {
+  if (!IsRepairable(world, entry)) return false;
+  const int32_t index = DatabaseOfMigration(world, entry.object->As<api::PtahMigration>());
+  return IsDirty(*world.truth.databases[index]);
+}
+
+void Undo(World& world, const api::PtahMigration& migration) {
+  Database& database = world.truth.databases[DatabaseOfMigration(world, migration)].Edit();
+  for (Database::File& file : database.files) {
+    if (file.dirty) file.committed = 0;
+    file.dirty = false;
+  }
+  database.changed_by_hand = true;
+}
+
 // The plan and its chunks refer to each other by UID, so both sides need updating.
 void RepublishSchemaPlan(const ApiServer& server, World& world, const api::Key& key) {
   const auto before =
@@ -444,6 +459,7 @@ class DecisionOffers {
     }
     if (entry.object->key.kind == api::Kind::kPtahSchema) OfferSettlements(entry);
     if (Has(Act::kRepair) && IsRepairable(world_, entry)) Add(Act::kRepair, entry, 0);
+    if (Has(Act::kUndo) && CanBeUndone(world_, entry)) Add(Act::kUndo, entry, 0);
     if (Has(Act::kAcknowledge)) {
       OfferCreate(Act::kAcknowledge, entry, AcknowledgmentFor(world_, entry));
     }
@@ -567,6 +583,8 @@ constexpr ActHandler kDecisionHandlers[] = {
      }},
     {Act::kRepair,
      [](const ActContext& at) { Repair(at.world, at.entry.object->As<api::PtahMigration>()); }},
+    {Act::kUndo,
+     [](const ActContext& at) { Undo(at.world, at.entry.object->As<api::PtahMigration>()); }},
     {Act::kProtectTable, [](const ActContext& at) { ProtectTable(at.server, at.world, at.entry); }},
 };
 

@@ -11,7 +11,7 @@ from support import TREE
 VIOLATES = {
     "executor-stops-on-time": {"proof-waits-for-the-executor", "one-executor-per-realm"},
     "statement-ends-with-client": {"proof-waits-for-the-executor", "release-only-when-owed"},
-    "lost-commit-is-reported": {"every-verdict-is-sound"},
+    "lost-commit-is-reported": {"status-is-true"},
     "namespace-outlives-its-runs": {"operator-stops-no-executor"},
     "deletion-is-not-forced": {"operator-stops-no-executor", "no-run-is-forgotten"},
     "status-is-not-lost": {"no-run-is-forgotten"},
@@ -19,6 +19,7 @@ VIOLATES = {
     "job-runs-once": {"sql-runs-once"},
     "job-is-stored-once": {"nothing-is-left-in-silence"},
     "one-realm-per-database": {"one-executor-per-realm"},
+    "secret-is-not-repointed": {"sql-is-authorized"},
     "clocks-agree": {"proof-waits-for-the-executor"},
     "rejections-end": {"recovery-ends"},
     "crds-keep-the-records": {"claim-or-record"},
@@ -33,6 +34,7 @@ BROKEN_IN = {
     "lease-is-not-removed": "migration-lease-taken",
     "job-runs-once": "schema-second-pod",
     "job-is-stored-once": "schema-create-late",
+    "secret-is-not-repointed": "migration-approved-then-repointed",
     "rejections-end": "migration-forbidden",
 }
 

@@ -3,6 +3,7 @@
 One run of a sandbox (try/sandbox/sandbox.proto) executes acceptance_steps.py.
 """
 
+import datetime
 import json
 import os
 import re
@@ -52,7 +53,8 @@ def steps(sandbox, module_directory, tracer, ptah_manager, ptah_runner):
                 "apply": [example.CONFIG / "rbac", example.CONFIG / "webhook",
                           example.HERE / "namespace.yaml"],
                 "dependency": settings["dependency"],
-                "dependency_dump": settings["dependency-dump"], "pod_stub": settings["pod-stub"]},
+                "dependency_dump": settings["dependency-dump"],
+                "pod_stub": f"export PTAH_REGISTRY_DIR=$HOME/registry; {settings['pod-stub']}"},
         }}, "opened", writes)
         ended = ask(process, {"run": {"snapshot": opened["snapshot"], "command": command,
                                       "timeout_ms": 600_000}}, "ended", writes)
@@ -64,6 +66,10 @@ def steps(sandbox, module_directory, tracer, ptah_manager, ptah_runner):
 
 def statuses(steps, step):
     return [steps.seen[step][kind]["status"] for kind in FAMILIES]
+
+
+def is_ready(status):
+    return any(one["type"] == "Ready" and one["status"] == "True" for one in status["conditions"])
 
 
 def test_an_unreachable_database_is_reported_and_the_claim_is_retried(steps):
@@ -85,6 +91,52 @@ def test_each_approved_family_changes_the_database(steps):
     assert {one["phase"] for one in statuses(steps, "approved")} == {"InSync"}
     assert steps.seen["approved"]["columns"] == [
         "customers.id", "customers.name", "orders.id", "orders.total"]
+
+
+@pytest.mark.parametrize("kind, error", [
+    ("PtahMigration", "SQLSTATE 42P01"),  # undefined_table
+    ("PtahSchema", "SQLSTATE 42701")])  # duplicate_column
+def test_a_failing_release_shows_its_error_and_is_never_ready(steps, kind, error):
+    before, *history = steps.seen["statuses while failing"][kind]
+    assert (before["observedGeneration"], is_ready(before)) == (1, True)
+    assert {is_ready(one) for one in history if one["observedGeneration"] == 2} == {False}
+    waits = [one for one in history if one["observedGeneration"] == 2
+             and "activeOperation" not in one and "nextReconciliationTime" in one]
+    messages = {condition.get("message", "") for one in waits for condition in one["conditions"]}
+    assert any(error in message for message in messages), messages
+    assert steps.seen["failing"]["columns"] == steps.seen["approved"]["columns"]
+
+
+@pytest.mark.parametrize("kind", FAMILIES)
+def test_a_failing_release_waits_and_is_then_resolved_again(steps, kind):
+    def shows_error(status):
+        return any("SQLSTATE" in one.get("message", "") for one in status["conditions"])
+
+    history = steps.seen["statuses while failing"][kind]
+    wait = next(one for one in history if shows_error(one) and "nextReconciliationTime" in one
+                and "pendingObservation" not in one)
+    claim = next(one["activeOperation"] for one in history[history.index(wait):]
+                 if "activeOperation" in one)
+    started, due = map(datetime.datetime.fromisoformat,
+                       (claim["startedAt"], wait["nextReconciliationTime"]))
+    assert claim["type"] == "Resolve"
+    assert started >= due
+
+
+def test_a_correction_under_the_same_tag_ends_ready(steps):
+    assert [is_ready(one) for one in statuses(steps, "corrected")] == [True, True]
+    assert steps.seen["corrected"]["columns"] == [
+        "customers.id", "customers.name", "customers.x_min",
+        "orders.id", "orders.note", "orders.total"]
+
+
+def test_a_half_applied_file_needs_a_person_before_its_correction_runs(steps):
+    waiting, done = steps.seen["half applied"], steps.seen["acknowledged"]
+    status = waiting["PtahMigration"]["status"]
+    assert (status["unresolvedRun"]["outcome"], is_ready(status)) == ("Partial", False)
+    assert waiting["rows"] == ["1"]
+    assert is_ready(done["PtahMigration"]["status"])
+    assert done["rows"] == ["1", "2"]
 
 
 def test_each_invariant_holds_for_the_operator_and_can_fail(steps):
