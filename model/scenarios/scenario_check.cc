@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/nearest.h"
@@ -85,7 +86,8 @@ class Validator {
     for (absl::Status (Validator::*check)() const :
          {&Validator::CheckNames, &Validator::CheckClaimants, &Validator::CheckDatabase,
           &Validator::CheckNumbers, &Validator::CheckFiles, &Validator::CheckPeople,
-          &Validator::CheckArtifacts, &Validator::CheckGoals, &Validator::CheckRulesAndWrites}) {
+          &Validator::CheckArtifacts, &Validator::CheckCorrections, &Validator::CheckGoals,
+          &Validator::CheckRulesAndWrites}) {
       RETURN_IF_ERROR((this->*check)());
     }
     return absl::OkStatus();
@@ -194,7 +196,7 @@ class Validator {
       return Expected(whole_.LineOf("files", 0), "no files: only migrations have files");
     }
     if (has.migration && scenario_.files_size() == 0) {
-      return Expected(LineOfMigration(), "files of a migration");
+      return Expected(LineOfMigration(), "files of a migration, such as files { version: 1 }");
     }
     if (!has.schema && scenario_.statements() != 0) {
       return Expected(whole_.LineOf("statements"),
@@ -297,6 +299,30 @@ class Validator {
     for (int i = 0; i < std::min(scenario_.earlier_releases(), scenario_.artifacts_size()); ++i) {
       if (scenario_.artifacts(i) != Scenario::GOOD)
         return Expected(whole_.LineOf("artifacts", 0), "GOOD artifacts for the earlier_releases");
+    }
+    return absl::OkStatus();
+  }
+
+  // An action that is never possible would pass unnoticed too.
+  absl::Status CheckCorrections() const {
+    if (scenario_.endless()) return absl::OkStatus();
+    const bool has_bad_release =
+        absl::c_any_of(scenario_.artifacts(), [](int one) { return one != Scenario::GOOD; }) ||
+        absl::c_any_of(scenario_.files(), [](const auto& file) { return file.fails_at() != 0; });
+    const bool has_second_release =
+        scenario_.earlier_releases() > 0 ||
+        absl::c_any_of(scenario_.person(), [](const Scenario::Act& act) {
+          return act.what() == sim::ActName(sim::Act::kShipRelease);
+        });
+    for (int i = 0; i < scenario_.person_size(); ++i) {
+      const std::string& what = scenario_.person(i).what();
+      const bool reverts = what == sim::ActName(sim::Act::kRevertRelease);
+      const bool corrects = what == sim::ActName(sim::Act::kShipCorrection);
+      const auto line = whole_.LineOf("person", i);
+      if ((reverts || corrects) && !has_bad_release)
+        return Expected(line, absl::StrCat("a bad release in artifacts with ", what));
+      if (reverts && !has_second_release)
+        return Expected(line, absl::StrCat("earlier_releases or ship-release with ", what));
     }
     return absl::OkStatus();
   }
