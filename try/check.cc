@@ -24,36 +24,36 @@ namespace try_ {
 namespace {
 
 // Prints the reference run and the details of its redacted `result`.
-void PrintDetails(Search& search, const Environment& environment, const History& history,
+void PrintDetails(const SearchView& search, const Output& output, const History& history,
                   const reports::Result& result) {
   reports::Print(absl::StrCat("== Workload ", result.workload(), "\n"));
-  PrintHistory({.history = history, .differences = {}}, search, environment);
+  output.PrintHistory({.history = history, .differences = {}});
   std::string text;
   for (const std::string& line : reports::NoticesOf(result)) absl::StrAppend(&text, line, "\n");
-  const protocol::Observations& observed = search.attempt()->observations;
+  const protocol::Observations& observed = search.reference.run->observations;
   for (const std::string& image : observed.real_images())
     absl::StrAppend(&text, "image: ", image, " runs\n");
   for (const std::string& image : observed.simulated_images())
     absl::StrAppend(&text, "image: ", image, " is simulated\n");
-  if (search.campaign().has_verify()) {
-    const auto& points = search.attempt()->converged;
+  if (search.session.campaign().has_verify()) {
+    const auto& points = search.reference.run->converged;
     const auto passes = absl::c_count_if(
         points, [](const protocol::Converged& point) { return point.verify_failure().empty(); });
     absl::StrAppend(&text, "verify: passes at ", passes, " of ",
                     reports::Plural(points.size(), "convergence point"), "\n");
   }
-  reports::Print(WithSecretsOf(search, environment).Redact(text + "\n"));
+  output.Print(text + "\n");
   std::fflush(stdout);
 }
 
 // Adds the outcome of the samples without evidence to the project file as `expect` of the workload
 // `entry`. Returns the added values; none if there is nothing to state.
-absl::StatusOr<std::vector<std::string>> Confirm(Search& search, const Environment& environment,
+absl::StatusOr<std::vector<std::string>> Confirm(const SearchView& search, const Output& output,
                                                  const std::string& file_name,
                                                  const std::string& entry) {
-  std::vector<std::string> added = ExpectationsToConfirm(search, environment);
+  std::vector<std::string> added = ExpectationsToConfirm(search.reference, search.session, output);
   std::erase_if(added, [&](const std::string& one) {
-    return absl::c_linear_search(search.campaign().expect(), one);
+    return absl::c_linear_search(search.session.campaign().expect(), one);
   });
   if (added.empty()) return added;
   // With a command and flags, there may be no file yet.
@@ -62,20 +62,21 @@ absl::StatusOr<std::vector<std::string>> Confirm(Search& search, const Environme
                    config::WithExpectations(base::ReadFile(name).value_or(""), name, entry, added));
   RETURN_IF_ERROR(base::WriteFile(name, text));
   std::string report;
-  for (const Unproven& one : search.success().unproven) absl::StrAppend(&report, one.text, "\n");
+  for (const Unproven& one : search.reference.success.unproven)
+    absl::StrAppend(&report, one.text, "\n");
   for (const std::string& one : added)
     absl::StrAppend(&report, "added to ", name, ": expect '", one, "'\n");
-  reports::Print(WithSecretsOf(search, environment).Redact(report));
+  output.Print(report);
   return added;
 }
 
 // Returns a line for the simulated Pods that have ended by themselves, and one for those of
 // `long-running`.
-Texts AssumptionsOf(Search& search) {
-  const config::Campaign& campaign = search.campaign();
-  const RunRecord& run = *search.attempt();
-  const PodHistory pods({WholeRun({.snapshot = search.opened().snapshot()}, run)},
-                        search.snapshots());
+Texts AssumptionsOf(const SearchView& search) {
+  const config::Campaign& campaign = search.session.campaign();
+  const RunRecord& run = *search.reference.run;
+  const PodHistory pods({WholeRun({.snapshot = search.session.opened().snapshot()}, run)},
+                        search.session.snapshots());
   const auto is_real = [&](const auto& field) {
     return absl::c_linear_search(run.observations.real_images(), field.second.text);
   };
@@ -138,34 +139,37 @@ absl::StatusOr<int> RunCheck(const CheckOptions& options) {
   bool may_confirm = false;
   std::vector<PlanSummary> plans;
   Texts assumptions;
-  const auto show = [&](Search& search,
-                        const Environment& environment) -> absl::StatusOr<reports::Result> {
-    const bool has_worked = search.has_begun() && search.success().IsProven();
-    if (!has_worked) PrintDiagnosis(search, WithSecretsOf(search, environment), has_worked);
-    if (may_confirm && search.has_begun() && !has_worked) {
+  const auto show = [&](const Reference& reference, Session& session,
+                        const Output& output) -> absl::StatusOr<reports::Result> {
+    Exploration preview = Unexplored(session);
+    const SearchView search = {session, reference, preview};
+    const bool has_worked = reference.status.ok() && reference.success.IsProven();
+    if (!has_worked) PrintDiagnosis(reference, session.snapshots(), output, has_worked);
+    if (may_confirm && reference.status.ok() && !has_worked) {
       ASSIGN_OR_RETURN(confirmed,
-                       Confirm(search, environment, tester.project().file().name, current.entry));
+                       Confirm(search, output, tester.project().file().name, current.entry));
       if (!confirmed.empty()) return reports::Result();  // The workload is checked again.
       base::Warn("found no state to confirm; write `expect` yourself");
     }
-    const History history = {WholeRun({.snapshot = search.opened().snapshot()}, *search.attempt())};
-    if (search.has_begun()) {
-      plans.push_back(search.Preview());
+    const History history = {WholeRun({.snapshot = session.opened().snapshot()}, *reference.run)};
+    if (reference.status.ok()) {
+      const Plan plan(reference, session);
+      preview.selection = SelectRuns(plan, OrderAlone(plan), reference, session);
+      plans.push_back(preview.selection.summary);
       if (options.test.is_verbose)
         base::Warn(current.campaign.name() + ": plan: " + plans.back().Text());
     }
     for (const std::string& line : AssumptionsOf(search))
-      assumptions.insert(environment.Redact(line));
-    reports::Result result = tester.Collect(search, environment, /*schedules=*/{});
-    if (options.test.is_verbose || options.pauses)
-      PrintDetails(search, environment, history, result);
+      assumptions.insert(output.environment().Redact(line));
+    reports::Result result = tester.Collect(search, output, /*schedules=*/{});
+    if (options.test.is_verbose || options.pauses) PrintDetails(search, output, history, result);
     reports::CampaignReport& campaign = *result.mutable_campaign();
-    SetReadiness(search.planned().size(), result);
-    if (search.has_begun())
-      campaign.set_reference_file(tester.Save(search, environment, result.headline()));
-    const uint32_t last = StepsOf(history, search.snapshots()).size() - 1;
+    SetReadiness(preview.selection.planned.size(), result);
+    if (reference.status.ok())
+      campaign.set_reference_file(tester.Save(search, output, result.headline()));
+    const uint32_t last = StepsOf(history, session.snapshots()).size() - 1;
     if (options.pauses)
-      RETURN_IF_ERROR(PauseAt(options.pause_at.value_or(last), history, environment, search));
+      RETURN_IF_ERROR(PauseAt(options.pause_at.value_or(last), history, session, output));
     return result;
   };
   const auto check = [&](const config::Workload& workload, bool confirms) {

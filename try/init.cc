@@ -233,37 +233,37 @@ std::string FileText(const Program& program, const Survey& survey, const Sample&
 }
 
 // Fills `attempt` from the first reference run.
-void Examine(Search& search, const Environment& environment, Attempt& attempt) {
-  const absl::Status status = search.Probe();
+void Examine(Session& session, const Output& output, Attempt& attempt) {
+  const Reference reference = ProbeReference(session);
+  const absl::Status& status = reference.status;
   ClearProgress();
-  const Environment redactor = WithSecretsOf(search, environment);
+  const Environment redactor = output.Redactor();
   attempt.problem = redactor.Redact(std::string(status.message()));
-  if (!status.ok())
-    std::fprintf(stderr, "stopgap: %s\n", reports::Printable(attempt.problem).c_str());
-  WarnOfUnreachable(search, environment);
-  const RunRecord* run = search.attempt();
+  if (!status.ok()) output.WarnAtLength(std::string(status.message()));
+  output.WarnOfUnreachable(reference);
+  const RunRecord* run = reference.run;
   if (run == nullptr || run->end == RunRecord::End::kError) return;
   const bool has_written = absl::c_any_of(run->writes, [](const WriteRecord& write) {
     return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
   });
   attempt.has_started = has_written || run->end == RunRecord::End::kConverged;
   if (status.ok()) {
-    for (const std::string& line : MissingEvidence(search.success()))
+    for (const std::string& line : MissingEvidence(reference.success))
       attempt.unproven.push_back(redactor.Redact(line));
   }
-  PrintDiagnosis(search, redactor, /*has_worked=*/attempt.Works());
-  if (!attempt.Works()) attempt.stub = MissingStubOf(*run, search.snapshots().Get(run->snapshot));
+  PrintDiagnosis(reference, session.snapshots(), output, /*has_worked=*/attempt.Works());
+  if (!attempt.Works()) attempt.stub = MissingStubOf(*run, session.snapshots().Get(run->snapshot));
   if (!attempt.unproven.empty() && CanAsk())
-    attempt.expectations = ExpectationsToConfirm(search, environment);
+    attempt.expectations = ExpectationsToConfirm(reference, session, output);
 }
 
 // `text` is the project file. Its program must be built.
 Attempt RunAttempt(const std::string& text, const Sample& sample, const InitOptions& init) {
   base::Warn("trying " + sample.file);
   Attempt attempt;
-  const auto probe = [&](Search& search,
-                         const Environment& environment) -> absl::StatusOr<reports::Result> {
-    Examine(search, environment, attempt);
+  const auto probe = [&](Session& session,
+                         const Output& output) -> absl::StatusOr<reports::Result> {
+    Examine(session, output, attempt);
     return reports::Result();
   };
   const TryOptions options = {.allow_host_network = init.allow_host_network, .schedule_dir = ""};
@@ -272,7 +272,7 @@ Attempt RunAttempt(const std::string& text, const Sample& sample, const InitOpti
     ASSIGN_OR_RETURN(config::File file, config::ParseFile(text, kDefaultFile));
     file.campaign.clear_build();
     RETURN_IF_ERROR(tester.Prepare(std::move(file)));
-    return tester.Test(tester.project().workloads()[0], probe, probe);
+    return tester.UseSandbox(tester.project().workloads()[0], probe);
   };
   if (const absl::StatusOr<reports::Result> result = test(); !result.ok()) {
     attempt.problem = std::string(result.status().message());

@@ -14,13 +14,13 @@
 
 namespace try_ {
 
-absl::Status PauseAt(uint32_t step, const History& history, const Environment& environment,
-                     Search& search) {
-  if (search.was_interrupted()) return absl::OkStatus();
-  const std::vector<HistoryStep> steps = StepsOf(history, search.snapshots());
+absl::Status PauseAt(uint32_t step, const History& history, Session& session,
+                     const Output& output) {
+  if (session.was_interrupted()) return absl::OkStatus();
+  const std::vector<HistoryStep> steps = StepsOf(history, session.snapshots());
   if (step >= steps.size())
     return base::UsageError("--pause-at: expected 0 to ", steps.size() - 1, ", got ", step);
-  ASSIGN_OR_RETURN(const std::string kubeconfig, search.pool().Pause(steps[step].snapshot));
+  ASSIGN_OR_RETURN(const std::string kubeconfig, session.pool().Pause(steps[step].snapshot));
   const base::TempDirectory directory;  // Only this user can read it.
   if (directory.name().empty())
     return base::UsageError("cannot create a directory in /dev/shm or /tmp");
@@ -29,9 +29,10 @@ absl::Status PauseAt(uint32_t step, const History& history, const Environment& e
   std::printf(
       "\nPaused after step %u (%s: %s). No controller is running. In another terminal:\n\n"
       "    export KUBECONFIG=%s\n    kubectl get all --all-namespaces\n\nPress Ctrl-C to stop.\n",
-      step, steps[step].actor.c_str(), environment.Redact(steps[step].label).c_str(), file.c_str());
+      step, steps[step].actor.c_str(), output.Redactor().Redact(steps[step].label).c_str(),
+      file.c_str());
   std::fflush(stdout);
-  while (!search.was_interrupted()) poll(nullptr, 0, /*timeout=*/200);
+  while (!session.was_interrupted()) poll(nullptr, 0, /*timeout=*/200);
   return absl::OkStatus();
 }
 

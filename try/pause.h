@@ -6,16 +6,14 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
-#include "try/results/environment.h"
-#include "try/search/search.h"
+#include "try/results/output.h"
 
 namespace try_ {
 
 // Restores the state after `step` of the history, prints the path of a kubeconfig
 // and blocks until SIGINT or SIGTERM. Errors: InvalidArgument if there is no such step; those of
 // WorkerPool::Pause.
-absl::Status PauseAt(uint32_t step, const History& history, const Environment& environment,
-                     Search& search);
+absl::Status PauseAt(uint32_t step, const History& history, Session& session, const Output& output);
 
 }  // namespace try_
 

@@ -109,11 +109,11 @@ absl::StatusOr<int> RecordWorkload(const RecordOptions& options) {
 
   Changes changes;
   std::optional<bool> has_succeeded;
-  const auto record = [&](Search& search, const Environment&) -> absl::StatusOr<reports::Result> {
-    ASSIGN_OR_RETURN(has_succeeded, RunClient(options.command, search.pool(), changes));
+  const auto record = [&](Session& session, const Output&) -> absl::StatusOr<reports::Result> {
+    ASSIGN_OR_RETURN(has_succeeded, RunClient(options.command, session.pool(), changes));
     return reports::Result();
   };
-  RETURN_IF_ERROR(tester.Test(tester.project().workloads()[0], record, record).status());
+  RETURN_IF_ERROR(tester.UseSandbox(tester.project().workloads()[0], record).status());
   if (!has_succeeded) return base::kExitUsage;
   if (!*has_succeeded) {
     base::Warn(options.command[0] + " failed; nothing was saved");

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "try/project.h"
-#include "try/search/search.h"
+#include "try/search/session.h"
 
 namespace try_ {
 

@@ -15,6 +15,7 @@
 #include "try/publish.h"
 #include "try/replay_settings.h"
 #include "try/results/verdict.h"
+#include "try/search/recording.h"
 #include "try/search/timeline.h"
 
 namespace try_ {
@@ -23,19 +24,26 @@ namespace {
 using reports::Result;
 using reports::TriggerReport;
 
-// Executes a schedule's recording. If every request and response is the same, so is the finding.
-// Errors: as Search::Repeat.
-absl::StatusOr<Result> RepeatExactly(const ReplaySettings& settings, Search& search,
-                                     const Environment& environment) {
+// Executes a schedule's recording. Errors: FailedPrecondition if it cannot be exact; those of
+// Repeat.
+absl::StatusOr<RunResult> RepeatExactly(const ReplaySettings& settings, Session& session) {
   const ScheduleFile& file = settings.only_schedule.value();
   const std::string& difference = settings.groups[0].difference;
   if (!difference.empty()) return absl::FailedPreconditionError(difference);
   if (file.is_edited || !file.schedule.has_finding())
     return absl::FailedPreconditionError("the schedule has been edited since it was recorded");
-  if (!search.opened().virtual_clock())
+  if (!session.opened().virtual_clock())
     return absl::FailedPreconditionError("a replay in real time cannot be exact");
-  RETURN_IF_ERROR(search.Repeat(file.schedule));
-  const RunResult& run = search.results()[0];
+  ASSIGN_OR_RETURN(History history, Repeat(file.schedule, PlannerOptionsOf(session), session.pool(),
+                                           session.snapshots()));
+  const RunResult run = {.history = std::move(history), .differences = {}};
+  session.quoted().Add(run);
+  return run;
+}
+
+// If every request and response is the same as in the recording, so is the finding.
+Result ResultOfRepetition(const RunResult& run, const ScheduleFile& file, Session& session,
+                          const Output& output) {
   Result result = reports::NewResult(reports::kTryCommand);
   result.set_revision(base::Revision());
   result.mutable_campaign()->set_virtual_clock(true);
@@ -47,9 +55,9 @@ absl::StatusOr<Result> RepeatExactly(const ReplaySettings& settings, Search& sea
   reports::CauseReport finding = file.schedule.finding();
   finding.set_number(1);
   finding.add_seen_in(check.name());
-  *finding.mutable_timeline() = TimelineOf(run, search.snapshots());
+  *finding.mutable_timeline() = TimelineOf(run, session.snapshots());
   *result.add_causes() = finding;
-  WithSecretsOf(search, environment).RedactFields(result);
+  output.Redactor().RedactFields(result);
   return result;
 }
 
@@ -96,56 +104,71 @@ class ReplayCommand {
   }
 
   // Implements Tester::Shortcut.
-  std::optional<absl::StatusOr<Result>> TryExactly(Search& search, const Environment& environment) {
+  std::optional<absl::StatusOr<Result>> TryExactly(Session& session, const Output& output) {
     if (!settings_.only_schedule) return std::nullopt;
-    const absl::StatusOr<Result> result = RepeatExactly(settings_, search, environment);
+    const absl::StatusOr<RunResult> run = RepeatExactly(settings_, session);
     ClearProgress();
-    if (!result.ok()) {
-      base::Warn(environment.Redact(absl::StrCat(
-          result.status().message(), "; injecting its faults and judging the results anew")));
+    if (!run.ok()) {
+      output.Warn(absl::StrCat(run.status().message(),
+                               "; injecting its faults and judging the results anew"));
     }
     // A page compares the run with the reference run. And only the oracles may let a replay pass,
     // which it does with a warning.
     const bool is_warning =
         settings_.only_schedule->schedule.finding().severity() == reports::CauseReport::warning;
-    if (!result.ok() || is_warning || !options_.test.outputs.html.empty()) return std::nullopt;
-    return Finish({*result}, search.results()[0], search, environment);
+    if (!run.ok() || is_warning || !options_.test.outputs.html.empty()) return std::nullopt;
+    return Finish({ResultOfRepetition(*run, *settings_.only_schedule, session, output)}, *run,
+                  session, output);
   }
 
-  Result Follow(const ReplayGroup& group, Search& search, const Environment& environment) {
-    if (search.has_begun()) search.Replay();
+  static Exploration Follow(const Reference& reference, Session& session) {
+    Exploration found =
+        reference.status.ok() ? ReplayTriggers(reference, session) : Unexplored(session);
     ClearProgress();
-    const Environment redactor = WithSecretsOf(search, environment);
-    for (const SavedTrigger& saved : search.triggers()) {
+    return found;
+  }
+
+  // Also adds the triggers that have passed to the regression.
+  Result Collect(const ReplayGroup& group, const SearchView& search, const Output& output) {
+    const Environment redactor = output.Redactor();
+    for (const SavedTrigger& saved : search.exploration.triggers) {
       if (saved.report.outcome() != TriggerReport::gone) continue;
       schedule::Trigger& kept = *regression_.add_triggers();
-      kept = RedactedTrigger(saved.trigger, search.campaign());
+      kept = RedactedTrigger(saved.trigger, search.session.campaign());
       kept.set_faults(redactor.Redact(kept.faults()));
     }
-    Result result = tester_.Collect(search, environment, /*schedules=*/{});
+    Result result = tester_.Collect(search, output, /*schedules=*/{});
     if (!group.difference.empty()) result.mutable_campaign()->add_limits(group.difference);
     return result;
   }
 
-  // `search` is that of the first group. It outlasts the others, because a pause needs it.
-  absl::StatusOr<Result> FollowAll(Search& search, const Environment& environment) {
-    std::vector<Result> results = {Follow(settings_.groups[0], search, environment)};
-    if (!options_.pause_at) search.Suspend();
-    for (const ReplayGroup& group : absl::MakeSpan(settings_.groups).subspan(1)) {
-      ASSIGN_OR_RETURN(results.emplace_back(),
-                       Test(group, std::bind_front(&ReplayCommand::Follow, this, group)));
-    }
-    std::optional<RunResult> shown;
-    if (settings_.only_schedule && !search.causes().empty())
-      shown = search.results()[search.causes()[0].results[0]];
-    if (options_.pause_at && !shown && search.results().size() > 1) shown = search.results()[1];
-    return Finish(std::move(results), shown, search, environment);
+  Result FollowGroup(const ReplayGroup& group, const Reference& reference, Session& session,
+                     const Output& output) {
+    return Collect(group, {session, reference, Follow(reference, session)}, output);
   }
 
-  // `shown` is the history of `search` whose timeline to print.
+  // `session` is that of the first group. It outlasts the others, because a pause needs it.
+  absl::StatusOr<Result> FollowAll(const Reference& reference, Session& session,
+                                   const Output& output) {
+    const Exploration first = Follow(reference, session);
+    std::vector<Result> results = {
+        Collect(settings_.groups[0], {session, reference, first}, output)};
+    if (!options_.pause_at) session.pool().Suspend();
+    for (const ReplayGroup& group : absl::MakeSpan(settings_.groups).subspan(1)) {
+      ASSIGN_OR_RETURN(results.emplace_back(),
+                       Test(group, std::bind_front(&ReplayCommand::FollowGroup, this, group)));
+    }
+    std::optional<RunResult> shown;
+    if (settings_.only_schedule && !first.causes.empty())
+      shown = first.results[first.causes[0].results[0]];
+    if (options_.pause_at && !shown && first.results.size() > 1) shown = first.results[1];
+    return Finish(std::move(results), shown, session, output);
+  }
+
+  // `shown` is the history of `session` whose timeline to print.
   absl::StatusOr<Result> Finish(std::vector<Result> results, const std::optional<RunResult>& shown,
-                                Search& search, const Environment& environment) {
-    if (shown) PrintHistory(*shown, search, environment);
+                                Session& session, const Output& output) {
+    if (shown) output.PrintHistory(*shown);
     const bool may_save = !regression_file_.empty() && !regression_.triggers().empty();
     bool has_diverged = false;
     for (Result& result : results) {
@@ -168,13 +191,13 @@ class ReplayCommand {
              one.outcome() == TriggerReport::fails_otherwise;
     });
     if (may_save && !fails && exit_code_ == base::kExitOk) {
-      RETURN_IF_ERROR(SaveRegression(search.campaign()));
+      RETURN_IF_ERROR(SaveRegression(session.campaign()));
     } else if (!regression_file_.empty()) {
       base::Warn(
           "no regression was saved, because the replay does not show that the finding is fixed");
     }
     if (options_.pause_at && shown)
-      RETURN_IF_ERROR(PauseAt(*options_.pause_at, shown->history, environment, search));
+      RETURN_IF_ERROR(PauseAt(*options_.pause_at, shown->history, session, output));
     return published.all;
   }
 

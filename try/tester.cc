@@ -18,14 +18,12 @@
 #include "base/status_macros.h"
 #include "reports/merge.h"
 #include "reports/render/colour.h"
-#include "reports/render/timeline.h"
 #include "reports/result.h"
 #include "try/config/campaign.h"
 #include "try/images.h"
 #include "try/results/evidence.h"
 #include "try/results/result.h"
 #include "try/results/shard.h"
-#include "try/search/timeline.h"
 
 namespace try_ {
 namespace {
@@ -133,10 +131,12 @@ struct Tester::Installation {
 // A workload whose reference runs are over.
 struct Tester::Trial {
   std::shared_ptr<Installation> installation;
-  Environment environment;
-  std::optional<Search> search = {};
-  std::optional<Result> result = {};  // Set if nothing is left to test or to report.
-  bool has_failed = false;            // Whether invalid input or the controller is the reason.
+  std::optional<Session> session = {};
+  std::optional<Output> output = {};
+  Reference reference = {};
+  std::optional<Executor> executor = {};  // Only in TestAll.
+  std::optional<Result> result = {};      // Set if nothing is left to test or to report.
+  bool has_failed = false;                // Whether invalid input or the controller is the reason.
   std::string prefix = {};  // Starts its lines of progress, if there are several workloads.
 };
 
@@ -178,8 +178,8 @@ void Tester::WarnOnce(const std::string& line) {
 
 int64_t Tester::RemainingMsExcept(const Trial& current) const {
   int64_t total_ms = 0;
-  for (const Trial* trial : planned_) {
-    if (trial != &current) total_ms += trial->search->RemainingMs();
+  for (Trial* trial : planned_) {
+    if (trial != &current) total_ms += RemainingMs(*trial->session);
   }
   return total_ms;
 }
@@ -189,93 +189,101 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
                                                              const std::string& prefix,
                                                              const Shortcut& shortcut) {
   const auto& entries = workload.campaign.env();
-  std::unique_ptr<Trial> owner(
-      new Trial{InstallationFor(workload.campaign), Environment({entries.begin(), entries.end()})});
+  const Environment environment({entries.begin(), entries.end()});
+  std::unique_ptr<Trial> owner(new Trial{InstallationFor(workload.campaign)});
   Trial& trial = *owner;
   trial.prefix = prefix;
   if (trial.installation->directory.name().empty()) return NoDirectory();
   for (const std::string& entry : entries) {
-    if (!trial.environment.variables().contains(entry.substr(0, entry.find('='))))
+    if (!environment.variables().contains(entry.substr(0, entry.find('='))))
       WarnOnce("env: cannot inherit " + entry + ", because it is not set");
   }
-  SearchOptions settings = SearchOptionsFor(workload.campaign, trial.environment);
+  SearchOptions settings = SearchOptionsFor(workload.campaign, environment);
   if (settings.shard.number == 1) settings.triggers = triggers_[workload.campaign.name()];
   settings.pool.directory = trial.installation->directory.name();
   if (project_.workloads().size() > 1) settings.first_steps = &trial.installation->first_steps;
-  settings.announce = [this, &trial, prefix](const std::string& line) {
-    const Roots& roots = trial.search->results().back().roots;
-    if (absl::c_any_of(roots, [&](const Root& root) { return announced_.contains(root); })) return;
-    announced_.insert(roots.begin(), roots.end());
-    ClearProgress();
-    const std::string replay = save_bug_ ? save_bug_(*trial.search, trial.environment) : "";
-    base::Warn(absl::StrCat(prefix, WithSecretsOf(*trial.search, trial.environment).Redact(line),
-                            replay.empty() ? "" : "; saved until the report: ", replay));
-  };
+  settings.announce = [this, &trial](const RunResult& bug) { Announce(bug, trial); };
   settings.id_of = [&trial, known = std::map<Root, std::string>()](const Root& root) mutable {
     std::string& id = known[root];
-    if (id.empty()) id = RedactedIdOf(root, WithSecretsOf(*trial.search, trial.environment));
+    if (id.empty()) id = RedactedIdOf(root, trial.output->Redactor());
     return id;
   };
   settings.suspect = [this, &trial](const std::string& title) {
-    WarnOnce("unconfirmed: " + WithSecretsOf(*trial.search, trial.environment).Redact(title));
+    WarnOnce("unconfirmed: " + trial.output->Redactor().Redact(title));
   };
-
-  settings.pool.on_progress = [this, &trial, prefix] {
-    ShowProgress(prefix + trial.search->Progress(RemainingMsExcept(trial)));
+  settings.pool.on_progress = [this, &trial] {
+    ShowProgress(trial.prefix + ProgressOf(*trial.session, RemainingMsExcept(trial)));
   };
-  Search& search = trial.search.emplace(std::move(settings));
-  absl::Status status =
-      search.was_interrupted() ? absl::CancelledError("interrupted") : search.Open();
+  Session& session = trial.session.emplace(std::move(settings));
+  const Output& output = trial.output.emplace(session, environment);
+  const absl::Status status =
+      session.was_interrupted() ? absl::CancelledError("interrupted") : session.Open();
   if (status.ok() && shortcut) {
-    if (auto result = shortcut(search, trial.environment)) {
+    if (auto result = shortcut(session, output)) {
       ASSIGN_OR_RETURN(trial.result, *std::move(result));
       return owner;
     }
   }
-  if (status.ok()) status = search.Begin();
+  trial.reference = status.ok() ? RunReference(session) : Reference{.status = status};
   ClearProgress();
-  ReportReference(workload, status, trial);
+  ReportReference(workload, trial);
   return owner;
 }
 
+// Saves and prints a bug, unless another workload has shown it.
+void Tester::Announce(const RunResult& bug, Trial& trial) {
+  if (absl::c_any_of(bug.roots, [&](const Root& root) { return announced_.contains(root); }))
+    return;
+  announced_.insert(bug.roots.begin(), bug.roots.end());
+  ClearProgress();
+  const Exploration alone = {.results = {bug}, .causes = {{.results = {0}, .roots = bug.roots}}};
+  const std::string replay =
+      save_bug_ ? save_bug_({*trial.session, trial.reference, alone}, *trial.output) : "";
+  // The command has Stopgap's own path, which must stay as it is.
+  const std::string line = trial.output->Redactor().Redact(
+      absl::StrCat("found: ", TitleOf(bug.Leading()), ", when ", Describe(bug.history)));
+  base::Warn(
+      absl::StrCat(trial.prefix, line, replay.empty() ? "" : "; saved until the report: ", replay));
+}
+
 // Prints how the reference runs have ended, and ends the trial unless they can be reported.
-void Tester::ReportReference(const config::Workload& workload, const absl::Status& status,
-                             Trial& trial) {
-  Search& search = *trial.search;
-  const Environment& environment = trial.environment;
+void Tester::ReportReference(const config::Workload& workload, Trial& trial) {
+  const Exploration nothing = Unexplored(*trial.session);
+  const SearchView search = {*trial.session, trial.reference, nothing};
+  const absl::Status& status = trial.reference.status;
+  const Output& output = *trial.output;
   Result untested = reports::NewResult(reports::kTryCommand);
   untested.set_workload(workload.campaign.name());
-  for (const SavedTrigger& saved : search.triggers())
+  for (const SavedTrigger& saved : search.exploration.triggers)
     *untested.mutable_campaign()->add_triggers() = saved.report;
   if (absl::IsCancelled(status)) {
     reports::SetVerdict(reports::CampaignReport::undecided, "interrupted; nothing was checked",
                         untested);
     untested.mutable_campaign()->set_interrupted(true);
     base::Warn(untested.headline());
-    if (const RunRecord* run = search.attempt(); run != nullptr && !run->detail.empty())
-      base::Warn(WithSecretsOf(search, environment).Redact("the controller: " + run->detail));
-    Save(search, environment, untested.headline());
+    if (const RunRecord* run = search.reference.run; run != nullptr && !run->detail.empty())
+      output.Warn("the controller: " + run->detail);
+    Save(search, output, untested.headline());
     trial.result = untested;
     return;
   }
-  for (const auto& skipped : search.opened().skipped()) {
+  for (const auto& skipped : search.session.opened().skipped()) {
     if (skipped.unusable() && status.ok()) continue;  // The report lists it.
     WarnOnce(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
   }
   if (!status.ok()) {
-    const std::string message =
-        WithSecretsOf(search, environment).Redact(std::string(status.message()));
+    const std::string message = output.Redactor().Redact(std::string(status.message()));
     // Not Warn: the message may include several lines of the controller's output.
     std::fprintf(stderr, "stopgap: %s%s\n", trial.prefix.c_str(),
                  reports::Printable(project_.file().Locate(workload.entry, message)).c_str());
     untested.set_headline(message.substr(0, message.find('\n')));
-    Save(search, environment, untested.headline());
-    trial.has_failed = !search.is_inconclusive();
+    Save(search, output, untested.headline());
+    trial.has_failed = !search.reference.is_inconclusive();
     if (trial.has_failed) trial.result = untested;
     return;
   }
-  for (const std::string& limit : search.opened().limits()) WarnOnce(limit);
-  if (workload.campaign.has_horizon() && !search.opened().virtual_clock()) {
+  for (const std::string& limit : search.session.opened().limits()) WarnOnce(limit);
+  if (workload.campaign.has_horizon() && !search.session.opened().virtual_clock()) {
     WarnOnce("horizon has no effect in real time; real-horizon is " +
              workload.campaign.real_horizon());
   }
@@ -284,42 +292,54 @@ void Tester::ReportReference(const config::Workload& workload, const absl::Statu
 absl::StatusOr<Result> Tester::Test(const config::Workload& workload, Body body,
                                     const Shortcut& shortcut) {
   ASSIGN_OR_RETURN(const std::unique_ptr<Trial> trial, Begin(workload, "", shortcut));
-  Search& search = *trial->search;
-  if (!trial->result) return body(search, trial->environment);
-  if (includes_failures_ && trial->has_failed && search.attempt() != nullptr)
-    RETURN_IF_ERROR(body(search, trial->environment).status());
+  const auto call_body = [&] { return body(trial->reference, *trial->session, *trial->output); };
+  if (!trial->result) return call_body();
+  if (includes_failures_ && trial->has_failed && trial->reference.run != nullptr)
+    RETURN_IF_ERROR(call_body().status());
   return *trial->result;
+}
+
+absl::StatusOr<Result> Tester::UseSandbox(
+    const config::Workload& workload,
+    absl::FunctionRef<absl::StatusOr<Result>(Session&, const Output&)> use) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<Trial> trial, Begin(workload, "", use));
+  return trial->result.value();
 }
 
 // Queues the runs of `planned_`, prints their cost, and returns their order.
 std::vector<RunIndex> Tester::QueuePlans() {
   std::vector<RatedPlan> rated;
-  for (const Trial* trial : planned_) rated.push_back(trial->search->rated());
+  for (const Trial* trial : planned_) rated.push_back(trial->executor->plan().rated());
   const bool is_limited = options_.runs_max.has_value();
   std::vector<RunIndex> order = ExecutionOrder(rated, is_limited ? *options_.runs_max : SIZE_MAX);
   std::vector<PlanSummary> plans;
   for (size_t at = 0; at < planned_.size(); ++at) {
     Trial& trial = *planned_[at];
-    plans.push_back(trial.search->Queue(RunsOfPlan(at, order, order.size()), is_limited));
+    Selection selection =
+        SelectRuns(trial.executor->plan(),
+                   {.indexes = RunsOfPlan(at, order, order.size()), .is_limited = is_limited},
+                   trial.reference, *trial.session);
+    plans.push_back(selection.summary);
+    trial.executor->Queue(std::move(selection));
     if (options_.is_verbose) base::Warn(trial.prefix + "plan: " + plans.back().Text());
   }
   for (const std::string& line : CostOf(plans, !is_limited && !shard_)) base::Warn(line);
   return order;
 }
 
-// Executes ever longer prefixes of `order`, and leaves the last part to Search::Explore. Each
+// Executes ever longer prefixes of `order`, and leaves the last part to Executor::Finish. Each
 // change of the workload takes a new set-up, so following the order run by run would be slow.
 void Tester::TakeTurns(const std::vector<RunIndex>& order) {
   for (size_t count = kPullRequestRuns; count < order.size(); count *= 2) {
     for (size_t at = 0; at < planned_.size(); ++at) {
-      planned_[at]->search->ExploreFirst(RunsOfPlan(at, order, count).size());
-      planned_[at]->search->Suspend();
+      planned_[at]->executor->RunFirst(RunsOfPlan(at, order, count).size());
+      planned_[at]->session->pool().Suspend();
     }
   }
   ClearProgress();
 }
 
-absl::StatusOr<std::vector<Result>> Tester::TestAll(Body finish) {
+absl::StatusOr<std::vector<Result>> Tester::TestAll(Reporter report) {
   const std::vector<config::Workload>& workloads = project_.workloads();
   const bool takes_turns = workloads.size() > 1;
   std::vector<std::unique_ptr<Trial>> trials;
@@ -328,12 +348,13 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(Body finish) {
     const std::string prefix = takes_turns ? workload.campaign.name() + ": " : "";
     ASSIGN_OR_RETURN(trials.emplace_back(), Begin(workload, prefix, nullptr));
     Trial& trial = *trials.back();
-    if (!trial.result && trial.search->has_begun()) {
-      trial.search->Prepare();
+    if (!trial.result && trial.reference.status.ok()) {
+      trial.executor.emplace(Plan(trial.reference, *trial.session), trial.reference,
+                             *trial.session);
       planned_.push_back(&trial);
       ClearProgress();
     }
-    if (takes_turns) trial.search->Suspend();
+    if (takes_turns) trial.session->pool().Suspend();
   }
   const std::vector<RunIndex> order = QueuePlans();
   if (planned_.size() > 1) TakeTurns(order);
@@ -342,31 +363,34 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(Body finish) {
     const std::unique_ptr<Trial> trial = std::move(trials[i]);
     std::erase(planned_, trial.get());
     if (!trial->result) {
-      ASSIGN_OR_RETURN(trial->result, finish(*trial->search, trial->environment));
+      const Exploration exploration =
+          trial->executor ? std::move(*trial->executor).Finish() : Unexplored(*trial->session);
+      ClearProgress();
+      trial->result = report({*trial->session, trial->reference, exploration}, *trial->output);
     }
     results.push_back(*std::move(trial->result));
   }
   return results;
 }
 
-Result Tester::Collect(Search& search, const Environment& environment,
+Result Tester::Collect(const SearchView& search, const Output& output,
                        const std::vector<std::string>& schedules) const {
-  const Environment redactor = WithSecretsOf(search, environment);
+  const Environment redactor = output.Redactor();
   Result result =
-      ResultOf(search, schedules, InputFile(project_.file(), search.campaign()), redactor);
+      ResultOf(search, schedules, InputFile(project_.file(), search.session.campaign()), redactor);
   if (!project_.bundle().note.empty()) result.add_notes(project_.bundle().note);
   redactor.RedactFields(result);
-  result.set_workload(search.campaign().name());
-  if (shard_) DescribeShard(search, environment, *result.mutable_shard() = *shard_);
+  result.set_workload(search.session.campaign().name());
+  if (shard_) DescribeShard(search, output.environment(), *result.mutable_shard() = *shard_);
   return result;
 }
 
-std::string Tester::Save(Search& search, const Environment& environment,
+std::string Tester::Save(const SearchView& search, const Output& output,
                          const std::string& title) const {
-  WarnOfUnreachable(search, environment);
+  output.WarnOfUnreachable(search.reference);
   if (options_.schedule_dir.empty()) return "";
   const SavedReference saved =
-      SaveReference(options_.schedule_dir, search, WithSecretsOf(search, environment), title);
+      SaveReference(options_.schedule_dir, search, output.Redactor(), title);
   if (!saved.paths.empty()) base::Warn("saved " + saved.paths);
   return saved.page;
 }
@@ -386,26 +410,17 @@ SearchOptions Tester::SearchOptionsFor(const config::Campaign& campaign,
   return settings;
 }
 
-std::vector<std::string> ExpectationsToConfirm(Search& search, const Environment& environment) {
-  std::vector<std::string> expectations = search.ProposeExpectations();
+std::vector<std::string> ExpectationsToConfirm(const Reference& reference, Session& session,
+                                               const Output& output) {
+  std::vector<std::string> expectations = ProposeExpectations(reference, session);
   ClearProgress();
-  const Environment redactor = WithSecretsOf(search, environment);
+  const Environment redactor = output.Redactor();
   std::erase_if(expectations, [&](const std::string& one) { return redactor.Redact(one) != one; });
   return expectations;
 }
 
 void ClearProgress() {
   if (isatty(STDERR_FILENO) == 1) std::fputs("\r\033[K", stderr);
-}
-
-void PrintHistory(const RunResult& run, Search& search, const Environment& environment) {
-  engine::Timeline timeline = TimelineOf(run, search.snapshots());
-  const Environment redactor = WithSecretsOf(search, environment);
-  redactor.RedactFields(timeline);
-  reports::Print(reports::TimelineText(timeline));
-  for (const std::string& line : LastOutput(run))
-    reports::Print("     | " + redactor.Redact(line) + "\n");
-  std::puts("");
 }
 
 }  // namespace try_

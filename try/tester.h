@@ -18,20 +18,23 @@
 #include "base/temp_directory.h"
 #include "try/project.h"
 #include "try/regressions.h"
-#include "try/results/environment.h"
-#include "try/search/search.h"
+#include "try/results/output.h"
+#include "try/search/executor.h"
 
 namespace try_ {
 
 class Tester {
  public:
-  // Executes a search that has begun, or reports its reference run if that is inconclusive.
-  using Body = absl::FunctionRef<absl::StatusOr<reports::Result>(Search&, const Environment&)>;
-  // Receives an opened search. If it returns a result, there are no reference runs.
+  // Continues after a reference run that has succeeded or is inconclusive.
+  using Body =
+      absl::FunctionRef<absl::StatusOr<reports::Result>(const Reference&, Session&, const Output&)>;
+  // Receives an opened session. If it returns a result, there are no reference runs.
   using Shortcut =
-      std::function<std::optional<absl::StatusOr<reports::Result>>(Search&, const Environment&)>;
-  // Saves the last result of a search, which shows a new bug. Returns its replay command, or "".
-  using BugSaver = std::function<std::string(Search&, const Environment&)>;
+      std::function<std::optional<absl::StatusOr<reports::Result>>(Session&, const Output&)>;
+  // Reports a search that is over.
+  using Reporter = absl::FunctionRef<reports::Result(const SearchView&, const Output&)>;
+  // Saves the only cause of a search, which is a new bug. Returns its replay command, or "".
+  using BugSaver = std::function<std::string(const SearchView&, const Output&)>;
 
   explicit Tester(const TryOptions& options) : options_(options) {}
 
@@ -43,10 +46,13 @@ class Tester {
   // fails or is inconclusive is saved, unless `schedule_dir` is empty.
   absl::StatusOr<reports::Result> Test(const config::Workload& workload, Body body,
                                        const Shortcut& shortcut = nullptr);
+  // The same without reference runs.
+  absl::StatusOr<reports::Result> UseSandbox(
+      const config::Workload& workload,
+      absl::FunctionRef<absl::StatusOr<reports::Result>(Session&, const Output&)> use);
   // Tests all workloads: first their reference runs, and then their faults, by ExecutionOrder.
-  // For each workload in the project's order, calls `finish`, which must
-  // explore what is left. As with Test, some workloads end without `finish`.
-  absl::StatusOr<std::vector<reports::Result>> TestAll(Body finish);
+  // Calls `report` for each in the project's order. As with Test, some end without that call.
+  absl::StatusOr<std::vector<reports::Result>> TestAll(Reporter report);
   // Makes each search call `save` before it announces a bug.
   void SaveBugsWith(BugSaver save) { save_bug_ = std::move(save); }
   // Sets the saved triggers of the searches that begin from now on. Only the first shard has any.
@@ -55,11 +61,11 @@ class Tester {
   void IncludeFailures() { includes_failures_ = true; }
 
   // Returns the redacted result of a search, not yet concluded.
-  reports::Result Collect(Search& search, const Environment& environment,
+  reports::Result Collect(const SearchView& search, const Output& output,
                           const std::vector<std::string>& schedules) const;
 
   // See SaveReference. Prints the paths, and returns that of the page, if there is one.
-  std::string Save(Search& search, const Environment& environment, const std::string& title) const;
+  std::string Save(const SearchView& search, const Output& output, const std::string& title) const;
 
   Project& project() { return project_; }
   const std::optional<reports::Shard>& shard() const { return shard_; }
@@ -75,7 +81,8 @@ class Tester {
   int64_t RemainingMsExcept(const Trial& current) const;
   absl::StatusOr<std::unique_ptr<Trial>> Begin(const config::Workload& workload,
                                                const std::string& prefix, const Shortcut& shortcut);
-  void ReportReference(const config::Workload& workload, const absl::Status& status, Trial& trial);
+  void ReportReference(const config::Workload& workload, Trial& trial);
+  void Announce(const RunResult& bug, Trial& trial);
   SearchOptions SearchOptionsFor(const config::Campaign& campaign,
                                  const Environment& environment) const;
 
@@ -98,14 +105,12 @@ class Tester {
   bool includes_failures_ = false;
 };
 
-// Returns Search::ProposeExpectations, without those that would reveal a secret value.
-std::vector<std::string> ExpectationsToConfirm(Search& search, const Environment& environment);
+// Returns ProposeExpectations, without those that would reveal a secret value.
+std::vector<std::string> ExpectationsToConfirm(const Reference& reference, Session& session,
+                                               const Output& output);
 
 // Erases the progress line of a terminal.
 void ClearProgress();
-
-// Prints the timeline and the last output of a history.
-void PrintHistory(const RunResult& run, Search& search, const Environment& environment);
 
 }  // namespace try_
 

@@ -38,27 +38,26 @@ schedule::Arguments ArgumentsOf(const TryOptions& options) {
 }
 
 // Returns the text of the schedule of a cause's history. Publish adds the finding.
-std::string ScheduleTextOf(Search& search, const Cause& cause, const Environment& environment,
+std::string ScheduleTextOf(const SearchView& search, const Cause& cause, const Output& output,
                            const TryOptions& options) {
-  const RunResult& run = search.results()[cause.results[0]];
-  schedule::Schedule schedule =
-      RecordedScheduleOf(run.history, search.reference(), search.pool(), search.snapshots());
-  schedule.set_harm(search.HarmIdOf(run.Leading()));
-  HideSecrets(WithSecretsOf(search, environment), *schedule.mutable_runs());
+  const RunResult& run = search.exploration.results[cause.results[0]];
+  schedule::Schedule schedule = RecordedScheduleOf(
+      run.history, *search.reference.run, search.session.pool(), search.session.snapshots());
+  schedule.set_harm(HarmIdOf(run.Leading(), search.session));
+  HideSecrets(output.Redactor(), *schedule.mutable_runs());
   config::Campaign& campaign = *schedule.mutable_campaign();
-  campaign = search.campaign();
+  campaign = search.session.campaign();
   *schedule.mutable_arguments() = ArgumentsOf(options);
   RemoveKnownBugs(campaign);  // A replay shows them too.
-  return FormatSchedule(std::move(schedule), environment);
+  return FormatSchedule(std::move(schedule), output.environment());
 }
 
-// Returns the complete schedule of the last result of a search, which must show a bug.
-std::string ScheduleOfLastBug(Search& search, const Environment& environment,
+// Returns the complete schedule of the only cause of a search.
+std::string ScheduleOfOnlyBug(const SearchView& search, const Output& output,
                               const TryOptions& options) {
-  const Cause cause = {.results = {search.results().size() - 1},
-                       .roots = search.results().back().roots};
-  reports::CauseReport finding = DescriptionOf(search, cause, WithSecretsOf(search, environment));
-  finding.set_schedule(ScheduleTextOf(search, cause, environment, options));
+  const Cause& cause = search.exploration.causes.at(0);
+  reports::CauseReport finding = DescriptionOf(search, cause, output.Redactor());
+  finding.set_schedule(ScheduleTextOf(search, cause, output, options));
   AddFindingToSchedule(finding);
   return finding.schedule();
 }
@@ -84,24 +83,22 @@ absl::StatusOr<int> RunTry(const TryOptions& options) {
   tester.SetTriggers(std::move(regressions));
 
   FindingFiles files(options.schedule_dir);
-  tester.SaveBugsWith([&](Search& search, const Environment& environment) {
-    return files.SaveEarly(ScheduleOfLastBug(search, environment, options), search);
+  tester.SaveBugsWith([&](const SearchView& search, const Output& output) {
+    return files.SaveEarly(ScheduleOfOnlyBug(search, output, options), search.session);
   });
-  const auto explore = [&](Search& search, const Environment& environment) {
+  const auto report = [&](const SearchView& search, const Output& output) {
     std::vector<std::string> schedules;
-    if (search.has_begun()) search.Explore();
-    ClearProgress();
-    for (const Cause& cause : search.causes())
-      schedules.push_back(ScheduleTextOf(search, cause, environment, options));
-    Result result = tester.Collect(search, environment, schedules);
+    for (const Cause& cause : search.exploration.causes)
+      schedules.push_back(ScheduleTextOf(search, cause, output, options));
+    Result result = tester.Collect(search, output, schedules);
     // A finding has its own copy of the reference run, and a shard's files stay on its machine.
     if (result.campaign().lacks_evidence() && result.causes().empty() && !result.has_shard()) {
       result.mutable_campaign()->set_reference_file(
-          tester.Save(search, environment, reports::kNoEvidence));
+          tester.Save(search, output, reports::kNoEvidence));
     }
     return result;
   };
-  ASSIGN_OR_RETURN(const std::vector<Result> results, tester.TestAll(explore));
+  ASSIGN_OR_RETURN(const std::vector<Result> results, tester.TestAll(report));
   const Published published = Publish(results, {.outputs = options.outputs,
                                                 .config = options.config,
                                                 .files = &files,

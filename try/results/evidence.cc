@@ -4,13 +4,10 @@
 #include <cstdio>
 #include <filesystem>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -20,7 +17,6 @@
 #include "reports/render/schedule_directory.h"
 #include "reports/result.h"
 #include "try/oracles/json.h"
-#include "try/results/inner_values.h"
 #include "try/results/missing_features.h"
 #include "try/results/schedule_file.h"
 #include "try/search/schedule.h"
@@ -202,26 +198,6 @@ std::string RulesFileOf(const reports::CauseReport& finding) {
                       "\n    action: ignore\n    reason: WHY\n");
 }
 
-// Returns the values inside the `secrets`. A configuration file also names objects, kinds and
-// fields. Those of the snapshot `id` are omitted, because reports and rules need them.
-std::set<std::string> PrivateValuesIn(const std::set<std::string>& secrets, const std::string& id,
-                                      SnapshotStore& snapshots) {
-  std::set<std::string> values;
-  for (const std::string& secret : secrets) values.merge(InnerValuesOf(secret));
-  if (values.empty()) return values;
-  std::string names, paths;
-  for (const auto& [subject, object] : snapshots.Get(id).objects) {
-    if (object->uid.empty()) continue;  // The external state.
-    absl::StrAppend(&names, object->kind, " ", subject.name_space, " ", object->name, " ");
-    for (const auto& [path, field] : object->fields) absl::StrAppend(&paths, path, " ");
-  }
-  std::erase_if(values, [&](const std::string& value) {
-    const bool is_word = absl::c_all_of(value, absl::ascii_isalpha);
-    return absl::StrContains(names, value) || (is_word && absl::StrContains(paths, value));
-  });
-  return values;
-}
-
 struct SavedSchedule {
   std::string file, text;
   bool has_host_network = false;
@@ -235,43 +211,12 @@ std::string ReplayCommandOf(const SavedSchedule& saved) {
 
 }  // namespace
 
-Environment WithSecretsOf(Search& search, Environment environment) {
-  std::string start = search.opened().snapshot();
-  if (start.empty()) start = search.pool().failure().snapshot();
-  if (start.empty()) return environment;
-  std::vector<const RunRecord*> runs;
-  if (search.attempt() != nullptr) runs.push_back(search.attempt());
-  for (const RunResult& run : search.results()) {
-    if (run.differences.empty() && &run != &search.results().back()) continue;
-    for (const Segment& segment : run.history) runs.push_back(segment.record);
-  }
-  std::set<std::string> ids = {start}, values;
-  for (const RunRecord* run : runs) {
-    for (const WriteRecord& write : run->writes) {
-      if (write.kind() == "Secret" && !write.snapshot().empty()) ids.insert(write.snapshot());
-    }
-  }
-  for (const std::string& id : ids) values.merge(search.snapshots().SecretValues(id));
-  const bool has_end = search.attempt() != nullptr && !search.attempt()->snapshot.empty();
-  values.merge(
-      PrivateValuesIn(values, has_end ? search.attempt()->snapshot : start, search.snapshots()));
-  // A Secret may name an object that is created only later, such as a Service.
-  std::set<std::string> names;
-  for (const RunRecord* run : runs) {
-    for (const WriteRecord& write : run->writes) names.insert(write.name());
-  }
-  const std::string all_names = absl::StrJoin(names, " ");
-  std::erase_if(values, [&](const std::string& one) { return absl::StrContains(all_names, one); });
-  for (const std::string& value : values) environment.Hide(value, kRedactedSecret);
-  return environment;
-}
-
-void AddEvidence(Search& search, const Cause& cause, const Environment& redactor,
+void AddEvidence(const SearchView& search, const Cause& cause, const Environment& redactor,
                  reports::CauseReport& report) {
-  SnapshotStore& snapshots = search.snapshots();
-  const RunResult& failing = search.results()[cause.results[0]];
+  SnapshotStore& snapshots = search.session.snapshots();
+  const RunResult& failing = search.exploration.results[cause.results[0]];
   const History reference = {
-      WholeRun({.snapshot = search.opened().snapshot()}, search.reference())};
+      WholeRun({.snapshot = search.session.opened().snapshot()}, *search.reference.run)};
   reports::Comparison& comparison = *report.mutable_comparison();
   Differ differ;
   const auto add = [&](const std::string& name, const History& history, RunSteps& steps) {
@@ -295,30 +240,33 @@ void AddEvidence(Search& search, const Cause& cause, const Environment& redactor
                   snapshots.Get(StateAfterStep(failing.history, step)), Differ::Match::kByTitle);
 }
 
-SavedReference SaveReference(const std::string& schedule_dir, Search& search,
+SavedReference SaveReference(const std::string& schedule_dir, const SearchView& search,
                              const Environment& redactor, const std::string& title) {
-  SnapshotStore& snapshots = search.snapshots();
+  SnapshotStore& snapshots = search.session.snapshots();
   reports::ScheduleDirectory directory(schedule_dir);
-  if (search.attempt() == nullptr) {
-    const std::vector<std::string> log = snapshots.LogOf({.log = search.pool().failure().log()});
+  if (search.reference.run == nullptr) {
+    const std::vector<std::string> log =
+        snapshots.LogOf({.log = search.session.pool().failure().log()});
     if (log.empty()) return {};
     return {directory.Save("set-up.log", redactor.Redact(absl::StrJoin(log, "\n") + "\n"))};
   }
-  const RunRecord& run = *search.attempt();
+  const RunRecord& run = *search.reference.run;
   reports::Result page = reports::NewResult(reports::kTryCommand);
   page.set_verdict("reference run");
-  for (const std::string& line : search.health().conditions)
+  for (const std::string& line : search.reference.health.conditions)
     page.mutable_campaign()->add_conditions(line);
-  for (const std::string& line : search.unplanned()) page.mutable_campaign()->add_unplanned(line);
+  for (const std::string& line : search.exploration.selection.unplanned)
+    page.mutable_campaign()->add_unplanned(line);
   AddMissingFeatures(search, page);
-  for (const Problem& problem : search.health().problems) page.add_inconclusive(problem.text);
-  for (const Unproven& one : search.success().unproven) page.add_inconclusive(one.text);
+  for (const Problem& problem : search.reference.health.problems)
+    page.add_inconclusive(problem.text);
+  for (const Unproven& one : search.reference.success.unproven) page.add_inconclusive(one.text);
   reports::CauseReport& trace = *page.add_causes();
   trace.set_number(1);
   trace.set_title(title);
   reports::Comparison& steps = *trace.mutable_comparison();
   Differ differ;
-  const History history = {WholeRun({.snapshot = search.opened().snapshot()}, run)};
+  const History history = {WholeRun({.snapshot = search.session.opened().snapshot()}, run)};
   const HistorySteps all = StepsOf(history, snapshots);
   const std::string log = AddRunSteps(history, all, snapshots, differ, *steps.mutable_reference());
   Align(all, {}, steps);
@@ -334,19 +282,14 @@ SavedReference SaveReference(const std::string& schedule_dir, Search& search,
       .page = path};
 }
 
-void WarnOfUnreachable(Search& search, const Environment& environment) {
-  if (search.health().unreachable.empty()) return;
-  base::Warn(WithSecretsOf(search, environment).Redact(UnreachableText(search.health())));
-}
-
-std::string FindingFiles::SaveEarly(const std::string& schedule, const Search& search) {
+std::string FindingFiles::SaveEarly(const std::string& schedule, const Session& session) {
   const std::string saved =
       directory_.Save(absl::StrCat("found-", early_files_.size() + 1, ".schedule"), schedule);
   if (saved.empty()) return "";
   early_files_.push_back(saved);
   return ReplayCommandOf({.file = saved,
                           .text = schedule,
-                          .has_host_network = search.options().pool.open.allow_host_network()});
+                          .has_host_network = session.options().pool.open.allow_host_network()});
 }
 
 std::string FindingFiles::SavePage(const reports::Result& result) {

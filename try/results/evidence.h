@@ -9,30 +9,23 @@
 #include "reports/render/schedule_directory.h"
 #include "reports/result.pb.h"
 #include "try/results/environment.h"
-#include "try/search/search.h"
+#include "try/search/exploration.h"
 
 namespace try_ {
 
-// Returns `environment`, extended to redact the Secret values of the reference run and of every run
-// with a difference, and the values inside them. A replay's last run counts too.
-Environment WithSecretsOf(Search& search, Environment environment);
-
 // Fills the `comparison` and `files` of the cause's report. `redactor` is applied to the files; the
 // caller must apply it to the other fields.
-void AddEvidence(Search& search, const Cause& cause, const Environment& redactor,
+void AddEvidence(const SearchView& search, const Cause& cause, const Environment& redactor,
                  reports::CauseReport& report);
 
-// Saves the page, log, objects and Events of Search::attempt in a new directory under
+// Saves the page, log, objects and Events of the reference run in a new directory under
 // `schedule_dir`, or only the log if Open has failed. `title` heads the page.
 struct SavedReference {
   std::string paths = {};  // As a shell pattern. Empty if nothing was saved.
   std::string page = {};   // Empty if there is none.
 };
-SavedReference SaveReference(const std::string& schedule_dir, Search& search,
+SavedReference SaveReference(const std::string& schedule_dir, const SearchView& search,
                              const Environment& redactor, const std::string& title);
-
-// Prints the hosts and ports that the controller could not reach in the reference run, if any.
-void WarnOfUnreachable(Search& search, const Environment& environment);
 
 // Saves the findings of one campaign in a new directory. Prints a warning for a file that cannot be
 // written.
@@ -43,7 +36,7 @@ class FindingFiles {
 
   // Saves the text of a schedule while the search is running, so that it survives SIGKILL. Returns
   // its replay command, or "" on failure.
-  std::string SaveEarly(const std::string& schedule, const Search& search);
+  std::string SaveEarly(const std::string& schedule, const Session& session);
 
   // Saves each finding's `schedule`, `files` and rules, and sets their paths and the replay
   // command. Only a shard's result keeps the contents. If all bugs are saved, removes the early

@@ -19,10 +19,10 @@ void CollectMissingFeatures(const RunRecord& run, std::set<std::string>& notes) 
 
 }  // namespace
 
-void AddMissingFeatures(const Search& search, reports::Result& result) {
+void AddMissingFeatures(const SearchView& search, reports::Result& result) {
   std::set<std::string> notes;
-  if (search.attempt() != nullptr) CollectMissingFeatures(*search.attempt(), notes);
-  for (const RunResult& run : search.results()) {
+  if (search.reference.run != nullptr) CollectMissingFeatures(*search.reference.run, notes);
+  for (const RunResult& run : search.exploration.results) {
     for (const Segment& segment : run.history) CollectMissingFeatures(*segment.record, notes);
   }
   for (const std::string& note : notes) result.add_notes(note);

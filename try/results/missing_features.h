@@ -8,12 +8,12 @@
 #include <string>
 
 #include "reports/result.pb.h"
-#include "try/search/search.h"
+#include "try/search/exploration.h"
 
 namespace try_ {
 
 // Adds a note for each such feature of the reference run or of a tested run, with its remedy.
-void AddMissingFeatures(const Search& search, reports::Result& result);
+void AddMissingFeatures(const SearchView& search, reports::Result& result);
 
 // Returns one line that counts those notes among `notes` and quotes one of them, or "" if there are
 // none.

@@ -32,10 +32,10 @@ std::optional<size_t> FaultedWriteIn(const Segment& segment) {
   return std::nullopt;
 }
 
-void AddPlaces(const RunResult& run, Search& search, reports::CauseReport& finding) {
-  SnapshotStore& snapshots = search.snapshots();
+void AddPlaces(const RunResult& run, const SearchView& search, reports::CauseReport& finding) {
+  SnapshotStore& snapshots = search.session.snapshots();
   const History reference = {
-      WholeRun({.snapshot = search.opened().snapshot()}, search.reference())};
+      WholeRun({.snapshot = search.session.opened().snapshot()}, *search.reference.run)};
   std::optional<HarmfulWrite> harmful =
       HarmfulWriteOf(run.Leading(), run.history, reference, snapshots);
   for (const Difference& other : run.differences) {

@@ -5,7 +5,7 @@
 #define TRY_RESULTS_PLACES_H_
 
 #include "reports/report.pb.h"
-#include "try/search/search.h"
+#include "try/search/exploration.h"
 
 namespace try_ {
 
@@ -15,7 +15,7 @@ std::optional<size_t> FaultedWriteIn(const Segment& segment);
 
 // Adds the harmful write of `run` to `finding.where`, and then its faulted writes. It omits a write
 // without a stack.
-void AddPlaces(const RunResult& run, Search& search, reports::CauseReport& finding);
+void AddPlaces(const RunResult& run, const SearchView& search, reports::CauseReport& finding);
 
 }  // namespace try_
 

@@ -8,18 +8,18 @@
 namespace try_ {
 namespace {
 
-std::string RowOfCrash(Search& search, const Segment& crash) {
+std::string RowOfCrash(const SearchView& search, const Segment& crash) {
   if (EndsConverged(crash)) {
     const int32_t step = crash.record->converged[crash.converged - 1].step();
     return step == 0 ? "while idle" : absl::StrCat("while idle after step ", step);
   }
-  if (crash.record == &search.reference()) return search.labels()[crash.writes - 1];
-  return LabelsOf(*crash.record, search.snapshots())[crash.writes - 1];
+  if (crash.record == search.reference.run) return search.reference.labels[crash.writes - 1];
+  return LabelsOf(*crash.record, search.session.snapshots())[crash.writes - 1];
 }
 
 }  // namespace
 
-void SetPosition(Search& search, const History& before, const RunRequest& request,
+void SetPosition(const SearchView& search, const History& before, const RunRequest& request,
                  reports::Check& check) {
   const RunRequest& first = before.empty() ? request : before[0].request;
   const bool is_restart = !request.has_fault();

@@ -4,13 +4,13 @@
 #define TRY_RESULTS_POSITION_H_
 
 #include "reports/result.pb.h"
-#include "try/search/search.h"
+#include "try/search/exploration.h"
 
 namespace try_ {
 
 // Sets `check.write` and `check.fault` for the run `request` after `before`. The row is that of the
 // first fault. Both stay empty for the reference run.
-void SetPosition(Search& search, const History& before, const RunRequest& request,
+void SetPosition(const SearchView& search, const History& before, const RunRequest& request,
                  reports::Check& check);
 
 }  // namespace try_

@@ -23,6 +23,7 @@
 #include "try/results/position.h"
 #include "try/results/schedule_file.h"
 #include "try/results/shard.h"
+#include "try/search/judge.h"
 #include "try/search/schedule.h"
 #include "try/search/timeline.h"
 #include "try/state/targets.h"
@@ -67,9 +68,9 @@ std::optional<Clause> OnlyFaultOf(const History& history, SnapshotStore& snapsho
   return ClauseOf(CrashOf(first, TargetsOf(*first.record, snapshots)));
 }
 
-reports::CauseReport SummaryOf(Search& search, const Cause& cause) {
+reports::CauseReport SummaryOf(const SearchView& search, const Cause& cause) {
   reports::CauseReport report;
-  const RunResult& run = search.results()[cause.results[0]];
+  const RunResult& run = search.exploration.results[cause.results[0]];
   Differences differences = run.differences;
   const auto lead = differences.begin() + static_cast<std::ptrdiff_t>(run.lead.index);
   std::rotate(differences.begin(), lead, lead + 1);
@@ -90,14 +91,14 @@ reports::CauseReport SummaryOf(Search& search, const Cause& cause) {
   }
   // A resync with a longer period may still repair the state.
   const bool has_waited_a_horizon =
-      search.opened().virtual_clock() && search.reference().horizon_ms == 0;
+      search.session.opened().virtual_clock() && search.reference.run->horizon_ms == 0;
   if (cause.IsBug() && OracleOf(differences[0]) == OracleKind::kState && has_waited_a_horizon) {
     absl::StrAppend(report.mutable_actual(), "; not repaired within the horizon of ",
-                    search.campaign().horizon());
+                    search.session.campaign().horizon());
   }
   for (const std::string& fault : FaultsIn(run.history)) report.add_injected_faults(fault);
   AddPlaces(run, search, report);
-  report.set_logged_error(FirstNewError(run.history, search.reference()));
+  report.set_logged_error(FirstNewError(run.history, *search.reference.run));
   report.set_faults(report.injected_faults_size());
   return report;
 }
@@ -125,29 +126,30 @@ std::string TriggerKeyOf(const RunResult& run, const config::Campaign& campaign,
   return base::Sha256Hex(redactor.Redact(key) + sites);
 }
 
-void AddTriggers(Search& search, const Cause& cause, const Environment& redactor,
+void AddTriggers(const SearchView& search, const Cause& cause, const Environment& redactor,
                  reports::ShardFinding& finding) {
   for (const size_t at : cause.results) {
-    const RunResult& run = search.results()[at];
+    const RunResult& run = search.exploration.results[at];
     schedule::Trigger trigger =
-        TriggerOf(ScheduleOf(run.history, search.snapshots()), search.campaign());
+        TriggerOf(ScheduleOf(run.history, search.session.snapshots()), search.session.campaign());
     trigger.set_faults(redactor.Redact(Describe(run.history)));
-    trigger.set_harm(search.HarmIdOf(run.Leading()));
+    trigger.set_harm(HarmIdOf(run.Leading(), search.session));
     HideSecrets(redactor, *trigger.mutable_runs());
     reports::ShardFinding::Trigger& added = *finding.add_triggers();
-    added.set_key(TriggerKeyOf(run, search.campaign(), redactor));
+    added.set_key(TriggerKeyOf(run, search.session.campaign(), redactor));
     added.add_cost(trigger.steps_size());
     for (const uint32_t part : ComplexityOf(run)) added.add_cost(part);
-    google::protobuf::TextFormat::PrintToString(RedactedTrigger(trigger, search.campaign()),
+    google::protobuf::TextFormat::PrintToString(RedactedTrigger(trigger, search.session.campaign()),
                                                 added.mutable_schedule());
   }
 }
 
-reports::CauseReport CauseOf(Search& search, const Cause& cause) {
+reports::CauseReport CauseOf(const SearchView& search, const Cause& cause) {
   reports::CauseReport report = SummaryOf(search, cause);
   for (const size_t run : cause.results)
-    report.add_seen_in(Describe(search.results()[run].history));
-  *report.mutable_timeline() = TimelineOf(search.results()[cause.results[0]], search.snapshots());
+    report.add_seen_in(Describe(search.exploration.results[run].history));
+  *report.mutable_timeline() =
+      TimelineOf(search.exploration.results[cause.results[0]], search.session.snapshots());
   report.set_steps(static_cast<uint32_t>(report.timeline().steps_size()));
   return report;
 }
@@ -171,9 +173,9 @@ std::string ToleratedText(const RunResult& run) {
 }
 
 // Adds one check per distinct fault sequence. Conclude fails those that show a bug.
-void AddChecks(Search& search, reports::Result& result) {
+void AddChecks(const SearchView& search, reports::Result& result) {
   std::set<std::string> names;
-  for (const RunResult& run : search.results()) {
+  for (const RunResult& run : search.exploration.results) {
     const std::string name = Describe(run.history);
     if (!names.insert(name).second) continue;
     reports::Check* check = result.add_checks();
@@ -186,7 +188,7 @@ void AddChecks(Search& search, reports::Result& result) {
     check->set_status(reports::Check::passed);
     if (run.differences.empty() && !run.tolerated.empty()) check->set_message(ToleratedText(run));
     if (run.differences.empty()) continue;
-    if (const std::optional<Clause> clause = OnlyFaultOf(run.history, search.snapshots())) {
+    if (const std::optional<Clause> clause = OnlyFaultOf(run.history, search.session.snapshots())) {
       check->mutable_only_fault()->set_before(clause->before);
       check->mutable_only_fault()->set_detail(clause->detail);
       check->mutable_only_fault()->set_after(clause->after);
@@ -206,9 +208,9 @@ std::string ExplanationOf(const UntestedFault& fault) {
   STOPGAP_UNREACHABLE("a fault is untested for an unknown reason");
 }
 
-void AddUntested(Search& search, reports::Result& result) {
+void AddUntested(const SearchView& search, reports::Result& result) {
   using enum UntestedFault::Reason;
-  for (const UntestedFault& fault : search.untested()) {
+  for (const UntestedFault& fault : search.exploration.untested) {
     const std::string text = Describe(fault.run);
     if (fault.reason != kImpossible) result.mutable_campaign()->add_untested(text);
     if (fault.reason == kNeverFired) result.add_incomplete("a fault never fired: " + text);
@@ -240,13 +242,13 @@ std::string WrittenIn(const RunRecord& run) {
   return absl::StrJoin(kinds, ", ");
 }
 
-void AddCounts(const Search& search, reports::Result& result) {
+void AddCounts(const SearchView& search, reports::Result& result) {
   reports::CampaignReport& report = *result.mutable_campaign();
-  for (const std::string& label : search.labels()) report.add_writes(label);
-  report.set_virtual_clock(search.opened().virtual_clock());
-  report.set_service_account(search.opened().service_account());
+  for (const std::string& label : search.reference.labels) report.add_writes(label);
+  report.set_virtual_clock(search.session.opened().virtual_clock());
+  report.set_service_account(search.session.opened().service_account());
   std::map<std::string, size_t> counts;  // By action. Conclude sorts them.
-  for (const RunResult& run : search.results()) {
+  for (const RunResult& run : search.exploration.results) {
     const PlannedRun last = {{run.history.begin(), run.history.end() - 1},
                              run.history.back().request};
     const bool is_plain_start = !last.request.has_fault();
@@ -260,8 +262,8 @@ void AddCounts(const Search& search, reports::Result& result) {
     figure.set_value(count);
   }
   reports::AddFigure(reports::kWritesFigure, report.writes_size(), result);
-  reports::AddFigure(reports::kRunsFigure, std::max<size_t>(search.results().size(), 1) - 1,
-                     result);
+  reports::AddFigure(reports::kRunsFigure,
+                     std::max<size_t>(search.exploration.results.size(), 1) - 1, result);
 }
 
 void AddUpgradeNotes(const UpgradeEffects& effects, reports::Result& result) {
@@ -277,30 +279,33 @@ void AddUpgradeNotes(const UpgradeEffects& effects, reports::Result& result) {
     result.add_notes("an upgrade without faults deletes and rolls nothing");
 }
 
-void AddNotes(Search& search, reports::Result& result) {
-  for (const std::string& line : search.unplanned()) result.mutable_campaign()->add_unplanned(line);
-  for (const std::string& kind : search.unplanned_kinds())
+void AddNotes(const SearchView& search, reports::Result& result) {
+  for (const std::string& line : search.exploration.selection.unplanned)
+    result.mutable_campaign()->add_unplanned(line);
+  for (const std::string& kind : search.exploration.selection.unplanned_kinds)
     result.mutable_campaign()->add_unplanned_kinds(kind);
-  if (search.upgrade_effects()) AddUpgradeNotes(*search.upgrade_effects(), result);
-  for (const auto& [label, write] : RejectedWrites(search.reference(), search.snapshots())) {
+  if (search.exploration.upgrade_effects)
+    AddUpgradeNotes(*search.exploration.upgrade_effects, result);
+  for (const auto& [label, write] :
+       RejectedWrites(*search.reference.run, search.session.snapshots())) {
     result.add_notes(absl::StrCat("always rejected, even without faults: ", label, " (",
                                   write->code(), " ", write->message(), ")"));
   }
-  const std::vector<config::Step> steps = config::ChangesOf(search.campaign());
-  for (const int32_t step : search.success().ignored_steps) {
+  const std::vector<config::Step> steps = config::ChangesOf(search.session.campaign());
+  for (const int32_t step : search.reference.success.ignored_steps) {
     result.add_notes(absl::StrCat("the controller changes nothing after step ", step, " (",
                                   config::LabelOf(steps.at(step - 1)), ")"));
   }
-  for (const Subject& object : search.success().auxiliary)
+  for (const Subject& object : search.reference.success.auxiliary)
     result.add_notes(TitleOf(object) +
                      " needs no evidence: it has no status, and seems to serve another resource");
-  for (const auto& [command, times] : search.oracle().repeated()) {
+  for (const auto& [command, times] : search.reference.oracle->repeated()) {
     result.add_notes(absl::StrCat("command ran up to ", times, " times: ", TitleOf(command)));
   }
 }
 
-void AddMaskedFields(Search& search, reports::Result& result) {
-  for (const auto& [place, reason] : search.oracle().Exemptions()) {
+void AddMaskedFields(const SearchView& search, reports::Result& result) {
+  for (const auto& [place, reason] : search.reference.oracle->Exemptions()) {
     reports::MaskedField* masked = result.add_masked_fields();
     masked->set_object(TitleOf(place.subject));
     masked->set_kind(KindNameOf(place.subject));
@@ -310,17 +315,18 @@ void AddMaskedFields(Search& search, reports::Result& result) {
 }
 
 // Adds the reference run's conditions, and a failed check if that run is inconclusive.
-void AddHealth(const Search& search, reports::Result& result) {
-  for (const std::string& line : search.health().conditions)
+void AddHealth(const SearchView& search, reports::Result& result) {
+  for (const std::string& line : search.reference.health.conditions)
     result.mutable_campaign()->add_conditions(line);
   const auto passes = [](const protocol::Converged& one) { return one.verify_failure().empty(); };
-  const bool has_verified = search.campaign().has_verify() && search.has_begun();
-  if (has_verified && absl::c_all_of(search.attempt()->converged, passes)) {
+  const bool has_verified = search.session.campaign().has_verify() && search.reference.status.ok();
+  if (has_verified && absl::c_all_of(search.reference.run->converged, passes)) {
     result.mutable_campaign()->add_conditions(
         "`verify` passes at each convergence point of the reference run");
   }
-  if (!search.is_inconclusive()) return;
-  for (const Problem& problem : search.health().problems) result.add_inconclusive(problem.text);
+  if (!search.reference.is_inconclusive()) return;
+  for (const Problem& problem : search.reference.health.problems)
+    result.add_inconclusive(problem.text);
   reports::Check* check = result.add_checks();
   check->set_group(reports::kControllerGroup);
   check->set_name("the reference run does its work");
@@ -329,13 +335,14 @@ void AddHealth(const Search& search, reports::Result& result) {
 }
 
 // Adds the evidence that the reference run has succeeded, or else a failed check.
-void AddSuccess(const Search& search, reports::Result& result) {
-  if (search.success().IsProven()) {
-    result.mutable_campaign()->set_evidence(absl::StrJoin(search.success().evidence, ", "));
+void AddSuccess(const SearchView& search, reports::Result& result) {
+  if (search.reference.success.IsProven()) {
+    result.mutable_campaign()->set_evidence(absl::StrJoin(search.reference.success.evidence, ", "));
     return;
   }
   result.mutable_campaign()->set_lacks_evidence(true);
-  for (const std::string& line : MissingEvidence(search.success())) result.add_inconclusive(line);
+  for (const std::string& line : MissingEvidence(search.reference.success))
+    result.add_inconclusive(line);
   reports::Check* check = result.add_checks();
   check->set_group(reports::kControllerGroup);
   check->set_name("the reference run shows success");
@@ -355,17 +362,19 @@ void AddLateWrite(const LateWrite& write, reports::Result& result) {
 }
 
 // Counts the runs whose fault has fired, by what they test.
-void AddCoverage(const Search& search, reports::CampaignReport& campaign) {
-  std::set<size_t> tested;  // Indexes in Search::rated.
-  for (const RunResult& run : search.results()) {
-    if (!run.position.empty()) tested.insert(search.order().at(run.position[0]));
+void AddCoverage(const SearchView& search, reports::CampaignReport& campaign) {
+  std::set<size_t> tested;  // Indexes in Selection::rated.
+  for (const RunResult& run : search.exploration.results) {
+    if (!run.position.empty())
+      tested.insert(search.exploration.selection.order.at(run.position[0]));
   }
   std::map<std::string, uint32_t> call_sites, steps, kinds;
-  for (size_t at = 0; at < search.rated().size(); ++at) {
-    const RatedRun& run = search.rated()[at];
+  for (size_t at = 0; at < search.exploration.selection.rated.size(); ++at) {
+    const RatedRun& run = search.exploration.selection.rated[at];
     const uint32_t runs = tested.count(at);
     if (!run.call_site.empty()) call_sites[run.call_site] += runs;
-    if (run.step) steps[absl::StrCat("step ", *run.step, " of ", search.campaign().name())] += runs;
+    if (run.step)
+      steps[absl::StrCat("step ", *run.step, " of ", search.session.campaign().name())] += runs;
     kinds[kFaultActions.at(run.kind.rank)->name] += runs;
   }
   const auto copy = [](const auto& counts, auto& figures) {
@@ -381,27 +390,27 @@ void AddCoverage(const Search& search, reports::CampaignReport& campaign) {
 }
 
 // Reports how far the settings and the machine have narrowed the checks.
-void AddRestrictions(const Search& search, reports::Result& result) {
+void AddRestrictions(const SearchView& search, reports::Result& result) {
   reports::CampaignReport& campaign = *result.mutable_campaign();
   AddCoverage(search, campaign);
-  if (search.options().runs_max) {
-    campaign.set_selected_runs(search.planned().size());
-    campaign.set_planned_runs(search.plan_size());
+  if (search.exploration.selection.is_limited) {
+    campaign.set_selected_runs(search.exploration.selection.planned.size());
+    campaign.set_planned_runs(search.exploration.selection.rated.size());
   }
   std::vector<std::string> kinds;  // The file and a flag may name the same one.
-  for (const std::string& kind : search.campaign().faults()) {
+  for (const std::string& kind : search.session.campaign().faults()) {
     if (std::find(kinds.begin(), kinds.end(), kind) == kinds.end()) kinds.push_back(kind);
   }
   if (!kinds.empty()) campaign.add_limits("faults limited to " + absl::StrJoin(kinds, ", "));
-  if (search.opened().keeps_files())
+  if (search.session.opened().keeps_files())
     campaign.add_limits("files outside $HOME and $TMPDIR survive crashes");
-  if (!search.opened().isolated() && WorksAsLeader(search.reference()))
+  if (!search.session.opened().isolated() && WorksAsLeader(*search.reference.run))
     campaign.add_limits("a paused leader cannot be tested on the host's network");
-  if (search.opened().virtual_clock() && !search.nondeterminism().empty()) {
-    result.add_notes("runs are not reproducible: " + search.nondeterminism());
+  if (search.session.opened().virtual_clock() && !search.exploration.nondeterminism.empty()) {
+    result.add_notes("runs are not reproducible: " + search.exploration.nondeterminism);
     campaign.add_limits("the runs are not deterministic");
   }
-  const auto& writes = search.reference().writes;
+  const auto& writes = search.reference.run->writes;
   const auto all = std::count_if(writes.begin(), writes.end(), IsSignificant);
   const auto targets = std::count_if(writes.begin(), writes.end(), IsFaultTarget);
   if (targets == all) return;
@@ -410,22 +419,23 @@ void AddRestrictions(const Search& search, reports::Result& result) {
 }
 
 // Reports the user's rules that have matched. The reference run counts only in the first shard.
-void AddRules(const Search& search, reports::Result& result) {
+void AddRules(const SearchView& search, reports::Result& result) {
   std::map<size_t, uint32_t> runs;
-  for (const size_t rule : search.reference_rules())
-    runs[rule] = search.options().shard.number == 1 ? 1 : 0;
-  for (const RunResult& run : search.results()) {
+  for (const size_t rule : search.reference.rules)
+    runs[rule] = search.session.options().shard.number == 1 ? 1 : 0;
+  for (const RunResult& run : search.exploration.results) {
     for (const size_t rule : run.rules) ++runs[rule];
   }
   for (const auto& [rule, count] : runs) {
     if (count > 0)
-      *result.add_rules() = ReportOf(search.campaign().rules(static_cast<int>(rule)), count);
+      *result.add_rules() =
+          ReportOf(search.session.campaign().rules(static_cast<int>(rule)), count);
   }
 }
 
-void AddForgiven(const Search& search, reports::Result& result) {
+void AddForgiven(const SearchView& search, reports::Result& result) {
   std::map<std::string, uint64_t> runs;
-  for (const RunResult& run : search.results()) {
+  for (const RunResult& run : search.exploration.results) {
     for (const std::string& reason : run.forgiven) ++runs[reason];
   }
   for (const auto& [reason, count] : runs) {
@@ -436,9 +446,9 @@ void AddForgiven(const Search& search, reports::Result& result) {
 }
 
 // Reports the unusable samples, which the verdict does not cover.
-void AddSkipped(const Search& search, reports::Result& result) {
+void AddSkipped(const SearchView& search, reports::Result& result) {
   size_t count = 0;
-  for (const auto& skipped : search.opened().skipped()) {
+  for (const auto& skipped : search.session.opened().skipped()) {
     if (!skipped.unusable()) continue;
     result.add_notes(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
     ++count;
@@ -456,18 +466,19 @@ reports::RuleUse ReportOf(const config::Rule& rule, uint32_t runs) {
   return report;
 }
 
-reports::Result ResultOf(Search& search, const std::vector<std::string>& schedules,
+reports::Result ResultOf(const SearchView& search, const std::vector<std::string>& schedules,
                          const std::string& input_file, const Environment& redactor) {
   reports::Result result = reports::NewResult(reports::kTryCommand);
   result.set_revision(base::Revision());
-  result.mutable_campaign()->set_interrupted(search.was_interrupted());
-  result.mutable_campaign()->set_host_network(search.options().pool.open.allow_host_network());
-  if (search.attempt() != nullptr)
-    result.mutable_campaign()->set_written(WrittenIn(*search.attempt()));
-  for (const SavedTrigger& saved : search.triggers())
+  result.mutable_campaign()->set_interrupted(search.session.was_interrupted());
+  result.mutable_campaign()->set_host_network(
+      search.session.options().pool.open.allow_host_network());
+  if (search.reference.run != nullptr)
+    result.mutable_campaign()->set_written(WrittenIn(*search.reference.run));
+  for (const SavedTrigger& saved : search.exploration.triggers)
     *result.mutable_campaign()->add_triggers() = saved.report;
   AddMissingFeatures(search, result);
-  if (!search.has_begun()) {
+  if (!search.reference.status.ok()) {
     result.add_incomplete("no faults were injected, because the reference run failed");
     AddHealth(search, result);
     return result;
@@ -475,8 +486,8 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   AddCounts(search, result);
   AddMaskedFields(search, result);
   AddNotes(search, result);
-  for (size_t at = 0; at < search.causes().size(); ++at) {
-    const Cause& cause = search.causes()[at];
+  for (size_t at = 0; at < search.exploration.causes.size(); ++at) {
+    const Cause& cause = search.exploration.causes[at];
     auto& list = cause.IsBug() ? *result.mutable_causes() : *result.mutable_warnings();
     reports::CauseReport report = CauseOf(search, cause);
     report.set_number(static_cast<uint32_t>(list.size() + 1));
@@ -489,19 +500,20 @@ reports::Result ResultOf(Search& search, const std::vector<std::string>& schedul
   }
   AddChecks(search, result);
   AddUntested(search, result);
-  if (search.was_interrupted()) result.add_incomplete("interrupted; the results are partial");
-  for (const std::string& reason : search.incomplete()) result.add_incomplete(reason);
+  if (search.session.was_interrupted())
+    result.add_incomplete("interrupted; the results are partial");
+  for (const std::string& reason : search.exploration.incomplete) result.add_incomplete(reason);
   AddHealth(search, result);
   AddSuccess(search, result);
   AddRestrictions(search, result);
   AddSkipped(search, result);
   AddRules(search, result);
   AddForgiven(search, result);
-  if (search.late_write()) AddLateWrite(*search.late_write(), result);
+  if (search.exploration.late_write) AddLateWrite(*search.exploration.late_write, result);
   return result;
 }
 
-reports::CauseReport DescriptionOf(Search& search, const Cause& cause,
+reports::CauseReport DescriptionOf(const SearchView& search, const Cause& cause,
                                    const Environment& redactor) {
   reports::CauseReport report = SummaryOf(search, cause);
   AddRoots(search, cause, redactor, report);

@@ -8,20 +8,21 @@
 
 #include "reports/result.pb.h"
 #include "try/results/environment.h"
-#include "try/search/search.h"
+#include "try/search/exploration.h"
 
 namespace try_ {
 
-// Returns the result of a search that has begun or is inconclusive, for Conclude. `schedules` has
-// the schedule's text for each of `search.causes()`, or is empty. `input_file` is the file that CI
-// systems should annotate. For `redactor`, see AddEvidence.
-reports::Result ResultOf(Search& search, const std::vector<std::string>& schedules = {},
+// Returns the result of a search whose reference run has succeeded or is inconclusive, for
+// Conclude. `schedules` has the schedule's text for each of its causes, or is empty. `input_file`
+// is the file that CI systems should annotate. For `redactor`, see AddEvidence.
+reports::Result ResultOf(const SearchView& search, const std::vector<std::string>& schedules = {},
                          const std::string& input_file = "",
                          const Environment& redactor = Environment({}));
 
 // Returns the redacted description of a cause, with its id but without evidence. The search may
 // still be running.
-reports::CauseReport DescriptionOf(Search& search, const Cause& cause, const Environment& redactor);
+reports::CauseReport DescriptionOf(const SearchView& search, const Cause& cause,
+                                   const Environment& redactor);
 
 reports::RuleUse ReportOf(const config::Rule& rule, uint32_t runs);
 

@@ -18,7 +18,7 @@
 #include "reports/render/ci.h"
 #include "reports/render/terminal.h"
 #include "try/config/file.h"
-#include "try/results/evidence.h"
+#include "try/results/output.h"
 #include "try/results/screen.h"
 #include "try/results/verdict.h"
 #include "try/search/test_util.h"
@@ -33,14 +33,14 @@ class SearchResultTest : public testing::Test {
   void Run(const std::string& controller, bool interrupt = false) {
     const base::TempDirectory directory({testing::TempDir()});
     interrupted_ = 0;
-    SearchOptions options = WithFake({controller, error_}, directory.name(), options_);
+    FakeOptions options = WithFake({controller, error_}, directory.name(), options_);
     options.pool.interrupted = &interrupted_;
-    Search search(options);
-    ASSERT_EQ(Begin(search).ok(), error_.empty() || error_ == "silent");
+    FakeSearch search(options);
+    ASSERT_EQ(search.Begin().ok(), error_.empty() || error_ == "silent");
     interrupted_ = interrupt;
-    if (search.has_begun()) search.Explore();
-    const Environment redactor = WithSecretsOf(search, Environment({}));
-    result_ = ResultOf(search, {}, "", redactor);
+    if (search.reference.status.ok()) search.Explore();
+    const Environment redactor = Output(search.session, Environment({})).Redactor();
+    result_ = ResultOf(search.view(), {}, "", redactor);
     redactor.RedactFields(result_);
     Conclude(result_);
     text_ = reports::RenderTerminal(result_);
@@ -65,7 +65,7 @@ class SearchResultTest : public testing::Test {
   }
 
   volatile std::sig_atomic_t interrupted_ = 0;
-  SearchOptions options_;
+  FakeOptions options_;
   reports::Result result_;
   std::string error_;  // The second argument of the controller.
   std::string text_;
@@ -365,7 +365,7 @@ TEST_F(SearchResultTest, ABugDoesNotHideThatTheSearchIsIncomplete) {
 }
 
 TEST_F(SearchResultTest, ABugFailsAnInterruptedCampaign) {
-  options_.announce = [&](const std::string&) { interrupted_ = 1; };
+  options_.announce = [&](const RunResult&) { interrupted_ = 1; };
   Run("random-name");
   EXPECT_THAT(result_.headline(), HasSubstr("1 bug before the run was interrupted"));
   EXPECT_EQ(ExitCodeOf({result_}), 1);

@@ -143,11 +143,11 @@ std::string RedactedIdOf(const Root& root, const Environment& redactor) {
   return IdOf(root, [&](const std::string& text) { return redactor.Redact(text); });
 }
 
-void AddRoots(const Search& search, const Cause& cause, const Environment& redactor,
+void AddRoots(const SearchView& search, const Cause& cause, const Environment& redactor,
               reports::CauseReport& report) {
   reports::ShardFinding& finding = *report.mutable_shard();
   for (const size_t at : cause.results) {
-    const RunResult& run = search.results()[at];
+    const RunResult& run = search.exploration.results[at];
     for (const Root& root : run.roots) {
       reports::ShardFinding::Root& added = *finding.add_roots();
       added.set_id(RedactedIdOf(root, redactor));
@@ -156,12 +156,13 @@ void AddRoots(const Search& search, const Cause& cause, const Environment& redac
     }
   }
   Texts titles;
-  for (const size_t at : cause.results) titles.insert(TitleOf(search.results()[at].Leading()));
+  for (const size_t at : cause.results)
+    titles.insert(TitleOf(search.exploration.results[at].Leading()));
   finding.mutable_titles()->Assign(titles.begin(), titles.end());
-  for (const uint32_t part : ComplexityOf(search.results()[cause.results[0]]))
+  for (const uint32_t part : ComplexityOf(search.exploration.results[cause.results[0]]))
     finding.add_complexity(part);
-  finding.set_harm(static_cast<uint32_t>(search.results()[cause.results[0]].lead.harm));
-  AddSymptoms(search.results(), cause, finding);
+  finding.set_harm(static_cast<uint32_t>(search.exploration.results[cause.results[0]].lead.harm));
+  AddSymptoms(search.exploration.results, cause, finding);
 }
 
 void Summarize(reports::CauseReport& report) {
@@ -189,8 +190,9 @@ void DropWeakerFindings(reports::Result& result) {
   }
 }
 
-void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard) {
-  const config::Campaign& campaign = search.campaign();
+void DescribeShard(const SearchView& search, const Environment& environment,
+                   reports::Shard& shard) {
+  const config::Campaign& campaign = search.session.campaign();
   reports::AddInput("workloads", campaign.name(), shard);
   // Each machine may have its checkout in another directory.
   std::error_code error;
@@ -210,17 +212,19 @@ void DescribeShard(const Search& search, const Environment& environment, reports
   uninstalled.clear_install();  // The rendered bundle counts instead.
   for (const std::string& path : config::PathsIn(uninstalled))
     manifests += ManifestIdentity(path) + "\n";
-  for (const std::string& path : search.options().pool.open.bundle())
+  for (const std::string& path : search.session.options().pool.open.bundle())
     manifests += ManifestIdentity(path) + "\n";
   reports::AddInput("controller", base::Sha256Hex(programs), shard);
   reports::AddInput("manifests", base::Sha256Hex(manifests), shard);
-  reports::AddInput("API server version", search.opened().version(), shard);
-  reports::AddInput("clock", search.opened().virtual_clock() ? "virtual" : "real", shard);
+  reports::AddInput("API server version", search.session.opened().version(), shard);
+  reports::AddInput("clock", search.session.opened().virtual_clock() ? "virtual" : "real", shard);
 
-  shard.set_interrupted(search.was_interrupted());
-  reports::AddInput("--max-runs", absl::StrCat(search.options().runs_max.value_or(0)), shard);
-  for (const std::string& label : search.taken()) shard.add_taken(environment.Redact(label));
-  for (const std::string& label : search.planned()) shard.add_planned(environment.Redact(label));
+  shard.set_interrupted(search.session.was_interrupted());
+  const Selection& selection = search.exploration.selection;
+  reports::AddInput("--max-runs", absl::StrCat(selection.is_limited ? selection.order.size() : 0),
+                    shard);
+  for (const std::string& label : selection.taken) shard.add_taken(environment.Redact(label));
+  for (const std::string& label : selection.planned) shard.add_planned(environment.Redact(label));
 }
 
 void RegroupFindings(reports::Result& merged) {

@@ -6,7 +6,7 @@
 
 #include "reports/result.pb.h"
 #include "try/results/environment.h"
-#include "try/search/search.h"
+#include "try/search/exploration.h"
 
 namespace try_ {
 
@@ -15,7 +15,7 @@ std::string RedactedIdOf(const Root& root, const Environment& redactor);
 
 // Fills `report.shard` for a cause of the search. Ids do not depend on the values that `redactor`
 // hides; the caller must apply it to the other fields.
-void AddRoots(const Search& search, const Cause& cause, const Environment& redactor,
+void AddRoots(const SearchView& search, const Cause& cause, const Environment& redactor,
               reports::CauseReport& report);
 
 // Derives a finding's id, its other effects and the rules that accept it from `report.shard`.
@@ -25,7 +25,7 @@ void Summarize(reports::CauseReport& report);
 void DropWeakerFindings(reports::Result& result);
 
 // Adds the search's campaign, the digests of the files that it names, and its first faults.
-void DescribeShard(const Search& search, const Environment& environment, reports::Shard& shard);
+void DescribeShard(const SearchView& search, const Environment& environment, reports::Shard& shard);
 
 // Joins the findings of merged shards or workloads, as GroupByCause groups the runs of one search,
 // and numbers them with the gravest first.

@@ -31,15 +31,15 @@ class TryShardsTest : public testing::Test {
   // A `count` of 0 runs the whole campaign.
   reports::Result Run(const std::string& controller, uint32_t number = 0, uint32_t count = 0) {
     const base::TempDirectory directory({testing::TempDir()});
-    SearchOptions options = WithFake({controller}, directory.name(), options_);
+    FakeOptions options = WithFake({controller}, directory.name(), options_);
     if (count > 0) options.shard = {number, count};
-    Search search(options);
-    EXPECT_TRUE(Begin(search).ok());
+    FakeSearch search(options);
+    EXPECT_TRUE(search.Begin().ok());
     search.Explore();
-    reports::Result result = ResultOf(search);
+    reports::Result result = ResultOf(search.view());
     if (count > 0) {
       *result.mutable_shard() = reports::NewShard(absl::StrCat(number, "/", count)).value();
-      DescribeShard(search, Environment({}), *result.mutable_shard());
+      DescribeShard(search.view(), Environment({}), *result.mutable_shard());
     }
     Conclude(result);
     return result;
@@ -70,7 +70,7 @@ class TryShardsTest : public testing::Test {
     return lines;
   }
 
-  SearchOptions options_;
+  FakeOptions options_;
 };
 
 TEST_F(TryShardsTest, MergedReportsAreThoseOfOneCampaign) {

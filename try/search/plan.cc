@@ -9,16 +9,19 @@
 
 namespace try_ {
 
-Plan::Plan(const Planner& planner, Oracle& oracle, SnapshotStore& snapshots,
-           const RunRecord& reference, const RunRecord* old_version)
-    : planner_(planner), oracle_(oracle), snapshots_(snapshots), reference_(reference) {
-  for (const WriteRecord& write : reference.writes) usual_.insert(GroupOf(write));
-  const std::string& start = planner.options().start;
+Plan::Plan(const Reference& reference, Session& session)
+    : planner_(session.snapshots(), PlannerOptionsOf(session)),
+      oracle_(*reference.oracle),
+      snapshots_(session.snapshots()),
+      reference_(*reference.run) {
+  for (const WriteRecord& write : reference_.writes) usual_.insert(GroupOf(write));
+  const std::string& start = planner_.options().start;
   Continue({}, first_);
-  AddCrashes({DescribedRun({.snapshot = start}, reference)}, first_);
-  if (old_version != nullptr)
+  AddCrashes({DescribedRun({.snapshot = start}, reference_)}, first_);
+  if (const RunRecord* old_version = reference.old_version; old_version != nullptr)
     AddCrashes({DescribedRun({.snapshot = start, .old_version = true}, *old_version)}, first_);
-  if (planner.options().cuts_runs) AllowCuts(snapshots, first_);
+  if (planner_.options().cuts_runs) AllowCuts(snapshots_, first_);
+  rated_ = Rate(first_, WholeRun({.snapshot = start}, reference_), snapshots_);
 }
 
 // The key also covers the properties of a history that change the planner's choice of faults.

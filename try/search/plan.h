@@ -7,20 +7,22 @@
 #include <set>
 #include <vector>
 
-#include "try/oracles/oracle.h"
+#include "try/search/order.h"
 #include "try/search/planner.h"
+#include "try/search/reference.h"
 
 namespace try_ {
 
 class Plan {
  public:
-  // The arguments must outlive the plan. `reference` is the result of Oracle::Learn, and
-  // `old_version` is the run of `upgrade-from`, or null.
-  Plan(const Planner& planner, Oracle& oracle, SnapshotStore& snapshots, const RunRecord& reference,
-       const RunRecord* old_version);
+  // Executes no run. `reference` must have succeeded. The arguments must outlive the plan.
+  Plan(const Reference& reference, Session& session);
+
+  const Planner& planner() const { return planner_; }
 
   // The runs with a first fault, in the order of their writes.
   const std::vector<PlannedRun>& first() const { return first_; }
+  const RatedPlan& rated() const { return rated_; }  // One for each of those runs.
 
   // Returns the runs that continue a history that has passed or ends in a shutdown. Only a thorough
   // plan remembers them, to reach each state once.
@@ -36,13 +38,14 @@ class Plan {
   void AddFaultsInRecovery(const Segment& failure, std::vector<PlannedRun>& runs) const;
   void AddSecondCrashes(History history, std::vector<PlannedRun>& runs);
 
-  const Planner& planner_;
+  const Planner planner_;
   Oracle& oracle_;
   SnapshotStore& snapshots_;
   const RunRecord& reference_;
   std::set<std::string> usual_;  // The groups of the reference run's writes.
   std::set<engine::Key128> states_;
   std::vector<PlannedRun> first_;
+  RatedPlan rated_;
 };
 
 }  // namespace try_

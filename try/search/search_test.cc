@@ -1,5 +1,4 @@
 // Tests whole campaigns against the scripted controllers of try/testing/fake_sandbox.cc.
-#include "try/search/search.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -26,6 +25,10 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
+absl::StatusOr<History> RepeatIn(Session& session, const schedule::Schedule& schedule) {
+  return Repeat(schedule, PlannerOptionsOf(session), session.pool(), session.snapshots());
+}
+
 class SearchTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -38,8 +41,8 @@ class SearchTest : public testing::Test {
     std::filesystem::remove_all(directory_);
   }
 
-  SearchOptions Options(const std::string& controller, int steps = 0) const {
-    SearchOptions options;
+  FakeOptions Options(const std::string& controller, int steps = 0) const {
+    FakeOptions options;
     options.pool.parallel = 1;
     for (int i = 0; i < steps; ++i) {
       AddStep(options);
@@ -47,34 +50,34 @@ class SearchTest : public testing::Test {
     return WithFake({controller}, directory_, options);
   }
 
-  Search& Explore(const SearchOptions& options) {
-    search_ = std::make_unique<Search>(options);
-    const absl::Status status = Begin(*search_);
+  FakeSearch& Explore(const FakeOptions& options) {
+    search_ = std::make_unique<FakeSearch>(options);
+    const absl::Status status = search_->Begin();
     EXPECT_TRUE(status.ok()) << status;
     if (status.ok()) search_->Explore();
     return *search_;
   }
 
-  Search& Replay(const std::string& controller, const schedule::Schedule& schedule,
-                 uint32_t seeds = 1) {
-    SearchOptions options = Options(controller);
+  FakeSearch& Replay(const std::string& controller, const schedule::Schedule& schedule,
+                     uint32_t seeds = 1) {
+    FakeOptions options = Options(controller);
     options.triggers = {{.trigger = TriggerOf(schedule, CampaignIn(options)), .seeds = seeds}};
-    search_ = std::make_unique<Search>(options);
-    EXPECT_TRUE(Begin(*search_).ok());
-    search_->Replay();
+    search_ = std::make_unique<FakeSearch>(options);
+    EXPECT_TRUE(search_->Begin().ok());
+    search_->exploration = ReplayTriggers(search_->reference, search_->session);
     return *search_;
   }
 
-  static absl::Status BeginOnce(const SearchOptions& options) {
-    Search search(options);
-    return Begin(search);
+  static absl::Status BeginOnce(const FakeOptions& options) {
+    FakeSearch search(options);
+    return search.Begin();
   }
 
   // Returns the representative history of each bug.
   std::vector<History> Bugs() const {
     std::vector<History> bugs;
-    for (const Cause& cause : search_->causes()) {
-      if (cause.IsBug()) bugs.push_back(search_->results()[cause.results[0]].history);
+    for (const Cause& cause : search_->exploration.causes) {
+      if (cause.IsBug()) bugs.push_back(search_->exploration.results[cause.results[0]].history);
     }
     return bugs;
   }
@@ -83,7 +86,7 @@ class SearchTest : public testing::Test {
   std::vector<std::string> Injected(const FaultAction& action,
                                     const std::string& during = "") const {
     std::vector<std::string> texts;
-    for (const RunResult& result : search_->results()) {
+    for (const RunResult& result : search_->exploration.results) {
       const Fault& fault = result.history.back().request.fault;
       if (fault.action() != action.name || fault.trigger().during() != during) continue;
       texts.push_back(result.history[0].crash_text + "; " + result.history.back().fault_text);
@@ -92,7 +95,7 @@ class SearchTest : public testing::Test {
   }
 
   std::string directory_;
-  std::unique_ptr<Search> search_;
+  std::unique_ptr<FakeSearch> search_;
 };
 
 TEST(CostOfTest, AddsUpThePlansAndSuggestsAPrefixOnlyForALongCampaign) {
@@ -106,64 +109,66 @@ TEST(CostOfTest, AddsUpThePlansAndSuggestsAPrefixOnlyForALongCampaign) {
 }
 
 TEST_F(SearchTest, FindsNothingInAGoodController) {
-  Search search(Options("good"));
-  ASSERT_TRUE(Begin(search).ok());
+  FakeSearch search(Options("good"));
+  ASSERT_TRUE(search.Begin().ok());
   search.Explore();
-  EXPECT_TRUE(search.causes().empty());
-  EXPECT_GE(search.results().size(), 8u);
-  EXPECT_TRUE(search.untested().empty());
-  EXPECT_EQ(search.nondeterminism(), "");
+  EXPECT_TRUE(search.exploration.causes.empty());
+  EXPECT_GE(search.exploration.results.size(), 8u);
+  EXPECT_TRUE(search.exploration.untested.empty());
+  EXPECT_EQ(search.exploration.nondeterminism, "");
 }
 
 TEST_F(SearchTest, StopsAfterAnErrorInTheReferenceRunAndSuggestsARule) {
-  SearchOptions options = Options("random-name");
+  FakeOptions options = Options("random-name");
   CampaignIn(options).mutable_processes(0)->add_command("an error");
-  Search search(options);
-  EXPECT_THAT(Begin(search).message(), HasSubstr("a rule that matches {check: [error]"));
-  EXPECT_TRUE(search.is_inconclusive());
+  FakeSearch search(options);
+  EXPECT_THAT(search.Begin().message(), HasSubstr("a rule that matches {check: [error]"));
+  EXPECT_TRUE(search.reference.is_inconclusive());
 }
 
 TEST_F(SearchTest, ProgressCountsTheReferenceRuns) {
-  SearchOptions options = Options("good");
-  std::optional<Search> search;
+  FakeOptions options = Options("good");
+  std::optional<FakeSearch> search;
   std::string lines;
-  options.pool.on_progress = [&] { lines += search->Progress() + "\n"; };
-  ASSERT_TRUE(Begin(search.emplace(options)).ok());
+  options.pool.on_progress = [&] { lines += ProgressOf(search->session) + "\n"; };
+  ASSERT_TRUE(search.emplace(options).Begin().ok());
   EXPECT_THAT(lines, HasSubstr("starting the API server"));
   EXPECT_THAT(lines, HasSubstr("executing reference run 2"));
 }
 
 TEST_F(SearchTest, ProgressCountsTheRunsOfTheOracles) {
-  SearchOptions options = Options("counter");
+  FakeOptions options = Options("counter");
   std::string lines;
-  options.pool.on_progress = [&] { lines += search_->Progress() + "\n"; };
+  options.pool.on_progress = [&] { lines += ProgressOf(search_->session) + "\n"; };
   Explore(options);
   EXPECT_THAT(lines, HasSubstr("; further run 2 to judge a difference"));
 }
 
 TEST_F(SearchTest, ProgressIncludesTheOtherWorkloads) {
-  Search search(Options("good"));
-  ASSERT_TRUE(Begin(search).ok());
-  search.Prepare();
-  search.Queue();
-  EXPECT_THAT(search.Progress(), testing::EndsWith(" left"));
-  EXPECT_THAT(search.Progress(/*others_ms=*/1'200'000), testing::EndsWith(" left (21m in all)"));
+  FakeSearch search(Options("good"));
+  ASSERT_TRUE(search.Begin().ok());
+  const Executor executor = search.Queued();
+  EXPECT_THAT(ProgressOf(search.session), testing::EndsWith(" left"));
+  EXPECT_THAT(ProgressOf(search.session, /*others_ms=*/1'200'000),
+              testing::EndsWith(" left (21m in all)"));
 }
 
 TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
-  Search search(Options("random-name"));
-  ASSERT_TRUE(Begin(search).ok());
+  FakeSearch search(Options("random-name"));
+  ASSERT_TRUE(search.Begin().ok());
   search.Explore();
-  ASSERT_EQ(search.causes().size(), 1u);
-  const Cause& cause = search.causes()[0];
+  ASSERT_EQ(search.exploration.causes.size(), 1u);
+  const Cause& cause = search.exploration.causes[0];
   EXPECT_TRUE(cause.IsBug());
-  EXPECT_EQ(search.results()[cause.results[0]].differences[0].kind, Difference::Kind::kRepeated);
+  EXPECT_EQ(search.exploration.results[cause.results[0]].differences[0].kind,
+            Difference::Kind::kRepeated);
   const schedule::Schedule schedule =
-      ScheduleOf(search.results()[cause.results[0]].history, search.snapshots());
+      ScheduleOf(search.exploration.results[cause.results[0]].history, search.session.snapshots());
 
-  Search& again = Replay("random-name", schedule);
-  EXPECT_EQ(again.causes().size(), 1u);
-  const engine::Timeline timeline = TimelineOf(again.results().back(), again.snapshots());
+  FakeSearch& again = Replay("random-name", schedule);
+  EXPECT_EQ(again.exploration.causes.size(), 1u);
+  const engine::Timeline timeline =
+      TimelineOf(again.exploration.results.back(), again.session.snapshots());
   ASSERT_GE(timeline.steps_size(), 4);
   EXPECT_EQ(timeline.steps(0).step(), "starts");
   EXPECT_EQ(timeline.steps(1).who(), "controller");
@@ -177,21 +182,21 @@ TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
 }
 
 TEST_F(SearchTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
-  Search search(Options("stuck"));
-  ASSERT_TRUE(Begin(search).ok());
+  FakeSearch search(Options("stuck"));
+  ASSERT_TRUE(search.Begin().ok());
   search.Explore();
-  ASSERT_EQ(search.causes().size(), 1u);
+  ASSERT_EQ(search.exploration.causes.size(), 1u);
   const Root root = {.subject = {Subject::Type::kController},
                      .check = Difference::Kind::kNoConvergence,
                      .harm = "no-convergence controller  "};
-  EXPECT_TRUE(search.causes()[0].roots.contains(root));
+  EXPECT_TRUE(search.exploration.causes[0].roots.contains(root));
 }
 
 TEST_F(SearchTest, APreemptedRunIsNeitherABugNorAPass) {
-  const Search& search = Explore(Options("preempted"));
+  FakeSearch& search = Explore(Options("preempted"));
   EXPECT_THAT(Bugs(), IsEmpty());
-  EXPECT_EQ(search.causes().size(), 1u);
-  EXPECT_THAT(search.incomplete(), ElementsAre(HasSubstr("was preempted")));
+  EXPECT_EQ(search.exploration.causes.size(), 1u);
+  EXPECT_THAT(search.exploration.incomplete, ElementsAre(HasSubstr("was preempted")));
 }
 
 TEST_F(SearchTest, FindsABugThatNeedsACrashDuringRecovery) {
@@ -202,10 +207,11 @@ TEST_F(SearchTest, FindsABugThatNeedsACrashDuringRecovery) {
 
 TEST_F(SearchTest, GivesOneFindingForEachCauseAndIdsThatSurviveAnotherSeed) {
   const auto ids = [&](const std::string& controller, uint32_t seed) {
-    SearchOptions options = Options(controller);
+    FakeOptions options = Options(controller);
     CampaignIn(options).set_seed(seed);
     std::vector<std::string> all;
-    for (const Cause& cause : Explore(options).causes()) all.push_back(IdOf(*cause.roots.begin()));
+    for (const Cause& cause : Explore(options).exploration.causes)
+      all.push_back(IdOf(*cause.roots.begin()));
     return all;
   };
   EXPECT_EQ(ids("two-leaks", 1).size(), 1u);
@@ -215,44 +221,46 @@ TEST_F(SearchTest, GivesOneFindingForEachCauseAndIdsThatSurviveAnotherSeed) {
 }
 
 TEST_F(SearchTest, ANeedlessRolloutAndADeletionHaveDifferentRoots) {
-  Search& search = Explore(Options("random-name"));
+  FakeSearch& search = Explore(Options("random-name"));
   const auto roots = [&](Difference::Kind kind) {
     const Difference difference = {.kind = kind, .object = ObjectNamed("StatefulSet", "", "db")};
-    return RootsOf(Bugs().at(0), {difference}, search.results()[0].history, search.snapshots());
+    return RootsOf(Bugs().at(0), {difference}, search.exploration.results[0].history,
+                   search.session.snapshots());
   };
   EXPECT_NE(roots(Difference::Kind::kRolled), roots(Difference::Kind::kDeleted));
 }
 
 TEST_F(SearchTest, AConditionsMessageIsNoPartOfItsRoot) {
-  Search& search = Explore(Options("second-crash"));
-  const RunResult& bug = search.results()[search.causes().at(0).results[0]];
+  FakeSearch& search = Explore(Options("second-crash"));
+  const RunResult& bug = search.exploration.results[search.exploration.causes.at(0).results[0]];
   const auto roots = [&](const std::string& message, const std::string& status) {
     Difference difference = bug.Leading();
     difference.found = message;
     difference.condition_status = status;
-    return RootsOf(bug.history, {difference}, search.results()[0].history, search.snapshots());
+    return RootsOf(bug.history, {difference}, search.exploration.results[0].history,
+                   search.session.snapshots());
   };
   EXPECT_EQ(roots("timeout", "True"), roots("forbidden", "True"));
   EXPECT_NE(roots("timeout", "True"), roots("timeout", "Unknown"));
 }
 
 TEST_F(SearchTest, ARuleForAKnownBugHidesNoOtherOne) {
-  SearchOptions options = Options("phases");
+  FakeOptions options = Options("phases");
   CampaignIn(options).add_faults("crash");
-  const Search& search = Explore(options);
+  FakeSearch& search = Explore(options);
   config::Rule& rule = *CampaignIn(options).add_rules();
   rule.set_action("ignore");
   rule.mutable_match()->add_check("missing");
-  const RunResult& known = search.results()[search.causes().at(0).results[0]];
+  const RunResult& known = search.exploration.results[search.exploration.causes.at(0).results[0]];
   *rule.mutable_match()->add_fault() = MatchFor(known.faults.at(0));
   EXPECT_EQ(rule.match().fault(0).sets(), "status.phase=Copying");
-  EXPECT_THAT(Explore(options).causes(), IsEmpty());
+  EXPECT_THAT(Explore(options).exploration.causes, IsEmpty());
   CampaignIn(options).mutable_processes(0)->set_command(0, "phases-worse");
-  EXPECT_EQ(Explore(options).causes().size(), 1u);
+  EXPECT_EQ(Explore(options).exploration.causes.size(), 1u);
 }
 
 TEST_F(SearchTest, RewordingAFaultChangesNoIdAndNoEffectOfARule) {
-  SearchOptions options = Options("random-name", 2);
+  FakeOptions options = Options("random-name", 2);
   config::Rule& rule = *CampaignIn(options).add_rules();
   rule.set_action("ignore");
   rule.mutable_match()->add_check("state");
@@ -261,15 +269,15 @@ TEST_F(SearchTest, RewordingAFaultChangesNoIdAndNoEffectOfARule) {
   lost.add_kind("lost-response");
   lost.set_verb("create");
   lost.set_object("Job default/a-*");
-  Search& search = Explore(options);
+  FakeSearch& search = Explore(options);
   size_t accepted = 0;
-  for (const RunResult& result : search.results()) {
+  for (const RunResult& result : search.exploration.results) {
     History reworded = result.history;
     for (Segment& segment : reworded) {
       segment.fault_text = segment.crash_text = "other words";
       segment.request.fault.set_step_labels("other steps");
     }
-    const RunResult again = search.ResultOf(reworded);
+    const RunResult again = Judge(search.reference, search.session).ResultOf(reworded);
     ASSERT_EQ(again.faults.size(), result.faults.size());
     for (size_t at = 0; at < again.faults.size(); ++at)
       EXPECT_EQ(MatchFor(again.faults[at]).DebugString(),
@@ -281,12 +289,12 @@ TEST_F(SearchTest, RewordingAFaultChangesNoIdAndNoEffectOfARule) {
   EXPECT_EQ(accepted, 1u);
   // Users record ids, so no change of any text may change this one.
   Texts ids;
-  for (const Root& root : search.causes().at(0).roots) ids.insert(IdOf(root));
+  for (const Root& root : search.exploration.causes.at(0).roots) ids.insert(IdOf(root));
   EXPECT_TRUE(ids.contains("job-852909c1"));
 }
 
 TEST_F(SearchTest, RulesAcceptProblemsOfTheReferenceRun) {
-  SearchOptions options = Options("good");
+  FakeOptions options = Options("good");
   CampaignIn(options).mutable_processes(0)->add_command("panic: harmless");
   config::Rule& rule = *CampaignIn(options).add_rules();
   rule.set_action("ignore");
@@ -295,19 +303,19 @@ TEST_F(SearchTest, RulesAcceptProblemsOfTheReferenceRun) {
   rule.mutable_match()->add_value("*serious*");
   EXPECT_FALSE(BeginOnce(options).ok());
   rule.mutable_match()->add_value("*harmless*");
-  EXPECT_FALSE(Explore(options).is_inconclusive());
+  EXPECT_FALSE(Explore(options).reference.is_inconclusive());
 }
 
 TEST_F(SearchTest, DoesNotExtendAFailedHistory) {
-  for (const RunResult& result : Explore(Options("random-name")).results()) {
+  for (const RunResult& result : Explore(Options("random-name")).exploration.results) {
     EXPECT_LE(result.history.size(), 2u);
   }
 }
 
 TEST_F(SearchTest, KeepsHistoriesContinuous) {
-  const Search& search = Explore(Options("second-crash", 1));
-  for (const RunResult& result : search.results()) {
-    std::string snapshot = search.opened().snapshot();
+  FakeSearch& search = Explore(Options("second-crash", 1));
+  for (const RunResult& result : search.exploration.results) {
+    std::string snapshot = search.session.opened().snapshot();
     for (const Segment& segment : result.history) {
       EXPECT_EQ(segment.request.snapshot, snapshot);
       snapshot = segment.snapshot;
@@ -316,18 +324,18 @@ TEST_F(SearchTest, KeepsHistoriesContinuous) {
 }
 
 TEST_F(SearchTest, CrashesAgainOnlyAtWritesOfTheRecovery) {
-  SearchOptions options = Options("counter");
+  FakeOptions options = Options("counter");
   AddRule("status.starts", "ignore", options);
-  for (const RunResult& result : Explore(options).results()) {
+  for (const RunResult& result : Explore(options).exploration.results) {
     EXPECT_LE(result.history.size(), 2u);
   }
 }
 
 TEST_F(SearchTest, AThoroughSearchEndsDespiteACounter) {
-  SearchOptions options = Options("counter");
+  FakeOptions options = Options("counter");
   CampaignIn(options).set_thorough(true);
   CampaignIn(options).add_faults("crash");
-  EXPECT_THAT(Explore(options).incomplete(), IsEmpty());
+  EXPECT_THAT(Explore(options).exploration.incomplete, IsEmpty());
   EXPECT_THAT(Bugs(), IsEmpty());
 }
 
@@ -336,7 +344,7 @@ TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
     return absl::c_count_if(Injected(action),
                             [](const auto& text) { return absl::StrContains(text, "ConfigMap"); });
   };
-  SearchOptions options = Options("many");
+  FakeOptions options = Options("many");
   Explore(options);
   EXPECT_EQ(count(ActionOf(Fault())), 5);
   EXPECT_THAT(Injected(kLostRequest),
@@ -348,28 +356,29 @@ TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
 }
 
 TEST_F(SearchTest, TakesTheKindsOfFaultInTurnsAndAnnouncesABugAtOnce) {
-  SearchOptions options = Options("cached", 1);
-  const std::vector<std::string> plan = Explore(options).planned();
+  FakeOptions options = Options("cached", 1);
+  const std::vector<std::string> plan = Explore(options).exploration.selection.planned;
   EXPECT_THAT(std::vector(plan.begin(), plan.begin() + 3),
               ElementsAre(HasSubstr("crashes"), HasSubstr("stale"), HasSubstr("response")));
   std::vector<std::string> lines;
   options = Options("random-name");
-  options.announce = [&](const std::string& line) {
-    lines.push_back(absl::StrCat(search_->results().size(), " ", line));
+  options.announce = [&](const RunResult& bug) {
+    lines.push_back(absl::StrCat("after ", search_->session.activity().runs_done,
+                                 " runs: ", TitleOf(bug.Leading())));
   };
   Explore(options);
-  EXPECT_THAT(lines, ElementsAre(HasSubstr("2 found: Job default/a-* was run")));
+  EXPECT_THAT(lines, ElementsAre(HasSubstr("after 0 runs: Job default/a-* was run")));
 }
 
 TEST_F(SearchTest, InjectsOnlyTheSelectedFaults) {
-  SearchOptions options = Options("good");
+  FakeOptions options = Options("good");
   CampaignIn(options).add_faults("rejected-write");
-  EXPECT_THAT(Explore(options).planned(),
+  EXPECT_THAT(Explore(options).exploration.selection.planned,
               testing::AllOf(testing::SizeIs(2), testing::Each(HasSubstr("rejected"))));
 }
 
 TEST_F(SearchTest, RestartsAfterAShutdownEvenIfNoCrashIsSelected) {
-  SearchOptions options = Options("random-name");
+  FakeOptions options = Options("random-name");
   CampaignIn(options).add_faults("shutdown");
   Explore(options);
   EXPECT_EQ(Bugs().size(), 1u);
@@ -381,35 +390,36 @@ TEST_F(SearchTest, AnExitIsExplainedByTheErrorBeforeIt) {
 }
 
 TEST_F(SearchTest, ALimitTakesAPrefixOfTheDefaultOrder) {
-  SearchOptions options = Options("many", 1);
-  const std::vector<std::string> all = Explore(options).planned();
+  FakeOptions options = Options("many", 1);
+  const std::vector<std::string> all = Explore(options).exploration.selection.planned;
   options.runs_max = 4;
-  EXPECT_EQ(Explore(options).planned(), std::vector(all.begin(), all.begin() + 4));
-  EXPECT_EQ(search_->results().size(), 1u + 4u);
+  EXPECT_EQ(Explore(options).exploration.selection.planned,
+            std::vector(all.begin(), all.begin() + 4));
+  EXPECT_EQ(search_->exploration.results.size(), 1u + 4u);
 }
 
 TEST_F(SearchTest, ADifferenceIsShownBeforeItIsJudgedWithinTheLimits) {
-  SearchOptions options = Options("counter");
+  FakeOptions options = Options("counter");
   options.runs_max = 1;
   std::optional<uint64_t> runs_at_suspicion;
   options.suspect = [&](const std::string& title) {
     EXPECT_THAT(title, HasSubstr("status.starts"));
-    if (!runs_at_suspicion) runs_at_suspicion = search_->pool().runs_done();
+    if (!runs_at_suspicion) runs_at_suspicion = search_->session.pool().runs_done();
   };
   const auto further_runs = [&] {
     runs_at_suspicion.reset();
-    const uint64_t all = Explore(options).pool().runs_done();
+    const uint64_t all = Explore(options).session.pool().runs_done();
     EXPECT_THAT(Bugs(), IsEmpty());
     return all - runs_at_suspicion.value() - 1;  // One run looks beyond the horizon.
   };
   EXPECT_GT(further_runs(), 2u);
-  EXPECT_THAT(search_->incomplete(), IsEmpty());
+  EXPECT_THAT(search_->exploration.incomplete, IsEmpty());
   CampaignIn(options).set_judging_runs_max(2);
   EXPECT_EQ(further_runs(), 2u);
-  EXPECT_THAT(search_->incomplete(), ElementsAre(HasSubstr("more than 2 runs")));
+  EXPECT_THAT(search_->exploration.incomplete, ElementsAre(HasSubstr("more than 2 runs")));
   options.is_out_of_time = [&] { return runs_at_suspicion.has_value(); };
   EXPECT_EQ(further_runs(), 0u);
-  EXPECT_THAT(search_->incomplete(), ElementsAre(HasSubstr("the time budget ran out")));
+  EXPECT_THAT(search_->exploration.incomplete, ElementsAre(HasSubstr("the time budget ran out")));
 }
 
 TEST_F(SearchTest, FindsARaceWithoutAnotherFault) {
@@ -419,20 +429,21 @@ TEST_F(SearchTest, FindsARaceWithoutAnotherFault) {
 }
 
 TEST_F(SearchTest, InjectsAFaultAgainOnlyIfTheControllerIsNotDeterministic) {
-  EXPECT_THAT(Explore(Options("noisy")).nondeterminism(), HasSubstr("differ at request 1, read"));
-  EXPECT_THAT(search_->untested(), IsEmpty());
-  EXPECT_THAT(Explore(Options("misses")).untested(), testing::SizeIs(10));
+  EXPECT_THAT(Explore(Options("noisy")).exploration.nondeterminism,
+              HasSubstr("differ at request 1, read"));
+  EXPECT_THAT(search_->exploration.untested, IsEmpty());
+  EXPECT_THAT(Explore(Options("misses")).exploration.untested, testing::SizeIs(10));
   EXPECT_THAT(Injected(kLostRequest), IsEmpty());
 }
 
 TEST_F(SearchTest, RepeatsARecordingWithoutReferenceRunsAndNamesTheFirstDifference) {
-  Search& search = Explore(Options("second-crash"));
-  const schedule::Schedule schedule =
-      RecordedScheduleOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
+  FakeSearch& search = Explore(Options("second-crash"));
+  const schedule::Schedule schedule = RecordedScheduleOf(
+      Bugs().at(0), *search.reference.run, search.session.pool(), search.session.snapshots());
   const auto repeat = [&](const std::string& controller) {
-    Search again(Options(controller));
-    EXPECT_TRUE(again.Open().ok());
-    return std::string(again.Repeat(schedule).message());
+    FakeSearch again(Options(controller));
+    EXPECT_TRUE(again.session.Open().ok());
+    return std::string(RepeatIn(again.session, schedule).status().message());
   };
   const auto logs = [&] {
     return std::distance(std::filesystem::directory_iterator(directory_ + "/logs"), {});
@@ -444,94 +455,96 @@ TEST_F(SearchTest, RepeatsARecordingWithoutReferenceRunsAndNamesTheFirstDifferen
 }
 
 TEST_F(SearchTest, RepeatsARecordingWithItsShortcuts) {
-  Search& search = Explore(Options("random-name"));
+  FakeSearch& search = Explore(Options("random-name"));
   for (const Shortcuts shortcuts : {Shortcuts::kLearned, Shortcuts::kLongJumps}) {
     History history = Bugs().at(0);
     history.back().request.shortcuts = shortcuts;
-    const schedule::Schedule schedule =
-        RecordedScheduleOf(history, search.reference(), search.pool(), search.snapshots());
-    Search again(Options("random-name"));
-    ASSERT_TRUE(again.Open().ok());
-    ASSERT_TRUE(again.Repeat(schedule).ok());
-    EXPECT_EQ(again.results().at(0).history.back().request.shortcuts, shortcuts);
+    const schedule::Schedule schedule = RecordedScheduleOf(
+        history, *search.reference.run, search.session.pool(), search.session.snapshots());
+    FakeSearch again(Options("random-name"));
+    ASSERT_TRUE(again.session.Open().ok());
+    const absl::StatusOr<History> repeated = RepeatIn(again.session, schedule);
+    ASSERT_TRUE(repeated.ok()) << repeated.status();
+    EXPECT_EQ(repeated->back().request.shortcuts, shortcuts);
   }
 }
 
 TEST_F(SearchTest, AChoiceThatTheFirstReferenceRunsMissIsNotABug) {
-  const Search& search = Explore(Options("random-choice"));
-  ASSERT_EQ(search.causes().size(), 1u);
-  EXPECT_FALSE(search.causes()[0].IsBug());
+  FakeSearch& search = Explore(Options("random-choice"));
+  ASSERT_EQ(search.exploration.causes.size(), 1u);
+  EXPECT_FALSE(search.exploration.causes[0].IsBug());
 }
 
 TEST_F(SearchTest, ReplayTriesSeveralSeedsBeforeItPasses) {
   Explore(Options("random-name"));
-  schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->snapshots());
+  schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->session.snapshots());
   schedule.mutable_runs(0)->mutable_crash()->mutable_trigger()->mutable_write()->set_name("a");
-  EXPECT_THAT(Replay("unlucky", schedule).causes(), IsEmpty());
-  EXPECT_EQ(Replay("unlucky", schedule, /*seeds=*/2).causes().size(), 1u);
-  EXPECT_THAT(Replay("good", schedule, /*seeds=*/8).causes(), IsEmpty());
-  EXPECT_THAT(Replay("renamed", schedule).triggers().at(0).report.reason(),
+  EXPECT_THAT(Replay("unlucky", schedule).exploration.causes, IsEmpty());
+  EXPECT_EQ(Replay("unlucky", schedule, /*seeds=*/2).exploration.causes.size(), 1u);
+  EXPECT_THAT(Replay("good", schedule, /*seeds=*/8).exploration.causes, IsEmpty());
+  EXPECT_THAT(Replay("renamed", schedule).exploration.triggers.at(0).report.reason(),
               HasSubstr("did not occur: the controller crashes after \"create Job default/a\""));
 }
 
 TEST_F(SearchTest, ReplayFindsABugWhoseWriteHasAnotherNumber) {
   Explore(Options("phases"));
-  schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->snapshots());
+  schedule::Schedule schedule = ScheduleOf(Bugs().at(0), search_->session.snapshots());
   WriteTarget& write =
       *schedule.mutable_runs(0)->mutable_crash()->mutable_trigger()->mutable_write();
   write.set_occurrence(write.occurrence() + 1);
-  EXPECT_EQ(Replay("phases", schedule).causes().size(), 1u);
+  EXPECT_EQ(Replay("phases", schedule).exploration.causes.size(), 1u);
 }
 
 TEST_F(SearchTest, ARecordingIsNotExactIfTheRunWithoutFaultsDiffers) {
-  SearchOptions options = Options("random-name");
+  FakeOptions options = Options("random-name");
   CampaignIn(options).add_faults("lost-response");
-  Search& search = Explore(options);
-  schedule::Schedule schedule =
-      RecordedScheduleOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
+  FakeSearch& search = Explore(options);
+  schedule::Schedule schedule = RecordedScheduleOf(
+      Bugs().at(0), *search.reference.run, search.session.pool(), search.session.snapshots());
   for (const bool is_same : {true, false}) {
-    Search again(options);
-    ASSERT_TRUE(again.Open().ok());
-    EXPECT_EQ(again.Repeat(schedule).ok(), is_same);
+    FakeSearch again(options);
+    ASSERT_TRUE(again.session.Open().ok());
+    EXPECT_EQ(RepeatIn(again.session, schedule).ok(), is_same);
     schedule.set_reference_trace("0000");
   }
 }
 
 TEST_F(SearchTest, ARecordingIsNotExactIfItsLinesHaveMoved) {
-  Search& search = Explore(Options("two-callers"));
-  const schedule::Schedule schedule =
-      RecordedScheduleOf(Bugs().at(0), search.reference(), search.pool(), search.snapshots());
+  FakeSearch& search = Explore(Options("two-callers"));
+  const schedule::Schedule schedule = RecordedScheduleOf(
+      Bugs().at(0), *search.reference.run, search.session.pool(), search.session.snapshots());
   for (const std::string controller : {"two-callers", "moved-lines"}) {
-    Search again(Options(controller));
-    ASSERT_TRUE(again.Open().ok());
-    EXPECT_EQ(again.Repeat(schedule).ok(), controller == "two-callers");
+    FakeSearch again(Options(controller));
+    ASSERT_TRUE(again.session.Open().ok());
+    EXPECT_EQ(RepeatIn(again.session, schedule).ok(), controller == "two-callers");
   }
 }
 
 TEST_F(SearchTest, AnEmptyPlanIsIncomplete) {
-  SearchOptions options = Options("good");
+  FakeOptions options = Options("good");
   CampaignIn(options).add_faults("paused-leader");
-  EXPECT_THAT(Explore(options).incomplete(), ElementsAre(HasSubstr("none of the selected")));
+  EXPECT_THAT(Explore(options).exploration.incomplete,
+              ElementsAre(HasSubstr("none of the selected")));
 }
 
 TEST_F(SearchTest, ALimitBeyondThePlanIncludesSecondCrashes) {
-  SearchOptions options = Options("second-crash");
+  FakeOptions options = Options("second-crash");
   options.runs_max = 1000;
   Explore(options);
   EXPECT_EQ(Bugs().size(), 1u);
 }
 
 TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
-  SearchOptions options = Options("cached", 2);
+  FakeOptions options = Options("cached", 2);
   CampaignIn(options).set_upgrade_from("good");
-  Search& search = Explore(options);
+  FakeSearch& search = Explore(options);
   WorkerPool pool(options.pool);
-  Replayer replayer(pool, search.snapshots(),
+  Replayer replayer(pool, search.session.snapshots(),
                     {.start = pool.Open().value().snapshot(),
                      .workload = {"apply edit", "apply edit"},
                      .upgrade = true});
-  for (const RunResult& result : search.results()) {
-    const schedule::Schedule schedule = ScheduleOf(result.history, search.snapshots());
+  for (const RunResult& result : search.exploration.results) {
+    const schedule::Schedule schedule = ScheduleOf(result.history, search.session.snapshots());
     const auto again = replayer.Follow(schedule, 0, /*any_occurrence=*/true);
     ASSERT_TRUE(again.ok()) << again.status();
     EXPECT_EQ(Describe(again->front()), Describe(result.history));
@@ -541,10 +554,10 @@ TEST_F(SearchTest, EveryScheduleReplaysWithTheSameFaults) {
 }
 
 TEST_F(SearchTest, EveryScheduleDescribesItsFaultsAsTheSearchDoes) {
-  Search& search = Explore(Options("cached", 2));
+  FakeSearch& search = Explore(Options("cached", 2));
   std::set<std::string> kinds;
-  for (const RunResult& result : search.results()) {
-    const schedule::Schedule schedule = ScheduleOf(result.history, search.snapshots());
+  for (const RunResult& result : search.exploration.results) {
+    const schedule::Schedule schedule = ScheduleOf(result.history, search.session.snapshots());
     for (int at = 0; at < schedule.runs_size(); ++at) {
       const schedule::Run& run = schedule.runs(at);
       const Segment& segment = result.history[at];
@@ -561,12 +574,12 @@ TEST_F(SearchTest, EveryScheduleDescribesItsFaultsAsTheSearchDoes) {
 }
 
 TEST_F(SearchTest, SandboxErrorsAndLimitsMakeTheSearchIncomplete) {
-  EXPECT_THAT(Explore(Options("broken-sandbox")).incomplete(),
+  EXPECT_THAT(Explore(Options("broken-sandbox")).exploration.incomplete,
               ElementsAre(HasSubstr("the disk is full")));
-  SearchOptions options = Options("good");
-  EXPECT_THAT(Explore(options).incomplete(), IsEmpty());
+  FakeOptions options = Options("good");
+  EXPECT_THAT(Explore(options).exploration.incomplete, IsEmpty());
   CampaignIn(options).set_states_max(2);
-  EXPECT_THAT(Explore(options).incomplete(), ElementsAre(HasSubstr("states-max")));
+  EXPECT_THAT(Explore(options).exploration.incomplete, ElementsAre(HasSubstr("states-max")));
 }
 
 TEST_F(SearchTest, DelaysTheRestartOnlyIfTheClusterHasWork) {
@@ -584,7 +597,8 @@ TEST_F(SearchTest, ServesStaleStatesAroundADeletionFromEachConvergencePoint) {
                       point, "; the controller restarts with stale state from before \"", write))));
     }
   }
-  EXPECT_THAT(search_->unplanned(), Contains(HasSubstr("stale-state from before each write")));
+  EXPECT_THAT(search_->exploration.selection.unplanned,
+              Contains(HasSubstr("stale-state from before each write")));
   EXPECT_THAT(stale, Contains(HasSubstr("stale Task objects from before \"the user: apply")));
   Explore(Options("good", 1));
   EXPECT_THAT(Injected(kStaleState), IsEmpty());
@@ -597,13 +611,13 @@ TEST_F(SearchTest, HidesTheStateBetweenConsecutiveSteps) {
               testing::UnorderedElementsAre(testing::EndsWith("during step 1 (apply edit)"), both,
                                             testing::EndsWith("during step 2 (apply edit)")));
   EXPECT_THAT(Injected(kEarlyStep), Contains(both));
-  EXPECT_TRUE(search_->causes().empty());
+  EXPECT_TRUE(search_->exploration.causes.empty());
 }
 
 TEST_F(SearchTest, CutsOnlyRunsThatHaveRejoinedAndKeepsOneOfEachKindWhole) {
-  const auto cuts = [&](const SearchOptions& options) {
+  const auto cuts = [&](const FakeOptions& options) {
     std::map<std::string, std::multiset<bool>> by_kind;
-    for (const RunResult& result : Explore(options).results()) {
+    for (const RunResult& result : Explore(options).exploration.results) {
       const Segment& last = result.history.back();
       const Fault& fault = last.request.fault;
       if (fault.steps() > 0 && !fault.trigger().has_write()) continue;
@@ -618,15 +632,15 @@ TEST_F(SearchTest, CutsOnlyRunsThatHaveRejoinedAndKeepsOneOfEachKindWhole) {
     EXPECT_THAT(by_kind.at(kind), testing::Each(false));
   cuts(Options("random-name", 1));
   EXPECT_EQ(Bugs().size(), 1u);
-  SearchOptions whole = Options("good", 1);
+  FakeOptions whole = Options("good", 1);
   CampaignIn(whole).set_whole_runs(true);
   EXPECT_THAT(cuts(whole)["lost-request"], ElementsAre(false, false));
 }
 
 // Describes each history and its differences.
-std::vector<std::string> OutcomesOf(const Search& search) {
+std::vector<std::string> OutcomesOf(const FakeSearch& search) {
   std::vector<std::string> outcomes;
-  for (const RunResult& result : search.results()) {
+  for (const RunResult& result : search.exploration.results) {
     const Segment& last = result.history.back();
     absl::StrAppend(&outcomes.emplace_back(), Describe(result.history), last.record->was_cut,
                     last.record->converged.size());
@@ -640,17 +654,16 @@ TEST_F(SearchTest, SharingTheFirstStepSavesRunsAndChangesNoResult) {
     FirstSteps first_steps;
     size_t shared = 0;
     for (const int steps : {1, 0, 2}) {
-      SearchOptions options = Options(controller, steps);
+      FakeOptions options = Options(controller, steps);
       const std::vector<std::string> alone = OutcomesOf(Explore(options));
-      const uint64_t runs_alone = search_->pool().runs_done();
+      const uint64_t runs_alone = search_->session.pool().runs_done();
       options.first_steps = &first_steps;
-      Search search(options);
-      ASSERT_TRUE(Begin(search).ok());
-      search.Prepare();
-      const PlanSummary plan = search.Queue();
+      FakeSearch search(options);
+      ASSERT_TRUE(search.Begin().ok());
       search.Explore();
+      const PlanSummary plan = search.exploration.selection.summary;
       EXPECT_EQ(OutcomesOf(search), alone) << controller << steps;
-      EXPECT_EQ(search.pool().runs_done() + plan.shared, runs_alone) << controller << steps;
+      EXPECT_EQ(search.session.pool().runs_done() + plan.shared, runs_alone) << controller << steps;
       shared += plan.shared;
     }
     EXPECT_GT(shared, 0u) << controller;
@@ -658,21 +671,20 @@ TEST_F(SearchTest, SharingTheFirstStepSavesRunsAndChangesNoResult) {
 }
 
 TEST_F(SearchTest, TakingTurnsChangesNoResult) {
-  SearchOptions options = Options("random-name", 1);
+  FakeOptions options = Options("random-name", 1);
   const std::vector<std::string> alone = OutcomesOf(Explore(options));
   SpareSandboxes spares = {.directory = directory_, .idle = {}};
   options.pool.spares = &spares;
   options.pool.parallel = 2;
   options.pool.backlog_min_ms = 0;
-  Search search(options);
-  ASSERT_TRUE(Begin(search).ok());
-  search.Prepare();
-  search.Queue();
-  search.ExploreFirst(5);
-  search.Suspend();
+  FakeSearch search(options);
+  ASSERT_TRUE(search.Begin().ok());
+  Executor executor = search.Queued();
+  executor.RunFirst(5);
+  search.session.pool().Suspend();
   EXPECT_EQ(spares.idle.size(), 2u);
-  EXPECT_THAT(search.results().size(), testing::AllOf(testing::Gt(1u), testing::Lt(alone.size())));
-  search.Explore();
+  EXPECT_EQ(search.session.activity().runs_done, 5u);
+  search.exploration = std::move(executor).Finish();
   EXPECT_EQ(OutcomesOf(search), alone);
 }
 
@@ -680,13 +692,14 @@ TEST_F(SearchTest, RotatesTheCodesOfRejectedWrites) {
   Explore(Options("good"));
   EXPECT_THAT(Injected(kRejectedWrite),
               testing::UnorderedElementsAre(HasSubstr("403"), HasSubstr("429")));
-  EXPECT_THAT(search_->unplanned(), Contains(HasSubstr("rejected-write with each status code")));
+  EXPECT_THAT(search_->exploration.selection.unplanned,
+              Contains(HasSubstr("rejected-write with each status code")));
 }
 
 TEST_F(SearchTest, UpgradesAfterEachWriteOfTheOldVersion) {
-  SearchOptions options = Options("good");
+  FakeOptions options = Options("good");
   CampaignIn(options).set_upgrade_from("good");
-  EXPECT_TRUE(Explore(options).causes().empty());
+  EXPECT_TRUE(Explore(options).exploration.causes.empty());
   CampaignIn(options).set_upgrade_from("renamed");
   Explore(options);
   ASSERT_EQ(Bugs().size(), 1u);
@@ -702,12 +715,12 @@ TEST_F(SearchTest, AcceptsADifferentEndStateAfterAnEarlyStep) {
 }
 
 TEST_F(SearchTest, InjectsNoFaultsIntoNoOpPeriodicOrElectionWrites) {
-  const size_t runs = Explore(Options("good")).results().size();
-  EXPECT_EQ(Explore(Options("repetitive")).results().size(), runs);
-  EXPECT_EQ(Explore(Options("heartbeat")).results().size(), runs + 3);
+  const size_t runs = Explore(Options("good")).exploration.results.size();
+  EXPECT_EQ(Explore(Options("repetitive")).exploration.results.size(), runs);
+  EXPECT_EQ(Explore(Options("heartbeat")).exploration.results.size(), runs + 3);
   EXPECT_EQ(Injected(kSecondProcess).size(), 1u);
   EXPECT_EQ(Injected(kPausedLeader).size(), 1u);
-  EXPECT_TRUE(search_->untested().empty());
+  EXPECT_TRUE(search_->exploration.untested.empty());
 }
 
 TEST_F(SearchTest, ExplainsAFailedReferenceRun) {
@@ -721,17 +734,17 @@ TEST_F(SearchTest, ExplainsAFailedReferenceRun) {
                   "and status.seen keeps changing"),
         std::pair("invalid-job", "could not create Job default/a: no image"),
         std::pair("misnamed", "there is no Task default/b to delete")}) {
-    SearchOptions options = Options(controller);
+    FakeOptions options = Options(controller);
     AddStep(options);
-    Search search(std::move(options));
-    const absl::Status status = Begin(search);
+    FakeSearch search(std::move(options));
+    const absl::Status status = search.Begin();
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_TRUE(absl::StrContains(status.message(), message)) << status;
   }
 }
 
 TEST_F(SearchTest, ReportsSandboxStartupFailure) {
-  SearchOptions options = Options("good");
+  FakeOptions options = Options("good");
   options.pool.sandbox = {"/no/such/program"};
   EXPECT_TRUE(absl::StrContains(BeginOnce(options).message(), "cannot start"));
   options.pool.sandbox = {"sleep"};  // Exits immediately because of the unknown flag.
@@ -740,7 +753,7 @@ TEST_F(SearchTest, ReportsSandboxStartupFailure) {
 
 TEST_F(SearchTest, AddsASandboxOnlyIfIsolatedAndBusy) {
   const auto grows = [&](const char* controller, int64_t backlog_min_ms) {
-    SearchOptions options = Options(controller);
+    FakeOptions options = Options(controller);
     options.pool.parallel = 2;
     options.pool.backlog_min_ms = backlog_min_ms;
     Explore(options);
@@ -753,7 +766,7 @@ TEST_F(SearchTest, AddsASandboxOnlyIfIsolatedAndBusy) {
 }
 
 TEST_F(SearchTest, ReusesASandboxUnlessItRefuses) {
-  SearchOptions options = Options("good");
+  FakeOptions options = Options("good");
   SpareSandboxes spares = {.directory = directory_, .idle = {}};
   options.pool.spares = &spares;
   options.pool.parallel = 1;
@@ -769,13 +782,13 @@ TEST_F(SearchTest, ReusesASandboxUnlessItRefuses) {
 
 TEST_F(SearchTest, StopsWhenInterrupted) {
   volatile std::sig_atomic_t interrupted = 0;
-  SearchOptions options = Options("random-name");
+  FakeOptions options = Options("random-name");
   options.pool.interrupted = &interrupted;
-  Search search(options);
-  ASSERT_TRUE(Begin(search).ok());
+  FakeSearch search(options);
+  ASSERT_TRUE(search.Begin().ok());
   interrupted = 1;
   search.Explore();
-  EXPECT_TRUE(search.was_interrupted());
+  EXPECT_TRUE(search.session.was_interrupted());
 }
 
 }  // namespace

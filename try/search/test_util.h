@@ -3,20 +3,25 @@
 #ifndef TRY_SEARCH_TEST_UTIL_H_
 #define TRY_SEARCH_TEST_UTIL_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "try/search/search.h"
+#include "try/search/executor.h"
 
 namespace try_ {
 
-inline config::Campaign& CampaignIn(SearchOptions& options) {
+struct FakeOptions : SearchOptions {
+  std::optional<size_t> runs_max = {};
+};
+
+inline config::Campaign& CampaignIn(FakeOptions& options) {
   return *options.pool.open.mutable_campaign();
 }
 
-inline void AddStep(SearchOptions& options) { CampaignIn(options).add_steps()->set_apply("edit"); }
+inline void AddStep(FakeOptions& options) { CampaignIn(options).add_steps()->set_apply("edit"); }
 
-inline void AddRule(const std::string& field, const std::string& action, SearchOptions& options) {
+inline void AddRule(const std::string& field, const std::string& action, FakeOptions& options) {
   config::Rule& rule = *CampaignIn(options).add_rules();
   rule.mutable_match()->add_field(field);
   rule.set_action(action);
@@ -24,19 +29,42 @@ inline void AddRule(const std::string& field, const std::string& action, SearchO
 }
 
 // Returns `options` with the fake sandbox and one process. `directory` must exist.
-inline SearchOptions WithFake(const std::vector<std::string>& command, const std::string& directory,
-                              SearchOptions options = {}) {
+inline FakeOptions WithFake(const std::vector<std::string>& command, const std::string& directory,
+                            FakeOptions options = {}) {
   options.pool.sandbox = {"try/testing/fake_sandbox"};
   options.pool.directory = directory;
   CampaignIn(options).add_processes()->mutable_command()->Assign(command.begin(), command.end());
   return options;
 }
 
-// Opens the search and executes its reference runs.
-inline absl::Status Begin(Search& search) {
-  const absl::Status status = search.Open();
-  return status.ok() ? search.Begin() : status;
-}
+// The phases of one workload, and their values so far.
+struct FakeSearch {
+  explicit FakeSearch(const FakeOptions& options) : session(options), runs_max(options.runs_max) {}
+
+  // Opens the session and executes its reference runs.
+  absl::Status Begin() {
+    const absl::Status status = session.Open();
+    reference = status.ok() ? RunReference(session) : Reference{.status = status};
+    return reference.status;
+  }
+
+  // Returns an executor with the selected runs in its queue.
+  Executor Queued() {
+    Executor executor(Plan(reference, session), reference, session);
+    const Plan& plan = executor.plan();
+    executor.Queue(SelectRuns(plan, OrderAlone(plan, runs_max), reference, session));
+    return executor;
+  }
+
+  void Explore() { exploration = Queued().Finish(); }
+
+  SearchView view() { return {session, reference, exploration}; }
+
+  Session session;
+  std::optional<size_t> runs_max;
+  Reference reference;
+  Exploration exploration;
+};
 
 }  // namespace try_
 

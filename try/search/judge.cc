@@ -1,0 +1,139 @@
+#include "try/search/judge.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "try/config/campaign.h"
+#include "try/search/injected.h"
+#include "try/search/replayer.h"
+
+namespace try_ {
+
+std::string HarmIdOf(const Difference& difference, const Session& session) {
+  return session.options().id_of(
+      {.subject = {.type = difference.object.type, .kind = difference.object.kind},
+       .harm = HarmKeyOf(difference)});
+}
+
+// Makes the differences warnings, and the search incomplete.
+void Judge::WithholdVerdict(const std::string& reason, RunResult& run) {
+  run.is_unconfirmed = true;
+  for (Difference& one : run.differences) one.severity = Severity::kWarning;
+  const std::string line = "a difference is unconfirmed, because " + reason;
+  if (!absl::c_linear_search(withheld_, line)) withheld_.push_back(line);
+}
+
+// Sets the run's roots, and removes the differences that a rule accepts by their id. Any other
+// differences then have roots of their own.
+void Judge::AcceptKnownBugs(const std::string& shown_id, RunResult& run) {
+  const History reference = {WholeRun(RunWithoutFaults(session_), *reference_.run)};
+  run.roots = RootsOf(run.history, run.differences, reference, session_.snapshots());
+  for (int at = 0; at < session_.campaign().rules_size() && !run.roots.empty(); ++at) {
+    const config::Match& match = session_.campaign().rules(at).match();
+    if (match.id().empty() || absl::c_linear_search(match.id(), shown_id)) continue;
+    Circumstances around = {.faults = run.faults};
+    const Difference& lead = run.differences[LeadOf(run.history, run.differences).index];
+    for (const Root& root : run.roots) {
+      if (root.is_link()) continue;
+      for (const Root& one : WithGraverEffects(root, lead))
+        around.ids.insert(session_.options().id_of(one));
+    }
+    const auto is_accepted = [&](const Difference& one) { return Matches(match, one, around); };
+    if (std::erase_if(run.differences, is_accepted) == 0) continue;
+    run.rules.insert(at);
+    return AcceptKnownBugs(shown_id, run);
+  }
+}
+
+RunResult Judge::ResultOf(const History& history, const std::string& shown_id) {
+  const Segment reference = WholeRun(RunWithoutFaults(session_), *reference_.run);
+  const InjectedFaults faults =
+      InjectedFaultsOf(history, reference, reference_.targets,
+                       config::StepNamesOf(session_.campaign()), session_.snapshots());
+  session_.activity().runs_before_check = session_.pool().runs_done();
+  const Verdict verdict = reference_.oracle->Check(history, faults);
+  session_.activity().runs_before_check.reset();
+  session_.activity().suspicion.clear();
+  RunResult run = {.history = history,
+                   .differences = verdict.differences,
+                   .rules = verdict.rules,
+                   .faults = faults,
+                   .tolerated = verdict.tolerated,
+                   .forgiven = verdict.forgiven};
+  AcceptKnownBugs(shown_id, run);
+  const bool is_known_bug = HasError(verdict.differences) && !HasError(run.differences);
+  // A missing run may have excused a difference, or have failed to.
+  if (const auto refusal = session_.judging_runner().TakeRefusal(); refusal && !is_known_bug) {
+    WithholdVerdict(
+        refusal == JudgingRunner::Refusal::kOutOfTime
+            ? "the time budget ran out"
+            : absl::StrCat("judging it takes more than ", session_.campaign().judging_runs_max(),
+                           " runs; raise judging-runs-max in stopgap.yaml"),
+        run);
+  }
+  if (session_.was_interrupted() && HasError(run.differences))
+    WithholdVerdict("the campaign was interrupted", run);
+  // The preemption itself may have caused a difference, by the time that it let pass or used up.
+  const bool was_preempted =
+      reference_.run->was_preempted ||
+      absl::c_any_of(history, [](const Segment& one) { return one.record->was_preempted; });
+  if (was_preempted && HasError(run.differences)) WithholdVerdict(kPreemption, run);
+  run.lead = LeadOf(history, run.differences);
+  return run;
+}
+
+// Returns whether a failing run has gone through the whole workload without the trigger's harm.
+bool Judge::LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const {
+  const bool has_converged = run.history.back().record->end == RunRecord::End::kConverged;
+  return has_converged && reference_.success.IsProven() && !saved.trigger.harm().empty() &&
+         absl::c_none_of(run.differences, [&](const Difference& one) {
+           return one.kind == Difference::Kind::kBlocked ||
+                  HarmIdOf(one, session_) == saved.trigger.harm();
+         });
+}
+
+std::optional<RunResult> Judge::Follow(SavedTrigger& saved) {
+  using reports::TriggerReport;
+  if (saved.report.outcome() != TriggerReport::undecided) return std::nullopt;
+  Replayer replayer(session_.pool(), session_.snapshots(), PlannerOptionsOf(session_));
+  schedule::Schedule schedule;
+  *schedule.mutable_runs() = saved.trigger.runs();
+  absl::Status error;
+  std::optional<RunResult> first, other_failure;
+  for (uint32_t seed = 0; seed < saved.seeds; ++seed) {
+    const auto histories = replayer.Follow(schedule, seed, /*any_occurrence=*/seed == 0);
+    if (!histories.ok() && !absl::IsFailedPrecondition(histories.status()))
+      return other_failure ? other_failure : first;
+    error.Update(histories.status());
+    for (const History& history : histories.value_or(std::vector<History>())) {
+      session_.judging_runner().Allow(session_.campaign().judging_runs_max());
+      const RunResult result = ResultOf(history, saved.finding_id);
+      if (result.is_unconfirmed) return other_failure.value_or(result);
+      if (!result.differences.empty() &&
+          IsAtLeast(result.differences[0].severity, saved.severity)) {
+        saved.report.set_reason(Describe(history));
+        if (!LacksHarmOf(saved, result)) {
+          saved.report.set_outcome(TriggerReport::fails);
+          return result;
+        }
+        other_failure = result;
+      }
+      if (!first) first = result;
+    }
+  }
+  if (other_failure) {
+    saved.report.set_outcome(TriggerReport::fails_otherwise);
+    return other_failure;
+  }
+  if (!first) {
+    saved.report.set_outcome(TriggerReport::unreached);
+    saved.report.set_reason(std::string(error.message()));
+  } else if (reference_.success.IsProven() && session_.pool().errors().empty() &&
+             !session_.was_interrupted()) {
+    saved.report.set_outcome(TriggerReport::gone);
+    saved.trigger.set_faults(Describe(first->history));
+  }
+  return first;
+}
+
+}  // namespace try_

@@ -1,0 +1,48 @@
+// Turns histories into results: asks the oracles, finds the roots, and applies the rules for known
+// bugs.
+
+#ifndef TRY_SEARCH_JUDGE_H_
+#define TRY_SEARCH_JUDGE_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "try/search/reference.h"
+
+namespace try_ {
+
+inline constexpr char kPreemption[] = "a thread that did not block was preempted";
+
+// Returns the value of schedule::Trigger::harm for a history with this leading difference.
+std::string HarmIdOf(const Difference& difference, const Session& session);
+
+class Judge {
+ public:
+  // `reference` must have succeeded. The arguments must outlive the judge.
+  Judge(const Reference& reference, Session& session) : reference_(reference), session_(session) {}
+
+  // Returns the oracles' verdict about a history. It may execute other runs. The rules that accept
+  // the finding `shown_id` do not apply.
+  RunResult ResultOf(const History& history, const std::string& shown_id = "");
+
+  // Executes a trigger and sets its outcome. Returns its first execution that does not pass, or
+  // else its first.
+  std::optional<RunResult> Follow(SavedTrigger& saved);
+
+  // Why verdicts have been withheld so far, for Exploration::incomplete.
+  const std::vector<std::string>& withheld() const { return withheld_; }
+
+ private:
+  void WithholdVerdict(const std::string& reason, RunResult& run);
+  void AcceptKnownBugs(const std::string& shown_id, RunResult& run);
+  bool LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const;
+
+  const Reference& reference_;
+  Session& session_;
+  std::vector<std::string> withheld_;
+};
+
+}  // namespace try_
+
+#endif  // TRY_SEARCH_JUDGE_H_

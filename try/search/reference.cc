@@ -1,0 +1,308 @@
+#include "try/search/reference.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/status_macros.h"
+#include "try/faults/selection.h"
+#include "try/oracles/learn.h"
+#include "try/oracles/outcome.h"
+#include "try/oracles/state.h"
+#include "try/search/cut.h"
+#include "try/state/targets.h"
+
+namespace try_ {
+namespace {
+
+// Returns an error if the reference run has no write to inject a fault into.
+absl::Status CheckControllerWrote(const RunRecord& record) {
+  const bool wrote =
+      std::any_of(record.writes.begin(), record.writes.end(), [](const WriteRecord& write) {
+        return write.by() == WriteRecord::CONTROLLER && !write.election();
+      });
+  if (!wrote) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the controller made no writes in the reference run",
+                     record.output.empty() ? "" : "\n  ", absl::StrJoin(record.output, "\n  ")));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status InvariantError(const protocol::InvariantResult& violation, const std::string& advice) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("the reference run violates the invariant ", violation.invariant(),
+                   violation.object().empty() ? "" : ": ", violation.object(),
+                   violation.error().empty() ? "" : ": ", violation.error(), advice));
+}
+
+// Returns an error if the workload or the invariants do not fit the reference run.
+absl::Status CheckInputs(const RunRecord& record, SnapshotStore& snapshots) {
+  constexpr int64_t kNotFound = 404;
+  const auto missing =
+      std::find_if(record.writes.begin(), record.writes.end(), [](const WriteRecord& write) {
+        return write.by() == WriteRecord::USER && write.code() == kNotFound;
+      });
+  if (missing != record.writes.end()) {
+    return absl::InvalidArgumentError(absl::StrCat("workload step failed: there is no ",
+                                                   TitleOf(snapshots.SubjectOf(*missing)), " to ",
+                                                   missing->verb()));
+  }
+  for (const protocol::Converged& point : record.converged) {
+    if (!point.violations().empty()) return InvariantError(point.violations(0), "");
+    if (point.states().empty()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the rule's state ", point.states(0), " also holds without faults; make it more specific"));
+  }
+  if (std::any_of(record.writes.begin(), record.writes.end(),
+                  std::mem_fn(&WriteRecord::out_of_focus)) &&
+      std::none_of(record.writes.begin(), record.writes.end(), IsFaultTarget)) {
+    return absl::InvalidArgumentError("focus selects no write of the reference run");
+  }
+  for (const WriteRecord& write : record.writes) {
+    if (write.violations().empty()) continue;
+    return InvariantError(
+        write.violations(0),
+        absl::StrCat(
+            "\n  It does not hold after \"", write.verb(), " ", TitleOf(snapshots.SubjectOf(write)),
+            "\". If it must hold only after convergence, move it to converged-invariant."));
+  }
+  return absl::OkStatus();
+}
+
+// Returns an error if the API server keeps rejecting a write as invalid. The controller then cannot
+// do its work, and equal end states would prove nothing.
+absl::Status CheckNoInvalidWrites(const RunRecord& record, SnapshotStore& snapshots) {
+  constexpr int64_t kInvalid = 422;
+  for (const auto& [label, write] : RejectedWrites(record, snapshots)) {
+    if (write->code() != kInvalid) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "in the reference run, the controller could not ", label, ": ", write->message()));
+  }
+  return absl::OkStatus();
+}
+
+// Returns an error if the controller did not do its work. The end state then cannot serve as the
+// expected one: an equal state would prove nothing, and a faulty run may differ by getting further.
+absl::Status CheckHealth(const Health& health) {
+  if (health.problems.empty()) return absl::OkStatus();
+  const bool are_errors = absl::c_all_of(
+      health.problems, [](const Problem& one) { return one.kind == Problem::Kind::kError; });
+  const char* remedy =
+      " If the error is harmless, add a rule that matches {check: [error], value: ['*TEXT*']}.";
+  return absl::InvalidArgumentError(absl::StrCat("in the reference run, ", health.problems[0].text,
+                                                 "\n  No fault was injected.",
+                                                 are_errors ? remedy : ""));
+}
+
+// Returns the error for a reference run that has not converged. What the controller could not do
+// comes first, because its last output is often only that of its shutdown.
+absl::Status FailureOf(const RunRecord& reference, const Health& health) {
+  const absl::Status error = RunError(reference);
+  if (health.problems.empty() || reference.observations.has_hot_loop()) return error;
+  return {error.code(), absl::StrCat(health.problems[0].text, "\n  ", error.message())};
+}
+
+// Adds a problem for each binary file of a stub that differs between the reference runs. Its digest
+// is masked, so nothing of it is compared. See viewOf in sandbox/internal/node/stubs/files.go.
+void AddOpaqueFiles(const RunRecord& reference, const Rules& rules, SnapshotStore& snapshots,
+                    std::set<size_t>& used, Health& health) {
+  std::set<std::string> paths;
+  for (const protocol::Converged& point : reference.converged) {
+    const Object* state = snapshots.Get(point.snapshot()).Find(ExternalState());
+    if (state == nullptr) continue;
+    for (const auto& [path, values] : state->symbols) {
+      if (state->Text(path).starts_with("binary sha256:")) paths.insert(path);
+    }
+  }
+  for (const std::string& path : paths) {
+    Difference difference = {.object = ExternalState(), .field = path};
+    if (!rules.Apply(difference, {}, used) || difference.severity == Severity::kWarning) continue;
+    health.problems.push_back(OpaqueFileProblem(path));
+  }
+}
+
+std::vector<WriteTarget> TargetsOfController(const RunRecord& record, SnapshotStore& snapshots) {
+  const std::vector<WriteTarget> all = TargetsOf(record, snapshots);
+  std::vector<WriteTarget> own;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (all[i].by() == WriteRecord::CONTROLLER && IsSignificant(record.writes[i]))
+      own.push_back(all[i]);
+  }
+  return own;
+}
+
+std::vector<config::Rule> RulesOf(const config::Campaign& campaign) {
+  return {campaign.rules().begin(), campaign.rules().end()};
+}
+
+// Returns null if interrupted.
+const RunRecord* RunWithoutController(Session& session) {
+  RunRequest request = RunWithoutFaults(session);
+  request.without_controller = true;
+  return session.pool().Run(request);
+}
+
+// Executes the run without the controller only if it can change the evidence.
+Success EvidenceIn(const RunRecord& without_faults, Session& session) {
+  const Success success = SuccessOf(without_faults);
+  const bool may_need_verify = session.campaign().has_verify() && !success.IsProven();
+  if (!may_need_verify && !success.may_hold_without_controller) return success;
+  const RunRecord* without_controller = RunWithoutController(session);
+  return without_controller == nullptr ? Success() : SuccessOf(without_faults, *without_controller);
+}
+
+// Keeps the problems and the missing evidence that make the result inconclusive.
+void SetHealth(const RunRecord& without_faults, Session& session, Reference& reference) {
+  Health health = HealthOf(without_faults);
+  const bool has_converged = without_faults.end == RunRecord::End::kConverged;
+  reference.success = has_converged ? EvidenceIn(without_faults, session) : Success();
+  Append(reference.success.untouched, health.problems);
+  const Rules rules(RulesOf(session.campaign()));
+  const auto is_accepted = [&](const Problem& problem) {
+    if (problem.kind == Problem::Kind::kRefusal) return true;  // It may be a probe.
+    if (problem.kind == Problem::Kind::kUnmet) return false;
+    const bool is_unready = problem.kind == Problem::Kind::kUnready;
+    Difference one = {.kind = is_unready ? Difference::Kind::kUnready : Difference::Kind::kError,
+                      .object = problem.object,
+                      .found = problem.text};
+    return !rules.Apply(one, {}, reference.rules) || one.severity == Severity::kWarning;
+  };
+  std::erase_if(health.problems, is_accepted);
+  std::erase_if(reference.success.unproven, [&](const Unproven& one) {
+    return is_accepted({.kind = Problem::Kind::kUnready, .object = one.object, .text = one.text});
+  });
+  for (Problem& problem : health.problems) problem.text = WithCauseOrRemedy(problem, health);
+  reference.health = std::move(health);
+}
+
+// `run` is null if it was interrupted.
+absl::Status AdoptRun(const RunRecord* run, Session& session, Reference& reference) {
+  reference.run = run != nullptr ? run : session.pool().Interrupt();
+  session.quoted().reference = reference.run;
+  if (run == nullptr) return absl::CancelledError("interrupted");
+  SetHealth(*run, session, reference);
+  if (run->end != RunRecord::End::kConverged) return FailureOf(*run, reference.health);
+  RETURN_IF_ERROR(CheckControllerWrote(*run));
+  if (absl::Status status = CheckInputs(*run, session.snapshots()); !status.ok()) {
+    reference.health = {};  // Invalid input takes precedence.
+    return status;
+  }
+  RETURN_IF_ERROR(CheckNoInvalidWrites(*run, session.snapshots()));
+  return CheckHealth(reference.health);
+}
+
+absl::Status RunOldVersion(Session& session, Reference& reference) {
+  const RunRecord* record =
+      session.pool().Run({.snapshot = session.opened().snapshot(), .old_version = true});
+  if (record == nullptr) return absl::CancelledError("interrupted");
+  absl::Status status =
+      record->end == RunRecord::End::kConverged ? CheckControllerWrote(*record) : RunError(*record);
+  status.Update(CheckInputs(*record, session.snapshots()));
+  reference.old_version = record;
+  if (status.ok()) return status;
+  return absl::Status(status.code(), absl::StrCat("upgrade-from: ", status.message()));
+}
+
+// Executes a run without shortcuts and then, if that converges, one with those that it allows.
+const RunRecord* RunWithLearnedShortcuts(Session& session, Reference& reference) {
+  const protocol::Opened& opened = session.opened();
+  WorkerPool& pool = session.pool();
+  const RunRecord* run = pool.Run(RunWithoutShortcuts(opened.snapshot()));
+  if (run == nullptr || run->end != RunRecord::End::kConverged) return run;
+  pool.set_longest_wait_ms(run->longest_wait_ms);
+  pool.set_locks(run->locks);
+  if (FirstSteps* shared = session.options().first_steps;
+      shared != nullptr && opened.virtual_clock()) {
+    reference.first_step = &(*shared)[BeginningOf(opened, *run)];
+    pool.ShareRuns(*reference.first_step);
+  }
+  PrefetchExperiments(opened.snapshot(), pool);
+  return pool.Run(RunWithoutFaults(session));
+}
+
+std::unique_ptr<Oracle> LearnOracle(const RunRecord& run, Session& session) {
+  const config::Campaign& campaign = session.campaign();
+  const auto on_suspicion = [&suspicion = session.activity().suspicion](const Difference& one) {
+    if (suspicion.empty()) suspicion = TitleOf(one);
+  };
+  return std::make_unique<Oracle>(run, session.judging_runner(), session.snapshots(),
+                                  OracleOptions{.start = session.opened().snapshot(),
+                                                .at_most_once = {campaign.at_most_once().begin(),
+                                                                 campaign.at_most_once().end()},
+                                                .rules = RulesOf(campaign),
+                                                .on_suspicion = on_suspicion});
+}
+
+// Gives the oracle the runs with which it may judge a difference.
+void PlanExperiments(const RunRecord& run, Session& session, Oracle& oracle) {
+  const auto runs_of = [&](std::vector<std::string> faults) {
+    const Planner planner(session.snapshots(),
+                          {.start = session.opened().snapshot(),
+                           .faults = std::move(faults),
+                           .has_images = !session.campaign().images().empty()});
+    return planner.RunsAfter({}, run);
+  };
+  oracle.bookkeeping().set_lagging_runs(runs_of({NameOf(Family::kWatches)}));
+  if (!run.observations.real_images().empty()) {  // Only real members hold elections.
+    std::vector<RunRequest> failovers = runs_of({kKilledContainer.name, kEvictedPod.name});
+    std::erase_if(failovers, [](const RunRequest& one) { return one.fault.trigger().has_write(); });
+    oracle.set_failovers(std::move(failovers));
+  }
+  oracle.bookkeeping().set_targets(TargetsOfController(run, session.snapshots()));
+}
+
+absl::Status FillReference(Session& session, Reference& reference) {
+  RETURN_IF_ERROR(AdoptRun(RunWithLearnedShortcuts(session, reference), session, reference));
+  const RunRecord& run = *reference.run;
+  SnapshotStore& snapshots = session.snapshots();
+  reference.oracle = LearnOracle(run, session);
+  if (session.was_interrupted()) return absl::CancelledError("interrupted");
+  PlanExperiments(run, session, *reference.oracle);
+  AddOpaqueFiles(run, Rules(RulesOf(session.campaign())), snapshots, reference.rules,
+                 reference.health);
+  RETURN_IF_ERROR(CheckHealth(reference.health));
+  if (session.campaign().has_upgrade_from()) RETURN_IF_ERROR(RunOldVersion(session, reference));
+  reference.targets = TargetsOf(run, snapshots);
+  reference.labels = LabelsOf(run, snapshots);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+Reference RunReference(Session& session) {
+  Reference reference;
+  reference.status = FillReference(session, reference);
+  return reference;
+}
+
+Reference ProbeReference(Session& session) {
+  Reference reference;
+  const RunRecord* run = session.pool().Run(RunWithoutShortcuts(session.opened().snapshot()));
+  reference.status = AdoptRun(run, session, reference);
+  return reference;
+}
+
+std::vector<std::string> ProposeExpectations(const Reference& reference, Session& session) {
+  std::set<Subject> samples;
+  for (const Unproven& one : reference.success.unproven) {
+    if (!one.follows_final_deletion) samples.insert(one.object);
+  }
+  if (samples.empty()) return {};
+  // These are the seeds with which the oracles look for a random choice. See Alternatives::Orders.
+  std::vector<const RunRecord*> runs;
+  RunRequest request = RunWithoutFaults(session);
+  for (request.seed = 0; request.seed <= kOrders; ++request.seed) {
+    const RunRecord* run = session.pool().Run(request);
+    if (run == nullptr) return {};
+    if (run->end == RunRecord::End::kConverged) runs.push_back(run);
+  }
+  const RunRecord* without_controller = RunWithoutController(session);
+  if (runs.empty() || without_controller == nullptr) return {};
+  return ExpectationsOf(samples, runs, *without_controller);
+}
+
+}  // namespace try_

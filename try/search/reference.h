@@ -1,0 +1,53 @@
+// The first phase of a search: the runs without faults, to which all others are compared.
+
+#ifndef TRY_SEARCH_REFERENCE_H_
+#define TRY_SEARCH_REFERENCE_H_
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "try/oracles/health.h"
+#include "try/oracles/oracle.h"
+#include "try/oracles/success.h"
+#include "try/search/session.h"
+
+namespace try_ {
+
+// A failed reference run is reported too, so it is a value and not an error.
+struct Reference {
+  // InvalidArgument if the input is invalid, or the controller fails or is inconclusive without
+  // faults; Unavailable if the sandbox cannot execute a run; Cancelled if interrupted.
+  absl::Status status = absl::OkStatus();
+  const RunRecord* run = nullptr;  // The latest run without faults; null if there is none.
+  Health health = {};
+  // The evidence in that run, without the samples that a rule accepts as unready. It is empty
+  // unless the run has converged.
+  Success success = {};
+  std::set<size_t> rules = {};  // The indexes of the rules that accept its problems.
+
+  // RunReference sets the remaining members if `status` is OK.
+  std::unique_ptr<Oracle> oracle = nullptr;
+  std::vector<WriteTarget> targets = {};   // One for each write of the run.
+  std::vector<std::string> labels = {};    // The same.
+  const RunRecord* old_version = nullptr;  // The run of `upgrade-from`, if that is set.
+  FirstStep* first_step = nullptr;         // Set if runs are shared with other workloads.
+
+  bool is_inconclusive() const { return !health.problems.empty(); }
+};
+
+// Executes the reference runs. The result refers to `session`.
+Reference RunReference(Session& session);
+
+// Executes only the first of them. No other phase accepts the result.
+Reference ProbeReference(Session& session);
+
+// Returns the values of `expect` that state the outcome of the samples without evidence. It
+// executes further runs.
+std::vector<std::string> ProposeExpectations(const Reference& reference, Session& session);
+
+}  // namespace try_
+
+#endif  // TRY_SEARCH_REFERENCE_H_

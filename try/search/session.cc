@@ -1,0 +1,123 @@
+#include "try/search/session.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "base/status_macros.h"
+#include "try/config/campaign.h"
+#include "try/oracles/rules.h"
+
+namespace try_ {
+
+void QuotedRuns::Add(const RunResult& result) {
+  last = result.history;
+  if (!result.differences.empty()) differing.insert(differing.end(), last.begin(), last.end());
+}
+
+Session::Session(SearchOptions options)
+    : options_(std::move(options)),
+      snapshots_(options_.pool.directory),
+      pool_(options_.pool),
+      judging_runner_(pool_, {.is_out_of_time = [this] { return options_.is_out_of_time(); },
+                              .before_new_run =
+                                  [this] {
+                                    if (!activity_.suspicion.empty())
+                                      options_.suspect(activity_.suspicion);
+                                  }}) {}
+
+absl::Status Session::Open() {
+  for (const config::Rule& rule : campaign().rules()) {
+    const bool has_id = !rule.match().id().empty();
+    if (has_id && ActionOf(rule) != Action::kIgnore) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the rule with the reason ", rule.reason(),
+                       " has an `id`, which needs the action `ignore`"));
+    }
+    if (!has_id && rule.match().check().empty() && rule.match().field().empty()) {
+      return absl::InvalidArgumentError(absl::StrCat("the rule with the reason ", rule.reason(),
+                                                     " needs `check` or `field` in its match"));
+    }
+    for (const config::FaultMatch& fault : rule.match().fault()) {
+      if (const std::optional<std::string> contradiction = ContradictionIn(fault)) {
+        return absl::InvalidArgumentError(absl::StrCat("the rule with the reason ", rule.reason(),
+                                                       " matches no fault: ", *contradiction));
+      }
+    }
+  }
+  ASSIGN_OR_RETURN(opened_, pool_.Open());
+  return absl::OkStatus();
+}
+
+bool Session::was_interrupted() const {
+  return options_.pool.interrupted != nullptr && *options_.pool.interrupted != 0;
+}
+
+RunRequest RunWithoutFaults(const Session& session) {
+  return {.snapshot = session.opened().snapshot()};
+}
+
+PlannerOptions PlannerOptionsOf(const Session& session) {
+  PlannerOptions plan = {
+      .start = session.opened().snapshot(),
+      .thorough = session.campaign().thorough(),
+      .faults = {session.campaign().faults().begin(), session.campaign().faults().end()},
+      .can_run_twice = session.opened().isolated(),
+      .upgrade = session.campaign().has_upgrade_from(),
+      .has_images = !session.campaign().images().empty(),
+      .has_virtual_clock = session.opened().virtual_clock()};
+  plan.cuts_runs = !config::HasWholeRuns(session.campaign()) && !plan.has_images;
+  for (const config::Step& step : config::ChangesOf(session.campaign())) {
+    if (step.has_run()) plan.client_steps.insert(plan.workload.size());
+    plan.workload.push_back(config::LabelOf(step));
+  }
+  return plan;
+}
+
+std::string Approximately(int64_t ms) {
+  const absl::Duration unit = ms > 120'000 ? absl::Minutes(1) : absl::Seconds(1);
+  return absl::FormatDuration(absl::Ceil(absl::Milliseconds(std::max<int64_t>(ms, 1)), unit));
+}
+
+int64_t RemainingMs(Session& session) {
+  const Activity& now = session.activity();
+  if (now.runs_queued == 0) return 0;
+  const size_t judging = now.runs_before_check ? session.judging_runner().runs_left() : 0;
+  return session.pool().EstimateMs(now.runs_queued + now.extra_runs + judging);
+}
+
+std::string ProgressOf(Session& session, int64_t others_ms) {
+  const Activity& now = session.activity();
+  if (session.opened().snapshot().empty())
+    return "starting the API server and installing the objects";
+  std::string text;
+  if (now.phase == Activity::Phase::kSavedTriggers) {
+    text = absl::StrCat("replaying the saved triggers; run ", session.pool().runs_done() + 1);
+  } else if (now.phase == Activity::Phase::kReference) {
+    text = absl::StrCat("executing reference run ", session.pool().runs_done() + 1);
+    if (const RunRecord* run = session.pool().current(); run != nullptr && !run->writes.empty()) {
+      const WriteRecord& last = run->writes.back();
+      absl::StrAppend(&text, "; write ", run->writes.size(), " is \"", last.verb(), " ",
+                      last.kind(), "\"");
+    }
+  } else if (now.runs_queued == 0) {
+    text = "checking the findings";
+  } else {
+    text = absl::StrCat(now.runs_done, " of ", now.runs_done + now.runs_queued, " runs, about ",
+                        Approximately(RemainingMs(session)), " left");
+    if (others_ms > 0)
+      absl::StrAppend(&text, " (", Approximately(RemainingMs(session) + others_ms), " in all)");
+  }
+  if (now.runs_before_check) {
+    absl::StrAppend(&text, "; further run ",
+                    session.pool().runs_done() - *now.runs_before_check + 1,
+                    " to judge a difference");
+  }
+  constexpr int64_t kSlowRunMs = 10'000;
+  if (const int64_t run_ms = session.pool().LongestRunMs(); run_ms >= kSlowRunMs)
+    absl::StrAppend(&text, "; this run has taken ", Approximately(run_ms));
+  return text;
+}
+
+}  // namespace try_

@@ -1,0 +1,117 @@
+// The sandboxes, snapshots and settings that all phases of the search in one workload use.
+// See: "Phases" in docs/internals/try-search.md
+
+#ifndef TRY_SEARCH_SESSION_H_
+#define TRY_SEARCH_SESSION_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "try/search/cause.h"
+#include "try/search/judging_runner.h"
+#include "try/search/planner.h"
+#include "try/search/schedule.pb.h"
+#include "try/search/worker_pool.h"
+
+namespace try_ {
+
+struct ShardOptions {
+  uint32_t number = 1;  // From 1 to `count`.
+  uint32_t count = 1;
+};
+
+// A history of an earlier finding, to be executed again.
+struct SavedTrigger {
+  schedule::Trigger trigger;
+  reports::TriggerReport report = {};    // It is executed only if the outcome is `undecided`.
+  std::string finding_id = {};           // A rule that accepts this id does not apply to it.
+  Severity severity = Severity::kError;  // It fails with a difference that is at least this severe.
+  uint32_t seeds = 1;
+};
+
+struct SearchOptions {
+  WorkerPoolOptions pool;  // Its OpenRequest has the campaign.
+  ShardOptions shard = {};
+  std::vector<SavedTrigger> triggers = {};
+  // If set, runs are shared with the other searches that use it.
+  FirstSteps* first_steps = nullptr;
+  // Receives the first run that shows each bug.
+  std::function<void(const RunResult&)> announce = [](const RunResult&) {};
+  // Receives the title of a difference before the oracles execute further runs to judge it.
+  std::function<void(const std::string&)> suspect = [](const std::string&) {};
+  // Returns the id that reports give to a root.
+  std::function<std::string(const Root&)> id_of = [](const Root& root) { return IdOf(root); };
+  // Called before each run of the search or of the oracles. Once it returns true, the remaining
+  // runs are untested.
+  std::function<bool()> is_out_of_time = [] { return false; };
+};
+
+// The work in progress, for the line that reports it.
+struct Activity {
+  enum class Phase : uint8_t { kReference, kSavedTriggers, kFaults };
+  Phase phase = Phase::kReference;
+  size_t runs_done = 0;
+  size_t runs_queued = 0;
+  size_t extra_runs = 0;  // See ExtraRunsForLongFaults.
+  // Set while the oracles may execute further runs.
+  std::optional<uint64_t> runs_before_check = {};
+  std::string suspicion = {};  // The title of the first difference that they are judging.
+};
+
+// The runs from which the output may quote, and whose Secrets it must therefore hide.
+struct QuotedRuns {
+  const RunRecord* reference = nullptr;
+  std::vector<Segment> differing = {};
+  History last = {};
+
+  void Add(const RunResult& result);
+};
+
+class Session {
+ public:
+  explicit Session(SearchOptions options);
+
+  // Opens a sandbox, which every phase needs. Errors: InvalidArgument for an invalid rule; those of
+  // WorkerPool::Open.
+  absl::Status Open();
+
+  const SearchOptions& options() const { return options_; }
+  const config::Campaign& campaign() const { return options_.pool.open.campaign(); }
+  const protocol::Opened& opened() const { return opened_; }  // Empty until Open succeeds.
+  bool was_interrupted() const;
+
+  WorkerPool& pool() { return pool_; }
+  JudgingRunner& judging_runner() { return judging_runner_; }
+  SnapshotStore& snapshots() { return snapshots_; }
+  Activity& activity() { return activity_; }
+  QuotedRuns& quoted() { return quoted_; }
+
+ private:
+  const SearchOptions options_;
+  SnapshotStore snapshots_;
+  WorkerPool pool_;
+  JudgingRunner judging_runner_;
+  protocol::Opened opened_;
+  Activity activity_;
+  QuotedRuns quoted_;
+};
+
+RunRequest RunWithoutFaults(const Session& session);
+PlannerOptions PlannerOptionsOf(const Session& session);
+
+// Rounds a duration up to seconds, or a long one to minutes: "7m".
+std::string Approximately(int64_t ms);
+
+// Estimates the real time that the queued runs take, and the rest of a judgement in progress.
+int64_t RemainingMs(Session& session);
+
+// Returns a one-line progress message. `others_ms` is RemainingMs of the other workloads.
+std::string ProgressOf(Session& session, int64_t others_ms = 0);
+
+}  // namespace try_
+
+#endif  // TRY_SEARCH_SESSION_H_
