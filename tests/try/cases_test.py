@@ -65,9 +65,10 @@ def run_case(program, case, directory, *flags):
     """Checks the exit code of the campaign, and returns its output and its JSON result."""
     result = directory / "result.json"
     result.unlink(missing_ok=True)
+    probes = {"env": ["PROBE=1"]} if case.has_probes else {}
     run = subprocess.run(
         [program, "try", "--parallel=1", "--verbose", *flags, "--json", result,
-         "--schedule-dir", directory, try_setup.write_config(directory, *case.settings)],
+         "--schedule-dir", directory, try_setup.write_config(directory, *case.settings, probes)],
         cwd=CASES, text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
         env=shared_sandboxes.unshared() if case.deny_ptrace else None,
         preexec_fn=deny_ptrace if case.deny_ptrace else None)
@@ -94,6 +95,7 @@ def check_case(program, case, directory, *flags):
         lines = [bug["title"], *(difference["text"] for difference in bug["differences"])]
         assert any(re.search(case.finding, line) for line in lines), case.finding
         assert any(re.search(case.trigger, faults) for faults in bug["seen_in"]), case.trigger
+        assert bug["id"] == (case.id or bug["id"]), "accepted bugs would fail again"
         if case.replays:
             assert_replays(program, directory)
     findings = result.get("causes", []) + result.get("warnings", [])
@@ -115,6 +117,14 @@ def test_case(try_program, case, reports):
 @each_case
 def test_case_with_all_faults(try_program, case, reports):
     check_case(try_program, case, reports)
+
+
+@pytest.mark.nightly(stage="try")
+@each_case
+def test_case_with_the_other_form_of_pods(try_program, case, reports):
+    """A readiness probe delays a Pod's last event, which can hide a bug or cause a false alarm."""
+    other = dataclasses.replace(narrowed(case), has_probes=not case.has_probes)
+    run_case(try_program, other, reports)
 
 
 @pytest.mark.nightly(stage="try")

@@ -747,7 +747,7 @@ class TestReplay:
             'main.go:10: the harmful write "create ConfigMap default/a"\n'
             ' +main.go:10: the faulted write "create Job default/a"', output)
         assert '"startLine": 10' in project.read("r.sarif")
-        assert "main.go:10, recover" in project.read("schedules/1/report.html")
+        assert re.search('"function": ?"recover"', project.read("schedules/1/report.html"))
         assert "where" not in project.stopgap(1, "try", "--faults=crash", "--", "two-leaks")
 
     def test_the_verdict_names_changed_settings(self, project):

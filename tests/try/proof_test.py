@@ -108,7 +108,7 @@ class TestCauses:
 
     def test_a_write_that_builds_on_a_wrong_value_is_not_blamed(self, project):
         self.use_go(project, "appends")
-        assert "main.guilty" in " ".join(project.bugs(1)[0]["where"][0]["callers"])
+        assert project.bugs(1)[0]["where"][0]["function"] == "main.guilty"
 
     def test_an_invariant_merges_no_callers(self, project):
         self.use_go(project, "creates", invariant=[

@@ -53,7 +53,11 @@ def timestamp():
 
 
 def pod_spec(image="db:1", **fields):
-    return {"containers": [{"name": "main", "image": image}], **fields}
+    """With $PROBE, a long-running Pod has a readiness probe, and so becomes ready later."""
+    container = {"name": "main", "image": image}
+    if "PROBE" in os.environ and "restartPolicy" not in fields:
+        container["readinessProbe"] = {"tcpSocket": {"port": 3000}}
+    return {"containers": [container], **fields}
 
 
 def job_spec():

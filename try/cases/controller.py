@@ -16,6 +16,7 @@ import failure_bugs  # noqa: F401
 import history_bugs  # noqa: F401
 import kube
 import phase_bugs  # noqa: F401
+import pod_bugs  # noqa: F401
 import reported_bugs  # noqa: F401
 import timer_bugs  # noqa: F401
 

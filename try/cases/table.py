@@ -20,6 +20,8 @@ class Case:
     output: str = ""  # Pattern for the printed report.
     deny_ptrace: bool = False
     replays: bool = False  # Whether to replay the finding, exactly and by its triggers.
+    id: str = ""  # Of the bug. Users keep ids in their rules, so it must not change.
+    has_probes: bool = False  # Whether its Pods have readiness probes in the full tier.
     is_inconclusive: bool = False  # Whether it exits with 3 instead of passing.
 
 
@@ -304,7 +306,7 @@ CASES = (
     Case("fine-any-primary", campaign("primary-unreachable", CHANGE, only("pods"),
                                       {"invariant": [NO_POD_FAILS]}, variant="fixed"),
          output=r"(?s)^(?=.*forgiven in \d+ runs: It is the fault's own effect)"
-                r".*broken-rollout \(1\).*verdict: no bugs(?!.*warning)"),
+                r".*broken-rollout \(2\).*verdict: no bugs(?!.*warning)"),
     Case("eviction-refused", campaign("primary-unreachable", only("evicted-pod", "lost-pods"),
                                       {"apply": ["objects/budget.yaml"]}, variant="fixed"),
          output=r"not injected: .*refused it: Cannot\s+evict"),
@@ -319,7 +321,7 @@ CASES = (
     *bug("counts-lost-pod", "App shop/main stays unready while a node is lost", "is lost",
          only("lost-node")),
     *bug("dead-pod-kept", "too few ready Pods after a Pod has failed", "Failed",
-         only("failed-pod")),
+         only("failed-pod"), id="app-e850c0d4"),
     *bug("fix-blocked", "main never meets `expect` after a rollback", "takes that step back",
          CHANGE, only("broken-rollout"), replays=True),
     *bug("rollback-ignored", "keeps the broken revision", "takes that step back", CHANGE,
@@ -336,6 +338,22 @@ CASES = (
          CHANGE, only("unready-pod"), replays=True),
     *bug("worker-lost", "never meets `expect` after an eviction: status.phase is .Waiting.",
          "worker.* is evicted", {"long-running": ["worker"]}, only("evicted-pod")),
+    *bug("fails-while-down", "too few ready Pods after a Pod has failed",
+         "Failed while the controller is down", only("failed-pod")),
+    *bug("awaits-lost-pod", "Pod shop/db-0 is missing", 'deletes the object just after "create Pod',
+         only("deleted-child")),
+    *bug("logs-and-forgets", "Missing Service shop/db", '"create Service shop/db" is temporarily',
+         only("rejected-write"), has_probes=True),
+    *bug("awaits-pending-pod", "after a rollback", "db-0 never starts", CHANGE,
+         only("broken-rollout")),
+    *bug("unready-is-final", "after Pods were unready", "is unready after the first convergence",
+         only("unready-pod")),
+    *bug("restarts-starting-pod", "Pod shop/db-. is deleted needlessly", "is evicted",
+         only("evicted-pod")),
+    Case("latched", campaign("latched", only("failed-pod")),
+         output="WARNING 1  ConfigMap shop/settings: data.writes is off instead of on"),
+    Case("latched-fixed", campaign("latched", only("failed-pod"), variant="fixed"),
+         output="(?s)^(?!.*WARNING)"),
     *bug("retries-run-out", "after an API outage", 'from "patch App', only("api-outage")),
     *bug("old-address", "follows.host keeps the address of a Pod that is gone",
          "evicted while the controller is down", APP, only("evicted-pod")),

@@ -50,12 +50,14 @@ bool MatchesPattern(const std::string& pattern, const std::string& text) {
   return matches;
 }
 
-std::string TextProblem(const std::string& text, const Setting& setting) {
+std::string TextProblem(const std::string& text, const Field& field) {
+  const Setting& setting = SettingOf(field);
+  const std::vector<std::string> choices = ChoicesOf(field);
   if (text.empty()) return setting.may_be_empty() ? "" : "must not be empty";
   if (engine::FirstNotUtf8(text) || absl::StrContains(text, '\0'))
     return "expected UTF-8 text without NUL characters";
-  if (!setting.choices().empty() && !absl::c_linear_search(setting.choices(), text))
-    return "expected one of " + absl::StrJoin(setting.choices(), ", ");
+  if (!choices.empty() && !absl::c_linear_search(choices, text))
+    return "expected one of " + absl::StrJoin(choices, ", ");
   if (setting.has_pattern() && !MatchesPattern(setting.pattern(), text))
     return CompactJson(text) + " is malformed";
   if (setting.has_not_pattern() && MatchesPattern(setting.not_pattern(), text))
@@ -80,8 +82,8 @@ std::string ScalarProblem(const Yaml& value, const Field& field) {
                                ", got ", CompactJson(value));
   }
   if (setting.json()) return value.empty() ? "must not be empty" : TypeProblem(value, kMapping);
-  if (setting.has_min() && value.is_number()) return TextProblem(CompactJson(value), setting);
-  return value.is_string() ? TextProblem(value, setting) : TypeProblem(value, kString);
+  if (setting.has_min() && value.is_number()) return TextProblem(CompactJson(value), field);
+  return value.is_string() ? TextProblem(value, field) : TypeProblem(value, kString);
 }
 
 // Sets or appends a valid value.
@@ -174,7 +176,7 @@ class Reader {
     }
     RETURN_IF_ERROR(Check(ScalarProblem(value, field), path, field));
     StoreScalar(value, field, message);
-    if (value.is_string() && SettingOf(field).choices().empty())
+    if (value.is_string() && ChoicesOf(field).empty())
       file_.values.push_back({path, value, &field});
     return absl::OkStatus();
   }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "try/checks/check.h"
 #include "try/config/yaml.h"
 
 namespace try_::config {
@@ -74,7 +75,7 @@ Yaml ValueSchema(const Field& field) {
   if (setting.has_pattern()) schema["pattern"] = setting.pattern();
   if (setting.has_min()) schema["pattern"] = "^([0-9.]+(ns|us|ms|s|m|h))+$";
   if (setting.has_not_pattern()) schema["not"]["pattern"] = setting.not_pattern();
-  for (const std::string& choice : setting.choices()) schema["enum"].push_back(choice);
+  for (const std::string& choice : ChoicesOf(field)) schema["enum"].push_back(choice);
   return schema;
 }
 
@@ -118,8 +119,8 @@ std::string TypeText(const Field& field) {
   } else if (setting.has_min()) {
     text = absl::StrCat(field.type() == Field::TYPE_STRING ? "duration" : "integer", " from ",
                         setting.min(), " to ", setting.max());
-  } else if (!setting.choices().empty()) {
-    text = absl::StrCat("`", absl::StrJoin(setting.choices(), "`, `"), "`");
+  } else if (!ChoicesOf(field).empty()) {
+    text = absl::StrCat("`", absl::StrJoin(ChoicesOf(field), "`, `"), "`");
   }
   if (!field.is_repeated()) return text;
   return (MappingKeyOf(field) != nullptr ? "mapping to " : "list of ") + text;
@@ -135,6 +136,19 @@ std::string RowOf(const Field& field) {
   return absl::StrCat("| `", KeyOf(field), "` | ", TypeText(field), " | ", text, " |\n");
 }
 
+std::string ChecksSection() {
+  std::string text =
+      "\n## Checks\n\n"
+      "The values of `check` in a [Match](#match). Unless stated, a check compares a run with the\n"
+      "reference run. Those of `recovery` apply only after a [fault of the "
+      "cluster](failures.md).\n\n"
+      "| check | oracle | meaning |\n| --- | --- | --- |\n";
+  for (const Check& check : AllChecks())
+    absl::StrAppend(&text, "| `", check.name, "` | `", NameOf(check.oracle), "` | ", check.meaning,
+                    " |\n");
+  return text;
+}
+
 }  // namespace
 
 std::vector<const Field*> FieldsOf(const Type& type) {
@@ -148,6 +162,12 @@ std::vector<const Field*> FieldsOf(const Type& type) {
 std::string KeyOf(const Field& field) { return absl::StrReplaceAll(field.name(), {{"_", "-"}}); }
 
 const Setting& SettingOf(const Field& field) { return field.options().GetExtension(setting); }
+
+std::vector<std::string> ChoicesOf(const Field& field) {
+  const Field* check = Match::descriptor()->FindFieldByNumber(Match::kCheckFieldNumber);
+  if (field.full_name() == check->full_name()) return CheckSelectors();
+  return {SettingOf(field).choices().begin(), SettingOf(field).choices().end()};
+}
 
 std::string SummaryOf(const Field& field) {
   return ParagraphsOf(CommentedPool().FindFieldByName(field.full_name()))[0];
@@ -185,7 +205,8 @@ std::string JsonSchema() {
 std::string ReferencePage() {
   std::string page =
       "# Reference of stopgap.yaml\n\n"
-      "Generated from `try/config/campaign.proto` by `stopgap init --reference`.\n"
+      "Generated from `try/config/campaign.proto` and `try/checks/check.cc` by `stopgap init "
+      "--reference`.\n"
       "[The project file](project.md) is the introduction.\n\n"
       "## The keys that most projects need\n\n"
       "| key | meaning |\n| --- | --- |\n";
@@ -211,7 +232,7 @@ std::string ReferencePage() {
       absl::StrAppend(&page, "\nIt has exactly one of ", absl::StrJoin(exclusive, ", "), ".");
     absl::StrAppend(&page, "\n\n| key | value | meaning |\n| --- | --- | --- |\n", rows);
   }
-  return page;
+  return page + ChecksSection();
 }
 
 }  // namespace try_::config

@@ -21,6 +21,9 @@ std::string KeyOf(const Field& field);
 
 const Setting& SettingOf(const Field& field);
 
+// Returns the only values that the field may have, or none if it is free.
+std::vector<std::string> ChoicesOf(const Field& field);
+
 // Returns the first paragraph of the field's comment, on one line.
 std::string SummaryOf(const Field& field);
 

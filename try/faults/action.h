@@ -89,7 +89,7 @@ struct FaultAction {
   bool fails_cluster = false;
   // A running Pod of the application stops. One bug usually shows after several such actions.
   bool stops_pod = false;
-  // Running Pods are unready during a step. The controller must not stop healthy ones instead.
+  // Running Pods are unready. A step must not stop healthy ones instead.
   bool fails_probes = false;
   // The user applies the next step and takes it back, so that step's effects may occur twice.
   bool undoes_step = false;

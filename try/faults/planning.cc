@@ -29,7 +29,9 @@ bool WritesChild(const PlanInput& input, size_t index) {
   const bool is_initial = input.snapshots.Get(input.options.start).Find(subject) != nullptr;
   const bool has_other_author = absl::c_any_of(reference.writes, [&](const WriteRecord& other) {
     const bool is_same_object = other.kind() == write.kind() && other.name() == write.name();
-    const bool cluster_creates = other.by() == WriteRecord::CLUSTER && other.verb() == "create";
+    // The scheduler binds a Pod by creating a subresource of it.
+    const bool cluster_creates = other.by() == WriteRecord::CLUSTER && other.verb() == "create" &&
+                                 other.subresource().empty();
     return is_same_object && (other.by() == WriteRecord::USER || cluster_creates);
   });
   return lasts && !is_initial && !has_other_author;

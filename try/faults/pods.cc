@@ -120,8 +120,8 @@ Faults AtIdlePods(const FaultAction& action, Victims victims, const PlanInput& i
   return faults;
 }
 
-Faults AtIdleAndBusyPods(const FaultAction& action, Victims victims, const PlanInput& input) {
-  Faults faults = AtIdlePods(action, victims, input);
+Faults AtBusyPods(const FaultAction& action, Victims victims, const PlanInput& input) {
+  Faults faults;
   Texts seen;
   size_t turn = victims == Victims::kRealContainers ? 0 : 1;  // Two actions hit different Pods.
   for (const size_t i : SampledOwnWrites(input)) {
@@ -166,7 +166,8 @@ Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput
   return faults;
 }
 
-std::string OneOffPodWithNewImage(const protocol::Converged& before, const PlanInput& input) {
+std::string PodWithNewImage(Lifetime lifetime, const protocol::Converged& before,
+                            const PlanInput& input) {
   const int32_t step = before.step() + 1;
   const Texts values =
       ValuesOfStep(step, input.reference, input.snapshots.Get(before.snapshot()), input.snapshots);
@@ -179,7 +180,9 @@ std::string OneOffPodWithNewImage(const protocol::Converged& before, const PlanI
   };
   for (size_t i = 0; i < input.targets.size(); ++i) {
     const Object* pod = input.targets[i].step() == step ? PodCreatedBy(i, input) : nullptr;
-    if (pod == nullptr || pod->Text("spec.restartPolicy") == "Always") continue;
+    if (pod == nullptr) continue;
+    const bool is_long_running = pod->Text("spec.restartPolicy") == "Always";
+    if (is_long_running != (lifetime == Lifetime::kLongRunning)) continue;
     if (absl::c_any_of(pod->fields, is_new_image))
       return PodPatternOf(input.snapshots.SubjectOf(input.reference.writes[i]));
   }

@@ -33,9 +33,9 @@ bool PodsFailAfter(int32_t step, const RunRecord& reference, const PlannerOption
 // Returns a fault for each victim at each such convergence point.
 Faults AtIdlePods(const FaultAction& action, Victims victims, const PlanInput& input);
 
-// Returns those faults, and one for a victim at the first write with each verb and kind in a step.
-// The victims take turns.
-Faults AtIdleAndBusyPods(const FaultAction& action, Victims victims, const PlanInput& input);
+// Returns a fault for one victim at the first write with each verb and kind in a step. The victims
+// take turns.
+Faults AtBusyPods(const FaultAction& action, Victims victims, const PlanInput& input);
 
 // Returns the value of FaultAction::omission for the actions that use these functions.
 std::string OmittedVictims(const PlanInput& input);
@@ -46,9 +46,11 @@ std::string OmittedVictims(const PlanInput& input);
 enum class OneOffPods : uint8_t { kAll, kOfAwaitedJobs, kRunningForAWhile };
 Faults AtOneOffPods(const FaultAction& action, OneOffPods which, const PlanInput& input);
 
-// Returns the first Pod of a step that runs to completion, and whose image has a value that the
+// Returns the first Pod of a step with this lifetime whose image has a value that the
 // step has changed. `before` is the point before the step. The result is a Fault.pod, or "".
-std::string OneOffPodWithNewImage(const protocol::Converged& before, const PlanInput& input);
+enum class Lifetime : uint8_t { kOneOff, kLongRunning };
+std::string PodWithNewImage(Lifetime lifetime, const protocol::Converged& before,
+                            const PlanInput& input);
 
 // Returns whether the step after `before` edits an object, and a running Pod is then deleted.
 bool EditStopsPod(const protocol::Converged& before, const RunRecord& reference);

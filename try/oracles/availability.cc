@@ -64,11 +64,11 @@ class DisruptionCheck {
         absl::StrCat(" after \"", write.verb(), " ", TitleOf(snapshots_.SubjectOf(write)), "\"");
     Difference difference = {.object = SubjectOf(group), .step = write.step()};
     if (IsBudget(group)) {
-      difference.kind = Difference::Kind::kDisruptionBudget;
+      difference.kind = CheckKind::kDisruptionBudget;
       difference.found = absl::StrCat("it has ", group.ready(), " of ", size, " Pods ready", cause,
                                       ", and requires ", group.required());
     } else {
-      difference.kind = Difference::Kind::kOutage;
+      difference.kind = CheckKind::kOutage;
       difference.found = absl::StrCat("none of ", size, " Pods is ready", cause);
     }
     return difference;
@@ -139,7 +139,7 @@ void CheckHasLeader(const Converged& point, const RunRecord& reference, Differen
   if (usual == nullptr || point.renewed_locks_size() >= usual->renewed_locks_size()) return;
   for (const std::string& lock : point.abandoned_locks()) {
     if (!absl::c_linear_search(usual->renewed_locks(), lock)) continue;
-    differences.push_back({.kind = Difference::Kind::kLeaderless,
+    differences.push_back({.kind = CheckKind::kLeaderless,
                            .object = {Subject::Type::kController},
                            .found = absl::StrCat("no process renews or acquires ", lock),
                            .step = point.step()});

@@ -36,7 +36,7 @@ std::optional<Versions> VersionsOf(const Subject& subject, const Comparison& com
 
 std::optional<Counter> CounterOf(const Difference& one, const Comparison& compared) {
   const std::optional<Versions> versions = VersionsOf(one.object, compared);
-  if (!versions || one.kind != Difference::Kind::kField) return std::nullopt;
+  if (!versions || one.kind != CheckKind::kField) return std::nullopt;
   return CounterIn(versions->expected, versions->found, one.field);
 }
 
@@ -215,8 +215,7 @@ bool IsResult(const Versions& versions, const std::string& path) {
 // Returns the path of the field or structure around `one` that the reference run lacks altogether,
 // such as the last failure. An item of a list, such as a condition, is none.
 std::optional<std::string> AdditionAround(const Difference& one, const Versions& versions) {
-  if (one.kind != Difference::Kind::kField || absl::StrContains(one.field, '['))
-    return std::nullopt;
+  if (one.kind != CheckKind::kField || absl::StrContains(one.field, '[')) return std::nullopt;
   const std::string parent = one.field.substr(0, one.field.rfind('.'));
   const bool is_nested = absl::StrContains(parent, '.') && !IsWithin(parent, "metadata");
   if (is_nested && ValueAt(versions.expected, parent).empty()) return parent;
@@ -561,7 +560,7 @@ bool Bookkeeping::MovesOn(const Difference& one, const Comparison& compared, Jud
   // The experiments that most histories share come first.
   Trend trend = AfterIdleRestarts(probe, history);
   // A fresh value is a process's identity only if a mere restart replaces it.
-  if (one.kind == Difference::Kind::kReplaced) return trend == Trend::kMovesOn;
+  if (one.kind == CheckKind::kReplaced) return trend == Trend::kMovesOn;
   if (trend == Trend::kSteady) trend = AfterRejections(probe, history);
   if (trend == Trend::kSteady) trend = AfterOwnFault(probe, history);
   return trend == Trend::kMovesOn;

@@ -106,6 +106,23 @@ rules:
     action: warn
     reason: *failover
 
+  # Values after a fault of the cluster, which need not equal those of the reference run.
+  - match: {check: [field], when: [lost, outdated]}
+    action: fail
+    reason: No repair needs to drop a setting, or to leave a step undone.
+  - match:
+      check: [field, order, copy]
+      object: [Node, PersistentVolume, Lease]
+      fault: &cluster-faults [{kind: [pods, nodes, api-outage]}]
+    action: ignore
+    reason: It records where Pods run, or which process leads.
+  - match: {check: [field, order, copy], field: [spec, data], fault: *cluster-faults}
+    action: warn
+    reason: A setting stays different after the repair. A rule of yours can decide.
+  - match: {check: [field, order, copy], fault: *cluster-faults}
+    action: ignore
+    reason: A status, metadata or the application's own state may record a repair.
+
   # Unfinished work, which a controller may redo.
   - match:
       check: [deleted]

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "try/checks/check.h"
 #include "try/state/subject.h"
 
 namespace try_ {
@@ -48,67 +49,20 @@ enum class Qualifier : uint8_t {
   kKeptData,
   kNoCopy,
   kReportedFailure,
+  kLost,
+  kOutdated,
 };
 
-// A group of checks. kHealth examines the reference run itself.
-enum class OracleKind : uint8_t {
-  kInvariant,
-  kState,
-  kEffects,
-  kAvailability,
-  kRecovery,
-  kProgress,
-  kHealth
-};
-
-// These return the names in config::Match::when and config::Match::check.
+// Returns the name in config::Match::when.
 const char* NameOf(Qualifier qualifier);
-const char* NameOf(OracleKind oracle);
 
 // One deviation of a history from the reference run.
 struct Difference {
-  // The check that has found it, the most serious first. docs/internals/try-oracles.md defines
-  // them.
-  enum class Kind : uint8_t {
-    kVerify,
-    kInvariant,
-    kRepeated,
-    kDeleted,
-    kReplaced,
-    kOutage,
-    kDisruptionBudget,
-    kDisruption,
-    kLeaderless,
-    kDeposed,
-    kCrashLoop,
-    kRejected,
-    kHotLoop,
-    kNoConvergence,
-    kTerminating,
-    kNoFailover,
-    kStuckRollout,
-    kUnrecovered,
-    kStaleAddress,
-    kEarlySuccess,
-    kMissing,
-    kExtra,
-    kRolled,
-    kCopy,
-    kKept,
-    kOmitted,
-    kField,
-    kOrder,
-    kBlocked,
-    kKeepsChanging,
-    kStopsChanging,
-    kLate,
-    kUnready,
-    kError,
-  };
-
-  Kind kind = Kind::kField;
+  CheckKind kind = CheckKind::kField;
   Subject object = {};
-  std::string field = {};  // "status.phase", the invariant, or the rejected request.
+  // A path such as "status.phase", a condition's type, the invariant, or the rejected request. It
+  // is part of ids, so it is never a sentence.
+  std::string field = {};
   std::string expected = {};
   std::string found = {};
   std::optional<Subject> owner = {};
@@ -119,15 +73,11 @@ struct Difference {
   int64_t step = 0;                   // Workload steps applied when the difference first appeared.
   std::string condition_status = {};  // If `field` is a whole condition, its status in the history.
   std::string expectation = {};       // The `expect` that does not hold, if it is about one.
+  std::string aftermath = {};         // For the title of a check of the recovery; see FaultAction.
+  // Tells the causes of a loop apart: the repeated write, or the controller's own last output.
+  std::string symptom = {};
 };
 using Differences = std::vector<Difference>;
-
-struct Check {
-  const char* name;  // In config::Match::check.
-  OracleKind oracle;
-  const char* text;  // A template for Describe.
-};
-const Check& CheckOf(Difference::Kind kind);
 
 inline OracleKind OracleOf(const Difference& difference) { return CheckOf(difference.kind).oracle; }
 
@@ -150,7 +100,13 @@ bool HoldsSecretValues(const std::string& kind, const std::string& field);
 // Returns `difference` with placeholders for the values of a Secret.
 Difference Redacted(Difference difference);
 
-// Returns one line to print after the object's name, such as "is missing".
+// Returns whether the check finds an application that is less healthy after a fault of the cluster
+// has ended.
+bool IsUnrecovered(const Difference& difference);
+
+// Returns one line to print after the object's name, such as "is missing". In Check::title,
+// $field, $expected and $aftermath stand for those members. $detail, $counts and $value are three
+// ways to state `found`.
 std::string Describe(const Difference& difference);
 
 }  // namespace try_

@@ -18,7 +18,7 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
+using enum CheckKind;
 using enum Effect::Type;
 
 // Different calls can lead to the same state, so they count only if there is no state to compare.
@@ -80,7 +80,7 @@ bool Lasts(const Effect& loss, const Stage& expected) {
   return object != nullptr && (loss.path.empty() || object->symbols.contains(loss.path));
 }
 
-Difference::Kind NeedlessKindOf(const Effect& loss) {
+CheckKind NeedlessKindOf(const Effect& loss) {
   STOPGAP_CHECK(loss.is_loss(), "the effect is no loss");
   if (loss.type == kDeletion) return kDeleted;
   return loss.type == kRollout ? kRolled : kReplaced;

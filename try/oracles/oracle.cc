@@ -19,7 +19,7 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
+using enum CheckKind;
 
 bool HasFaultThat(bool FaultAction::* trait, const History& history) {
   return absl::c_any_of(history,
@@ -85,6 +85,26 @@ bool UserDeletesIn(const Segment& segment) {
                      });
 }
 
+// Returns whether a headless Service goes together with Pods of its outermost owner, all of which
+// are `stateless`. It has no address of its own to lose.
+bool GoesWithStatelessPods(const Object& service, const Snapshot& state,
+                           const Differences& differences, const std::set<Subject>& stateless) {
+  if (service.kind != "Service" || service.Text("spec.clusterIP") != "None") return false;
+  const auto outermost_owner_of = [&](const Object& object) {
+    const std::vector<const Object*> owners = state.OwnersOf(object);
+    return owners.empty() ? nullptr : owners.back();
+  };
+  bool has_pod = false;
+  for (const Difference& one : differences) {
+    const Object* pod =
+        one.kind == kDeleted && one.object.kind == "Pod" ? state.Find(one.object) : nullptr;
+    if (pod == nullptr || outermost_owner_of(*pod) != outermost_owner_of(service)) continue;
+    if (!stateless.contains(one.object)) return false;
+    has_pod = true;
+  }
+  return has_pod;
+}
+
 // Marks the stateless objects that are rolled or deleted, and the dependents and generated values
 // that go with them.
 void MarkStateless(const History& history, const Snapshot& state, Differences& differences) {
@@ -101,6 +121,10 @@ void MarkStateless(const History& history, const Snapshot& state, Differences& d
         object->kind == "StatefulSet" || (follows_deletion && object->kind != "Pod");
     if (one.kind != kDeleted || has_identity) continue;
     for (const Object* part : state.WithDependents(*object)) deleted.insert(part->family);
+  }
+  for (const auto& [subject, object] : state.objects) {
+    if (!follows_deletion && GoesWithStatelessPods(*object, state, differences, deleted))
+      deleted.insert(object->family);
   }
   for (Difference& one : differences) {
     if ((one.kind == kDeleted || one.kind == kReplaced) && deleted.contains(one.object))
@@ -400,7 +424,10 @@ Differences Oracle::CompareWithOtherRuns(const Stage& stage, const History& hist
   const auto is_open = [&](Severity severity) {
     return absl::c_any_of(differences, [&](Difference one) {
       std::set<size_t> unused;
-      return rules_.Apply(one, around, unused) && IsAtLeast(one.severity, severity);
+      if (!rules_.Apply(one, around, unused)) return false;
+      // A status often lists a set, so the warning about its order is not worth further runs.
+      const bool is_reordered_status = one.kind == CheckKind::kOrder && IsInStatus(one);
+      return IsAtLeast(one.severity, is_reordered_status ? Severity::kError : severity);
     });
   };
   const auto qualify = [&](const Permitted& permitted) {
@@ -570,7 +597,7 @@ void Oracle::HashState(const History& history, const Snapshot& state, base::Hash
   }
   for (const auto& [subject, object] : state.objects) {
     for (const auto& [path, value] : object->fields) {
-      const Difference::Kind kind = path.ends_with(kOrderField) ? Difference::Kind::kOrder : kField;
+      const CheckKind kind = path.ends_with(kOrderField) ? CheckKind::kOrder : kField;
       const bool is_record =
           absl::c_any_of(records_, [&, &subject = subject, &path = path](const Place& place) {
             return place.subject == subject && IsWithin(path, place.path);

@@ -21,8 +21,8 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
-using Kinds = std::vector<Difference::Kind>;
+using enum CheckKind;
+using Kinds = std::vector<CheckKind>;
 
 // The objects after a write, as JSON with single quotes. An entry without "kind" is external state.
 using State = std::vector<std::string>;
@@ -335,6 +335,23 @@ TEST_F(OracleTest, StatelessPodsThatFollowAStaleSpecAreAWarning) {
   }
 }
 
+TEST_F(OracleTest, AHeadlessServiceMayFollowAStaleSpecOnlyWithItsStatelessPods) {
+  const std::string headless = "'spec':{'clusterIP':'None'}";
+  const std::string claim = "'spec':{'volumes':[{'persistentVolumeClaim':{'claimName':'c'}}]}";
+  const auto errors = [&](const std::string& service, const std::string& pod, int next_pod_uid) {
+    const State first = {Make("Service", service), Make("Pod", pod)};
+    Learn({{first}, {first}});
+    fault_ = kStaleState.At(AtStart());
+    fault_.set_snapshot(start_);
+    return Errors({{first}, {{Make("Service", service, 2), Make("Pod", pod, next_pod_uid)}}});
+  };
+  EXPECT_EQ(errors(headless, "", /*next_pod_uid=*/2), Kinds());
+  EXPECT_EQ(warnings_.size(), 2u);
+  EXPECT_EQ(errors(headless, "", /*next_pod_uid=*/1), Kinds{kDeleted});
+  EXPECT_EQ(errors(headless, claim, /*next_pod_uid=*/2), Kinds(2, kDeleted));
+  EXPECT_EQ(errors(/*service=*/"", "", /*next_pod_uid=*/2), Kinds{kDeleted});
+}
+
 TEST_F(OracleTest, AGeneratedValueGoesWithItsStatelessPod) {
   const auto pod = [](int uid, int token) {
     return State{Make(
@@ -345,7 +362,7 @@ TEST_F(OracleTest, AGeneratedValueGoesWithItsStatelessPod) {
   fault_ = kStaleState.At(AtStart());
   fault_.set_snapshot(start_);
   EXPECT_EQ(Errors({{pod(1, 1)}, {pod(2, 2)}}), Kinds());
-  EXPECT_EQ(Errors({{pod(1, 1)}, {pod(1, 2)}}), Kinds{Difference::Kind::kReplaced});
+  EXPECT_EQ(Errors({{pod(1, 1)}, {pod(1, 2)}}), Kinds{CheckKind::kReplaced});
 }
 
 // Returns an object with a generated name, and a Pod that it owns.
@@ -378,6 +395,20 @@ TEST_F(OracleTest, ASurplusObjectOfAnyKindMustNotStartPods) {
   EXPECT_EQ(Errors(Script{{started, orphan, one}}), Kinds{kDeleted});
 }
 
+TEST_F(OracleTest, AReorderedStatusWarnsWithoutFurtherRuns) {
+  Learn(Only(Make("App", "'status':{'members':['a','b']}")));
+  oracle_->set_failovers({{.snapshot = start_, .fault = kEvictedPod.At(WhileIdle(0))}});
+  const auto further_runs = [&](const std::string& members) {
+    const History history = HistoryOf(Only(Make("App", "'status':{'members':" + members + "}")));
+    const size_t before = runs_.size();
+    ErrorsIn(history);
+    return runs_.size() - before;
+  };
+  EXPECT_EQ(further_runs("['b','a']"), 0u);
+  EXPECT_EQ(warnings_.size(), 1u);
+  EXPECT_GT(further_runs("['a','c']"), 0u);
+}
+
 TEST_F(OracleTest, ComparesOrdersAndCountsRollouts) {
   const auto with = [](const std::string& args) {
     return State{Make("Deployment", "'spec':{'template':{'args':[" + args + "]}}")};
@@ -385,7 +416,7 @@ TEST_F(OracleTest, ComparesOrdersAndCountsRollouts) {
   const State right = with("'a','b'"), swapped = with("'b','a'");
   Learn({{right}, {right}});
   EXPECT_EQ(Errors(reference_), Kinds());
-  EXPECT_EQ(Errors({{swapped}, {swapped}}), Kinds{Difference::Kind::kOrder});
+  EXPECT_EQ(Errors({{swapped}, {swapped}}), Kinds{CheckKind::kOrder});
   EXPECT_EQ(Errors({{right}, {swapped, right}}), Kinds{kRolled});
 }
 

@@ -97,6 +97,7 @@ PodHistory::PodHistory(const History& history, SnapshotStore& snapshots) {
   AddState(snapshots.Get(history[0].request.snapshot));
   for (const Segment& segment : history) {
     if (&segment == failure) fault_begin_ = writes_.size();
+    const int64_t start_ms = times_ms_.back();
     for (size_t i = 0; i < segment.writes; ++i) {
       const WriteRecord& write = segment.record->writes[i];
       if (!write.changed() || write.snapshot().empty()) continue;
@@ -106,6 +107,7 @@ PodHistory::PodHistory(const History& history, SnapshotStore& snapshots) {
           creators_[PlaceOfAddress(path)] = &write;
       }
       writes_.push_back(&write);
+      times_ms_.push_back(start_ms + write.ms());
       AddState(after);
       if (&segment == failure && i < impact.writes()) fault_begin_ = writes_.size();
       if (&segment == failure && i < impact.writes_at_end()) fault_end_ = writes_.size();
@@ -219,7 +221,7 @@ Differences PodHistory::StaleAddresses(const Snapshot& expected, const Snapshot&
       };
       if (absl::c_any_of(vanished, owns_it)) continue;
       differences.push_back(
-          {.kind = Difference::Kind::kStaleAddress,
+          {.kind = CheckKind::kStaleAddress,
            .object = subject,
            .field = path,
            .found = absl::StrCat((*pod)->address, " belonged to ", TitleOf((*pod)->family))});

@@ -60,6 +60,9 @@ class PodHistory {
   const std::vector<const Snapshot*>& states() const { return states_; }
   const WriteRecord& WriteBefore(size_t state) const { return *writes_.at(state - 1); }
 
+  // The virtual time of a state, without the pauses between the runs of the history.
+  int64_t MsAt(size_t state) const { return times_ms_.at(state); }
+
   // The index of the last state before the fault, and before the end of a fault that keeps Pods
   // unready.
   size_t fault_begin() const { return fault_begin_; }
@@ -98,6 +101,7 @@ class PodHistory {
 
   std::vector<const Snapshot*> states_;
   std::vector<const WriteRecord*> writes_;
+  std::vector<int64_t> times_ms_ = {0};
   size_t fault_begin_ = 0;
   std::optional<size_t> fault_end_;
   std::vector<Life> lives_;

@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "try/oracles/errors.h"
@@ -17,7 +18,7 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
+using enum CheckKind;
 
 // Returns the first object that violates an invariant, or else the cluster.
 Subject ViolatorOf(const protocol::InvariantResult& violation, const SnapshotStore& snapshots) {
@@ -35,17 +36,27 @@ Difference ViolationAt(int64_t step, const protocol::InvariantResult& violation,
           .step = step};
 }
 
+std::string SymptomOf(const protocol::HotLoop& loop) {
+  const WriteRecord& write = loop.write();
+  return absl::StrCat(write.verb(), " ", write.kind(), " ", write.namespace_(), "/", write.name(),
+                      " ", write.subresource(), " ",
+                      loop.paths().empty() ? write.message() : absl::StrJoin(loop.paths(), " "));
+}
+
 Differences CheckEnd(const RunRecord& run, const RunRecord& reference, bool has_steps_left) {
   Differences differences;
-  const auto add = [&](Difference::Kind kind, const std::string& field, const std::string& text) {
+  const auto add = [&](CheckKind kind, const std::string& field, const std::string& text) {
     const Subject::Type type =
         kind == kBlocked ? Subject::Type::kWorkload : Subject::Type::kController;
     differences.push_back({.kind = kind, .object = {type}, .field = field, .found = text});
   };
-  if (run.end == RunRecord::End::kExited)
+  if (run.end == RunRecord::End::kExited) {
     add(kCrashLoop, "", run.output.empty() ? run.detail : run.output.back());
+    if (!run.output.empty()) differences.back().symptom = run.output.back();
+  }
   if (run.observations.has_hot_loop()) {
     add(kHotLoop, "", HotLoopText(run.observations.hot_loop()));
+    differences.back().symptom = SymptomOf(run.observations.hot_loop());
   } else if (run.end == RunRecord::End::kTimeout) {
     add(kNoConvergence, "", run.detail);
   }
@@ -167,7 +178,7 @@ Differences CheckRuns(const History& history, const RunRecord& reference, Snapsh
   return differences;
 }
 
-Differences RecurringIn(const Stage& stage, Difference::Kind kind, const SnapshotStore& snapshots) {
+Differences RecurringIn(const Stage& stage, CheckKind kind, const SnapshotStore& snapshots) {
   STOPGAP_CHECK(stage.converged != nullptr, "only a converged stage has periodic changes");
   Differences all;
   for (const protocol::PeriodicChange& change : stage.converged->periodic()) {

@@ -20,7 +20,7 @@ Differences CompareTiming(const Stage& expected, const Stage& stage, const Rules
                           const SnapshotStore& snapshots);
 
 // Returns one difference of `kind` for each path or object that changes periodically.
-Differences RecurringIn(const Stage& stage, Difference::Kind kind, const SnapshotStore& snapshots);
+Differences RecurringIn(const Stage& stage, CheckKind kind, const SnapshotStore& snapshots);
 
 }  // namespace try_
 

@@ -10,6 +10,7 @@
 #include "try/oracles/progress.h"
 #include "try/oracles/readiness.h"
 #include "try/oracles/repair.h"
+#include "try/oracles/roles.h"
 #include "try/oracles/state.h"
 #include "try/oracles/unready.h"
 #include "try/state/entries.h"
@@ -19,7 +20,7 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
+using enum CheckKind;
 using protocol::ClusterView;
 using protocol::ObjectView;
 using protocol::ServiceView;
@@ -85,9 +86,8 @@ Differences CheckReadyPods(const ReadyGroups& groups) {
   Differences differences;
   for (const auto& [group, pods] : groups) {
     if (pods.surplus() >= 0) continue;
-    differences.push_back({.kind = kUnrecovered,
+    differences.push_back({.kind = kTooFewReadyPods,
                            .object = group.first,
-                           .field = "keeps too few ready Pods",
                            .found = absl::StrCat(pods.uids.size(), " instead of ", pods.wanted)});
   }
   return differences;
@@ -104,15 +104,14 @@ Differences LostEvidence(const ClusterView& usual, const ClusterView& view, cons
     std::string text =
         condition == nullptr ? "it has no such condition" : ConditionText(*sample, *condition);
     if (const auto cause = StuckDependentOf(*sample, view)) text += "; it " + *cause;
-    differences.push_back({.kind = kUnrecovered,
+    differences.push_back({.kind = kUnmetCondition,
                            .object = SubjectOf(wanted),
-                           .field = "never becomes " + SuccessConditionOf(wanted)->type(),
+                           .field = SuccessConditionOf(wanted)->type(),
                            .found = OneLine(text)});
   }
   const auto add = [&](const protocol::InvariantResult& result) {
-    Difference one = {.kind = kUnrecovered,
+    Difference one = {.kind = kUnmetExpectation,
                       .object = {Subject::Type::kCluster},
-                      .field = "never meets `expect`",
                       .found = result.values().empty() ? result.error() : result.values(),
                       .expectation = result.invariant()};
     for (const ObjectView& object : view.objects()) {
@@ -153,13 +152,11 @@ Differences CheckServices(const ClusterView& usual, const ClusterView& view,
         surplus_pods += std::max<int64_t>(pods.surplus(), 0);
     }
     if (surplus >= 0 && surplus <= surplus_pods) continue;
-    const char* harm = surplus > 0 ? "keeps too many endpoints" : "keeps too few endpoints";
-    differences.push_back(
-        {.kind = kUnrecovered,
-         .object = ServiceNamed(expected),
-         .field = service->pod_uids().empty() ? "stays without an endpoint" : harm,
-         .found =
-             absl::StrCat(service->pod_uids_size(), " instead of ", expected.pod_uids_size())});
+    const CheckKind wrong_count = surplus > 0 ? kTooManyEndpoints : kTooFewEndpoints;
+    differences.push_back({.kind = service->pod_uids().empty() ? kNoEndpoint : wrong_count,
+                           .object = ServiceNamed(expected),
+                           .found = absl::StrCat(service->pod_uids_size(), " instead of ",
+                                                 expected.pod_uids_size())});
   }
   return differences;
 }
@@ -186,9 +183,9 @@ Differences CompareLabels(const Snapshot& expected, const Snapshot& found) {
     if (!IsReadyPod(*pod)) continue;
     for (const std::string& path : CommonLabelsOf(pod->stem, expected)) {
       if (pod->fields.contains(path)) continue;
-      differences.push_back({.kind = kUnrecovered,
+      differences.push_back({.kind = kMissingLabel,
                              .object = subject,
-                             .field = "never gets " + path,
+                             .field = path,
                              .found = "all such Pods have it in the reference run"});
       const auto has_gained_it = [&](const auto& entry) {
         const Object* usual = expected.Find(entry.first);
@@ -215,6 +212,30 @@ bool IsLostSetting(const Difference& one, const Differences& all, const Snapshot
     return other.kind == kField && other.expected.empty() && other.object.kind == one.object.kind &&
            PlaceOfAddress(other.field) == PlaceOfAddress(one.field);
   });
+}
+
+bool IsAboutValue(const Difference& one) {
+  return one.kind == kField || one.kind == CheckKind::kOrder || one.kind == kCopy;
+}
+
+// Returns whether objects of one kind have only exchanged their values of a field.
+bool IsExchanged(const Difference& one, const Differences& all) {
+  std::multiset<std::string> expected, found;
+  for (const Difference& other : all) {
+    if (other.kind != one.kind || other.object.kind != one.object.kind || other.field != one.field)
+      continue;
+    expected.insert(other.expected);
+    found.insert(other.found);
+  }
+  return expected == found;
+}
+
+// Returns whether a value differs only in which Pods it names, or which of them has it.
+bool FollowsPods(Difference one, const Snapshot& expected, const Snapshot& found) {
+  const Object* object = found.Find(one.object);
+  if (object == nullptr) return false;
+  one.stem = object->stem;
+  return HasMoved(one, expected, found);
 }
 
 bool ControllerActsIn(int64_t step, const Segment& segment) {
@@ -269,8 +290,8 @@ bool FollowsFromFailure(const Difference& one, const Stage& failed, bool is_clea
     return failed.before->Find(one.object) == nullptr;
   }
   if (one.kind == kExtra) return !is_cleanup;
-  return absl::c_linear_search(std::array{kUnrecovered, kField, kKept, kOmitted, kBlocked, kVerify},
-                               one.kind);
+  return IsUnrecovered(one) ||
+         absl::c_linear_search(std::array{kField, kKept, kOmitted, kBlocked, kVerify}, one.kind);
 }
 
 }  // namespace
@@ -333,14 +354,18 @@ void Recovery::ReadFailureReport() {
 
 Differences Recovery::Qualified(Differences differences, bool is_cleanup) const {
   for (Difference& one : differences) {
-    if (one.kind == kUnrecovered) one.expected = ActionOf(fault_).aftermath;
+    if (IsUnrecovered(one)) one.aftermath = ActionOf(fault_).aftermath;
     const bool may_report_failure = states_failure_ || !new_status_.empty();
-    if (may_report_failure && !one.when.contains(Qualifier::kOtherPath) &&
+    if (may_report_failure &&
         FollowsFromFailure(one, *StageAfter(StepOf(fault_), trace_), is_cleanup)) {
       // Another sample may depend on the failed one, or be held up by mistake.
       const bool is_reported = states_failure_ && !other_samples_.contains(one.object);
-      one.when.insert(is_reported ? Qualifier::kReportedFailure : Qualifier::kUnclear);
-      if (one.kind == kUnrecovered && !states_failure_)
+      // A value that merely differs has rules of its own.
+      const bool is_demanded = one.kind != kField || one.when.contains(Qualifier::kLost) ||
+                               one.when.contains(Qualifier::kOutdated);
+      if (is_reported) one.when.insert(Qualifier::kReportedFailure);
+      if (!is_reported && is_demanded) one.when.insert(Qualifier::kUnclear);
+      if (IsUnrecovered(one) && !states_failure_)
         one.found =
             OneLine(absl::StrCat(one.found, "; no condition is Failed, but only this run has ",
                                  absl::StrJoin(new_status_, ", ")));
@@ -374,6 +399,8 @@ Differences Recovery::CheckBeforeRecovery() const {
   const Stage* step = StageAfter(StepOf(fault_) + (action.undoes_step ? 1 : 0), usual_);
   if (step == nullptr) return {};
   if (action.stops_pod) return impact_.has_idle_view() ? CheckWithoutNode(*step) : Differences();
+  // The remaining checks are about the course of a step, and Pods may also be unready between two.
+  if (action.fails_probes && fault_.trigger().moment() != Trigger::BEFORE_STEP) return {};
   Differences differences;
   if (action.fails_probes) differences = CheckHealthyPodsStay(pods_, usual_pods_, *step);
   if (impact_.has_idle_view()) Append(CheckVictimsAreReplaced(pods_, *step), differences);
@@ -401,7 +428,6 @@ Differences Recovery::CheckWithoutNode(const Stage& usual) const {
     differences.push_back(
         {.kind = kNoFailover,
          .object = ServiceNamed(service),
-         .field = "has no endpoint",
          .found = absl::StrCat(
              TitleOf(snapshots_.SubjectOf("Pod", successor->namespace_(), successor->name())),
              " is ready, but takes over only when the lost Pod is gone")});
@@ -412,9 +438,8 @@ Differences Recovery::CheckWithoutNode(const Stage& usual) const {
     for (const Difference& one : LostEvidence(*usual.view, during, *failure_.record)) {
       // An expectation about all Pods may be false for the lost one.
       if (one.object.type != Subject::Type::kObject || FindAlike(lasting, one) != nullptr) continue;
-      differences.push_back({.kind = kNoFailover,
+      differences.push_back({.kind = kUnreadyWithoutNode,
                              .object = one.object,
-                             .field = "stays unready",
                              .found = "all wanted Pods are ready; " + one.found});
     }
   }
@@ -463,10 +488,12 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
     return differences;
   }
   for (Difference& one : differences) {
-    const bool is_about_value =
-        one.kind != kTerminating && one.kind != kMissing && one.kind != kExtra;
-    if (is_about_value && !IsLostSetting(one, differences, *pods_.states()[pods_.fault_begin()]))
-      one.when.insert(Qualifier::kOtherPath);
+    if (!IsAboutValue(one)) continue;
+    if (IsLostSetting(one, differences, *pods_.states()[pods_.fault_begin()])) {
+      one.when.insert(Qualifier::kLost);
+    } else if (IsExchanged(one, differences) || FollowsPods(one, *expected.state, *stage.state)) {
+      one.when.insert(Qualifier::kMoved);
+    }
   }
   Repair(pods_, usual_pods_, expected, stage).QualifyExistence(differences);
   if (const Stage* undone = StepUndoneIn(stage)) {  // Its work may remain.
@@ -488,9 +515,7 @@ Differences Recovery::CheckStepIsDone(const Stage& expected, const Stage& stage)
   const auto acts = [&](const Segment& segment) { return ControllerActsIn(stage.last, segment); };
   const Differences unequal = CompareStates(*expected.state, *stage.state);
   if (acts(WholeRun({}, reference_)) && absl::c_none_of(history_, acts) && !unequal.empty()) {
-    return {{.kind = kUnrecovered,
-             .object = {Subject::Type::kController},
-             .field = "no longer reacts to changes"}};
+    return {{.kind = kIgnoredStep, .object = {Subject::Type::kController}}};
   }
   const Texts values = ValuesOfStep(stage.last, reference_, *expected.before, snapshots_);
   Differences differences;
@@ -507,7 +532,8 @@ Differences Recovery::CheckStepIsDone(const Stage& expected, const Stage& stage)
     };
     const bool has_failed = object.kind == "Pod" && object.Text("status.phase") == "Failed";
     const bool is_of_step = IsWithin(one.field, "spec.template") || absl::c_any_of(values, is_lost);
-    if (!has_failed && found == old->Text(one.field) && is_of_step) differences.push_back(one);
+    if (!has_failed && found == old->Text(one.field) && is_of_step)
+      differences.emplace_back(one).when.insert(Qualifier::kOutdated);
   }
   return differences;
 }
@@ -536,11 +562,10 @@ Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage)
       return lacks_it(before) && lacks_it(working) && IsEvidence(field.first, sample, *stage.view);
     };
     if (absl::c_none_of(now->fields, is_new_evidence)) continue;
-    Difference one = {.kind = kUnrecovered,
+    Difference one = {.kind = kFalseSuccess,
                       .object = SubjectOf(sample),
-                      .field = "falsely reports success",
-                      .expected = ActionOf(fault_).aftermath,
-                      .found = TitleOf((*pod)->family) + " never succeeds"};
+                      .found = TitleOf((*pod)->family) + " never succeeds",
+                      .aftermath = ActionOf(fault_).aftermath};
     const auto retry = absl::c_find_if(pods_.lives(), [&](const Life& other) {
       return other.last->kind == "Pod" && other.HasSucceeded() && !usual_pods_.Has(other.lineage) &&
              ImagesOf(*other.last) == ImagesOf(*(*pod)->last);
@@ -560,8 +585,7 @@ Differences Recovery::CheckRollback(const Stage& stage) const {
   for (const Life* victim : pods_.victims()) {
     const Object* pod = stage.state->FindUid(victim->last->uid);
     const bool is_broken = pod != nullptr && IsLongRunningPod(*pod) && !IsReadyPod(*pod);
-    if (is_broken)
-      return {{.kind = kUnrecovered, .object = pod->family, .field = "keeps the broken revision"}};
+    if (is_broken) return {{.kind = kBrokenRevision, .object = pod->family}};
   }
   return {};
 }

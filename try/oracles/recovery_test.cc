@@ -62,6 +62,13 @@ class Cluster {
         kBuiltIn, owner);
   }
 
+  // Creates a Pod that is not ready yet, and lets time pass.
+  void CreatePod(const std::string& name, int64_t wait_ms, const std::string& image = "db") {
+    Put("Pod/" + name,
+        absl::StrCat("'spec':{'restartPolicy':'Always','containers':[{'image':'", image, "'}]}"));
+    now_ms_ += wait_ms;
+  }
+
   void ReplacePod(const std::string& name, WriteRecord::Writer by = WriteRecord::CONTROLLER,
                   const std::string& owner = "App/main") {
     Delete("Pod/" + name, by);
@@ -202,6 +209,7 @@ class Cluster {
     write.set_kind(parts.first);
     write.set_name(parts.second);
     write.set_step(step_);
+    write.set_ms(now_ms_);
     write.set_changed(true);
     write.set_snapshot(run.snapshot = Save());
   }
@@ -232,6 +240,7 @@ class Cluster {
   const Noise noise_;
   std::map<std::string, Json> objects_;
   int32_t step_ = 0;
+  int64_t now_ms_ = 0;
 };
 
 class RecoveryTest : public testing::Test, public Runner {
@@ -311,6 +320,46 @@ TEST_F(RecoveryTest, TheHealthyReplacementMustStay) {
     if (c.Evict() && c.has_bug()) c.ReplacePod("db-0");
   });
   EXPECT_THAT(forgiven_, testing::ElementsAre(testing::HasSubstr("one repair")));
+}
+
+TEST_F(RecoveryTest, AReplacementGetsItsUsualTimeToStart) {
+  Expect("bug: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
+    c.CreatePod("db-0", /*wait_ms=*/20'000);
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.CreatePod("db-0", /*wait_ms=*/c.has_bug() ? 5'000 : 25'000);
+    c.ReplacePod("db-0");
+  });
+}
+
+TEST_F(RecoveryTest, AStartingReplacementMayGoIfItIsOutdated) {
+  Expect("bug: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
+    c.CreatePod("db-0", /*wait_ms=*/20'000);
+    c.Install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    c.CreatePod("db-0", /*wait_ms=*/5'000, /*image=*/c.has_bug() ? "db" : "older");
+    c.ReplacePod("db-0");
+  });
+}
+
+TEST_F(RecoveryTest, ASettingThatStaysDifferentIsAWarning) {
+  Expect("warning: ConfigMap settings data.writes is \"off\"", eviction_, [](Cluster& c) {
+    c.Put("ConfigMap/settings", "'data':{'writes':'on'}");
+    c.Install();
+    if (c.Evict() && c.has_bug()) c.Put("ConfigMap/settings", "'data':{'writes':'off'}");
+  });
+}
+
+TEST_F(RecoveryTest, ASettingMayDifferOnlyInThePodThatItNames) {
+  Expect("warning: ConfigMap settings data.config is", eviction_, [](Cluster& c) {
+    c.Put("ConfigMap/settings", "'data':{'config':'primary=db-0 writes=on'}");
+    c.Install();
+    if (!c.Evict()) return;
+    c.Put("ConfigMap/settings", c.has_bug() ? "'data':{'config':'primary=db-1 writes=off'}"
+                                            : "'data':{'config':'primary=db-1 writes=on'}");
+  });
 }
 
 TEST_F(RecoveryTest, RestartingAnotherMemberIsAWarning) {
@@ -741,7 +790,7 @@ TEST_F(RecoveryTest, ASettingMayMoveButMustNotGetLost) {
     c.Put("ConfigMap/west", "");
     c.Install();
     if (!c.Evict()) return;
-    c.Put("ConfigMap/east", "'data':{'writes':null,'incident':'yes'}");
+    c.Put("ConfigMap/east", "'data':{'writes':null}");
     if (!c.has_bug()) c.Put("ConfigMap/west", "'data':{'writes':'on'}");
   });
 }

@@ -10,7 +10,7 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
+using enum CheckKind;
 
 // Returns the object of a write, in the state after it or else in that before it, or null.
 const Object* ObjectWrittenAt(size_t state, const PodHistory& run) {
@@ -71,6 +71,20 @@ int64_t CompletionsLike(const Life& example, int64_t step, const PodHistory& run
       uids.insert(work.last->uid);
   }
   return std::ssize(uids);
+}
+
+// Returns the longest time that a Pod of the lineage takes to become ready, if one ever does.
+std::optional<int64_t> StartUpMsOf(const Lineage& lineage, const PodHistory& run) {
+  std::optional<int64_t> longest_ms;
+  for (const Life& pod : run.lives()) {
+    if (pod.lineage != lineage) continue;
+    for (size_t at = pod.created; at < pod.deleted.value_or(run.states().size()); ++at) {
+      if (!IsReadyPod(*run.states()[at]->FindUid(pod.last->uid))) continue;
+      longest_ms = std::max(longest_ms.value_or(0), run.MsAt(at) - run.MsAt(pod.created));
+      break;
+    }
+  }
+  return longest_ms;
 }
 
 // Marks each missing entry together with one extra entry that holds the same for another member.
@@ -142,6 +156,25 @@ bool Repair::IsDeletedInStage(const Life& life) const {
   return *life.deleted > life.created && follows_start && step <= stage_.last;
 }
 
+// Returns whether a replacement is deleted before it could have become ready, although the step
+// still wants such a Pod.
+bool Repair::IsStoppedWhileStarting(const Life& pod) const {
+  if (!IsLongRunningPod(*pod.last) || pod.created <= run_.fault_begin()) return false;
+  const size_t deleted = pod.deleted.value();
+  const std::optional<int64_t> start_up_ms = StartUpMsOf(pod.lineage, usual_);
+  if (!start_up_ms || run_.MsAt(deleted) - run_.MsAt(pod.created) > *start_up_ms) return false;
+  const bool goes_with_hit_owner = absl::c_any_of(pod.owners, [&](const Object* owner) {
+    const Life& life = run_.LifeOf(*owner);
+    return IsHit(life) && life.deleted && *life.deleted <= deleted;
+  });
+  const bool is_superseded =
+      run_.states()[pod.created]->steps_done != run_.states()[deleted]->steps_done ||
+      absl::c_none_of(stage_.state->objects, [&](const auto& entry) {
+        return LineageOf(*entry.second) == pod.lineage && HaveSameContent(*entry.second, *pod.last);
+      });
+  return !goes_with_hit_owner && !is_superseded;
+}
+
 bool Repair::RunsPods(const Subject& family) const {
   const auto is_it = [&](const Object* owner) { return owner->family == family; };
   return family.kind == "Pod" || absl::c_any_of(run_.lives(), [&](const Life& life) {
@@ -188,8 +221,9 @@ std::optional<Qualifier> Repair::OfStoppedPods(const Life& example) const {
     } else if (IsDeletedInStage(life)) {
       const Snapshot& before = *run_.states()[*life.deleted - 1];
       const auto is_ready = [](const Object* one) { return IsReadyPod(*one); };
-      if (absl::c_none_of(before.WithDependents(*before.FindUid(life.last->uid)), is_ready))
-        continue;
+      const bool was_ready =
+          absl::c_any_of(before.WithDependents(*before.FindUid(life.last->uid)), is_ready);
+      if (!was_ready && !IsStoppedWhileStarting(life)) continue;
       ++healthy;
       if (is_new) ++replacements;
       is_involved |= is_new && life.family == example.family;

@@ -46,6 +46,7 @@ class Repair {
   bool IsDoneBySuccessor(const Difference& one) const;
   bool IsHit(const Life& life) const;
   bool IsDeletedInStage(const Life& life) const;
+  bool IsStoppedWhileStarting(const Life& pod) const;
   bool RunsPods(const Subject& family) const;
   bool VictimsKeepData() const;
 

@@ -38,7 +38,7 @@ PathsAndValues AnonymousFields(const Snapshot& state, const Subject& stem,
 }  // namespace
 
 bool HasMoved(const Difference& difference, const Snapshot& expected, const Snapshot& found) {
-  using enum Difference::Kind;
+  using enum CheckKind;
   if (!difference.stem) return false;
   const auto agree_within = [&](const std::string& path) {
     const PathsAndValues wanted = AnonymousFields(expected, *difference.stem, path);

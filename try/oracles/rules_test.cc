@@ -12,7 +12,7 @@ namespace {
 
 struct RuleExample {
   Action result;
-  Difference::Kind check;
+  CheckKind check;
   std::string object;  // KIND, or KIND/OWNER.
   std::string field;
   std::set<Qualifier> when;
@@ -21,13 +21,13 @@ struct RuleExample {
 
 std::vector<RuleExample> RuleExamples() {
   using enum Action;
-  using enum Difference::Kind;
+  using enum CheckKind;
   using enum Qualifier;
   return {
       {kWarn, kVerify, "cluster", "", {kNeverRepaired}, "deleted-child"},
       {kIgnore, kMissing, "ConfigMap", "", {kNeverRepaired}, "deleted-child"},
       {kIgnore, kMissing, "Job", "", {kLongerRun}, "crash"},
-      {kIgnore, Difference::Kind::kOrder, "App", "spec.zones", {kVaries}, "crash"},
+      {kIgnore, CheckKind::kOrder, "App", "spec.zones", {kVaries}, "crash"},
       {kWarn, kField, "App", "spec.zone", {kVaries}, "crash"},
       {kFail, kExtra, "Job", "", {kVaries}, "race"},
       {kIgnore, kDeleted, "Pod", "", {kUnfinished}, "early-step"},
@@ -37,16 +37,16 @@ std::vector<RuleExample> RuleExamples() {
       {kWarn, kField, "Pod", "status.containerStatuses[db].restartCount", {}, "crash"},
       {kIgnore, kDeleted, "Pod", "", {kFaultEffect}, "evicted-pod"},
       {kFail, kDeleted, "Pod", "", {}, "evicted-pod"},
-      {kIgnore, kUnrecovered, "App", "", {kReportedFailure}, "failed-job"},
+      {kIgnore, kUnmetCondition, "App", "", {kReportedFailure}, "failed-job"},
       {kIgnore, kVerify, "cluster", "", {kNoCopy}, "lost-pods"},
-      {kFail, kUnrecovered, "App", "", {kNoCopy}, "lost-pods"},
+      {kFail, kUnmetCondition, "App", "", {kNoCopy}, "lost-pods"},
       {kIgnore, kExtra, "ConfigMap", "", {kUnrelated}, "lost-pods"},
       {kWarn, kDeleted, "PersistentVolumeClaim", "", {kKeptData}, "evicted-pod"},
       {kWarn, kExtra, "external", "members.db-0", {kNamesPod}, "lost-node"},
       {kIgnore, kRepeated, "Job", "", {kNamesPod}, "evicted-pod"},
       {kWarn, kDeleted, "Service", "", {kUnclear}, "lost-pods"},
       {kFail, kDeleted, "Secret", "", {kUnclear}, "lost-pods"},
-      {kWarn, kUnrecovered, "App", "", {kUnclear}, "failed-job"},
+      {kWarn, kUnmetCondition, "App", "", {kUnclear}, "failed-job"},
       {kIgnore, kMissing, "EndpointSlice", "", {}, "lost-node"},
       {kFail, kMissing, "Job", "", {}, "lost-node"},
       {kFail, kReplaced, "Secret", "data.password", {}, "lost-pods"},
@@ -62,6 +62,11 @@ std::vector<RuleExample> RuleExamples() {
       {kWarn, kField, "Lease", "spec.holderIdentity", {kFailover}, "crash"},
       {kFail, kField, "Lease", "spec.holderIdentity", {}, "crash"},
       {kFail, kField, "Lease", "spec.leaseTransitions", {}, "crash"},  // It may be a fencing token.
+      {kFail, kField, "ConfigMap", "data.writes", {kLost}, "evicted-pod"},
+      {kFail, kField, "ConfigMap", "data.image", {kOutdated}, "api-outage"},
+      {kIgnore, kField, "Lease", "spec.leaseTransitions", {}, "failed-pod"},
+      {kWarn, kField, "ConfigMap", "data.writes", {}, "failed-pod"},
+      {kIgnore, kField, "App", "status.failovers", {}, "failed-pod"},
       {kIgnore, kDeleted, "Pod/Deployment", "", {kUnfinished}, "crash"},
       {kWarn, kDeleted, "Slot", "", {kUnfinished, kDuplicate, kStartedPods}, "lost-response"},
       {kIgnore, kDeleted, "Deployment", "", {kUnfinished, kDuplicate}, "crash,slow-list"},
@@ -96,7 +101,7 @@ std::vector<RuleExample> RuleExamples() {
       {kWarn, kField, "App", "status.conditions[Ready].message", {}, "crash"},
       {kFail, kField, "App", "status.conditions[Ready]", {kFalseCondition}, "crash"},
       {kWarn, kField, "App", "status.conditions[Degraded]", {kFalseCondition}, "crash"},
-      {kWarn, Difference::Kind::kOrder, "App", "status.members[#order]", {}, "crash"},
+      {kWarn, CheckKind::kOrder, "App", "status.members[#order]", {}, "crash"},
       {kWarn, kField, "ConfigMap", "data.hosts", {kReordered}, "crash"},
       {kFail, kReplaced, "App", "status.holder", {kReordered}, "crash"},
       {kFail, kStopsChanging, "Lease", "spec.renewTime", {kHeartbeat}, "crash"},

@@ -23,7 +23,7 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
+using enum CheckKind;
 
 // Shorter values must match whole, or they would match by chance. A prefix of this length also
 // matches a shortened digest.
@@ -137,7 +137,7 @@ void CompareFields(const Subject& subject, const Object& expected, const Object&
     paths.insert(ItemOrField(path, expected, found));
   for (const std::string& path : paths) {
     const std::string wanted = ValueAt(expected, path), value = ValueAt(found, path);
-    differences.push_back({.kind = path.ends_with(kOrderField) ? Difference::Kind::kOrder : kField,
+    differences.push_back({.kind = path.ends_with(kOrderField) ? CheckKind::kOrder : kField,
                            .object = subject,
                            .field = path,
                            .expected = Shortened(wanted, value),

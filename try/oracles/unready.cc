@@ -9,7 +9,7 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
+using enum CheckKind;
 using protocol::ClusterView;
 using protocol::ObjectView;
 

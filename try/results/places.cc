@@ -1,5 +1,7 @@
 #include "try/results/places.h"
 
+#include <filesystem>
+
 #include "absl/strings/str_cat.h"
 #include "try/search/timeline.h"
 #include "try/state/targets.h"
@@ -7,22 +9,57 @@
 namespace try_ {
 namespace {
 
-void AddPlace(const char* role, const Segment& segment, size_t index, SnapshotStore& snapshots,
+std::string SourceOf(const protocol::Frame& frame) {
+  return absl::StrCat(frame.file(), ":", frame.line());
+}
+
+std::filesystem::path DirectoryOf(const protocol::Frame& frame) {
+  return std::filesystem::path(frame.file()).parent_path();
+}
+
+// Returns whether the line of a frame leads to writes for more than one caller.
+bool IsShared(const protocol::Frame& frame, const std::vector<const RunRecord*>& runs) {
+  const std::string line = SourceOf(frame);
+  Texts callers;
+  for (const RunRecord* run : runs) {
+    for (const WriteRecord& write : run->writes) {
+      for (int at = 0; at + 1 < write.stack_size(); ++at) {
+        const protocol::Frame& caller = write.stack(at + 1);
+        if (SourceOf(write.stack(at)) == line) callers.insert(caller.function() + SourceOf(caller));
+      }
+    }
+  }
+  return callers.size() > 1;
+}
+
+void AddPlace(const char* role, const Segment& segment, size_t index, const SearchView& search,
               reports::CauseReport& finding) {
-  const auto& stack = segment.record->writes[index].stack();
-  if (stack.empty()) return;
-  const auto source_of = [](const protocol::Frame& one) {
-    return absl::StrCat(one.file(), ":", one.line());
-  };
+  const WriteRecord& write = segment.record->writes[index];
+  if (write.stack().empty()) return;
+  const int own = OwnFrameOf(write, {search.reference.run, segment.record});
   reports::PlaceReport& place = *finding.add_where();
-  place.set_what(absl::StrCat(role, " \"", LabelWithChanges(segment, index, snapshots), "\""));
-  place.set_source(source_of(stack[0]));
-  place.set_function(stack[0].function());
-  for (int at = 1; at < stack.size(); ++at)
-    place.add_callers(absl::StrCat(source_of(stack[at]), ", ", stack[at].function()));
+  place.set_what(absl::StrCat(role, " \"",
+                              LabelWithChanges(segment, index, search.session.snapshots()), "\""));
+  place.set_source(SourceOf(write.stack(own)));
+  place.set_function(write.stack(own).function());
+  for (int at = own + 1; at < write.stack_size(); ++at)
+    place.add_callers(absl::StrCat(SourceOf(write.stack(at)), ", ", write.stack(at).function()));
 }
 
 }  // namespace
+
+int OwnFrameOf(const WriteRecord& write, const std::vector<const RunRecord*>& runs) {
+  const auto& stack = write.stack();
+  int own = 0;
+  while (own + 1 < stack.size() && IsShared(stack[own], runs)) {
+    int outside = own + 1;
+    while (outside < stack.size() && DirectoryOf(stack[outside]) == DirectoryOf(stack[own]))
+      ++outside;
+    // Only the innermost helper is a package of its own, such as the client of an application.
+    own = own == 0 && outside < stack.size() ? outside : own + 1;
+  }
+  return own;
+}
 
 std::optional<size_t> FaultedWriteIn(const Segment& segment) {
   for (size_t i = 0; i < segment.writes; ++i) {
@@ -44,11 +81,11 @@ void AddPlaces(const RunResult& run, const SearchView& search, reports::CauseRep
   }
   if (harmful) {
     AddPlace(harmful->is_omitted ? "the missing write" : "the harmful write", *harmful->segment,
-             harmful->index, snapshots, finding);
+             harmful->index, search, finding);
   }
   for (const Segment& segment : run.history) {
     if (const std::optional<size_t> index = FaultedWriteIn(segment))
-      AddPlace("the faulted write", segment, *index, snapshots, finding);
+      AddPlace("the faulted write", segment, *index, search, finding);
   }
 }
 

@@ -4,6 +4,9 @@
 #ifndef TRY_RESULTS_PLACES_H_
 #define TRY_RESULTS_PLACES_H_
 
+#include <optional>
+#include <vector>
+
 #include "reports/report.pb.h"
 #include "try/search/exploration.h"
 
@@ -12,6 +15,11 @@ namespace try_ {
 // Returns the index of the write that the segment's fault has hit, or else of the write that its
 // crash follows. There is none for a fault such as a race.
 std::optional<size_t> FaultedWriteIn(const Segment& segment);
+
+// Returns the index of the frame that identifies a write, which must have a stack. That is the
+// innermost one, unless it is a helper's: a line that `runs` also reach from another caller. Its
+// caller then takes its place, or the first one in another directory, if there is any.
+int OwnFrameOf(const WriteRecord& write, const std::vector<const RunRecord*>& runs);
 
 // Adds the harmful write of `run` to `finding.where`, and then its faulted writes. It omits a write
 // without a stack.

@@ -7,7 +7,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "try/state/entries.h"
+#include "try/state/mask.h"
 
 namespace try_ {
 namespace {
@@ -24,10 +26,14 @@ std::string ShortValue(const std::string& value) {
 
 // States the wrong result in a field, such as "Degraded stays True".
 std::string WrongValueText(const Difference& one) {
-  const size_t item = one.field.find("[#");
-  const std::string field = FieldTitle(one.field.substr(0, item));
-  if (one.kind == Difference::Kind::kOrder) return field + " is in the wrong order";
-  if (item != std::string::npos) return field + " has wrong items";
+  // The numbers of a list's items mean nothing to the reader.
+  const std::string field = FieldTitle(GenericPath(one.field));
+  if (one.kind == CheckKind::kOrder)
+    return absl::StrCat(absl::StripSuffix(field, kOrderField), " is in the wrong order");
+  if (absl::string_view list = field; absl::ConsumeSuffix(&list, "[]")) {
+    if (one.found.empty()) return absl::StrCat(list, " lacks an item");
+    if (one.expected.empty()) return absl::StrCat(list, " has an extra item");
+  }
   if (one.found.empty()) return field + " is not set";
   const std::string found =
       HoldsSecretValues(one.object.kind, one.field)
@@ -52,38 +58,37 @@ std::string LineOf(const Difference& difference) {
 }
 
 std::string TitleOf(const Difference& difference) {
-  using Kind = Difference::Kind;
-  const Kind kind = difference.kind;
+  const CheckKind kind = difference.kind;
   const Subject family = FamilyOf(difference.object);
-  if (IsAboutEntry(difference) && (kind == Kind::kExtra || kind == Kind::kMissing))
-    return (kind == Kind::kExtra ? "Extra " : "Missing ") + SubjectTitleOf(difference);
-  if (kind == Kind::kStaleAddress && family == ExternalState())
+  if (IsAboutEntry(difference) && (kind == CheckKind::kExtra || kind == CheckKind::kMissing))
+    return (kind == CheckKind::kExtra ? "Extra " : "Missing ") + SubjectTitleOf(difference);
+  if (kind == CheckKind::kStaleAddress && family == ExternalState())
     return absl::StrCat(TitleOfEntry(difference.field), " ", Describe(Difference{.kind = kind}));
-  if (kind == Kind::kExtra) return "Extra " + TitleOf(family);
-  if (kind == Kind::kMissing) return "Missing " + TitleOf(family);
-  if (kind != Kind::kField && kind != Kind::kOrder) {
+  if (kind == CheckKind::kExtra) return "Extra " + TitleOf(family);
+  if (kind == CheckKind::kMissing) return "Missing " + TitleOf(family);
+  if (kind != CheckKind::kField && kind != CheckKind::kOrder) {
     return LineOf({.kind = kind,
                    .object = family,
-                   .field = kind == Kind::kLate ? "" : difference.field,
-                   .expected = kind == Kind::kCopy ? "its copy" : difference.expected});
+                   .field = kind == CheckKind::kLate ? "" : difference.field,
+                   .expected = kind == CheckKind::kCopy ? "its copy" : difference.expected,
+                   .aftermath = difference.aftermath});
   }
   return absl::StrCat(TitleOf(family), ": ", WrongValueText(difference));
 }
 
 std::string ActualOf(const Difference& difference) {
-  using Kind = Difference::Kind;
   const Difference one = Redacted(difference);
   std::string text = one.found;
-  if (one.kind == Kind::kField || one.kind == Kind::kOrder) {
+  if (one.kind == CheckKind::kField || one.kind == CheckKind::kOrder) {
     text = absl::StrCat(one.found.empty() ? "not set" : one.found, ", expected ",
                         one.expected.empty() ? "no value" : one.expected);
-  } else if (one.kind == Kind::kCopy) {
+  } else if (one.kind == CheckKind::kCopy) {
     text = "it differs from " + one.expected;
   } else if (OracleOf(one) == OracleKind::kEffects && !text.empty()) {
     text = absl::StrCat(text, text == "1" ? " time" : " times", ", expected ", one.expected);
-  } else if (text.empty() && (one.kind == Kind::kMissing || one.kind == Kind::kExtra)) {
-    text =
-        one.kind == Kind::kMissing ? "only the reference run has it" : "the reference run lacks it";
+  } else if (text.empty() && (one.kind == CheckKind::kMissing || one.kind == CheckKind::kExtra)) {
+    text = one.kind == CheckKind::kMissing ? "only the reference run has it"
+                                           : "the reference run lacks it";
   }
   const std::string step =
       one.step == 0 ? "before the first step" : absl::StrCat("after step ", one.step);

@@ -31,7 +31,7 @@ TEST(CauseTest, JoinsTheRunsThatCommonRootsConnect) {
 
 TEST(CauseTest, ShowsTheMostSeriousEffect) {
   const std::vector<Cause> causes =
-      GroupByCause({After(1, {"a"}), After(2, {"a"}, {.kind = Difference::Kind::kDeleted})});
+      GroupByCause({After(1, {"a"}), After(2, {"a"}, {.kind = CheckKind::kDeleted})});
   EXPECT_EQ(causes.at(0).results, (std::vector<size_t>{1, 0}));
 }
 
@@ -49,6 +49,22 @@ TEST(CauseTest, ATitleStatesTheWrongResult) {
                                .expected = "1",
                                .found = "2"}),
             "Secret a: data.pin has a wrong value");
+}
+
+TEST(CauseTest, ATitleNamesTheFieldInsideAList) {
+  const Subject app = ObjectNamed("App", "", "a");
+  EXPECT_EQ(TitleOf(Difference{.object = app,
+                               .field = "spec.clients[#1].scope",
+                               .expected = R"("read")",
+                               .found = R"("write")"}),
+            "App a: spec.clients[].scope is write instead of read");
+  EXPECT_EQ(TitleOf(Difference{.object = app, .field = "spec.clients[#1]", .found = "{...}"}),
+            "App a: spec.clients has an extra item");
+  EXPECT_EQ(TitleOf(Difference{.object = app, .field = "spec.clients[#1]", .expected = "{...}"}),
+            "App a: spec.clients lacks an item");
+  EXPECT_EQ(TitleOf(Difference{
+                .kind = CheckKind::kOrder, .object = app, .field = "spec.clients[#order]"}),
+            "App a: spec.clients is in the wrong order");
 }
 
 TEST(CauseTest, AWarningHidesNoBug) {

@@ -1,5 +1,6 @@
 #include "try/search/harm.h"
 
+#include <array>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,7 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
+using enum CheckKind;
 
 // What the runs of a history have observed.
 struct HarmContext {
@@ -61,31 +62,44 @@ bool IsSuccessCondition(const std::string& field) {
   });
 }
 
+bool IsNamedInAny(const Texts& expressions, const Difference& one) {
+  return absl::c_any_of(expressions, [&](const std::string& text) { return IsNamedIn(text, one); });
+}
+
+Harm HarmInStatus(const Difference& one, const HarmContext& context) {
+  if (OracleOf(one) != OracleKind::kState) return Harm::kOtherStatus;
+  const bool is_own = one.kind == kField && context.custom_kinds.contains(one.object.kind);
+  const bool is_expected = IsNamedInAny(context.unmet, one);
+  const bool is_condition = is_own && IsWithin(one.field, "status.conditions");
+  if (is_condition && (is_expected || IsSuccessCondition(one.field))) return Harm::kUnmetCondition;
+  if (is_expected) return Harm::kUnmetStatus;
+  if (!is_own) return Harm::kOtherStatus;
+  return IsNamedInAny(context.unmet_earlier, one) ? Harm::kUnmetEarlier : Harm::kOwnStatus;
+}
+
 Harm HarmOf(const Difference& one, const HarmContext& context) {
-  const auto is_one_of = [&](std::initializer_list<Difference::Kind> kinds) {
+  const auto is_one_of = [&](std::initializer_list<CheckKind> kinds) {
     return absl::c_linear_search(kinds, one.kind);
   };
   if (one.kind == kVerify) return Harm::kFailedVerification;
-  if (is_one_of(
-          {kInvariant, kRepeated, kDeleted, kReplaced, kOutage, kDisruptionBudget, kDisruption}))
+  if (is_one_of({kInvariant, kRepeated, kDeleted, kOutage, kDisruptionBudget, kDisruption}))
     return Harm::kIrreversible;
   if (is_one_of(
           {kDeposed, kCrashLoop, kRejected, kHotLoop, kNoConvergence, kTerminating, kLeaderless}))
     return Harm::kStuck;
+  if (is_one_of({kUnmetCondition, kUnmetExpectation})) return Harm::kUnmetEvidence;
   if (OracleOf(one) == OracleKind::kRecovery) return Harm::kStuck;
+  if (IsInStatus(one) && one.object != ExternalState()) return HarmInStatus(one, context);
+  if (one.kind == kReplaced) return Harm::kReplacedValue;
   if (OracleOf(one) != OracleKind::kState) return Harm::kOther;
-  const bool is_own_status =
-      one.kind == kField && IsInStatus(one) && context.custom_kinds.contains(one.object.kind);
-  const auto names_it = [&](const std::string& text) { return IsNamedIn(text, one); };
-  const bool is_expected = absl::c_any_of(context.unmet, names_it);
-  const bool is_condition = is_own_status && IsWithin(one.field, "status.conditions");
-  if (is_condition && (is_expected || IsSuccessCondition(one.field))) return Harm::kUnmetCondition;
+  const bool is_expected = IsNamedInAny(context.unmet, one);
+  if (is_one_of({kMissing, kExtra})) {
+    if (is_expected) return Harm::kExpectedExistence;
+    const bool is_resource = one.kind == kExtra && context.custom_kinds.contains(one.object.kind);
+    return is_resource ? Harm::kExtraResource : Harm::kExistence;
+  }
   if (is_expected) return Harm::kUnmetEvidence;
-  if (one.kind == kExtra && context.custom_kinds.contains(one.object.kind))
-    return Harm::kExtraResource;
-  if (is_own_status && absl::c_any_of(context.unmet_earlier, names_it)) return Harm::kUnmetEarlier;
-  if (one.object == ExternalState()) return Harm::kExternalState;
-  return is_own_status ? Harm::kOwnStatus : Harm::kOther;
+  return one.object == ExternalState() ? Harm::kExternalState : Harm::kOther;
 }
 
 // Returns whether `one` is the later deletion of an object that should never have existed.
@@ -101,10 +115,11 @@ bool RemovesSurplus(const Difference& one, const Differences& all) {
 bool LosesSuccess(const History& history, const Differences& differences) {
   const HarmContext context = HarmContextOf(history);
   return absl::c_any_of(differences, [&](const Difference& one) {
-    const Harm harm = HarmOf(one, context);
-    return one.severity == Severity::kError &&
-           (one.kind == kUnrecovered || harm == Harm::kUnmetCondition ||
-            harm == Harm::kUnmetEvidence);
+    const bool is_unmet =
+        absl::c_linear_search(std::array{Harm::kExpectedExistence, Harm::kUnmetEvidence,
+                                         Harm::kUnmetCondition, Harm::kUnmetStatus},
+                              HarmOf(one, context));
+    return one.severity == Severity::kError && (IsUnrecovered(one) || is_unmet);
   });
 }
 

@@ -15,21 +15,26 @@ namespace try_ {
 // The gravest first.
 enum class Harm : uint8_t {
   kFailedVerification,  // The application's data is damaged, as a client has seen.
-  kIrreversible,        // Lost data, a repeated effect or a violated invariant.
-  kUnmetCondition,      // In a condition that states success, or that an unmet `expect` names.
-  kUnmetEvidence,       // In anything else that an unmet `expect` names.
-  kStuck,               // The controller or a deletion does not proceed.
+  kIrreversible,        // A deletion, a repeated effect, an outage or a violated invariant.
+  kStuck,               // The controller or a deletion does not proceed, or Pods do not recover.
+  kExpectedExistence,   // An object or entry that an unmet `expect` names is missing or extra.
   kExtraResource,       // A surplus custom resource.
-  kUnmetEarlier,  // In a status that `expect` names, before a later step such as a recreation heals
-                  // it.
+  kExistence,           // Any other missing or extra object or entry.
+  kReplacedValue,       // A generated one.
+  kUnmetEvidence,  // Success is lost in a recovery, or in a value that an unmet `expect` names.
   kExternalState,
-  kOwnStatus,  // In the status of a custom resource.
   kOther,
+  // The rest are in a status.
+  kUnmetCondition,  // In a condition that states success, or that an unmet `expect` names.
+  kUnmetStatus,     // In anything else that an unmet `expect` names.
+  kUnmetEarlier,    // In what `expect` names, before a later step such as a recreation heals it.
+  kOwnStatus,       // Of a custom resource.
+  kOtherStatus,
 };
 
 struct Lead {
   size_t index = 0;  // Of the difference.
-  Harm harm = Harm::kOther;
+  Harm harm = Harm::kOtherStatus;
 };
 
 // Returns the gravest error, or the first of equal ones. Warnings do no harm, so without an error

@@ -9,47 +9,78 @@
 namespace try_ {
 namespace {
 
-TEST(HarmTest, TheTitleIsTheGravestDifference) {
-  RunRecord run;
-  protocol::ClusterView& view = *run.observations.add_views();
-  protocol::ObjectView& app = *view.add_objects();
-  app.set_kind("App");
-  app.set_is_custom(true);
-  const auto in_status = [](const std::string& kind, const std::string& field) {
-    return Difference{.object = ObjectNamed(kind, "", "a"),
-                      .field = "status." + field,
-                      .expected = R"("COMPLETED")",
-                      .found = R"("FAILED")"};
-  };
-  Differences all = {
-      {.kind = Difference::Kind::kMissing, .object = ObjectNamed("Service", "", "a")},
-      in_status("Pod", "phase")};
-  const auto title = [&] { return TitleOf(all[LeadOf({WholeRun({}, run)}, all).index]); };
-  EXPECT_EQ(title(), "Missing Service a");
-  all.insert(all.end(), {in_status("App", "note"), in_status("App", "run.state")});
-  EXPECT_EQ(title(), "App a: status.note is FAILED instead of COMPLETED");
-  view.add_final_expectations()->set_invariant("App: object.status.run.state == 'COMPLETED'");
-  EXPECT_EQ(title(), "App a: status.run.state is FAILED instead of COMPLETED");
-  all.push_back({.kind = Difference::Kind::kExtra, .object = ObjectNamed("App", "", "b")});
-  EXPECT_EQ(title(), "Extra App b");
-  view.add_unmet()->set_invariant("App: object.status.run.state == 'COMPLETED'");
-  EXPECT_EQ(title(), "App a: status.run.state is FAILED instead of COMPLETED");
-  view.add_unmet()->set_invariant("App: object.status.conditions.exists(c, c.type == 'Synced')");
-  all.push_back(in_status("App", "conditions[Synced]"));
-  all.back().found.clear();
-  EXPECT_EQ(title(), "App a: Synced is not set");
-  all.pop_back();
-  all.push_back({.kind = Difference::Kind::kRepeated, .object = ObjectNamed("Job", "", "a")});
-  EXPECT_EQ(title(), "Job a was run more than once");
-  all.back().severity = Severity::kWarning;
-  EXPECT_EQ(title(), "App a: status.run.state is FAILED instead of COMPLETED");
+class TitleTest : public testing::Test {
+ protected:
+  TitleTest() {
+    protocol::ObjectView& app = *view_.add_objects();
+    app.set_kind("App");
+    app.set_is_custom(true);
+  }
+
+  static Difference Wrong(const std::string& kind, const std::string& field) {
+    return {.object = ObjectNamed(kind, "", "a"), .field = field, .expected = "1", .found = "2"};
+  }
+
+  static Difference About(CheckKind check, const std::string& kind) {
+    return {.kind = check, .object = ObjectNamed(kind, "", "a")};
+  }
+
+  Lead LeadAmong(const Differences& all) { return LeadOf({WholeRun({}, run_)}, all); }
+  std::string Title(const Differences& all) { return TitleOf(all[LeadAmong(all).index]); }
+
+  RunRecord run_;
+  protocol::ClusterView& view_ = *run_.observations.add_views();
+};
+
+TEST_F(TitleTest, AMissingObjectComesBeforeAnExpectedStatus) {
+  view_.add_unmet()->set_invariant("App: object.status.done == 1");
+  EXPECT_EQ(Title({Wrong("App", "status.done"), About(CheckKind::kMissing, "Secret")}),
+            "Missing Secret a");
+  EXPECT_EQ(
+      Title({About(CheckKind::kUnmetExpectation, "App"), About(CheckKind::kMissing, "Secret")}),
+      "Missing Secret a");
+}
+
+TEST_F(TitleTest, ALeakComesBeforeAReplacedValue) {
+  EXPECT_EQ(Title({About(CheckKind::kReplaced, "Secret"), About(CheckKind::kExtra, "Job")}),
+            "Extra Job a");
+}
+
+TEST_F(TitleTest, ASurplusResourceComesBeforeAMissingChild) {
+  EXPECT_EQ(Title({About(CheckKind::kMissing, "Service"), About(CheckKind::kExtra, "App")}),
+            "Extra App a");
+}
+
+TEST_F(TitleTest, RepeatedWorkComesFirstUnlessItIsAWarning) {
+  Differences all = {About(CheckKind::kExtra, "App"), About(CheckKind::kRepeated, "Job")};
+  EXPECT_EQ(Title(all), "Job a was run more than once");
+  all[1].severity = Severity::kWarning;
+  EXPECT_EQ(Title(all), "Extra App a");
+}
+
+TEST_F(TitleTest, AFindingOnlyInAStatusIsListedLast) {
+  EXPECT_LT(LeadAmong({Wrong("ConfigMap", "data.size")}).harm,
+            LeadAmong({Wrong("App", "status.conditions[Ready].status")}).harm);
+}
+
+TEST_F(TitleTest, AmongStatusesTheEvidenceOfSuccessComesFirst) {
+  const Differences all = {Wrong("Pod", "status.phase"), Wrong("App", "status.note"),
+                           Wrong("App", "status.run.state"),
+                           Wrong("App", "status.conditions[Synced]")};
+  EXPECT_EQ(Title(all), "App a: status.note is 2 instead of 1");
+  view_.add_final_expectations()->set_invariant("App: object.status.run.state == 1");
+  EXPECT_EQ(Title(all), "App a: status.run.state is 2 instead of 1");
+  view_.add_unmet()->set_invariant("App: object.status.note == 1");
+  EXPECT_EQ(Title(all), "App a: status.note is 2 instead of 1");
+  view_.add_unmet()->set_invariant("App: object.status.conditions.exists(c, c.type == 'Synced')");
+  EXPECT_EQ(Title(all), "App a: Synced is 2 instead of 1");
 }
 
 TEST(HarmTest, TheKeyHasTheCheckTheKindAndTheFieldButNoNameOrValue) {
   const Difference one = {.object = ObjectNamed("App", "shop", "a"), .field = "status.phase"};
   Differences others(5, one);
   others[0].object.name = others[0].found = "b";
-  others[1].kind = Difference::Kind::kReplaced;
+  others[1].kind = CheckKind::kReplaced;
   others[2].object.kind = "Job";
   others[3].field = "status.size";
   others[4].expectation = "object.status.size == 3";

@@ -87,7 +87,7 @@ bool Judge::LacksHarmOf(const SavedTrigger& saved, const RunResult& run) const {
   const bool has_converged = run.history.back().record->end == RunRecord::End::kConverged;
   return has_converged && reference_.success.IsProven() && !saved.trigger.harm().empty() &&
          absl::c_none_of(run.differences, [&](const Difference& one) {
-           return one.kind == Difference::Kind::kBlocked ||
+           return one.kind == CheckKind::kBlocked ||
                   HarmIdOf(one, session_) == saved.trigger.harm();
          });
 }

@@ -35,6 +35,18 @@ TEST(ExecutionOrderTest, EachKindRunsOnceAndThenProductiveKindsMoreOften) {
               ElementsAre("crash 0 a", "lost-node 0 x", "crash 0 b", "crash 0 c", "lost-node 0 y"));
 }
 
+TEST(ExecutionOrderTest, EachCellOfThePodTableRunsBeforeAnyKindRunsAgain) {
+  const auto failure = [](const Trigger& trigger, const char* label) {
+    const PlannedRun run = {.before = {},
+                            .request = {.snapshot = "", .fault = kFailedPod.At(trigger)}};
+    return RatedRun{.kind = KindOf(run), .step = 0, .call_site = label};
+  };
+  const RatedPlan plan = {At("stale-state", 0, "a"), At("stale-state", 0, "b"),
+                          failure(WhileIdle(0), "idle"), failure(AtStart(), "down")};
+  EXPECT_THAT(First(4, {plan}), ElementsAre("stale-state 0 a", "failed-pod 0 idle",
+                                            "failed-pod 0 down", "stale-state 0 b"));
+}
+
 TEST(ExecutionOrderTest, TakesStepsInTurn) {
   const RatedPlan plan = {At("crash", 0, "a", Risk::kHigh), At("crash", 0, "b", Risk::kHigh),
                           At("crash", 1, "c"), At("crash", 2, "d")};

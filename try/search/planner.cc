@@ -44,6 +44,8 @@ const FaultAction& ActionOf(const PlannedRun& run) {
 }
 
 RunKind KindOf(const PlannedRun& run) {
+  if (const std::optional<PodCell> cell = PodCellOf(run.request.fault))
+    return {.rank = RankOf(ActionOf(run).name), .cell = cell};
   if (ActionOf(run).fails_cluster) return {RankOf(ActionOf(run).name)};
   const Trigger& trigger = run.request.fault.trigger();
   return {RankOf(ActionOf(run).name), trigger.moment(), trigger.during()};

@@ -4,11 +4,13 @@
 #define TRY_SEARCH_PLANNER_H_
 
 #include <compare>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "try/faults/actions.h"
+#include "try/faults/pod_table.h"
 
 namespace try_ {
 
@@ -56,12 +58,13 @@ class Planner {
 // before it.
 const FaultAction& ActionOf(const PlannedRun& run);
 
-// An action at one kind of moment. A fault of the cluster is one kind at any moment. The search
-// gives each such kind an early run.
+// An action at one kind of moment, or in one cell of the table of Pod faults. Any other fault of
+// the cluster is one kind at any moment. The search gives each such kind an early run.
 struct RunKind {
   size_t rank;  // See RankOf.
   Trigger::Moment moment = Trigger::START;
   std::string during = {};
+  std::optional<PodCell> cell = {};
   friend auto operator<=>(const RunKind&, const RunKind&) = default;
 };
 RunKind KindOf(const PlannedRun& run);

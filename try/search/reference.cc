@@ -166,7 +166,7 @@ void SetHealth(const RunRecord& without_faults, Session& session, Reference& ref
     if (problem.kind == Problem::Kind::kRefusal) return true;  // It may be a probe.
     if (problem.kind == Problem::Kind::kUnmet) return false;
     const bool is_unready = problem.kind == Problem::Kind::kUnready;
-    Difference one = {.kind = is_unready ? Difference::Kind::kUnready : Difference::Kind::kError,
+    Difference one = {.kind = is_unready ? CheckKind::kUnready : CheckKind::kError,
                       .object = problem.object,
                       .found = problem.text};
     return !rules.Apply(one, {}, reference.rules) || one.severity == Severity::kWarning;

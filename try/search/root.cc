@@ -21,7 +21,7 @@
 namespace try_ {
 namespace {
 
-using enum Difference::Kind;
+using enum CheckKind;
 
 // Returns a text that changes whenever an object of the family is created or deleted, or the
 // command runs.
@@ -40,7 +40,7 @@ std::string IncarnationsIn(const Snapshot& snapshot, const Subject& family) {
 std::string Probe(const Snapshot& snapshot, const Difference& one) {
   const Object* object = snapshot.Find(one.object);
   if (IsAboutEntry(one)) return EntriesIn(snapshot).contains(one.field) ? "exists" : "";
-  const bool is_about_value = one.kind == kField || one.kind == Difference::Kind::kOrder;
+  const bool is_about_value = one.kind == kField || one.kind == CheckKind::kOrder;
   const bool is_about_existence =
       one.kind == kMissing || one.kind == kExtra || one.kind == kTerminating;
   const bool is_about_template = one.kind == kRolled || one.field == "spec.template";
@@ -154,6 +154,8 @@ Departure DepartureOf(const Difference& one, const Course& failing, const Course
   if (IsAboutTiming(one)) return {Departure::kTiming};
   if (OracleOf(one) == OracleKind::kProgress || one.kind == kLeaderless)
     return {Departure::kProcess};
+  // One cause fails several of these checks, so each of them gives a root.
+  if (IsUnrecovered(one)) return {Departure::kUnhealthy, static_cast<size_t>(kIgnoredStep)};
   if (OracleOf(one) == OracleKind::kRecovery)
     return {Departure::kUnhealthy, static_cast<size_t>(one.kind)};
   if (OracleOf(one) == OracleKind::kInvariant || OracleOf(one) == OracleKind::kAvailability)
@@ -291,9 +293,7 @@ Root RootAt(const Departure& departure, const Difference& one, const std::string
   const bool is_about_behaviour =
       OracleOf(one) == OracleKind::kProgress || OracleOf(one) == OracleKind::kAvailability;
   if (omits_deletion || is_about_behaviour) root.check = one.kind;
-  const bool is_own_loop = (one.kind == kCrashLoop || one.kind == kHotLoop) &&
-                           one.object.type == Subject::Type::kController;
-  if (is_own_loop) root.value = WordsOf(one.found);
+  root.value = WordsOf(one.symptom);
   const bool writes_wrong_status = one.kind == kField && IsInStatus(one) && !departure.is_omitted();
   if (writes_wrong_status && !is_record) root.value = one.found;
   // A condition's message often quotes the error, which depends on the fault.
@@ -422,17 +422,17 @@ Roots RootsOf(const History& history, const Differences& differences, const Hist
   // An informer that has ended leaves objects missing in the first step, and outdated in a later
   // one.
   for (const Difference& one : differences) {
-    const bool is_unrecovered = one.kind == kUnrecovered && one.severity == Severity::kError;
+    const bool is_unrecovered = IsUnrecovered(one) && one.severity == Severity::kError;
     if (is_unrecovered &&
         ClusterFailureIn(history)->record->observations.impact().pod_uids().empty())
-      roots.insert({.check = one.kind, .fault = KindOfFailure(history), .only_connects = true});
+      roots.insert({.fault = KindOfFailure(history), .only_connects = true});
   }
   return roots;
 }
 
 Roots WithGraverEffects(const Root& root, const Difference& lead) {
   Roots roots = {root};
-  for (const Difference::Kind kind : {lead.kind, kRepeated, kDeleted, kReplaced}) {
+  for (const CheckKind kind : {lead.kind, kRepeated, kDeleted, kReplaced}) {
     if (kind != lead.kind && OracleOf(lead) != OracleKind::kState) break;
     Difference graver = lead;
     graver.kind = kind;

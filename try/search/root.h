@@ -29,10 +29,10 @@ struct Root {
   // Equal for all resources of one kind, and for their corresponding children. A command is the
   // same in any Pod.
   Subject subject = {};
-  std::string path = {};                       // Of a field.
-  std::optional<Difference::Kind> check = {};  // Set if the other members do not imply the problem.
-  std::string value = {};                      // The wrong value in a status, or a message.
-  std::string write = {};                      // Equal for alike writes; see GroupOf.
+  std::string path = {};                // Of a field.
+  std::optional<CheckKind> check = {};  // Set if the other members do not imply the problem.
+  std::string value = {};               // The wrong value in a status, or a message.
+  std::string write = {};               // Equal for alike writes; see GroupOf.
   // The functions on the stack of the harmful write, if it has one. It omits lines, which move.
   std::string calls = {};
   std::string fault = {};  // Set only if no write tells the causes of this harm apart.

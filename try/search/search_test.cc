@@ -160,8 +160,7 @@ TEST_F(SearchTest, FindsAndReplaysAnObjectLeakedByACrash) {
   ASSERT_EQ(search.exploration.causes.size(), 1u);
   const Cause& cause = search.exploration.causes[0];
   EXPECT_TRUE(cause.IsBug());
-  EXPECT_EQ(search.exploration.results[cause.results[0]].differences[0].kind,
-            Difference::Kind::kRepeated);
+  EXPECT_EQ(search.exploration.results[cause.results[0]].differences[0].kind, CheckKind::kRepeated);
   const schedule::Schedule schedule =
       ScheduleOf(search.exploration.results[cause.results[0]].history, search.session.snapshots());
 
@@ -187,7 +186,7 @@ TEST_F(SearchTest, FindsAControllerThatNeverBecomesIdleAfterACrash) {
   search.Explore();
   ASSERT_EQ(search.exploration.causes.size(), 1u);
   const Root root = {.subject = {Subject::Type::kController},
-                     .check = Difference::Kind::kNoConvergence,
+                     .check = CheckKind::kNoConvergence,
                      .harm = "no-convergence controller  "};
   EXPECT_TRUE(search.exploration.causes[0].roots.contains(root));
 }
@@ -222,12 +221,12 @@ TEST_F(SearchTest, GivesOneFindingForEachCauseAndIdsThatSurviveAnotherSeed) {
 
 TEST_F(SearchTest, ANeedlessRolloutAndADeletionHaveDifferentRoots) {
   FakeSearch& search = Explore(Options("random-name"));
-  const auto roots = [&](Difference::Kind kind) {
+  const auto roots = [&](CheckKind kind) {
     const Difference difference = {.kind = kind, .object = ObjectNamed("StatefulSet", "", "db")};
     return RootsOf(Bugs().at(0), {difference}, search.exploration.results[0].history,
                    search.session.snapshots());
   };
-  EXPECT_NE(roots(Difference::Kind::kRolled), roots(Difference::Kind::kDeleted));
+  EXPECT_NE(roots(CheckKind::kRolled), roots(CheckKind::kDeleted));
 }
 
 TEST_F(SearchTest, AConditionsMessageIsNoPartOfItsRoot) {

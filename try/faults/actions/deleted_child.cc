@@ -3,12 +3,17 @@
 #include <string>
 
 #include "try/faults/actions.h"
+#include "try/faults/pod_table.h"
 
 namespace try_ {
 namespace {
 
 Faults PlanDeletedChildren(const PlanInput& input) {
-  return AtEach(kDeletedChild, AfterWrite, OncePerKind(input, WritesToChildren(input)), input);
+  Faults faults =
+      AtEach(kDeletedChild, AfterWrite, OncePerKind(input, WritesToChildren(input)), input);
+  std::erase_if(faults, FollowsPodCreation);
+  for (const Fault& fault : PlanPodFaults(kDeletedChild, input)) faults.push_back(fault);
+  return faults;
 }
 
 std::string OmittedDeletedChildren(const PlanInput& input) {

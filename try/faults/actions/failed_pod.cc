@@ -1,20 +1,17 @@
 // A long-running Pod ends in the phase Failed, as under memory pressure.
 #include "try/faults/actions.h"
+#include "try/faults/pod_table.h"
 #include "try/faults/pods.h"
 
 namespace try_ {
 namespace {
 
-// A fault without a Pod hits all Pods, as the shutdown of all nodes does.
-Faults PlanFailedPods(const PlanInput& input) {
-  Faults faults = AtIdlePods(kFailedPod, Victims::kEachRole, input);
-  if (faults.size() < 2 && !input.options.thorough) return faults;
-  for (const Fault& loss : kLostPods.plan(input)) faults.push_back(kFailedPod.At(loss.trigger()));
-  return faults;
-}
-
 std::string DescribeFailedPod(const Fault& fault) {
   if (fault.pod().empty()) return "all Pods end in the phase Failed after $write";
+  if (fault.trigger().moment() == Trigger::START)
+    return "Pod $pod ends in the phase Failed while the controller is down";
+  if (fault.trigger().moment() == Trigger::BEFORE_STEP)
+    return "Pod $pod ends in the phase Failed at the start $stage";
   return "Pod $pod ends in the phase Failed after $write";
 }
 
@@ -25,7 +22,8 @@ const FaultAction kFailedPod = {
     .family = Family::kPods,
     .describe = DescribeFailedPod,
     .aftermath = "after a Pod has failed",
-    .plan = PlanFailedPods,
+    .plan = FromPodTable<kFailedPod>,
+    .plan_restart = FromPodTable<kFailedPod>,
     .why_unplanned = kNoRunningPod,
     .omission = OmittedVictims,
     .is_excluded_by_focus = true,

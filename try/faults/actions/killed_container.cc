@@ -9,7 +9,10 @@ namespace try_ {
 namespace {
 
 Faults PlanKilledContainers(const PlanInput& input) {
-  return AtIdleAndBusyPods(kKilledContainer, Victims::kRealContainers, input);
+  Faults faults = AtIdlePods(kKilledContainer, Victims::kRealContainers, input);
+  for (const Fault& fault : AtBusyPods(kKilledContainer, Victims::kRealContainers, input))
+    faults.push_back(fault);
+  return faults;
 }
 
 std::string OmittedKilledContainers(const PlanInput& input) {

@@ -1,25 +1,15 @@
 // The new Pods of a step cannot be scheduled for a long time.
 #include "try/faults/actions.h"
-#include "try/faults/pods.h"
+#include "try/faults/pod_table.h"
 
 namespace try_ {
-namespace {
-
-Faults PlanPendingPods(const PlanInput& input) {
-  Faults faults;
-  for (const int32_t step : StepsWithNewPods(input))
-    faults.emplace_back(kPendingPods.At(BeforeStep(step))).set_seconds(600);
-  return faults;
-}
-
-}  // namespace
 
 const FaultAction kPendingPods = {
     .name = "pending-pods",
     .family = Family::kPods,
     .description = "the new Pods $stage stay Pending for $duration",
     .aftermath = "after Pods start late",
-    .plan = PlanPendingPods,
+    .plan = FromPodTable<kPendingPods>,
     .why_unplanned = "no Pod is created",
     .lasts = true,
     .is_excluded_by_focus = true,

@@ -109,7 +109,7 @@ const FaultAction kStaleState = {
     .why_unplanned = "no read permits a stale response about a kind that changes",
     .omission = OmittedStaleStates,
     .is_excluded_by_focus = true,
-    .turns = 6,
+    .turns = 2,
     .ends_at_convergence = true,
     .serves_old_state = true,
 };

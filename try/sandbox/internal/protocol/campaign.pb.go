@@ -1510,7 +1510,8 @@ type Match struct {
 	// Such a rule needs the action `ignore`. It is applied last, to the differences that no other
 	// rule has matched.
 	Id []string `protobuf:"bytes,9,rep,name=id" json:"id,omitempty"`
-	// The checks that found it, or an oracle such as `state` or `effects` for all of its checks.
+	// The [checks](#checks) that found it, or an oracle such as `state` or `effects` for all of its
+	// checks.
 	Check []string `protobuf:"bytes,1,rep,name=check" json:"check,omitempty"`
 	// Kinds, or patterns for objects and commands as reports print them: `Job shop/backup-*`.
 	//
@@ -1930,24 +1931,21 @@ const file_try_config_campaign_proto_rawDesc = "" +
 	"\x04Rule\x120\n" +
 	"\x05match\x18\x01 \x01(\v2\x12.try_.config.MatchB\x06\x82\xb5\x18\x02\x18\x01R\x05match\x122\n" +
 	"\x06action\x18\x02 \x01(\tB\x1a\x82\xb5\x18\x16\x18\x01R\x06ignoreR\x04warnR\x04failR\x06action\x12\x1e\n" +
-	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xeb\a\n" +
+	"\x06reason\x18\x03 \x01(\tB\x06\x82\xb5\x18\x02\x18\x01R\x06reason\"\xd6\x04\n" +
 	"\x05Match\x12\x0e\n" +
-	"\x02id\x18\t \x03(\tR\x02id\x12\xb8\x03\n" +
-	"\x05check\x18\x01 \x03(\tB\xa1\x03\x82\xb5\x18\x9c\x03R\x05stateR\amissingR\x05extraR\vterminatingR\x05fieldR\x05orderR\x04copyR\aeffectsR\brepeatedR\aomittedR\adeletedR\breplacedR\x06rolledR\x04keptR\favailabilityR\x06outageR\x11disruption-budgetR\n" +
-	"disruptionR\n" +
-	"leaderlessR\brecoveryR\vunrecoveredR\vno-failoverR\rstuck-rolloutR\rstale-addressR\rearly-successR\bprogressR\n" +
-	"crash-loopR\bhot-loopR\x0eno-convergenceR\ablockedR\adeposedR\brejectedR\x04lateR\x0ekeeps-changingR\x0estops-changingR\tinvariantR\x06verifyR\aunreadyR\x05errorR\x05check\x12)\n" +
+	"\x02id\x18\t \x03(\tR\x02id\x12\x14\n" +
+	"\x05check\x18\x01 \x03(\tR\x05check\x12)\n" +
 	"\x06object\x18\x02 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x06object\x12'\n" +
 	"\x05owner\x18\x03 \x03(\tB\x11\x82\xb5\x18\rJ\v^[A-Za-z]+/R\x05owner\x12 \n" +
 	"\x05field\x18\x04 \x03(\tB\n" +
 	"\x82\xb5\x18\x06J\x04^[.]R\x05field\x12\x14\n" +
 	"\x05value\x18\x05 \x03(\tR\x05value\x12-\n" +
-	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xc5\x02\n" +
-	"\x04when\x18\a \x03(\tB\xb0\x02\x82\xb5\x18\xab\x02R\x06variesR\n" +
+	"\x05fault\x18\x06 \x03(\v2\x17.try_.config.FaultMatchR\x05fault\x12\xd5\x02\n" +
+	"\x04when\x18\a \x03(\tB\xc0\x02\x82\xb5\x18\xbb\x02R\x06variesR\n" +
 	"longer-runR\n" +
 	"other-pathR\x0enever-repairedR\n" +
 	"unfinishedR\tduplicateR\fstarted-podsR\vestablishedR\x0eearly-deletionR\tstatelessR\vresurrectedR\theartbeatR\x0ffalse-conditionR\brevisionR\n" +
-	"cumulativeR\treorderedR\bfailoverR\x05movedR\ffault-effectR\aunclearR\tunrelatedR\tnames-podR\tkept-dataR\ano-copyR\x10reported-failureR\x04when\x12\x14\n" +
+	"cumulativeR\treorderedR\bfailoverR\x05movedR\ffault-effectR\aunclearR\tunrelatedR\tnames-podR\tkept-dataR\ano-copyR\x10reported-failureR\x04lostR\boutdatedR\x04when\x12\x14\n" +
 	"\x05state\x18\b \x03(\tR\x05state\"\xed\x03\n" +
 	"\n" +
 	"FaultMatch\x12\x1a\n" +

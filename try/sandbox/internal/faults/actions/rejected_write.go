@@ -12,6 +12,7 @@ import (
 
 // rejectedWrite rejects a write with Fault.code (403, 429 or 500). It also rejects the later writes to the same
 // kind and subresource, up to Fault.max_rejections in all, and for a short time after the controller is idle.
+// It then goes on while a Pod starts or terminates, because that Pod's event would make up for a missing retry.
 type rejectedWrite struct {
 	base
 	kind string
@@ -19,11 +20,17 @@ type rejectedWrite struct {
 	subresource string
 	left        uint32
 	until       time.Time // zero until the controller has been idle
+	limit       time.Time // the end of the wait for Pods
+	awaitsPod   bool      // at the last idle point, so it still holds while the controller handles that Pod's event
 }
 
 // rejectionWhileIdle is that time. A timer that is left over from an earlier reconcile would otherwise make
 // up for a retry that is missing.
 const rejectionWhileIdle = 15 * time.Second
+
+// rejectionWhilePodsChange is the longest time, for Pods that keep changing. It covers the replacement of two Pods
+// in a row.
+const rejectionWhilePodsChange = 75 * time.Second
 
 var reasons = map[int32]metav1.StatusReason{
 	http.StatusForbidden:           metav1.StatusReasonForbidden,
@@ -43,9 +50,8 @@ func (a *rejectedWrite) inject(w *proxy.Write) {
 }
 
 func (a *rejectedWrite) beforeWrite(w *proxy.Write) {
-	hasExpired := !a.until.IsZero() && !a.World.Now().Before(a.until)
 	isSameResource := w.GroupKind() == a.kind && w.Subresource == a.subresource && !w.IsLock
-	if a.left == 0 || hasExpired || !isSameResource {
+	if a.left == 0 || a.hasExpired() || !isSameResource {
 		return
 	}
 	a.left--
@@ -54,13 +60,30 @@ func (a *rejectedWrite) beforeWrite(w *proxy.Write) {
 	w.Error = proxy.APIError(w.Code, reasons[w.Code], fmt.Sprintf(rejectionMessages[w.Code], subject))
 }
 
+func (a *rejectedWrite) hasExpired() bool {
+	end := a.until
+	if a.awaitsPod {
+		end = a.limit
+	}
+	return !end.IsZero() && !a.World.Now().Before(end)
+}
+
 func (a *rejectedWrite) afterShortTimers() {
-	if a.left == 0 || !a.until.IsZero() {
+	if a.hasExpired() {
+		a.left = 0 // a later Pod must not bring the fault back
+	}
+	if a.left == 0 {
 		return
 	}
-	a.until = a.World.Now()
+	a.awaitsPod = a.BuiltIn.IsPending() || a.BuiltIn.AwaitsPod()
+	if !a.until.IsZero() {
+		return
+	}
+	now := a.World.Now()
+	a.until, a.limit = now, now
 	if !a.Replicas.IsDown() { // a controller that exits on any error must not be taken to be in a crash loop
-		a.until = a.until.Add(min(rejectionWhileIdle, a.Horizon/4))
+		a.until = now.Add(min(rejectionWhileIdle, a.Horizon/4))
+		a.limit = now.Add(min(rejectionWhilePodsChange, a.Horizon/4))
 	}
 	a.Disturb()
 }

@@ -29,7 +29,7 @@ func (a *unreadyPod) inject(*proxy.Write) {
 	}
 	a.began = a.World.Now()
 	a.BuiltIn.SetFaults(controllers.Faults{PodIsUnready: a.hasHit})
-	a.BuiltIn.Drain() // the controller can know of the fault when it sees the step
+	a.BuiltIn.Drain() // the controller can know of the fault when it sees the step, or when it starts
 }
 
 func (a *unreadyPod) deadline() time.Time {
