@@ -21,6 +21,7 @@
 #include "reports/render/json.h"
 #include "reports/render/schedule_directory.h"
 #include "reports/render/timeline.h"
+#include "reports/tables/definitions.h"
 #include "reports/tables/durable_writes.h"
 
 namespace gate {
@@ -30,6 +31,7 @@ using model::WriteTable;
 
 constexpr char kApplyPage[] = "gate/durable-writes.md";
 constexpr char kFurtherPage[] = "gate/all-writes.md";
+constexpr char kListPage[] = "lifecycle/writes.md";
 
 model::TableRequest RequestForTable() {
   return {.scenario_directory = absl::StrCat(base::Root(), "/scenarios")};
@@ -48,7 +50,8 @@ absl::StatusOr<int> CheckOrWritePages(const TableOptions& options, const WriteTa
   bool stale = false;
   for (const auto& [page, text] :
        {std::pair{kApplyPage, reports::ApplyTableMarkdown(table)},
-        {kFurtherPage, reports::FurtherTablesMarkdown(table, {.counts = false})}}) {
+        {kFurtherPage, reports::FurtherTablesMarkdown(table, {.counts = false})},
+        {kListPage, reports::ListOfWritesMarkdown()}}) {
     if (options.write) RETURN_IF_ERROR(base::WriteFile(DocPath(page), text));
     for (const std::string& message : StaleRowsOf(page, text)) {
       std::printf("STALE: %s\n", message.c_str());
@@ -212,6 +215,9 @@ void CheckTable(int parallel, const std::function<bool()>& keep_going,
   for (const std::string& message : table->counterexamples()) report.add_table_problems(message);
   for (std::string& stale : StaleRowsOf(kApplyPage, reports::ApplyTableMarkdown(*table)))
     report.add_stale(std::move(stale));
+  if (std::string drift = DriftFrom(kListPage, reports::ListOfWritesMarkdown(), "table");
+      !drift.empty())
+    report.add_stale(std::move(drift));
 }
 
 }  // namespace gate

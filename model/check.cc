@@ -724,6 +724,7 @@ class Collector {
   void AddTable() {
     const Observations& seen = bench_.system().observations();
     if (options_.journal) result_.rules = seen.coverage.rules();
+    result_.new_writes = seen.coverage.new_writes();
     result_.records = seen.coverage.records();
     result_.compared_jobs = bench_.comparer().compared_jobs();
     for (const auto& [write, stored] : seen.coverage.writes())
@@ -736,8 +737,7 @@ class Collector {
       const std::string* conclusion = nullptr;
       const std::string concluded = ConclusionOf(seen, stop);
       if (!concluded.empty()) conclusion = &concluded;
-      for (const Write write : AllWrites()) {
-        if (!boundary.writes.Has(write)) continue;
+      for (const Write write : boundary.writes) {
         WriteRow& row = result_.writes[{family, write}];
         ++(boundary.after ? row.stops_after : row.stops_before);
         WindowRow& window = result_.windows[{family, write, boundary.claim, boundary.after}];

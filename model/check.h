@@ -132,7 +132,8 @@ struct CheckResult {
   std::vector<PropertyResult> properties;  // By Property.
   std::vector<Violation> violations;       // The shortest one for each violated property.
   Deviations deviations;
-  std::vector<FoundWindow> admitted;                      // They do not fail the scenario.
+  std::vector<NewWrite> new_writes;   // All of them, while `deviations` has only the first.
+  std::vector<FoundWindow> admitted;  // They do not fail the scenario.
   ExcuseCounts excused = ExcuseCounts(Excuses().size());  // Nor do these.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
   std::map<WriteOfFamily, WriteRow> writes;  // Durable writes that were reached.

@@ -20,6 +20,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "engine/run.h"
+#include "model/passes/new_writes.h"
 #include "model/passes/pass.h"
 #include "model/safety_records.h"
 #include "sim/state/truth.h"
@@ -56,6 +57,7 @@ class Coverage {
   // Counts only the first fault of a pass, at a write that the pass stores without that fault.
   const std::map<WriteOfFamily, FaultCounts>& faults() const { return faults_; }
   const std::map<RecordWrite, uint64_t>& records() const { return records_; }
+  const std::vector<NewWrite>& new_writes() const { return new_writes_; }
 
  private:
   void Store(sim::Family family, const SentWrite& write);
@@ -69,6 +71,7 @@ class Coverage {
   std::map<WriteOfFamily, uint64_t> writes_;
   std::map<WriteOfFamily, FaultCounts> faults_;
   std::map<RecordWrite, uint64_t> records_;
+  std::vector<NewWrite> new_writes_;
   // The requests of the last whole pass without a fault: each one's target, and what it stored.
   std::vector<std::pair<sim::Handle, WriteSet>> fault_free_;
 };

@@ -357,8 +357,7 @@ sim::World OperatorSystem::RunPass(const State& state, const Step& step,
   } else {
     // A witness needs writes and verdicts in the order in which they happened.
     for (const SentWrite& sent : record.writes) {
-      for (const Write write : AllWrites()) {
-        if (!sent.writes.Has(write)) continue;
+      for (const Write write : sent.writes) {
         const auto goal = goals_.OfText("write", InfoOf(write).name);
         if (goal) run.ReachAt(sent.position, *goal);
       }

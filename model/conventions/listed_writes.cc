@@ -1,33 +1,33 @@
-// Pins the durable writes and their fields to the list in model/passes/writes.cc.
+// Pins the durable writes and their fields to the lists in model/passes/.
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "model/passes/check_context.h"
+#include "model/passes/new_writes.h"
 #include "model/properties/findings.h"
 
 namespace model {
 namespace {
 
-namespace api = lifecycle::api;
-
 void WriteIsListed(const CheckContext& context, Findings& findings) {
   const SentWrite& write = context.write;
-  std::vector<std::string> undeclared = context.undeclared;
-  if (!write.writes.empty()) std::erase(undeclared, "status.conditions");
-  findings.Pin(!write.writes.empty() && undeclared.empty(), [&]() -> Deviation {
+  if (write.writes.Has(Write::kUndeclared))
+    return findings.Pin(false, [&] { return DeviationOf(NewWriteOf(write)); });
+  std::vector<std::string> undeclared;
+  for (const lifecycle::api::FieldPath& path : context.undeclared) {
+    if (!path.IsUnder("status.conditions")) undeclared.push_back(path.ToString());
+  }
+  findings.Pin(undeclared.empty(), [&]() -> Deviation {
     const std::string fields = absl::StrJoin(undeclared, ", ");
-    if (write.writes.empty()) {
-      return {.subject = absl::StrCat("the writes to a ", api::KindName(write.request.key.kind)),
-              .was = "only those of docs/lifecycle/writes.md",
-              .now = "also one that changes " + (fields.empty() ? "the whole object" : fields),
-              .edit = "model/passes/writes.cc: declare and recognize the new write"};
-    }
-    return {.subject = "the fields of the write " + WriteNames(write.writes),
+    const char* file = HasUnrecognized(write.writes) ? "declared_writes.cc" : "writes.cc";
+    return {.subject = absl::StrCat("the fields of the write ", WriteNames(write.writes), " at ",
+                                    write.source()),
             .was = "leaves " + fields + " alone",
             .now = "changes " + fields,
-            .edit = "model/passes/writes.cc: the `fields` of " + WriteNames(write.writes)};
+            .edit = absl::StrCat("model/passes/", file, ": the `fields` of ",
+                                 WriteNames(write.writes))};
   });
 }
 
@@ -35,11 +35,12 @@ void WriteIsListed(const CheckContext& context, Findings& findings) {
 
 std::vector<PropertyInfo> WriteConventions() {
   return {
-      {.name = "every-write-is-listed",
+      {.name = kEveryWriteIsListed,
        .level = Level::kConvention,
        .definition = "Every change that a manager stores is a listed durable write, and changes "
                      "only the fields that the list declares.",
-       .check = "At each stored write. Any listed write may also update the resource's conditions.",
+       .check = "At each stored write. Any listed write may also update the resource's conditions. "
+                "A new write is checked like any other, and is reported with a declaration.",
        .at_write = {WriteIsListed}},
   };
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "lifecycle/api/fields.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
@@ -240,37 +241,64 @@ void OfApproval(const api::DecisionStatus& after, bool schema, Fields& fields) {
   fields.Need("Stale False", !IsTrue(after.conditions(), api::condition::kStale));
 }
 
-// Whether the path is a label or annotation under which the write has only added a key.
-bool IsAddedMetadata(const SentWrite& write, absl::string_view path) {
-  const api::ObjectMeta& before = api::MetaOf(*write.before->message);
-  const bool is_label = absl::ConsumePrefix(&path, "metadata.labels[");
-  if (!is_label && !absl::ConsumePrefix(&path, "metadata.annotations[")) return false;
-  const std::string key(absl::StripSuffix(path, "]"));
-  return key != api::annotation::kUnresolvedRun &&
-         !(is_label ? before.labels() : before.annotations()).contains(key);
+// The fields of a resource's status on which recovery or a user depends. The rest of it, such as
+// conditions and times, only informs.
+constexpr absl::string_view kStatusRecords[] = {"status.observedGeneration",
+                                                "status.activeOperation",
+                                                "status.pendingObservation",
+                                                "status.pendingLockRelease",
+                                                "status.pendingBindingRetirement",
+                                                "status.unresolvedRun",
+                                                "status.resolvedRun",
+                                                "status.lastRun",
+                                                "status.applied",
+                                                "status.plan",
+                                                "status.executionBinding",
+                                                "status.source",
+                                                "status.artifact",
+                                                "status.target",
+                                                "status.history",
+                                                "status.verificationPolicyUID",
+                                                "status.verificationPolicyDigest"};
+
+// The annotations on which recovery depends. A Job is identified by all of its own.
+constexpr absl::string_view kRecordAnnotations[] = {
+    api::annotation::kUnresolvedRun, api::annotation::kSettleProof, api::annotation::kLeaseEpoch};
+
+// Whether recovery or a user depends on the field at `path` of `object`.
+bool IsInRecord(sim::Handle object, const api::FieldPath& path) {
+  // The guarantees judge the operator's finalizer.
+  if (path.IsUnder("metadata.finalizers")) return false;
+  if (path.RootName() == "metadata" && path.map_key) {
+    return object->key.kind == api::Kind::kJob ||
+           std::ranges::count(kRecordAnnotations, *path.map_key) > 0;
+  }
+  if (ViewOf(object).key != nullptr && path.RootName() == "status")
+    return std::ranges::any_of(kStatusRecords, [&](auto record) { return path.IsUnder(record); });
+  // A ConfigMap that the resource itself owns is neither a projection nor a user's policy.
+  const bool is_own_config_map = object->key.kind == api::Kind::kConfigMap &&
+                                 !IsProjection(object) &&
+                                 !api::MetaOf(*object->message).owner_references().empty();
+  return !is_own_config_map;
 }
 
-// Whether recovery or a user depends on the changed field. The rest of a resource's status, such as
-// conditions and times, only informs.
-bool IsRecord(const CheckContext& context, absl::string_view path) {
-  if (context.before.key == nullptr || !absl::ConsumePrefix(&path, "status."))
-    return !IsAddedMetadata(context.write, path);
-  constexpr absl::string_view kRecords[] = {"observedGeneration",
-                                            "activeOperation",
-                                            "pending",
-                                            "unresolvedRun",
-                                            "resolvedRun",
-                                            "lastRun",
-                                            "applied",
-                                            "plan",
-                                            "executionBinding",
-                                            "source",
-                                            "artifact",
-                                            "target",
-                                            "history",
-                                            "verificationPolicy"};
-  return std::ranges::any_of(
-      kRecords, [&](absl::string_view record) { return absl::StartsWith(path, record); });
+// Whether `object` has a value at `path`.
+bool HasValueAt(const google::protobuf::Message& object, const api::FieldPath& path) {
+  const google::protobuf::Message* parent = &object;
+  for (size_t at = 0; at + 1 < path.fields.size(); ++at)
+    parent = &parent->GetReflection()->GetMessage(*parent, path.fields[at]);
+  const api::Field& field = api::FieldOf(path.fields.back());
+  return path.map_key ? api::FindEntry(*parent, field, *path.map_key) != nullptr
+                      : api::IsPresent(*parent, field);
+}
+
+// Whether the write's change at `path`, which is none of its fields, damages a record. Adding a
+// field to a record does not, but adding a whole record or a part of a spec does.
+bool DamagesRecord(const SentWrite& write, const api::FieldPath& path) {
+  if (write.before == nullptr || !IsInRecord(write.before, path)) return false;
+  const bool is_whole_record = ViewOf(write.before).key != nullptr &&
+                               std::ranges::count(kStatusRecords, path.ToString()) > 0;
+  return is_whole_record || path.RootName() == "spec" || HasValueAt(*write.before->message, path);
 }
 
 void WriteIsWhole(const CheckContext& context, Findings& findings) {
@@ -281,13 +309,11 @@ void WriteIsWhole(const CheckContext& context, Findings& findings) {
     wrong = MissingFieldOf(write.writes, write.before, write.after, *context.trace.concessions);
   if (write.request.verb == api::Verb::kDelete)
     wrong = "deletes " + api::ShortName(write.request.key);
-  if (write.before == nullptr && write.writes.empty())
-    wrong = "creates " + api::ShortName(write.request.key);
-  const auto record =
-      std::ranges::find_if(context.undeclared, std::bind_front(IsRecord, std::cref(context)));
-  if (wrong.empty() && record != context.undeclared.end()) {
-    wrong = absl::StrCat(write.writes.empty() ? "an unlisted write" : WriteNames(write.writes),
-                         " changes ", *record, ", which model/passes/writes.cc does not allow it");
+  const auto damaged =
+      std::ranges::find_if(context.undeclared, std::bind_front(DamagesRecord, std::cref(write)));
+  if (wrong.empty() && damaged != context.undeclared.end()) {
+    wrong = absl::StrCat("the write ", WriteNames(write.writes), " changes ", damaged->ToString(),
+                         ", a record that belongs to other writes");
   }
   findings.Expect(wrong.empty(), [&] { return absl::StrCat(context.Name(), ": ", wrong); });
 }
@@ -299,8 +325,7 @@ std::string MissingFieldOf(WriteSet writes, sim::Handle before, sim::Handle afte
   if (before == nullptr || after == nullptr) return {};
   const ResourceView old = ViewOf(before);
   const ResourceView now = ViewOf(after);
-  for (const Write write : AllWrites()) {
-    if (!writes.Has(write)) continue;
+  for (const Write write : writes) {
     Fields fields(write);
     if (old.key != nullptr && now.key != nullptr) {
       OfResource(write, old, now, concessions, fields);

@@ -30,7 +30,7 @@ struct CheckContext {
   ResourceView after;
   const sim::OperationTruth* operation = nullptr;  // The operation of `before.claim`, if any.
   // The changed fields that writes.cc does not declare for the write. Empty under an outdated CRD.
-  std::vector<std::string> undeclared = {};
+  std::vector<lifecycle::api::FieldPath> undeclared = {};
 
   // Returns the ground truth of an operation, or null if `id` is unknown.
   const sim::OperationTruth* OperationOf(const std::string& id) const;

@@ -212,9 +212,11 @@ void FaultInjector::OfferCrashes(SentWrite& sent) {
   const size_t process = sent.trace.id.process;
   const api::Key& resource = sent.trace.resource;
   const ClaimKind claim = ClaimKindAt(*sent.world_before, *sent.world_after, resource);
+  const std::string source = HasUnrecognized(sent.writes) ? sent.source() : "";
   for (const bool after : {false, true}) {
     const sim::World& world = after ? *sent.world_after : *sent.world_before;
-    const uint32_t tag = tag_of_ ? tag_of_({process, resource, sent.writes, after, claim}) : 0;
+    const uint32_t tag =
+        tag_of_ ? tag_of_({process, resource, sent.writes, after, claim, source}) : 0;
     run_->CrashPoint(
         {.faults = 1, .tag = tag}, [&] { return Stopped(world, process, digest_); },
         [&] {

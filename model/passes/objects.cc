@@ -129,4 +129,10 @@ bool IsTerminal(const api::Job& job) {
   return false;
 }
 
+bool IsProjection(sim::Handle object) {
+  if (object == nullptr || object->key.kind != api::Kind::kConfigMap) return false;
+  return std::ranges::any_of(api::MetaOf(*object->message).owner_references(),
+                             [](const auto& owner) { return owner.kind() == "PtahSchemaPlan"; });
+}
+
 }  // namespace model

@@ -74,6 +74,9 @@ std::string WhyNotJobOfClaim(const sim::World& world, const lifecycle::api::Key&
 std::string WhyNotAcknowledged(const sim::World& world, const lifecycle::api::PtahMigration& before,
                                const lifecycle::api::ResolvedRun& resolved);
 
+// Whether `object` is a ConfigMap that a schema's plan owns. False for null.
+bool IsProjection(sim::Handle object);
+
 // Whether the Job has a true Complete or Failed condition.
 bool IsTerminal(const lifecycle::api::Job& job);
 

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "base/check.h"
 #include "engine/run.h"
@@ -92,7 +93,8 @@ struct SentWrite {
   bool refused = false;  // The API server rejected it: admission, validation or a precondition.
   // The persistent rejection that refused it: kForbidden, kThrottled or kNone.
   WriteFault rejection = WriteFault::kNone;
-  WriteSet writes;  // The durable writes it performs. Empty if not stored or if none matches.
+  WriteSet writes;  // The durable writes it performs. Empty if and only if it is not stored.
+  lifecycle::api::Site site;  // The call that sent it.
 
   // The target object and the whole world around the request. A missing object is null.
   sim::Handle before = nullptr;
@@ -102,6 +104,9 @@ struct SentWrite {
 
   PassTrace trace;                 // Up to and including this write.
   engine::Run::Position position;  // Findings about this write are reported here.
+
+  // Returns "lifecycle/migration/settle.cc:199".
+  std::string source() const { return absl::StrCat(site.file, ":", site.line); }
 
   // Returns the memo of the written object. Requires `stored`.
   sim::Memo& memo() const {

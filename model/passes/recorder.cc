@@ -82,10 +82,7 @@ engine::Event EventOf(const SentWrite& sent, api::Site site) {
   event.set_text(RequestText(sent.request));
   if (sent.stored) {
     event.set_does(DescribeWrite(sent.writes, sent.before, sent.after));
-    for (const Write write : AllWrites()) {
-      if (sent.writes.Has(write)) event.add_writes(std::string(InfoOf(write).name));
-    }
-    if (event.writes().empty()) event.add_writes(WriteNames({}));
+    for (const Write write : sent.writes) event.add_writes(std::string(InfoOf(write).name));
     if (sent.before != nullptr && sent.after != nullptr) {
       for (const std::string& change :
            api::DescribeChange(*sent.before->message, *sent.after->message)) {
@@ -166,6 +163,7 @@ void PassRecorder::AddLogRead(bool failed) {
 }
 
 SentWrite& PassRecorder::AddWrite(SentWrite sent, api::Site site) {
+  sent.site = site;
   const bool rejected = sent.rejection != WriteFault::kNone;
   trace_.faulted |= rejected || sent.fault != WriteFault::kNone;
   if (sent.rejection == WriteFault::kForbidden) {
@@ -204,7 +202,7 @@ void PassRecorder::Resume(const PassTrace& paused) {
   trace_.timing = fresh.timing;
   trace_.start = fresh.start;
   trace_.resumed = true;
-  trace_.writes = {};
+  trace_.writes = fresh.writes;
   trace_.warnings.clear();  // The controller emits them again while it is rerun.
   // The timeline events before the pause belong to another step.
   trace_.read_failed_at = 0;

@@ -39,6 +39,9 @@ struct Boundary {
   WriteSet writes;
   bool after = false;
   ClaimKind claim = ClaimKind::kNone;
+  // The source line of a write that is not recognized, since several may share a name. Otherwise
+  // empty.
+  std::string source = {};
   friend auto operator<=>(const Boundary&, const Boundary&) = default;
 };
 

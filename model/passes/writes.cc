@@ -1,15 +1,16 @@
 #include "model/passes/writes.h"
 
 #include <algorithm>
-#include <array>
-#include <bit>
+#include <set>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "base/check.h"
 #include "lifecycle/api/core.pb.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/migration.pb.h"
@@ -17,13 +18,14 @@
 #include "lifecycle/api/operation.pb.h"
 #include "lifecycle/api/retirement.h"
 #include "lifecycle/api/schema.pb.h"
+#include "model/passes/declared_writes.h"
 #include "model/passes/objects.h"
 
 namespace model {
 namespace {
 
 // In the order of enum Write.
-constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
+constexpr WriteInfo kWrites[] = {
     {.name = "finalizer-added",
      .title = "finalizer on",
      .does = "adds its finalizer",
@@ -255,11 +257,6 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
      .definition = "Creates the manifest of a schema's new plan. The plan is not ready until its "
                    "chunks are stored.",
      .migration = false},
-    {.name = "plan-chunk-created",
-     .title = "chunk of the plan",
-     .does = "stores a chunk of the plan",
-     .definition = "Stores one chunk of a schema's plan. Chunks are created in index order.",
-     .migration = false},
     {.name = "plan-made-ready",
      .title = "plan's storage committed",
      .does = "makes the plan ready",
@@ -432,7 +429,12 @@ constexpr std::array<WriteInfo, kWriteCount> kWrites = {{
      .definition =
          "Retires the claim of a migration that is being deleted, once it can no longer write.",
      .schema = false},
-}};
+    {.name = "undeclared",
+     .title = "undeclared write",
+     .does = "makes an undeclared write",
+     .definition = "A write that is neither recognized nor declared."},
+};
+static_assert(std::size(kWrites) == static_cast<size_t>(Write::kUndeclared) + 1);
 
 using namespace lifecycle::api;  // Used on almost every line. NOLINT(*-using-namespace)
 
@@ -704,81 +706,8 @@ WriteSet OfJob(const Job& before, const Job& after) {
   return ttl ? WriteSet(Write::kJobCleanupSet) : WriteSet();
 }
 
-// Whether `path` is one of the write's fields or lies below one.
-bool MayChange(const WriteInfo& write, absl::string_view path) {
-  for (const absl::string_view field : absl::StrSplit(write.fields, ' ', absl::SkipEmpty())) {
-    if (absl::StartsWith(path, field) &&
-        (path.size() == field.size() || path[field.size()] == '.' || path[field.size()] == '['))
-      return true;
-  }
-  return false;
-}
-
-}  // namespace
-
-std::array<Write, kWriteCount> AllWrites() {
-  std::array<Write, kWriteCount> all;
-  for (size_t i = 0; i < kWriteCount; ++i) all[i] = static_cast<Write>(i);
-  return all;
-}
-
-const WriteInfo& InfoOf(Write write) { return kWrites[static_cast<size_t>(write)]; }
-
-std::optional<Write> WriteByName(absl::string_view name) {
-  for (const Write write : AllWrites()) {
-    if (InfoOf(write).name == name) return write;
-  }
-  return std::nullopt;
-}
-
-std::string WriteNames(WriteSet writes) {
-  std::string names;
-  for (const Write write : AllWrites()) {
-    if (writes.Has(write)) absl::StrAppend(&names, names.empty() ? "" : "+", InfoOf(write).name);
-  }
-  return names.empty() ? "unlisted" : names;
-}
-
-std::string DescribeWrite(WriteSet writes, sim::Handle before, sim::Handle after) {
-  std::vector<std::string> actions;
-  for (const Write write : AllWrites()) {
-    if (!writes.Has(write)) continue;
-    std::string does(InfoOf(write).does);
-    if (write == Write::kClaimWritten && after != nullptr) {
-      const ResourceView view = ViewOf(after);
-      if (view.claim != nullptr) does = absl::StrCat("claims the ", view.claim->type());
-    }
-    if (write == Write::kLeaseHeld && before != nullptr && after != nullptr &&
-        before->As<Lease>().spec().holder_identity() ==
-            after->As<Lease>().spec().holder_identity()) {
-      does = "renews the Lease";
-    }
-    actions.push_back(std::move(does));
-  }
-  return actions.empty() ? "makes an unlisted write" : absl::StrJoin(actions, ", ");
-}
-
-std::vector<std::string> UndeclaredFields(WriteSet writes, const Request& request,
-                                          sim::Handle before, sim::Handle after) {
-  // The paths of a patch are known even if it removes the object.
-  const bool update = request.verb == Verb::kUpdate && before != nullptr && after != nullptr;
-  const std::vector<FieldPath> updated =
-      update ? Diff(*before->message, *after->message) : std::vector<FieldPath>();
-  std::vector<std::string> undeclared;
-  for (const FieldPath& changed : update ? updated : request.changed) {
-    std::string path = changed.ToString();
-    const absl::string_view relative = absl::StripPrefix(path, "status.");
-    bool declared = false;
-    for (uint64_t rest = writes.bits(); rest != 0 && !declared; rest &= rest - 1) {
-      declared = MayChange(kWrites[std::countr_zero(rest)], relative);
-    }
-    if (!declared) undeclared.push_back(std::move(path));
-  }
-  return undeclared;
-}
-
-WriteSet WritesOf(const Request& request, sim::Handle before, sim::Handle after,
-                  const WriteContext& context) {
+WriteSet Recognize(const Request& request, sim::Handle before, sim::Handle after,
+                   const WriteContext& context) {
   const bool status = request.subresource == Subresource::kStatus;
   switch (request.key.kind) {
     case Kind::kPtahSchema: {
@@ -805,7 +734,8 @@ WriteSet WritesOf(const Request& request, sim::Handle before, sim::Handle after,
       if (after == nullptr) return {};
       return OfLease(before == nullptr ? nullptr : &before->As<Lease>(), after->As<Lease>());
     case Kind::kConfigMap:
-      return before == nullptr ? WriteSet(Write::kPlanProjected) : WriteSet();
+      return before == nullptr && IsProjection(after) ? WriteSet(Write::kPlanProjected)
+                                                      : WriteSet();
     case Kind::kPtahSchemaApproval:
       if (before == nullptr || after == nullptr || !status) return {};
       return OfDecision(before->As<PtahSchemaApproval>().status(),
@@ -824,10 +754,9 @@ WriteSet WritesOf(const Request& request, sim::Handle before, sim::Handle after,
     case Kind::kPtahSchemaPlan:
       if (before == nullptr) return Write::kSchemaPlanCreated;
       return status && after != nullptr ? WriteSet(Write::kPlanMadeReady) : WriteSet();
-    case Kind::kPtahSchemaPlanChunk:
-      return before == nullptr ? WriteSet(Write::kPlanChunkCreated) : WriteSet();
     case Kind::kPtahMigrationPlan:
       return before == nullptr ? WriteSet(Write::kMigrationPlanCreated) : WriteSet();
+    case Kind::kPtahSchemaPlanChunk:
     case Kind::kPtahRealm:
     case Kind::kPod:
     case Kind::kServiceAccount:
@@ -837,6 +766,224 @@ WriteSet WritesOf(const Request& request, sim::Handle before, sim::Handle after,
       return {};
   }
   return {};
+}
+
+// A declaration, parsed.
+struct Declared {
+  Write write;
+  WriteInfo info;
+  std::set<Kind> kinds;
+  bool creates = false;
+  std::vector<absl::string_view> fields;
+
+  bool IsAbout(const Request& request) const {
+    return kinds.contains(request.key.kind) && creates == (request.verb == Verb::kCreate);
+  }
+  bool Has(const FieldPath& path) const {
+    return absl::c_any_of(fields, [&](absl::string_view field) { return path.IsUnder(field); });
+  }
+};
+
+// Aborts with a message that names the declaration.
+void RequireOf(const WriteDeclaration& declaration, bool holds, absl::string_view expected) {
+  STOPGAP_CHECK(holds, absl::StrCat("model/passes/declared_writes.cc: the write \"",
+                                    declaration.name, "\": expected ", expected));
+}
+
+Declared Parse(const WriteDeclaration& declaration, Write write) {
+  Declared declared = {.write = write,
+                       .info = {.name = declaration.name,
+                                .title = declaration.title,
+                                .does = declaration.does,
+                                .fields = declaration.fields,
+                                .definition = declaration.definition,
+                                .schema = declaration.schema,
+                                .migration = declaration.migration,
+                                .derives_row = !declaration.only_in_all},
+                       .kinds = {},
+                       .creates = declaration.creates,
+                       .fields = absl::StrSplit(declaration.fields, ' ', absl::SkipEmpty())};
+  for (const absl::string_view name : absl::StrSplit(declaration.kinds, ' ')) {
+    const auto kind = absl::c_find_if(kAllKinds, [&](Kind one) { return KindName(one) == name; });
+    RequireOf(declaration, kind != std::end(kAllKinds),
+              absl::StrCat("a kind such as PtahSchema, got \"", name, "\""));
+    declared.kinds.insert(*kind);
+  }
+  RequireOf(declaration, declared.creates || !declared.fields.empty(), "`fields` for an update");
+  RequireOf(declaration, declaration.schema || declaration.migration, "a family that makes it");
+  return declared;
+}
+
+const std::vector<Declared>& Declarations() {
+  static const auto& all = *new std::vector<Declared>([] {
+    std::set<absl::string_view> names;
+    for (const WriteInfo& info : kWrites) names.insert(info.name);
+    std::vector<Declared> parsed;
+    for (const WriteDeclaration& declaration : DeclaredWrites()) {
+      RequireOf(declaration, names.insert(declaration.name).second, "a name of its own");
+      parsed.push_back(Parse(declaration, static_cast<Write>(std::size(kWrites) + parsed.size())));
+    }
+    return parsed;
+  }());
+  return all;
+}
+
+// Whether `path` is one of the recognized write's fields or lies below one.
+bool MayChange(const WriteInfo& write, absl::string_view path) {
+  absl::ConsumePrefix(&path, "status.");
+  for (const absl::string_view field : absl::StrSplit(write.fields, ' ', absl::SkipEmpty())) {
+    if (absl::StartsWith(path, field) &&
+        (path.size() == field.size() || path[field.size()] == '.' || path[field.size()] == '['))
+      return true;
+  }
+  return false;
+}
+
+// The paths of a patch are known even if it removes the object.
+std::vector<FieldPath> UpdatedPaths(const Request& request, sim::Handle before, sim::Handle after) {
+  const bool is_update = request.verb == Verb::kUpdate && before != nullptr && after != nullptr;
+  return is_update ? Diff(*before->message, *after->message) : request.changed;
+}
+
+std::vector<FieldPath> CreatedPaths(const Request& request) {
+  return Diff(*NewMessage(request.key.kind), *request.body);
+}
+
+// Returns the `paths` that none of the recognized `writes` may change.
+std::vector<FieldPath> PathsOutside(const WriteSet& writes, std::vector<FieldPath> paths) {
+  std::erase_if(paths, [&](const FieldPath& path) {
+    const std::string text = path.ToString();
+    return absl::c_any_of(
+        writes, [&](Write write) { return IsRecognized(write) && MayChange(InfoOf(write), text); });
+  });
+  return paths;
+}
+
+// Any write of a status may also update its conditions.
+bool IsBesideConditions(const FieldPath& path) { return !path.IsUnder("status.conditions"); }
+
+// Returns the declared writes that `request` makes by setting `paths`, or else the undeclared one.
+WriteSet WritesByDeclaration(const Request& request, const std::vector<FieldPath>& paths) {
+  WriteSet writes;
+  for (const Declared& declared : Declarations()) {
+    const auto is_declared = [&](const FieldPath& path) { return declared.Has(path); };
+    const bool has_its_field = declared.fields.empty() || absl::c_any_of(paths, is_declared);
+    if (declared.IsAbout(request) && has_its_field) writes |= declared.write;
+  }
+  return writes.empty() ? Write::kUndeclared : writes;
+}
+
+WriteSet Classify(const Request& request, sim::Handle before, sim::Handle after,
+                  bool created_in_this_pass) {
+  const WriteSet recognized = Recognize(request, before, after, {created_in_this_pass});
+  if (request.verb == Verb::kCreate)
+    return recognized.empty() ? WritesByDeclaration(request, CreatedPaths(request)) : recognized;
+  if (after == nullptr) return recognized.empty() ? Write::kUndeclared : recognized;
+  // An outdated CRD may have pruned some fields of the request.
+  const std::vector<FieldPath> paths = Diff(*before->message, *after->message);
+  // A recognizer goes by the state of the object. For example, it takes any update of a held Lease
+  // for a renewal. An update that changes none of that write's fields is another write.
+  const auto changed = absl::c_count_if(paths, IsBesideConditions);
+  const auto foreign = absl::c_count_if(PathsOutside(recognized, paths), IsBesideConditions);
+  const bool is_another_write = recognized.empty() || (changed > 0 && foreign == changed);
+  return is_another_write ? WritesByDeclaration(request, paths) : recognized;
+}
+
+}  // namespace
+
+const std::vector<Write>& AllWrites() {
+  static const auto& all = *new std::vector<Write>([] {
+    std::vector<Write> writes;
+    for (size_t at = 0; IsRecognized(static_cast<Write>(at)); ++at)
+      writes.push_back(static_cast<Write>(at));
+    for (const Declared& declared : Declarations()) writes.push_back(declared.write);
+    return writes;
+  }());
+  return all;
+}
+
+const WriteInfo& InfoOf(Write write) {
+  const auto at = static_cast<size_t>(write);
+  return at < std::size(kWrites) ? kWrites[at] : Declarations().at(at - std::size(kWrites)).info;
+}
+
+std::optional<Write> WriteByName(absl::string_view name) {
+  for (const Write write : AllWrites()) {
+    if (InfoOf(write).name == name) return write;
+  }
+  return name == InfoOf(Write::kUndeclared).name ? std::optional(Write::kUndeclared) : std::nullopt;
+}
+
+void WriteSet::Add(Write write) {
+  const auto place = absl::c_lower_bound(members_, write);
+  if (place == members_.end() || *place != write) members_.insert(place, write);
+}
+
+WriteSet& WriteSet::operator|=(const WriteSet& others) {
+  for (const Write write : others) Add(write);
+  return *this;
+}
+
+bool WriteSet::HasAnyOf(const WriteSet& others) const {
+  return absl::c_any_of(others, [&](Write write) { return Has(write); });
+}
+
+std::strong_ordering operator<=>(const WriteSet& a, const WriteSet& b) {
+  return std::lexicographical_compare_three_way(a.begin(), a.end(), b.begin(), b.end());
+}
+
+bool HasUnrecognized(const WriteSet& writes) { return !absl::c_all_of(writes, IsRecognized); }
+
+void AddToKey(const WriteSet& writes, base::Hasher& key) {
+  key.Int(static_cast<uint64_t>(writes.end() - writes.begin()));
+  for (const Write write : writes) key.Int(static_cast<uint64_t>(write));
+}
+
+std::string WriteNames(const WriteSet& writes) {
+  std::vector<absl::string_view> names;
+  for (const Write write : writes) names.push_back(InfoOf(write).name);
+  return absl::StrJoin(names, "+");
+}
+
+std::string DescribeWrite(const WriteSet& writes, sim::Handle before, sim::Handle after) {
+  std::vector<std::string> actions;
+  for (const Write write : writes) {
+    std::string does(InfoOf(write).does);
+    if (write == Write::kClaimWritten && after != nullptr) {
+      const ResourceView view = ViewOf(after);
+      if (view.claim != nullptr) does = absl::StrCat("claims the ", view.claim->type());
+    }
+    if (write == Write::kLeaseHeld && before != nullptr && after != nullptr &&
+        before->As<Lease>().spec().holder_identity() ==
+            after->As<Lease>().spec().holder_identity()) {
+      does = "renews the Lease";
+    }
+    actions.push_back(std::move(does));
+  }
+  return absl::StrJoin(actions, ", ");
+}
+
+WriteSet WritesOf(const Request& request, sim::Handle before, sim::Handle after,
+                  const WriteContext& context) {
+  sim::Memo& memo = *(before != nullptr ? before : after)->memo;
+  return memo.Call<Classify>(request, before, after, context.created_in_this_pass);
+}
+
+std::vector<FieldPath> UndeclaredFields(const WriteSet& writes, const Request& request,
+                                        sim::Handle before, sim::Handle after) {
+  if (request.verb == Verb::kCreate) {
+    if (!writes.Has(Write::kUndeclared)) return {};
+    std::vector<FieldPath> paths = CreatedPaths(request);
+    std::erase_if(paths, [](const FieldPath& path) { return path.RootName() == "metadata"; });
+    return paths;
+  }
+  std::vector<FieldPath> paths = PathsOutside(writes, UpdatedPaths(request, before, after));
+  std::erase_if(paths, [&](const FieldPath& path) {
+    return absl::c_any_of(Declarations(), [&](const Declared& declared) {
+      return declared.IsAbout(request) && declared.Has(path);
+    });
+  });
+  return paths;
 }
 
 }  // namespace model

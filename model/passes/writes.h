@@ -1,30 +1,34 @@
 // Lists the operator's durable writes and classifies stored changes against that list.
 //
 // A change is classified by comparing the object before and after it; the controller does not label
-// its writes. One patch can match several entries. A change that matches none, or changes a field
-// that its entries do not declare, violates every-write-is-listed.
+// its writes. One patch can match several entries. There are three sorts of writes:
 //
-// To declare a write, add it to `Write`, and give it an entry in `kWrites` and a case in WritesOf.
+// - A recognized write has a name in `Write`, by which checks refer to it, and a case in writes.cc.
+// - A declared write is identified by its kind and fields, in declared_writes.cc.
+// - Any other is Write::kUndeclared. It is checked like the rest, and every-write-is-listed reports
+//   a declaration for it.
 //
 // See: docs/internals/design.md#classifying-durable-writes.
 
 #ifndef MODEL_PASSES_WRITES_H_
 #define MODEL_PASSES_WRITES_H_
 
-#include <array>
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/env.h"
 #include "sim/apiserver/interner.h"
 
 namespace model {
 
-enum class Write : uint8_t {
+// The values after kUndeclared stand for the declared writes, in their order.
+enum class Write : uint32_t {
   kFinalizerAdded,
   kClaimWritten,
   kApprovalReserved,
@@ -62,7 +66,6 @@ enum class Write : uint8_t {
   kPodEvidenceMerged,
   kProofLeaseLost,
   kSchemaPlanCreated,
-  kPlanChunkCreated,
   kPlanMadeReady,
   kProofSettled,
   kProofWaived,
@@ -89,13 +92,13 @@ enum class Write : uint8_t {
   kProofAbandoned,
   kSchemaClaimEndedByDeletion,
   kMigrationClaimEndedByDeletion,
+  kUndeclared,
 };
-inline constexpr size_t kWriteCount =
-    static_cast<size_t>(Write::kMigrationClaimEndedByDeletion) + 1;
-static_assert(kWriteCount <= 64, "WriteSet has one bit for each write");
 
-// Returns every write, in the order of the enum.
-std::array<Write, kWriteCount> AllWrites();
+// Returns the recognized writes in the order of the enum, and then the declared ones.
+const std::vector<Write>& AllWrites();
+
+inline bool IsRecognized(Write write) { return write < Write::kUndeclared; }
 
 struct WriteInfo {
   absl::string_view name;   // "dispatch-mark".
@@ -107,6 +110,7 @@ struct WriteInfo {
   absl::string_view definition;
   bool schema = true;  // Whether this family makes the write in the current design.
   bool migration = true;
+  bool derives_row = false;  // It gets a row in the table of an Apply, if an Apply makes it.
 };
 
 // Returns the name and description of a durable write.
@@ -117,52 +121,63 @@ std::optional<Write> WriteByName(absl::string_view name);
 
 class WriteSet {
  public:
-  constexpr WriteSet() = default;
-  constexpr WriteSet(Write write)  // NOLINT: one write is a set of one.
-      : bits_(uint64_t{1} << static_cast<unsigned>(write)) {}
-  constexpr bool Has(Write write) const { return (bits_ & WriteSet(write).bits_) != 0; }
-  constexpr bool empty() const { return bits_ == 0; }
-  constexpr WriteSet operator|(WriteSet other) const { return FromBits(bits_ | other.bits_); }
-  constexpr WriteSet& operator|=(WriteSet other) { return *this = *this | other; }
-  constexpr uint64_t bits() const { return bits_; }
-  static constexpr WriteSet FromBits(uint64_t bits) {
-    WriteSet set;
-    set.bits_ = bits;
-    return set;
+  WriteSet() = default;
+  WriteSet(Write write) { Add(write); }  // NOLINT: one write is a set of one.
+
+  bool Has(Write write) const {
+    for (const Write member : members_) {
+      if (member == write) return true;
+    }
+    return false;
   }
-  friend bool operator==(const WriteSet&, const WriteSet&) = default;
-  friend auto operator<=>(const WriteSet&, const WriteSet&) = default;
+  bool HasAnyOf(const WriteSet& others) const;
+  bool empty() const { return members_.empty(); }
+
+  // Iterate in the order of the enum.
+  const Write* begin() const { return members_.begin(); }
+  const Write* end() const { return members_.end(); }
+
+  WriteSet& operator|=(const WriteSet& others);
+  WriteSet operator|(const WriteSet& others) const { return WriteSet(*this) |= others; }
+  friend bool operator==(const WriteSet& a, const WriteSet& b) { return a.members_ == b.members_; }
+  friend std::strong_ordering operator<=>(const WriteSet& a, const WriteSet& b);
 
  private:
-  uint64_t bits_ = 0;
+  void Add(Write write);
+
+  absl::InlinedVector<Write, 10> members_;  // Sorted. Few passes make more writes.
 };
 
-// Lets a WriteSet be an argument of sim::Memo::Call.
-inline void AddToKey(WriteSet writes, base::Hasher& key) { key.Int(writes.bits()); }
+// Whether one of `writes` is declared or undeclared, so that no check knows it by name.
+bool HasUnrecognized(const WriteSet& writes);
 
-// Returns "dispatch-mark" or "copy-written+run-accounted", in their order; "unlisted" for the empty
-// set.
-std::string WriteNames(WriteSet writes);
+// Lets a WriteSet be an argument of sim::Memo::Call.
+void AddToKey(const WriteSet& writes, base::Hasher& key);
+
+// Returns "dispatch-mark" or "copy-written+run-accounted", in their order.
+std::string WriteNames(const WriteSet& writes);
 
 // Describes a change classified as `writes`, such as "claims the Apply" or "renews the Lease".
-std::string DescribeWrite(WriteSet writes, sim::Handle before, sim::Handle after);
+std::string DescribeWrite(const WriteSet& writes, sim::Handle before, sim::Handle after);
 
 // Distinguishes job-recorded from job-adopted, which change the same fields.
 struct WriteContext {
   bool created_in_this_pass = false;  // The pass sent the create of the Job whose UID it records.
 };
 
-// Classifies a stored change; returns an empty set if it is unlisted. `before` is null for a
-// create, and `after` is null if the object was removed.
+// Classifies a stored change. The result is never empty. `before` is null for a create, and `after`
+// is null if the object was removed.
 WriteSet WritesOf(const lifecycle::api::Request& request, sim::Handle before, sim::Handle after,
                   const WriteContext& context);
 
-// Returns the paths that a stored request changes although none of `writes` declares them.
-std::vector<std::string> UndeclaredFields(WriteSet writes, const lifecycle::api::Request& request,
-                                          sim::Handle before, sim::Handle after);
+// Returns the paths that a stored request changes although neither `writes` nor any declaration has
+// them. For an undeclared create, they are the fields of the object outside its metadata.
+std::vector<lifecycle::api::FieldPath> UndeclaredFields(const WriteSet& writes,
+                                                        const lifecycle::api::Request& request,
+                                                        sim::Handle before, sim::Handle after);
 
 // Whether the writes end the cleanup of a retired Apply's Job, in any design.
-inline bool ClearsRetiredApply(WriteSet writes) {
+inline bool ClearsRetiredApply(const WriteSet& writes) {
   return writes.Has(Write::kRetiredApplyEnded) || writes.Has(Write::kRetirementReasonCleared);
 }
 

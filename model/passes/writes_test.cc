@@ -49,8 +49,9 @@ class WritesTest : public testing::Test {
     request.verb = verb;
     request.key = Key{KindOf<T>(), "team", "a"};
     request.subresource = subresource;
+    if (after != nullptr) request.body = Stored(after)->message;
     const WriteSet writes = WritesOf(request, Stored(before), Stored(after), context);
-    return writes.empty() ? "none" : WriteNames(writes);
+    return WriteNames(writes);
   }
   template <class T>
   sim::Handle Stored(const T* object) {
@@ -389,7 +390,7 @@ TEST_F(WritesTest, DecisionStatusUpdates) {
 TEST_F(WritesTest, NoWriteCatchesAnUnknownChange) {
   PtahMigration changed = Migration();
   changed.mutable_status()->mutable_last_run()->set_message("later");
-  EXPECT_EQ(Status(Migration(), changed), "none");
+  EXPECT_EQ(Status(Migration(), changed), "undeclared");
   PtahSchema verified = Schema();
   verified.mutable_status()->mutable_source()->set_verified(true);
   EXPECT_EQ(Status(verified, Schema()), "verification-dropped");
@@ -406,11 +407,33 @@ TEST_F(WritesTest, AWriteMayChangeOnlyItsOwnFields) {
   Request patch;
   patch.changed = Diff(before, after);
   using Paths = std::vector<std::string>;
-  EXPECT_EQ(UndeclaredFields(Write::kFinalizerAdded, patch, nullptr, nullptr),
-            (Paths{"metadata.labels[x]", "status.phase"}));
-  EXPECT_EQ(UndeclaredFields(WriteSet(Write::kFinalizerAdded) | Write::kWaitingShown, patch,
-                             nullptr, nullptr),
+  const auto undeclared = [&](const WriteSet& writes) {
+    Paths paths;
+    for (const FieldPath& path : UndeclaredFields(writes, patch, nullptr, nullptr))
+      paths.push_back(path.ToString());
+    return paths;
+  };
+  EXPECT_EQ(undeclared(Write::kFinalizerAdded), (Paths{"metadata.labels[x]", "status.phase"}));
+  EXPECT_EQ(undeclared(WriteSet(Write::kFinalizerAdded) | Write::kWaitingShown),
             Paths{"metadata.labels[x]"});
+}
+
+TEST_F(WritesTest, AnAnnotationOnAHeldLeaseIsNoRenewal) {
+  Lease held;
+  held.mutable_spec()->set_holder_identity("holder");
+  Lease annotated = held;
+  (*annotated.mutable_metadata()->mutable_annotations())["example.com/note"] = "x";
+  EXPECT_EQ(Main(held, annotated), "undeclared");
+  annotated.mutable_spec()->set_renew_time_ms(1000);
+  EXPECT_EQ(Main(held, annotated), "lease-held");
+}
+
+TEST(WriteSetTest, HoldsAnyNumberOfWrites) {
+  WriteSet writes;
+  for (uint32_t number = 300; number > 0; --number) writes |= static_cast<Write>(number);
+  EXPECT_EQ(writes.end() - writes.begin(), 300);
+  EXPECT_TRUE(writes.Has(static_cast<Write>(299)));
+  EXPECT_FALSE(writes.Has(static_cast<Write>(0)));
 }
 
 TEST_F(WritesTest, ObjectsThatAreMade) {
@@ -418,7 +441,10 @@ TEST_F(WritesTest, ObjectsThatAreMade) {
   held.mutable_spec()->set_holder_identity("holder");
   EXPECT_EQ(Created(held), "lease-held");
   EXPECT_EQ(Created(Lease()), "lease-fenced");
-  EXPECT_EQ(Created(ConfigMap()), "plan-projected");
+  ConfigMap projection;
+  projection.mutable_metadata()->add_owner_references()->set_kind("PtahSchemaPlan");
+  EXPECT_EQ(Created(projection), "plan-projected");
+  EXPECT_EQ(Created(ConfigMap()), "undeclared");
   EXPECT_EQ(Created(Job()), "job-created");
   EXPECT_EQ(Created(PtahSchemaPlan()), "schema-plan-created");
   EXPECT_EQ(Created(PtahSchemaPlanChunk()), "plan-chunk-created");

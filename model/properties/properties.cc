@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "model/passes/new_writes.h"
 #include "model/properties/topics.h"
 
 namespace model {
@@ -105,13 +106,28 @@ absl::string_view RiskText(Risk risk) {
 }
 
 std::string Deviation::Encode() const {
-  return absl::StrJoin({subject, was, edit, now}, kUnitSeparator);
+  const std::string lines = absl::StrJoin(sources, " ");
+  return absl::StrJoin({subject, was, edit, lines, declaration, now}, kUnitSeparator);
 }
 
 Deviation Deviation::Decode(absl::string_view text) {
-  const std::vector<std::string> parts = absl::StrSplit(text, absl::MaxSplits(kUnitSeparator, 3));
-  STOPGAP_CHECK(parts.size() == 4, "a convention reports through Findings::Pin");
-  return {.subject = parts[0], .was = parts[1], .now = parts[3], .edit = parts[2]};
+  const std::vector<std::string> parts = absl::StrSplit(text, absl::MaxSplits(kUnitSeparator, 5));
+  STOPGAP_CHECK(parts.size() == 6, "a convention reports through Findings::Pin");
+  return {.subject = parts[0],
+          .was = parts[1],
+          .now = parts[5],
+          .edit = parts[2],
+          .sources = absl::StrSplit(parts[3], ' ', absl::SkipEmpty()),
+          .declaration = parts[4]};
+}
+
+Deviation DeviationOf(const NewWrite& write) {
+  return {.subject = "a new durable write at " + absl::StrJoin(write.sources, " and "),
+          .was = "",
+          .now = DescribeNewWrite(write),
+          .edit = "model/passes/declared_writes.cc: add this, then run ./stopgap table --write",
+          .sources = {write.sources.begin(), write.sources.end()},
+          .declaration = DeclarationOf(write)};
 }
 
 }  // namespace model

@@ -95,6 +95,7 @@ Property PropertyNamed(absl::string_view name);
 
 // The properties that the search itself must know.
 inline constexpr char kRecoveryEnds[] = "recovery-ends";
+inline constexpr char kEveryWriteIsListed[] = "every-write-is-listed";
 inline constexpr char kNoSpin[] = "no-spin";
 inline constexpr char kMemoryIsLostInACrash[] = "memory-is-lost-in-a-crash";
 
@@ -108,11 +109,19 @@ struct Deviation {
   std::string was;      // "5000 ms". Empty stands for "none", here and in `now`.
   std::string now;
   std::string edit;  // "FILE: PLACE", to edit if the change is intended.
+  // Only for a new write: its source lines, and the text to paste into `edit`.
+  std::vector<std::string> sources = {};
+  std::string declaration = {};
 
   // The search engine carries a finding as one text.
   std::string Encode() const;
   static Deviation Decode(absl::string_view text);
 };
+
+struct NewWrite;
+
+// Returns the deviation from every-write-is-listed that reports `write`.
+Deviation DeviationOf(const NewWrite& write);
 
 // The first deviation from each convention that has changed.
 using Deviations = std::map<Property, Deviation>;

@@ -36,6 +36,10 @@ const api::Condition& ConditionOf(const Conditions& conditions, absl::string_vie
 // Returns the value of a label, or an empty string.
 std::string LabelOf(const api::ObjectMeta& meta, const std::string& key);
 
+// Whether docs/lifecycle/objects.md specifies the content and the admission of this stored write
+// to an object other than the resource. It says nothing of new fields or further ConfigMaps.
+bool IsSpecified(const SentWrite& write);
+
 }  // namespace model::samples
 
 #endif  // MODEL_SAMPLES_CONTENT_H_

@@ -162,7 +162,14 @@ void CheckOwnership(const CheckContext& context, const api::ObjectMeta& meta, Fi
 
 }  // namespace
 
+bool IsSpecified(const SentWrite& write) {
+  const bool creates_known_object =
+      write.before == nullptr && write.request.key.kind != api::Kind::kConfigMap;
+  return creates_known_object || !HasUnrecognized(write.writes);
+}
+
 void CheckObject(const CheckContext& context, Fields& fields) {
+  if (!IsSpecified(context.write)) return;
   const sim::StoredObject& object = *context.write.after;
   const api::ObjectMeta& meta = api::MetaOf(*object.message);
   const bool created = context.write.before == nullptr;

@@ -52,7 +52,10 @@ base::Hasher KindOfPass(const PassRecord& record, const ResourceView& start) {
       .Bool(start.schema != nullptr)
       .Bool(IsDeleting(start))
       .Bool(record.trace.read_log);
-  kind.Int(record.trace.writes.bits());
+  AddToKey(record.trace.writes, kind);
+  for (const SentWrite& write : record.writes) {
+    if (HasUnrecognized(write.writes)) kind.Text(write.source());
+  }
   const ResourceView end = spec::ResourceAt(record.end, *start.key);
   return kind.Text(end.key == nullptr ? "" : *end.phase);
 }
@@ -98,13 +101,10 @@ void Sampler::VaryInputs(const PassRecord& record, const SentWrite& write, engin
   // A resumed publication reads the objects that it would otherwise create.
   const bool publishes =
       write.writes.Has(Write::kPlanMadeReady) || write.writes.Has(Write::kMigrationPlanRecorded);
-  if (!IsNew(base::Hasher()
-                 .Int(write.writes.bits())
-                 .Text(claim)
-                 .Bool(view.claim != nullptr)
-                 .Int(publishes ? write.trace.writes.bits() : 0),
-             run))
-    return;
+  base::Hasher kind;
+  AddToKey(write.writes, kind);
+  if (publishes) AddToKey(write.trace.writes, kind);
+  if (!IsNew(kind.Text(claim).Bool(view.claim != nullptr), run)) return;
   const Findings findings = Findings(run).At(write.position);
   const std::string name =
       absl::StrCat(WriteNames(write.writes), claim.empty() ? "" : " for ", claim);
@@ -113,6 +113,7 @@ void Sampler::VaryInputs(const PassRecord& record, const SentWrite& write, engin
       [&] { return name + " also happens with"; },
       UncheckedInputs({record, options_.timing, options_.design}, write, claim));
   if (write.before != nullptr && write.request.key.kind != api::Kind::kJob) return;
+  if (!IsSpecified(write)) return;
   api::AdmissionRequest request;
   request.verb = write.request.verb;
   request.key = write.request.key;

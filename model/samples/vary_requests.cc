@@ -7,6 +7,7 @@
 #include "absl/strings/string_view.h"
 #include "lifecycle/api/time_fields.h"
 #include "lifecycle/rules/variations.h"
+#include "model/passes/objects.h"
 #include "model/samples/vary.h"
 
 namespace model::samples {
@@ -183,9 +184,8 @@ bool IsInput(Input input, const sim::StoredObject& object) {
     case api::Kind::kPtahSchemaPlanChunk:
       return input == Input::kChunk;
     case api::Kind::kConfigMap:
-      return input == (api::MetaOf(*object.message).owner_references().empty()
-                           ? Input::kPolicy
-                           : Input::kProjection);
+      if (IsProjection(&object)) return input == Input::kProjection;
+      return input == Input::kPolicy && api::MetaOf(*object.message).owner_references().empty();
     case api::Kind::kJob:
       return input == Input::kJob;
     case api::Kind::kPod:

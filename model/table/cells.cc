@@ -90,8 +90,7 @@ std::vector<Occurrence> OccurrencesOf(const RowSpec& spec, const std::vector<Rec
 // patch has several rows, only the last of them extends beyond it.
 bool EndsWindow(const RowSpec& spec, const std::vector<RowSpec>* rows, const StoredWrite& opening,
                 const StoredWrite& write) {
-  if (rows == nullptr || write.after_fault || (write.writes.bits() & spec.until.bits()) != 0)
-    return true;
+  if (rows == nullptr || write.after_fault || write.writes.HasAnyOf(spec.until)) return true;
   bool later = false;
   for (const RowSpec& row : *rows) {
     if (row.matches(write) || (later && row.matches(opening))) return true;

@@ -48,6 +48,12 @@ class GraphArchive {
     for (Element& element : elements) CopyOne(element);
   }
 
+  void CopyOne(WriteSet& writes) {
+    std::vector<Write> members(writes.begin(), writes.end());
+    CopyOne(members);
+    for (const Write write : members) writes |= write;
+  }
+
   void CopyOne(Action& action) {
     auto& [role, phrase, records_unknown] = action;
     Copy(role, phrase, records_unknown);

@@ -208,12 +208,6 @@ bool IsSpentApproval(sim::Handle object) {
          spent(object->As<api::PtahMigrationApproval>());
 }
 
-bool IsProjection(sim::Handle object) {
-  return object != nullptr && object->key.kind == api::Kind::kConfigMap &&
-         absl::c_any_of(api::MetaOf(*object->message).owner_references(),
-                        [](const auto& owner) { return owner.kind() == "PtahSchemaPlan"; });
-}
-
 void SetObjectFacts(const sim::World& world, const ResourceView& view, Facts& facts) {
   const sim::OperationTruth* operation =
       view.claim == nullptr ? nullptr : world.truth.operations.Get(view.claim->id());
@@ -393,7 +387,7 @@ Action ActionOf(const SentWrite& sent) {
   using enum Action::Role;
   const WriteSet writes = sent.writes;
   const ResourceView before = ViewOf(sent.before), after = ViewOf(sent.after);
-  const auto any_of = [&](WriteSet set) { return (writes.bits() & set.bits()) != 0; };
+  const auto any_of = [&](const WriteSet& set) { return writes.HasAnyOf(set); };
   std::string phrase = DescribeWrite(writes, sent.before, sent.after);
   if (any_of(WriteSet(kApplySucceeded) | kApplyUnknown | kRunAccounted) &&
       !writes.Has(kSchemaBindingRotated)) {
@@ -406,6 +400,8 @@ Action ActionOf(const SentWrite& sent) {
           sent.after->As<api::Lease>().spec().holder_identity()) {
     return {kUnnamed, phrase};
   }
+  // So a new write leaves the other rows as they are.
+  if (HasUnrecognized(writes)) return {kUnnamed, phrase};
   if (writes == kCopyWritten || writes == kLeaseFenced) return {kUnnamed, phrase};
   if (writes == kJobCleanupSet) return {kRoutine, "gives the Job a TTL"};
   if (writes == kClaimWritten && !IsApply(*after.claim)) {
@@ -434,7 +430,7 @@ Action ActionOf(const SentWrite& sent) {
     return {kNotable, phrase};
   // Every write that starts or ends a claim, a proof or an unresolved run decides something.
   const bool decides =
-      writes.empty() || (before.claim == nullptr) != (after.claim == nullptr) ||
+      (before.claim == nullptr) != (after.claim == nullptr) ||
       (before.proof == nullptr) != (after.proof == nullptr) ||
       any_of(WriteSet(kJobCreated) | kLeaseReleased | kReadingRetried | kRunAcknowledged |
              kSchemaBindingRotated | kMigrationBindingRotated | kFailureShown);

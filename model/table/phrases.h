@@ -116,7 +116,7 @@ int64_t TemplateOf(const sim::World& world);
 // The effect of one stored write.
 struct Action {
   enum class Role : uint8_t {
-    kUnnamed,   // Never named: a Lease renewal, or the copy that precedes an outcome.
+    kUnnamed,   // Never named: a Lease renewal, the copy before an outcome, a declared write.
     kRoutine,   // Named if every recovery begins with it.
     kNotable,   // Distinguishes one recovery from another.
     kDecisive,  // Ends the description of a recovery.

@@ -7,7 +7,7 @@ namespace {
 
 std::function<bool(const StoredWrite&)> OfApply(WriteSet writes) {
   return [writes](const StoredWrite& write) {
-    return write.claim == ClaimKind::kChange && (write.writes.bits() & writes.bits()) != 0;
+    return write.claim == ClaimKind::kChange && write.writes.HasAnyOf(writes);
   };
 }
 
@@ -124,6 +124,22 @@ std::vector<RowSpec> ApplyRows(const Concessions& concessions) {
        .scenarios = {"schema-upgraded-job-deleted", "schema-component-moved"},
        .hazard_scenarios = {"schema-rolled-back"}},
   };
+}
+
+std::vector<RowSpec> DerivedRows() {
+  std::vector<RowSpec> rows;
+  for (const Write write : AllWrites()) {
+    const WriteInfo& info = InfoOf(write);
+    if (!info.derives_row) continue;
+    rows.push_back({.id = std::string(info.name),
+                    .title = absl::StrCat("`", info.name, "`: ", info.title),
+                    .matches =
+                        [write](const StoredWrite& one) {
+                          return one.claim != ClaimKind::kReading && one.writes.Has(write);
+                        },
+                    .stored = {Fact::kClaim, Fact::kMarked, Fact::kJobExists, Fact::kLeaseHeld}});
+  }
+  return rows;
 }
 
 RowSpec RowOf(AdmittedWindow window) {

@@ -41,6 +41,10 @@ struct RowSpec {
 // with `concessions`.
 std::vector<RowSpec> ApplyRows(const Concessions& concessions);
 
+// Returns a row for each declared write that may get one. The table of an Apply has those that an
+// Apply without faults makes. They do not end the windows of ApplyRows().
+std::vector<RowSpec> DerivedRows();
+
 // Returns the row of a window that a design admits.
 RowSpec RowOf(AdmittedWindow window);
 

@@ -145,11 +145,8 @@ const RowSpec* OpeningRow(AdmittedWindow window, const std::vector<RowSpec>& row
   return nullptr;
 }
 
-// Returns the writes of a shortest fault-free run that have a row, and the decisive
-// ones within a row's window.
-WriteTable::Sequence SequenceOf(const Graph& graph, const std::vector<RowSpec>& rows) {
-  WriteTable::Sequence sequence;
-  sequence.set_family(graph.nodes[0].facts.Has({Fact::kSchema}) ? "schema" : "migration");
+// Returns the steps of a shortest fault-free run to the end of the scenario, or none.
+std::vector<const Edge*> FaultFreeRun(const Graph& graph) {
   std::map<uint32_t, const Edge*> reached_by = {{0, nullptr}};
   std::vector<uint32_t> open = {0};
   size_t last = 0;
@@ -158,14 +155,41 @@ WriteTable::Sequence SequenceOf(const Graph& graph, const std::vector<RowSpec>& 
       if (edge.fault_free && reached_by.try_emplace(edge.to, &edge).second) open.push_back(edge.to);
     }
   }
-  if (last == open.size()) return sequence;
   std::vector<const Edge*> run;
+  if (last == open.size()) return run;
   for (const Edge* edge = reached_by[open[last]]; edge != nullptr; edge = reached_by[edge->from])
     run.insert(run.begin(), edge);
-  for (const Edge* edge : run) {
+  return run;
+}
+
+// Inserts each of DerivedRows() whose write a fault-free run of `graph` makes, unless `rows` has it
+// already. It follows the last row of the writes before it.
+void InsertDerivedRows(const Graph& graph, std::vector<RowSpec>& rows) {
+  const std::vector<RowSpec> derived = DerivedRows();
+  size_t place = 0;
+  for (const Edge* edge : FaultFreeRun(graph)) {
+    for (const StoredWrite& write : edge->writes) {
+      for (const RowSpec& row : derived) {
+        const auto is_it = [&](const RowSpec& one) { return one.id == row.id; };
+        if (row.matches(write) && absl::c_none_of(rows, is_it))
+          rows.insert(rows.begin() + static_cast<ptrdiff_t>(place), row);
+      }
+      for (size_t at = place; at < rows.size(); ++at) {
+        if (rows[at].matches(write)) place = at + 1;
+      }
+    }
+  }
+}
+
+// Returns the writes of a shortest fault-free run that have a row, and the decisive
+// ones within a row's window.
+WriteTable::Sequence SequenceOf(const Graph& graph, const std::vector<RowSpec>& rows) {
+  WriteTable::Sequence sequence;
+  sequence.set_family(graph.nodes[0].facts.Has({Fact::kSchema}) ? "schema" : "migration");
+  for (const Edge* edge : FaultFreeRun(graph)) {
     const RowSpec* window = nullptr;
     for (const StoredWrite& write : edge->writes) {
-      if (window != nullptr && (write.writes.bits() & window->until.bits()) != 0) window = nullptr;
+      if (window != nullptr && write.writes.HasAnyOf(window->until)) window = nullptr;
       const auto row =
           absl::c_find_if(rows, [&](const RowSpec& one) { return one.matches(write); });
       if (row == rows.end() && (window == nullptr || write.action.role != Action::Role::kDecisive))
@@ -266,12 +290,15 @@ class TableBuilder {
     const std::vector<AdmittedWindow>& windows = ConcessionsOf(table_.design()).windows;
     used_.Use(ScenariosOfAnApply(ConcessionsOf(table_.design())));
     WriteTable::Section& section = AddSection("An Apply", ApplyConditions());
+    std::vector<RowSpec> rows = rows_;
+    for (const Recoveries* plain : used_.Use(PlainScenarios()))
+      InsertDerivedRows(plain->graph(), rows);
     std::multimap<const RowSpec*, AdmittedWindow> opened;
     for (const AdmittedWindow window : windows) {
-      const RowSpec* row = OpeningRow(window, rows_, used_.all());
-      opened.emplace(row == nullptr ? &rows_.back() : row, window);
+      const RowSpec* row = OpeningRow(window, rows, used_.all());
+      opened.emplace(row == nullptr ? &rows.back() : row, window);
     }
-    for (const RowSpec& row : rows_) {
+    for (const RowSpec& row : rows) {
       const RowScope scope = {.graphs = used_.Use(ScenariosOf(row)),
                               .hazard_graphs = used_.all(),
                               .boundaries = &rows_};
@@ -285,7 +312,7 @@ class TableBuilder {
       }
     }
     for (const char* scenario : {"schema-approved", "migration-approved"}) {
-      *table_.add_sequences() = SequenceOf(used_.Use({scenario}).front()->graph(), rows_);
+      *table_.add_sequences() = SequenceOf(used_.Use({scenario}).front()->graph(), rows);
     }
     return absl::OkStatus();
   }
@@ -358,6 +385,8 @@ absl::StatusOr<CheckResult> CheckAndObserve(const LoadedScenario& scenario, Chec
   observations.set_schema(scenario.scenario->family() == Scenario::SCHEMA);
   const std::vector<table::RowSpec> rows = table::ApplyRows(ConcessionsOf());
   for (const table::RowSpec& row : rows)
+    *observations.add_rows() = table::ObserveRow(row, rows, recoveries);
+  for (const table::RowSpec& row : table::DerivedRows())
     *observations.add_rows() = table::ObserveRow(row, rows, recoveries);
   return result;
 }

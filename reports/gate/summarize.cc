@@ -153,12 +153,57 @@ const char* VerdictOf(const model::CheckResult& result) {
   return result.unreached.empty() || is_sampled ? kReadable : kUnreached;
 }
 
+NewWriteReport ToProto(const model::NewWrite& write) {
+  NewWriteReport proto;
+  proto.mutable_sources()->Add(write.sources.begin(), write.sources.end());
+  proto.mutable_kinds()->Add(write.kinds.begin(), write.kinds.end());
+  proto.set_creates(write.creates);
+  proto.mutable_fields()->Add(write.fields.begin(), write.fields.end());
+  proto.set_schema(write.schema);
+  proto.set_migration(write.migration);
+  return proto;
+}
+
+model::NewWrite FromProto(const NewWriteReport& proto) {
+  return {.sources = {proto.sources().begin(), proto.sources().end()},
+          .kinds = {proto.kinds().begin(), proto.kinds().end()},
+          .creates = proto.creates(),
+          .fields = {proto.fields().begin(), proto.fields().end()},
+          .schema = proto.schema(),
+          .migration = proto.migration()};
+}
+
+// Adds one change for each new write, with the fields and families of all scenarios. Returns the
+// source lines of those writes.
+std::set<std::string> TotalNewWrites(GateReport& report) {
+  std::vector<model::NewWrite> writes;
+  std::map<std::string, std::string> first_seen_in;  // By source line.
+  for (const ScenarioReport& scenario : report.scenarios()) {
+    for (const NewWriteReport& write : scenario.new_writes()) {
+      model::AddNewWrite(FromProto(write), writes);
+      for (const std::string& source : write.sources())
+        first_seen_in.emplace(source, scenario.scenario());
+    }
+  }
+  std::set<std::string> sources;
+  for (const model::NewWrite& write : writes) {
+    const model::Property property = model::PropertyNamed(model::kEveryWriteIsListed);
+    ChangeReport& change = *report.add_changes() =
+        ChangesOf({{property, model::DeviationOf(write)}})[0];
+    change.set_seen_in(first_seen_in.at(*write.sources.begin()));
+    sources.insert(write.sources.begin(), write.sources.end());
+  }
+  return sources;
+}
+
 void TotalChanges(GateReport& report) {
   report.clear_changes();
-  std::set<std::string> edits;
+  // The source line of each new write so far, and the place to edit for each other change.
+  std::set<std::string> places = TotalNewWrites(report);
   const auto add = [&](const auto& changes, const std::string& seen_in) {
     for (const ChangeReport& change : changes) {
-      if (edits.insert(change.edit()).second) (*report.add_changes() = change).set_seen_in(seen_in);
+      const std::string& place = change.sources().empty() ? change.edit() : change.sources(0);
+      if (places.insert(place).second) (*report.add_changes() = change).set_seen_in(seen_in);
     }
   };
   for (const ScenarioReport& one : report.scenarios()) add(one.changes(), one.scenario());
@@ -196,6 +241,8 @@ google::protobuf::RepeatedPtrField<ChangeReport> ChangesOf(const model::Deviatio
     change.set_was(deviation.was.empty() ? "none" : deviation.was);
     change.set_now(deviation.now.empty() ? "none" : deviation.now);
     change.set_edit(deviation.edit);
+    change.mutable_sources()->Add(deviation.sources.begin(), deviation.sources.end());
+    change.set_declaration(deviation.declaration);
   }
   return changes;
 }
@@ -234,6 +281,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   for (const model::FoundWindow& found : result.admitted) AddAdmitted(found, report);
   AddExcused(result.excused, report);
   *report.mutable_changes() = ChangesOf(result.deviations);
+  for (const model::NewWrite& write : result.new_writes) *report.add_new_writes() = ToProto(write);
   if (result.ended == engine::Ended::kBudget) {
     for (const std::string& goal : result.unreached) report.add_goals_skipped(goal);
   } else if (result.ended != engine::Ended::kFirstViolation) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "reports/render/details.h"
 #include "reports/render/terminal.h"
 #include "reports/render/timeline.h"
@@ -399,10 +400,13 @@ std::string DroppedText(const Result& result) {
 }  // namespace
 
 std::string ChangeText(const ChangeReport& change) {
+  std::string declaration;
+  for (const absl::string_view line : absl::StrSplit(change.declaration(), '\n', absl::SkipEmpty()))
+    absl::StrAppend(&declaration, "      ", line, "\n");
   return absl::StrCat("CHANGED  ", change.subject(), " (", change.property(), ")\n",
                       "  was         ", change.was(), "\n", "  now         ", change.now(), "\n",
                       change.seen_in().empty() ? "" : "  seen in     " + change.seen_in() + "\n",
-                      "  if intended edit ", change.edit(), "\n");
+                      "  if intended edit ", change.edit(), "\n", declaration);
 }
 
 std::string ScenarioHeading() {

@@ -104,6 +104,8 @@ void AddUndefinedNames(const ReachedNames& reached, const std::vector<model::Nam
   for (const auto& one : reached) {
     const std::string& name = one.first.first;
     const std::string& family = one.first.second;
+    // every-write-is-listed reports it.
+    if (model::WriteByName(name) == model::Write::kUndeclared) continue;
     const bool is_known = std::any_of(known.begin(), known.end(), [&](const model::Named& named) {
       return named.name == name && named.IsFor(family);
     });

@@ -24,6 +24,7 @@ struct ReferencePage {
   const char* title;
   const char* sources;
   const char* introduction;
+  const char* command = "report reference";  // With --write, it generates the page.
 };
 
 constexpr ReferencePage kPropertiesPage = {
@@ -50,11 +51,12 @@ constexpr ReferencePage kRulesPage = {
     "name to find the code. The [overview](overview.md) shows how the rules fit together. A full "
     "gate fails if a rule is never followed, unless it is exempt from coverage."};
 constexpr ReferencePage kWritesReferencePage = {
-    "lifecycle/writes.md", "Durable writes", "`model/passes/writes.cc`",
+    "lifecycle/writes.md", "Durable writes", "`model/passes/writes.cc` and `declared_writes.cc`",
     "These are all the changes that the controllers store. One request can match several entries. "
     "Paths outside `metadata` and `spec` are relative to `status`. "
     "The [durable-write table](../gate/durable-writes.md) shows the recovery from a crash at "
-    "each."};
+    "each.",
+    "table"};
 
 // Returns the details that have a text.
 std::vector<DefinedName::Detail> DetailsOf(
@@ -188,7 +190,7 @@ void DefineWindows(std::vector<DefinedName>& names) {
 std::string ReferenceText(const ReferencePage& page, const std::vector<DefinedName>& names) {
   std::string text =
       absl::StrCat("# ", page.title, "\n\n", page.introduction, "\n\nGenerated from ", page.sources,
-                   " by `./stopgap report reference --write`.\n");
+                   " by `./stopgap ", page.command, " --write`.\n");
   std::string topic;
   for (const DefinedName& one : names) {
     if (one.page != page.path) continue;
@@ -230,11 +232,12 @@ std::vector<DefinedName> DefinedNames() {
   return names;
 }
 
+std::string ListOfWritesMarkdown() { return ReferenceText(kWritesReferencePage, DefinedNames()); }
+
 std::map<std::string, std::string> ReferencePages() {
   const std::vector<DefinedName> names = DefinedNames();
   std::map<std::string, std::string> pages;
-  for (const ReferencePage& page :
-       {kPropertiesPage, kAssumptionsPage, kRulesPage, kWritesReferencePage}) {
+  for (const ReferencePage& page : {kPropertiesPage, kAssumptionsPage, kRulesPage}) {
     pages[page.path] = ReferenceText(page, names);
   }
   pages[kExemptionsPage.path] = ReferenceText(kExemptionsPage, {}) + ExemptionsTable();

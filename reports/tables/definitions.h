@@ -28,7 +28,10 @@ struct DefinedName {
 // order of their pages.
 std::vector<DefinedName> DefinedNames();
 
-// Returns the Markdown of each generated reference page, by its path relative to docs/.
+// Returns docs/lifecycle/writes.md, which `stopgap table --write` generates with the tables.
+std::string ListOfWritesMarkdown();
+
+// Returns the Markdown of each other generated reference page, by its path relative to docs/.
 std::map<std::string, std::string> ReferencePages();
 
 }  // namespace reports

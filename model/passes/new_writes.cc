@@ -1,0 +1,113 @@
+#include "model/passes/new_writes.h"
+
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "model/passes/pass_record.h"
+#include "model/passes/writes.h"
+
+namespace model {
+namespace {
+
+bool Intersect(const std::set<std::string>& a, const std::set<std::string>& b) {
+  return absl::c_any_of(a, [&](const std::string& one) { return b.contains(one); });
+}
+
+// Returns the fields that lie below no other.
+std::vector<std::string> OutermostFields(const NewWrite& write) {
+  std::vector<std::string> fields;
+  for (const std::string& field : write.fields) {
+    const auto contains_it = [&](const std::string& outer) {
+      return absl::StartsWith(field, outer + ".") || absl::StartsWith(field, outer + "[");
+    };
+    if (absl::c_none_of(write.fields, contains_it)) fields.push_back(field);
+  }
+  return fields;
+}
+
+// Returns "applied-by" for "metadata.annotations[example.com/applied-by]" and "status.appliedBy".
+std::string LastWordsOf(absl::string_view path) {
+  absl::ConsumeSuffix(&path, "]");
+  path.remove_prefix(path.find_last_of("./[") + 1);
+  std::string words;
+  for (size_t at = 0; at < path.size(); ++at) {
+    const bool starts_word =
+        at > 0 && absl::ascii_isupper(path[at]) && absl::ascii_islower(path[at - 1]);
+    if (starts_word) words += '-';
+    words += absl::ascii_tolower(path[at]);
+  }
+  return words;
+}
+
+}  // namespace
+
+NewWrite NewWriteOf(const SentWrite& write) {
+  namespace api = lifecycle::api;
+  const bool is_of_schema = write.trace.resource.kind == api::Kind::kPtahSchema;
+  NewWrite added = {.sources = {write.source()},
+                    .kinds = {api::KindName(write.request.key.kind)},
+                    .creates = write.request.verb == api::Verb::kCreate,
+                    .fields = {},
+                    .schema = is_of_schema,
+                    .migration = !is_of_schema};
+  for (const api::FieldPath& path :
+       UndeclaredFields(write.writes, write.request, write.before, write.after)) {
+    added.fields.insert(path.ToString());
+  }
+  // Any write may update the conditions, so they would not identify this one.
+  if (added.fields.size() > 1) added.fields.erase("status.conditions");
+  return added;
+}
+
+void AddNewWrite(NewWrite write, std::vector<NewWrite>& known) {
+  const auto is_the_same = [&](const NewWrite& other) {
+    return other.creates == write.creates &&
+           (Intersect(other.sources, write.sources) || Intersect(other.fields, write.fields));
+  };
+  for (auto same = absl::c_find_if(known, is_the_same); same != known.end();
+       same = absl::c_find_if(known, is_the_same)) {
+    write.sources.merge(same->sources);
+    write.kinds.merge(same->kinds);
+    write.fields.merge(same->fields);
+    write.schema |= same->schema;
+    write.migration |= same->migration;
+    known.erase(same);
+  }
+  const auto is_later = [&](const NewWrite& other) { return write.sources < other.sources; };
+  known.insert(absl::c_find_if(known, is_later), write);
+}
+
+std::string DescribeNewWrite(const NewWrite& write) {
+  return absl::StrCat(write.creates ? "creates a " : "updates a ",
+                      absl::StrJoin(write.kinds, " or "), write.fields.empty() ? "" : ": ",
+                      absl::StrJoin(OutermostFields(write), ", "));
+}
+
+std::string DeclarationOf(const NewWrite& write) {
+  const std::vector<std::string> fields = OutermostFields(write);
+  const std::string& kind = *write.kinds.begin();
+  const std::string noun = LastWordsOf(fields.empty() ? kind : fields.front());
+  const char* verb = write.creates ? "creates " : "writes ";
+  const auto text = [](absl::string_view field, absl::string_view value) {
+    return absl::StrCat(".", field, " = \"", value, "\"");
+  };
+  std::vector<std::string> entries = {
+      text("name", noun + (write.creates ? "-created" : "-written")),
+      text("kinds", absl::StrJoin(write.kinds, " "))};
+  if (write.creates) entries.push_back(".creates = true");
+  if (!fields.empty()) entries.push_back(text("fields", absl::StrJoin(fields, " ")));
+  entries.push_back(text("title", write.creates ? absl::StrCat("new ", kind, ": ", noun) : noun));
+  entries.push_back(text("does", verb + noun));
+  entries.push_back(
+      text("definition", absl::StrCat(write.creates ? "Creates " : "Writes ", noun, ".")));
+  if (!write.schema) entries.push_back(".schema = false");
+  if (!write.migration) entries.push_back(".migration = false");
+  return absl::StrCat("{", absl::StrJoin(entries, ",\n "), "},");
+}
+
+}  // namespace model
