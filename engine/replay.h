@@ -1,9 +1,10 @@
 // Replays a recorded path and reports where the system diverges from it.
 //
 // Steps, choices and crash points are matched by label, so that an extra read or write in a step
-// does not make a path stale. One that is missing or changed is a divergence and ends the replay. A
-// changed state key is expected after a code change, so the replay notes the first one and
-// continues.
+// does not make a path stale. If the system defines WithoutGeneratedNames(label), a label also
+// matches the only one that differs from it in such names alone. One that is missing or changed is
+// a divergence and ends the replay. A changed state key is expected after a code change, so the
+// replay notes the first one and continues.
 
 #ifndef ENGINE_REPLAY_H_
 #define ENGINE_REPLAY_H_
@@ -131,8 +132,9 @@ class Replayer {
     system_.Steps(state, steps);
     std::vector<std::string> labels;
     for (const Step& step : steps) labels.push_back(system_.Label(state, step));
-    const std::optional<size_t> chosen = replay_diff::OnlyMatch(labels, entry.step);
+    const std::optional<size_t> chosen = Find(labels, entry.step);
     if (!chosen) return replay_diff::NoSuchStep(entry.step, labels);
+    entry.step = labels[*chosen];
 
     std::string who, about;
     if constexpr (requires { system_.Who(state, steps[*chosen]); }) {
@@ -170,24 +172,47 @@ class Replayer {
     return replay_diff::CrashPointDiffers(entry.crash_point, retaken.crash_label);
   }
 
-  // Moves the entry's choices and crash point to the positions that now have their labels. A crash
-  // point whose label is ambiguous stays. `retake` runs the step with so many of the choices, and
-  // that crash point.
-  static void FindByLabel(PathEntry& entry,
-                          absl::FunctionRef<Retaken<State>(size_t, uint32_t)> retake) {
+  bool DifferOnlyInNames(const std::string& a, const std::string& b) const {
+    if constexpr (requires { system_.WithoutGeneratedNames(a); }) {
+      return system_.WithoutGeneratedNames(a) == system_.WithoutGeneratedNames(b);
+    } else {
+      return a == b;
+    }
+  }
+
+  // Returns the index of `label`, or else of the only one of `labels` that differs only in names.
+  std::optional<size_t> Find(const std::vector<std::string>& labels,
+                             const std::string& label) const {
+    if (const std::optional<size_t> equal = replay_diff::OnlyMatch(labels, label)) return equal;
+    const auto is_alike = [&](const std::string& one) { return DifferOnlyInNames(one, label); };
+    if (std::ranges::count_if(labels, is_alike) != 1) return std::nullopt;
+    return static_cast<size_t>(std::ranges::find_if(labels, is_alike) - labels.begin());
+  }
+
+  // Moves the entry's choices and crash point to the positions that now have their labels, and
+  // gives them their present names. A crash point whose label is ambiguous stays. `retake` runs the
+  // step with so many of the choices, and that crash point.
+  void FindByLabel(PathEntry& entry,
+                   absl::FunctionRef<Retaken<State>(size_t, uint32_t)> retake) const {
     for (size_t at = 0; at < entry.choices.size(); ++at) {
-      const std::optional<size_t> point =
-          replay_diff::OnlyMatch(retake(at, 0).labels, entry.choices[at].label);
-      if (point) entry.choices[at].point = static_cast<uint32_t>(*point);
+      const std::vector<std::string> labels = retake(at, 0).labels;
+      const std::optional<size_t> point = Find(labels, entry.choices[at].label);
+      if (!point) continue;
+      entry.choices[at].point = static_cast<uint32_t>(*point);
+      entry.choices[at].label = labels[*point];
     }
     if (entry.crash_point.ordinal == 0) return;
-    std::vector<uint32_t> matches;
+    std::vector<CrashPoint> matches;
     for (uint32_t ordinal = 1;; ++ordinal) {
       const Retaken<State> crashed = retake(entry.choices.size(), ordinal);
       if (!crashed.crash_taken) break;
-      if (crashed.crash_label == entry.crash_point.label) matches.push_back(ordinal);
+      if (DifferOnlyInNames(crashed.crash_label, entry.crash_point.label))
+        matches.push_back({ordinal, crashed.crash_label});
     }
-    if (matches.size() == 1) entry.crash_point.ordinal = matches.front();
+    for (const CrashPoint& match : matches) {
+      if (matches.size() == 1 || match.ordinal == entry.crash_point.ordinal)
+        entry.crash_point = match;
+    }
   }
 
   void Append(const PathEntry& recorded, size_t position, Retaken<State> retaken) {

@@ -194,7 +194,7 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (const std::set<lifecycle::api::Kind> kinds = KindsAltered(*parts->scenario); !kinds.empty()) {
     parts->actors.OfferFieldMutations(RelevantFieldMutations(
         parts->initial, kinds, OperationsOf(*parts->scenario), parts->server, setup_runner,
-        parts->actors, parts->digest, parts->scenario->mutation_seed()));
+        parts->actors, parts->digest, parts->scenario->mutation_seed(), options.replayed_steps));
   }
   if (!options.journal) {
     parts->runner.SilenceJournal();
@@ -790,6 +790,8 @@ absl::StatusOr<CheckOptions> OptionsOf(const engine::ScheduleFile& file) {
   }
   options.design = *std::move(design);
   options.follow_replanning = true;
+  for (const engine::PathEntry& entry : schedule.path.entries)
+    options.replayed_steps.push_back(entry.step);
   for (size_t i = 0; i < schedule.options.size(); ++i) {
     const auto& [name, value] = schedule.options[i];
     if (name != "exact" || (value != "true" && value != "false")) {

@@ -79,7 +79,8 @@ struct CheckOptions {
   // These receive the steps of setup and all writes to the API server. Optional; not owned.
   SetupObserver* setup_observer = nullptr;
   std::vector<sim::LoggedWrite>* write_log = nullptr;
-  SearchObserver* observer = nullptr;  // Receives the state graph. Optional; not owned.
+  std::vector<std::string> replayed_steps;  // The labels of the schedule that is replayed, if any.
+  SearchObserver* observer = nullptr;       // Receives the state graph. Optional; not owned.
   // Called every hundred states. Returning false interrupts the search.
   std::function<bool(const engine::Statistics&)> keep_going;
 };

@@ -133,15 +133,18 @@ uint64_t OperatorSystem::ExactFingerprint(const State& state) const {
   return hasher.Finish().lo;
 }
 
-// Masks the hexadecimal suffixes of generated names.
 std::string OperatorSystem::CanonicalLabel(const State& state, const Step& step) {
+  return WithoutGeneratedNames(Label(state, step));
+}
+
+std::string OperatorSystem::WithoutGeneratedNames(const std::string& label) {
   constexpr size_t kDigitsMin = 5;
-  const std::string label = Label(state, step);
   std::string canonical;
   for (size_t at = 0; at < label.size();) {
     size_t end = at;
     while (end < label.size() && absl::ascii_isxdigit(label[end])) ++end;
-    if (end - at >= kDigitsMin) {
+    const bool is_suffix = at > 0 && label[at - 1] == '-';
+    if (is_suffix && end - at >= kDigitsMin) {
       canonical += '*';
     } else {
       end = std::max(end, at + 1);

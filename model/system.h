@@ -118,6 +118,9 @@ class OperatorSystem {
   // see engine/merge_check.h.
   uint64_t ExactFingerprint(const State& state) const;
   std::string CanonicalLabel(const State& state, const Step& step);
+  // Masks the hashes in the names of Jobs, Pods and plans. What remains of a Job's name is its
+  // operation and resource, as in "start job/ptah-apply-a-*".
+  static std::string WithoutGeneratedNames(const std::string& label);
   std::string PropertyName(uint32_t property) const;
   bool IsSampled(uint32_t property) const;
   // Returns per-component hashes, so that a replay can report how a state has changed.

@@ -411,8 +411,4 @@ PassContext ContextOfPass(const PassRecord& record) {
           resource_in(record.end)};
 }
 
-bool Honours(int64_t delay_ms, int64_t specified_ms) {
-  return delay_ms >= specified_ms && delay_ms <= WithJitter(specified_ms);
-}
-
 }  // namespace model

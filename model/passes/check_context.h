@@ -187,8 +187,6 @@ bool IsWithoutItsArtifact(const sim::World& world, const lifecycle::api::Pending
 
 // Returns the longest delay that still honours the one that a user has specified.
 constexpr int64_t WithJitter(int64_t specified_ms) { return specified_ms + specified_ms / 10; }
-// Whether a delay is between those two.
-bool Honours(int64_t delay_ms, int64_t specified_ms);
 
 }  // namespace model
 

@@ -108,13 +108,16 @@ void CheckKeptClaim(const CheckContext& context, Fields& fields) {
              FailureRetryMs(context.after, context.timing()));
 }
 
+bool WaitsForARetry(const ResourceView& view) {
+  return *view.phase == api::phase::kFailed || *view.phase == api::phase::kVerifyingHistory;
+}
+
 // Returns the value for a nextReconciliationTime that this write sets.
 int64_t NextTimeMs(const CheckContext& context, const std::string& reason) {
   const ResourceView& view = context.after;
   const int64_t now_ms = context.WallMs();
   if (context.write.writes.Has(Write::kRunAcknowledged)) return now_ms;
-  if (*view.phase == api::phase::kFailed || *view.phase == api::phase::kVerifyingHistory)
-    return RetryAtMs(context);
+  if (WaitsForARetry(view)) return RetryAtMs(context);
   const int64_t interval_ms = IntervalMs(view, context.timing());
   if (!absl::StartsWith(reason, "Realm")) return now_ms + interval_ms;
   const int64_t left_ms = NextTimeOf(context.before) - now_ms;
@@ -132,7 +135,9 @@ void CheckWaiting(const CheckContext& context, Fields& fields) {
   if (next_ms != 0 && next_ms != NextTimeOf(context.before)) {
     const int64_t delay_ms = next_ms - context.WallMs();
     const int64_t expected_ms = NextTimeMs(context, reason) - context.WallMs();
-    fields.Expect("nextReconciliationTime", Honours(delay_ms, expected_ms));
+    // A retry may back off, but users rely on the interval between refreshes.
+    const bool is_in_time = WaitsForARetry(view) || delay_ms <= WithJitter(expected_ms);
+    fields.Expect("nextReconciliationTime", delay_ms >= expected_ms && is_in_time);
     fields.Pin("the milliseconds until nextReconciliationTime", delay_ms, expected_ms);
   }
   if (phase == *context.before.phase) return;

@@ -77,7 +77,7 @@ bool IsDetail(const std::string& path, const std::string& expected, const std::s
   }
   if (absl::EndsWith(path, ".message")) return expected.empty();
   return absl::EndsWith(path, ".reason") || path == "status.next_reconciliation_time_ms" ||
-         path == "claim.retry_not_before_ms";
+         path == "claim.retry_not_before_ms" || path == "job.spec.ttl_seconds_after_finished";
 }
 
 // Returns a field of `timing` in seconds. `name` is without the unit.
@@ -220,6 +220,14 @@ class Script {
     if (word == "repeat") {
       ASSIGN_OR_RETURN(const int64_t count, NumberIn(SplitOnce(rest).first));
       return std::string(std::max<int64_t>(count, 0), rest.back());
+    }
+    if (word == "left") {
+      const auto [path, offset] = SplitOnce(rest);
+      ASSIGN_OR_RETURN(const std::optional<std::string> deadline, state_.Get(path));
+      ASSIGN_OR_RETURN(const int64_t deadline_ms, NumberIn(deadline.value_or("0")));
+      ASSIGN_OR_RETURN(const int64_t added, NumberIn(offset.empty() ? "0" : offset));
+      if (deadline_ms <= state_.now_ms) return Wrong(path + " is not in the future");
+      return absl::StrCat((deadline_ms - state_.now_ms + 999) / 1000 + added);
     }
     const auto [path, offset] = SplitOnce(word == "was" ? rest : expression);
     const EditedState& state = word == "was" ? start_ : state_;

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/random.h"
 #include "lifecycle/api/patch.h"
@@ -69,6 +71,23 @@ class Finder {
     }
   }
 
+  // Remembers each mutation of an object in `world` that one of the `labels` of steps describes.
+  void FindNamed(const sim::World& world, const std::vector<std::string>& labels) {
+    for (const sim::Entry& entry : world.objects) {
+      const api::Key& key = entry.object->key;
+      if (labels.empty() || !kinds_.contains(key.kind)) continue;
+      for (FieldMutation& one : sim::FieldMutationsOf(key, *entry.object->message)) {
+        const std::string description = " " + sim::Describe(one);
+        const auto has_it = [&](const auto& label) {
+          return absl::StrContains(label, description);
+        };
+        if (absl::c_none_of(labels, has_it)) continue;
+        one.before = entry.object->message;
+        named_.push_back(std::move(one));
+      }
+    }
+  }
+
   Next NextOf(const sim::World& world) const {
     Next next;
     for (size_t process = 0; process < world.processes.size(); ++process) {
@@ -87,7 +106,12 @@ class Finder {
     return next;
   }
 
-  std::vector<FieldMutation> Take() { return std::move(found_); }
+  std::vector<FieldMutation> Take() {
+    for (FieldMutation& one : named_) {
+      if (known_.insert(NameOf(one)).second) found_.push_back(std::move(one));
+    }
+    return std::move(found_);
+  }
 
  private:
   // Records the previous values of changed fields as candidate mutations.
@@ -152,6 +176,7 @@ class Finder {
   std::set<std::string> known_;
   std::set<api::Kind> unread_;  // Kinds for which found_ has a mutation with no effect.
   std::vector<FieldMutation> found_;
+  std::vector<FieldMutation> named_;  // By FindNamed(), possibly several times.
 };
 
 // Returns the index of the next step of a fault-free run: the first due pass, otherwise the first
@@ -174,7 +199,8 @@ std::vector<FieldMutation> RelevantFieldMutations(const sim::World& initial,
                                                   const sim::ApiServer& server,
                                                   const PassRunner& runner,
                                                   const sim::Actors& actors,
-                                                  const sim::DigestOptions& digest, uint32_t seed) {
+                                                  const sim::DigestOptions& digest, uint32_t seed,
+                                                  const std::vector<std::string>& replayed_steps) {
   base::Random random(seed);
   Finder finder(kinds, server, runner, actors, digest);
   sim::World world = initial;
@@ -186,6 +212,7 @@ std::vector<FieldMutation> RelevantFieldMutations(const sim::World& initial,
       finder.Try(world, next);
     } else {
       finder.Sample(world, random);
+      finder.FindNamed(world, replayed_steps);
     }
     const std::optional<size_t> first = FirstOf(world, next);
     if (!first) break;

@@ -9,6 +9,7 @@
 #define MODEL_SCENARIOS_RELEVANT_MUTATIONS_H_
 
 #include <set>
+#include <string>
 #include <vector>
 
 #include "lifecycle/api/kind.h"
@@ -23,10 +24,14 @@ namespace model {
 // Returns the relevant mutations of objects of `kinds`, in order of discovery. The fault-free run
 // starts at `initial` and covers `operations` Applies. If `seed` is not 0, returns a random sample
 // of the mutations in that run instead, whether or not they are relevant.
+//
+// A new field changes what a seed draws. So the result also has the mutations that occur in
+// `replayed_steps`, the labels of a schedule.
 std::vector<sim::FieldMutation> RelevantFieldMutations(
     const sim::World& initial, const std::set<lifecycle::api::Kind>& kinds, int operations,
     const sim::ApiServer& server, const PassRunner& runner, const sim::Actors& actors,
-    const sim::DigestOptions& digest, uint32_t seed = 0);
+    const sim::DigestOptions& digest, uint32_t seed = 0,
+    const std::vector<std::string>& replayed_steps = {});
 
 }  // namespace model
 
