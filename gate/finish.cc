@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/command.h"
 #include "base/status_macros.h"
@@ -66,6 +67,20 @@ void AddCoverage(reports::GateReport& report) {
   if (!report.whole()) report.mutable_coverage()->clear_problems();
 }
 
+// Lists the checks of a full gate that the run has not made.
+void AddChecksLeftOut(reports::GateReport& report) {
+  report.clear_checks_left_out();
+  if (report.filtered() || report.quick()) report.add_checks_left_out("the regressions");
+  if (!report.whole()) report.add_checks_left_out("the durable-write table");
+  if (!report.whole()) report.add_checks_left_out("the generated pages");
+  if (!report.whole() || report.no_journal()) report.add_checks_left_out("coverage");
+  const bool has_other_design =
+      absl::c_any_of(report.scenarios(), [](const reports::ScenarioReport& scenario) {
+        return scenario.error().empty() && scenario.design() != reports::kCurrentDesign;
+      });
+  if (has_other_design) report.add_checks_left_out("the content of writes, and lost writes");
+}
+
 // Replays the text of a schedule. Errors: the schedule or its scenario is invalid.
 absl::StatusOr<engine::Timeline> DetailedTimeline(const std::string& schedule) {
   ASSIGN_OR_RETURN(const engine::ScheduleFile file, engine::ParseSchedule(schedule, "schedule"));
@@ -102,6 +117,7 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
     report.clear_vacuous();
   }
   AddCoverage(report);
+  AddChecksLeftOut(report);
   if (report.quick() && !report.filtered()) report.set_sentences_skipped(SentencesOfTable());
   const int code = Conclude(report);
   // `merge` needs the trace of every violation, and GatherCauses discards most of them.

@@ -69,7 +69,7 @@ bool HasOtherDesign(const GateOptions& options) {
   return options.explore.design != reports::kCurrentDesign;
 }
 
-// Returns the flags that affect the search, in a canonical form.
+// Returns the flags that affect the search, in a canonical form. Shards must agree on them.
 std::string SearchFlags(const GateOptions& options) {
   std::vector<std::string> flags;
   if (options.exact) flags.push_back("--exact");
@@ -121,10 +121,22 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   return check;
 }
 
-bool IsFiltered(const GateOptions& options) {
-  if (HasOtherDesign(options)) return true;
-  return !options.explore.scenarios.empty() || !options.exchange.empty() || options.swarm ||
-         !options.drop_assumption.empty();
+// Which runs the gate is asked to check. A limit is no scope: reaching one makes the search
+// incomplete. Nor is a flag that only turns a shortcut off.
+enum class Scope {
+  kFull,         // Every scenario with its own fault bound.
+  kOtherFaults,  // Every scenario, with a sample of its faults or another bound.
+  kSelection,    // Some scenarios, or another design or set of assumptions.
+  kSwarm,
+};
+
+Scope ScopeOf(const GateOptions& options) {
+  if (options.swarm) return Scope::kSwarm;
+  const bool alters_the_model =
+      HasOtherDesign(options) || !options.exchange.empty() || !options.drop_assumption.empty();
+  if (alters_the_model || !options.explore.scenarios.empty()) return Scope::kSelection;
+  const bool alters_the_faults = options.quick || options.exhaustive || options.faults_max;
+  return alters_the_faults ? Scope::kOtherFaults : Scope::kFull;
 }
 
 // Loads the named scenarios and applies --drop-assumption.
@@ -158,13 +170,12 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   request.deadline = absl::Now() + options.timeout;
   request.first = LastFailedScenarios(options.schedule_dir);
 
-  const std::string flags = SearchFlags(options);
+  const Scope scope = ScopeOf(options);
   report.set_exhaustive(options.exhaustive);
   report.set_quick(options.quick);
   report.set_no_journal(options.no_journal || options.swarm);
-  report.set_filtered(IsFiltered(options));
-  report.set_whole(names.empty() &&
-                   (flags.empty() || flags == "--no-memo" || flags == "--no-journal"));
+  report.set_filtered(scope == Scope::kSelection || scope == Scope::kSwarm);
+  report.set_whole(scope == Scope::kFull);
   request.observe_table = report.whole();
   if (options.fail_fast) {
     request.stops_after = [](const reports::ScenarioReport& one) {
@@ -173,7 +184,7 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   }
   if (!options.shard.empty()) {
     ASSIGN_OR_RETURN(shard, reports::NewShard(options.shard));
-    reports::AddInput("flags", absl::StrCat(flags, " ", absl::StrJoin(names, " ")), *shard);
+    reports::AddInput("flags", absl::StrCat(SearchFlags(options), " ", absl::StrJoin(names, " ")), *shard);
     SelectShard(request.scenarios, *shard);
     shard->set_whole(report.whole());
     report.set_whole(false);

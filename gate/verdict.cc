@@ -20,7 +20,9 @@ int Conclude(reports::GateReport& report) {
     undecided |= regression.verdict() == reports::kUndecided;
   }
   bool unreached = false;
+  bool has_invalid_script = false;
   for (const reports::ScenarioReport& scenario : report.scenarios()) {
+    has_invalid_script |= !scenario.script_errors().empty();
     unreached |= scenario.verdict() == reports::kUnreached;
     unreadable |= scenario.verdict() == reports::kUnreadable;
     undecided |= reports::IsIncomplete(scenario, report);
@@ -29,7 +31,7 @@ int Conclude(reports::GateReport& report) {
   unreached |= has_coverage_gap && !undecided;
   if (unreadable || unreached) {
     report.set_verdict(unreadable ? reports::kUnreadable : reports::kUnreached);
-    return base::kExitFailed;
+    return has_invalid_script && !unreadable ? base::kExitUsage : base::kExitFailed;
   }
   if (undecided) {
     report.set_verdict(reports::kUndecided);

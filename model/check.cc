@@ -147,8 +147,8 @@ const sim::Actors& Workbench::actors() const { return parts_->actors; }
 const sim::ApiServer& Workbench::server() const { return parts_->server; }
 const Comparer& Workbench::comparer() const { return parts_->comparer; }
 const Goals& Workbench::goals() const { return parts_->goals; }
-std::vector<std::string> Workbench::UnreachedWhatIfs() const {
-  return parts_->sampler ? parts_->sampler->what_ifs().Unreached() : std::vector<std::string>();
+const samples::WhatIfs* Workbench::what_ifs() const {
+  return parts_->sampler ? &parts_->sampler->what_ifs() : nullptr;
 }
 const Growth& Workbench::growth() const { return parts_->growth; }
 
@@ -207,10 +207,9 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   if (parts->scenario->world().late_creates()) parts->runner.OfferLateCreates();
   if (parts->scenario->world().persistent_rejections()) parts->runner.OfferRejections();
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
-  // The samples specify only the current design.
-  if (options.design.name == current.name && !options.search_only) {
+  if (!options.search_only) {
     parts->sampler.emplace(samples::Sampler::Options{
-        *parts->scenario, scenario.path, parts->webhook, parts->timing, parts->design,
+        *parts->scenario, scenario.path, scenario.script_lines, parts->webhook, parts->timing, parts->design,
         options.vary_jobs && parts->scenario->vary_inputs(),
         options.memo ? &parts->caches->careful : nullptr});
   }
@@ -560,6 +559,10 @@ class Collector {
     result_.deviations.insert(cut_runs.counts().deviations.begin(),
                               cut_runs.counts().deviations.end());
     result_.unreached = Unreached(exploration.goals);
+    if (const samples::WhatIfs* scripts = bench_.what_ifs()) {
+      result_.script_errors.assign(scripts->errors().begin(), scripts->errors().end());
+      result_.scripts_skipped = scripts->CountSkipped();
+    }
     AddTable();
     AddAdmittedWindows(explorer, exploration);
     for (size_t at = 0; at < result_.excused.size(); ++at)
@@ -678,6 +681,7 @@ class Collector {
   std::vector<std::string> Unreached(const std::vector<engine::GoalRecord>& reached) const {
     const std::vector<AdmittedWindow>& windows = bench_.runner().concessions().windows;
     std::vector<std::string> names;
+    if (bench_.what_ifs() != nullptr) names = bench_.what_ifs()->Unreached();
     const auto require = [&](uint32_t goal) {
       if (reached[goal].times == 0) names.push_back(bench_.goals().NameOf(goal));
     };
@@ -685,7 +689,6 @@ class Collector {
       if (absl::c_linear_search(InfoOf(window).scenarios, scenario_.name)) require(GoalOf(window));
     }
     if (!windows.empty()) return names;
-    names = bench_.UnreachedWhatIfs();
     for (const uint32_t goal : bench_.goals().asked()) require(goal);
     AddUnreachedRulesAndWrites(names);
     return names;

@@ -35,6 +35,9 @@ namespace model {
 using lifecycle::dispatch::DesignByName;
 
 class SetupObserver;
+namespace samples {
+class WhatIfs;
+}
 
 // Returns the current design with two steps exchanged; `names` is a pair such as "mark,create".
 // Errors: InvalidArgument when `names` is not two different step names.
@@ -137,6 +140,8 @@ struct CheckResult {
   std::vector<FoundWindow> admitted;  // They do not fail the scenario.
   ExcuseCounts excused = ExcuseCounts(Excuses().size());  // Nor do these.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
+  std::vector<std::string> script_errors;  // See WhatIfs::errors().
+  uint32_t scripts_skipped = 0;  // They name only other designs.
   std::map<WriteOfFamily, WriteRow> writes;  // Durable writes that were reached.
   std::map<WindowKey, WindowRow> windows;    // Crash windows that were reached.
   RuleCounts rules;                          // Rules that were reached.
@@ -146,7 +151,7 @@ struct CheckResult {
 
   // Returns whether the scenario passed.
   bool readable() const {
-    return violations.empty() && deviations.empty() && unreached.empty() &&
+    return violations.empty() && deviations.empty() && unreached.empty() && script_errors.empty() &&
            engine::IsComplete(ended);
   }
 };
@@ -168,7 +173,7 @@ class Workbench {
   const Comparer& comparer() const;
   const Goals& goals() const;
   const Growth& growth() const;
-  std::vector<std::string> UnreachedWhatIfs() const;
+  const samples::WhatIfs* what_ifs() const;  // Null with CheckOptions::search_only.
 
  private:
   struct Tools;

@@ -64,12 +64,6 @@ bool IsSafeAfterAFailedRead(const SentWrite& sent, const PassTrace& trace) {
   return DeletionAwaitsAnApply(*sent.world_before, trace.resource) && IsPartOfWaiting(sent, trace);
 }
 
-void SetSource(const api::Site& site, engine::Event& event) {
-  if (site.file[0] == '\0') return;
-  event.set_source(absl::StrCat(site.file, ":", site.line));
-  event.set_function(site.function);
-}
-
 std::string EndText(const api::PassResult& result) {
   if (!result.status.ok()) return absl::StrCat("returns an error: ", result.status.message());
   if (!result.requeue_after_ms) return "returns without requeue";
@@ -80,22 +74,28 @@ engine::Event EventOf(const SentWrite& sent, api::Site site) {
   engine::Event event;
   event.set_kind(engine::Event::REQUEST);
   event.set_text(RequestText(sent.request));
-  if (sent.stored) {
-    event.set_does(DescribeWrite(sent.writes, sent.before, sent.after));
-    for (const Write write : sent.writes) event.add_writes(std::string(InfoOf(write).name));
-    if (sent.before != nullptr && sent.after != nullptr) {
-      for (const std::string& change :
-           api::DescribeChange(*sent.before->message, *sent.after->message)) {
-        event.add_changes(change);
-      }
-    }
-  }
+  if (sent.stored) DescribeStoredWrite(sent.writes, sent.before, sent.after, event);
   if (!sent.response.status.ok()) event.set_response(std::string(sent.response.status.message()));
   SetSource(site, event);
   return event;
 }
 
 }  // namespace
+
+void SetSource(const api::Site& site, engine::Event& event) {
+  if (site.file[0] == '\0') return;
+  event.set_source(absl::StrCat(site.file, ":", site.line));
+  event.set_function(site.function);
+}
+
+void DescribeStoredWrite(const WriteSet& writes, sim::Handle before, sim::Handle after,
+                         engine::Event& event) {
+  event.set_does(DescribeWrite(writes, before, after));
+  for (const Write write : writes) event.add_writes(std::string(InfoOf(write).name));
+  if (before == nullptr || after == nullptr) return;
+  for (const std::string& change : api::DescribeChange(*before->message, *after->message))
+    event.add_changes(change);
+}
 
 void PassRecorder::AddRule(const api::JournalCall& call, api::Site site) {
   if (run_ != nullptr && run_->Fresh()) record_.rules.push_back(call.rule);

@@ -54,6 +54,11 @@ class PassRecorder {
   engine::Run* run_;
 };
 
+// These fill in the fields of a timeline's event that name its call, and what it stored.
+void SetSource(const lifecycle::api::Site& site, engine::Event& event);
+void DescribeStoredWrite(const WriteSet& writes, sim::Handle before, sim::Handle after,
+                         engine::Event& event);
+
 }  // namespace model
 
 #endif  // MODEL_PASSES_RECORDER_H_

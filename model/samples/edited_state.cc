@@ -18,7 +18,9 @@
 #include "lifecycle/rules/admission_snapshot.h"
 #include "lifecycle/rules/names_rule.h"
 #include "lifecycle/schema/plan_object.h"
+#include "model/passes/faults.h"
 #include "model/passes/objects.h"
+#include "model/passes/recorder.h"
 #include "model/samples/content.h"
 #include "sim/state/names.h"
 
@@ -38,6 +40,8 @@ constexpr std::pair<absl::string_view, absl::string_view> kAbbreviations[] = {
     {"template", "job.spec.template"},
     {"executor", "pod.status.container_statuses[0]"},
 };
+
+constexpr absl::string_view kTexts[] = {"log", "sender", "error", "requeue", "warnings", "writes"};
 
 // Splits a path into the name of its object and the rest.
 std::pair<std::string, std::string> SplitPath(absl::string_view path) {
@@ -92,16 +96,78 @@ std::string RequestName(const api::Call& call) {
   return std::holds_alternative<api::LogCall>(call.body) ? "get log" : "";
 }
 
+// Describes a call for a trace, unless it is a read that succeeded or only concerns the clock.
+std::optional<engine::Event> EventOfCall(const api::Call& call, const api::MessagePtr& before,
+                                         const api::Response& response) {
+  engine::Event event;
+  if (const auto* write = std::get_if<api::Request>(&call.body)) {
+    event.set_kind(engine::Event::REQUEST);
+    event.set_text(RequestText(*write));
+    if (response.status.ok()) {
+      sim::Interner interner(nullptr, sim::Memoization::kOff);
+      const sim::Handle was = before ? interner.Intern(write->key.kind, before) : nullptr;
+      const sim::Handle is = interner.Intern(write->key.kind, response.stored.object);
+      DescribeStoredWrite(WritesOf(*write, was, is, {}), was, is, event);
+    }
+  } else if (const auto* journal = std::get_if<api::JournalCall>(&call.body)) {
+    event.set_kind(engine::Event::RULE);
+    event.set_text(std::string(journal->rule));
+  } else if (const auto* emit = std::get_if<api::EventCall>(&call.body); emit && emit->warning) {
+    event.set_kind(engine::Event::WARNING);
+    event.set_text(absl::StrCat("Warning ", emit->reason, ": ", emit->message));
+  } else if (!response.status.ok() && !api::IsNotFound(response.status)) {
+    event.set_kind(engine::Event::READ);
+    event.set_text("fails to " + RequestName(call));
+  } else {
+    return std::nullopt;
+  }
+  if (!response.status.ok()) event.set_response(std::string(response.status.message()));
+  SetSource(call.site, event);
+  return event;
+}
+
 }  // namespace
+
+absl::Status ValidatePath(bool is_schema, absl::string_view path) {
+  if (std::ranges::count(kTexts, path) > 0) return absl::OkStatus();
+  const auto [name, field] = SplitPath(path);
+  if (name == "request") {  // It can be of any kind.
+    for (const api::Kind kind : api::kAllKinds) {
+      if (ReadField(*api::NewMessage(kind), field).ok()) return absl::OkStatus();
+    }
+    return absl::InvalidArgumentError(absl::StrCat("no kind has the field \"", field, "\""));
+  }
+  const std::shared_ptr<Message> empty = NewObject(name, is_schema);
+  if (empty == nullptr) return absl::InvalidArgumentError("there is no object named " + name);
+  return ReadField(*empty, field).status();
+}
+
+absl::Status ValidateEdit(bool is_schema, absl::string_view path, FieldEdit edit,
+                          const std::string& value) {
+  RETURN_IF_ERROR(ValidatePath(is_schema, path));
+  const auto [name, field] = SplitPath(path);
+  const std::shared_ptr<Message> empty = NewObject(name, is_schema);
+  const bool has_value = edit == FieldEdit::kSet || edit == FieldEdit::kAppend;
+  return empty != nullptr && has_value ? EditField(*empty, field, edit, value) : absl::OkStatus();
+}
+
+absl::Status ValidateRequest(bool is_schema, absl::string_view verb, absl::string_view object) {
+  if (verb != "get" && verb != "list" && verb != "create" && verb != "write")
+    return absl::InvalidArgumentError("expected a request with get, list, create or write");
+  const std::shared_ptr<Message> empty = NewObject(object, is_schema);
+  const std::optional<api::Kind> kind = empty ? api::KindOfMessage(*empty) : std::nullopt;
+  if ((kind && ScriptName(*kind) == object) || (verb == "get" && object == "log"))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("there is no kind named ", object));
+}
 
 EditedState::EditedState(const SentWrite& write)
     : world_(write.trace.start), request_(write.after->message) {
   const sim::Process& process = world_->processes[write.trace.id.process];
   now_ms = world_->now_ms;
   configuration = *process.configuration;
-  texts = {{"log", ""},      {"sender", configuration.user},
-           {"error", ""},    {"requeue", ""},
-           {"warnings", ""}, {"writes", ""}};
+  for (const absl::string_view text : kTexts) texts.emplace(text, "");
+  texts["sender"] = configuration.user;
   const ResourceView view = ViewOf(world_->Find(write.trace.resource)->object);
   for (const sim::Entry& entry : world_->objects) {
     const api::Key& key = entry.object->key;
@@ -272,6 +338,15 @@ api::Response EditedState::Store(const api::Request& request) {
 }
 
 api::Response EditedState::Execute(const api::Call& call) {
+  if (events == nullptr) return Respond(call);
+  const auto* write = std::get_if<api::Request>(&call.body);
+  const api::MessagePtr before = write != nullptr ? Read(write->key).object : nullptr;
+  api::Response response = Respond(call);
+  if (auto event = EventOfCall(call, before, response)) events->push_back(*std::move(event));
+  return response;
+}
+
+api::Response EditedState::Respond(const api::Call& call) {
   api::Response response;
   const auto* write = std::get_if<api::Request>(&call.body);
   if (const std::string name = RequestName(call); !name.empty()) {

@@ -128,17 +128,18 @@ void Sampler::VaryInputs(const PassRecord& record, const SentWrite& write, engin
 
 void Sampler::RunWhatIfs(const SentWrite& write, engine::Run& run) {
   if (!write.stored || write.after == nullptr) return;
-  const std::optional<Fields> found =
+  const std::optional<WhatIfs::Result> result =
       what_ifs_.Run(write, ClaimOf(ResourceAt(write)), run.Describing());
-  if (!found) return;
-  std::vector<std::string> failures = found->wrong();
+  if (!result) return;
+  std::vector<std::string> failures = result->found.wrong();
   if (const size_t count = failures.size(); count > 1)
     failures = {absl::StrCat(failures.front(), " (and ", count - 1, " other scripts)")};
-  const Findings findings = Findings(run).At(write.position);
+  for (const engine::Event& event : result->failed_run) run.Note([&] { return event; });
+  const Findings findings = Findings(run).At(write.position).Blaming(run.position().events);
   Report(
       findings.For("edited-states-follow-the-rules"), write.trace.resource,
       [&] { return "a what-if before " + WriteNames(write.writes) + " breaks"; }, failures);
-  ReportDeviations(findings.For("scripted-details-are-unchanged"), *found);
+  ReportDeviations(findings.For("scripted-details-are-unchanged"), result->found);
 }
 
 Sampler::RerunFindings Sampler::RerunsOf(const PassRecord& record) const {
@@ -163,18 +164,20 @@ void Sampler::OfPass(const PassRecord& record, engine::Run& run) {
   const ResourceView start = spec::ResourceAt(*trace.start, trace.resource);
   // An old CRD changes the stored values, and a stale clock changes the times among them.
   if (trace.stale_clock || start.key == nullptr || !sim::PrunedFields(*trace.start).empty()) return;
+  // Most checks rerun the pass from its start, or require that nothing disturbed it.
+  const bool is_undisturbed = !trace.resumed && !trace.faulted && run.Fresh() && record.result;
+  if (is_undisturbed && record.result->status.ok() && run.faults() == 0) {
+    for (const SentWrite& write : record.writes) RunWhatIfs(write, run);
+  }
+  if (!HasSpecifiedDesign()) return;
   for (const SentWrite& write : record.writes) CheckContent(write, run);
-  // The other checks rerun the pass from its start, or require that nothing disturbed it.
-  if (trace.resumed || trace.faulted || !run.Fresh() || !record.result) return;
+  if (!is_undisturbed) return;
   const Fields setbacks = SetbacksOf(record, run.faults() == 0);
   ReportDeviations(Findings(run).For("fault-free-pass-is-tidy"), setbacks);
   Report(
       Findings(run).For("fault-free-run-loses-no-work"), trace.resource,
       [] { return std::string("a pass without faults"); }, setbacks.wrong());
   if (!record.result->status.ok()) return;
-  if (run.faults() == 0) {
-    for (const SentWrite& write : record.writes) RunWhatIfs(write, run);
-  }
   if (options_.vary_inputs) {
     for (const SentWrite& write : record.writes) VaryInputs(record, write, run);
   }
@@ -190,7 +193,7 @@ void Sampler::OfPass(const PassRecord& record, engine::Run& run) {
 }
 
 void Sampler::OfStep(const sim::World& before, const sim::World& after, engine::Run& run) {
-  if (!options_.vary_inputs) return;
+  if (!options_.vary_inputs || !HasSpecifiedDesign()) return;
   for (const sim::Entry& entry : after.objects) {
     const api::Key& key = entry.object->key;
     // After a fault, a Pod may belong to a Job that no resource owns.

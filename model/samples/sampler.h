@@ -34,6 +34,7 @@ class Sampler {
   struct Options {
     const Scenario& scenario;
     std::string scenario_path;
+    ScriptLines script_lines;
     const lifecycle::api::Admission& webhook;
     const lifecycle::api::Timing& timing;
     const lifecycle::dispatch::Design& design;
@@ -42,7 +43,7 @@ class Sampler {
   };
   explicit Sampler(Options options)
       : options_(options),
-        what_ifs_({options.scenario, options.scenario_path, options.webhook, options.timing,
+        what_ifs_({options.scenario, options.scenario_path, options.script_lines, options.webhook, options.timing,
                    options.design}) {}
 
   void OfPass(const PassRecord& record, engine::Run& run);
@@ -58,6 +59,8 @@ class Sampler {
   };
 
   bool IsNew(const base::Hasher& kind, const engine::Run& run);
+  // The specification describes only the current design. Under another, only scripts run.
+  bool HasSpecifiedDesign() const { return options_.design.name == lifecycle::dispatch::Design().name; }
   void CheckContent(const SentWrite& write, engine::Run& run);
   void VaryInputs(const PassRecord& record, const SentWrite& write, engine::Run& run);
   void RunWhatIfs(const SentWrite& write, engine::Run& run);

@@ -2,11 +2,10 @@
 
 #include <algorithm>
 #include <set>
-#include <tuple>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -20,6 +19,7 @@
 #include "model/passes/pass.h"
 #include "model/passes/polls.h"
 #include "model/samples/edited_state.h"
+#include "model/samples/script.h"
 #include "model/scenarios/scenario.pb.h"
 #include "sim/users/administrator.h"
 
@@ -28,36 +28,7 @@ namespace {
 
 namespace api = lifecycle::api;
 
-using Words = std::pair<std::string, std::string>;
-
-// Splits at the first occurrence of `separator`.
-Words SplitOnce(absl::string_view text, const char* separator = " ") {
-  return absl::StrSplit(text, absl::MaxSplits(separator, 1));
-}
-
 absl::Status Wrong(absl::string_view why) { return absl::FailedPreconditionError(why); }
-
-absl::StatusOr<int64_t> NumberIn(const std::string& text) {
-  int64_t number = 0;
-  if (!absl::SimpleAtoi(text, &number)) return Wrong(absl::StrCat("\"", text, "\" is no number"));
-  return number;
-}
-
-// Returns one script for each alternative. All groups "<a|b>" advance together, and "<>" repeats
-// the first.
-absl::StatusOr<std::vector<std::string>> AlternativesOf(absl::string_view script) {
-  const std::vector<std::string> parts = absl::StrSplit(script, absl::ByAnyChar("<>"));
-  if (parts.size() == 1) return parts;
-  const std::vector<std::string> first = absl::StrSplit(parts[1], '|');
-  std::vector<std::string> scripts(first.size());
-  for (size_t at = 0; at < parts.size(); ++at) {
-    std::vector<std::string> group(first.size(), parts[at]);
-    if (at % 2 == 1) group = absl::StrSplit(parts[parts[at].empty() ? 1 : at], '|');
-    if (group.size() != first.size()) return Wrong("the groups of alternatives differ in size");
-    for (size_t one = 0; one < group.size(); ++one) scripts[one] += group[one];
-  }
-  return scripts;
-}
 
 // Whether a failed expectation pins only a detail. An empty `expected` or `found` means absent.
 bool IsDetail(const std::string& path, const std::string& expected, const std::string& found) {
@@ -80,33 +51,24 @@ bool IsDetail(const std::string& path, const std::string& expected, const std::s
          path == "claim.retry_not_before_ms" || path == "job.spec.ttl_seconds_after_finished";
 }
 
-// Returns a field of `timing` in seconds. `name` is without the unit.
-absl::StatusOr<int64_t> SecondsOf(const api::Timing& timing, const std::string& name) {
-  const std::map<std::string, int64_t> milliseconds = {
-      {"supervision_poll", timing.supervision_poll_ms},
-      {"contention_max", timing.contention_max_ms},
-      {"create_window", timing.create_window_ms},
-      {"pod_visible_window", timing.pod_visible_window_ms},
-      {"pod_visible_poll", timing.pod_visible_poll_ms},
-      {"frame_window", timing.frame_window_ms},
-      {"frame_poll", timing.frame_poll_ms},
-      {"log_loss_window", timing.log_loss_window_ms},
-      {"log_retry", timing.log_retry_ms},
-      {"cleanup_ttl", 1000 * timing.cleanup_ttl_seconds}};
-  if (!milliseconds.contains(name)) return Wrong("scripts know no timing named " + name);
-  return milliseconds.at(name) / 1000;
-}
+// Where a script is declared.
+struct ScriptPlace {
+  std::string rule;
+  std::string source;  // "scenarios/schema/a.textproto:12".
+};
 
 class Script {
  public:
-  Script(const WhatIfs::Options& options, const EditedState& start, const std::string& rule,
-         Fields& found)
-      : options_(options), start_(start), rule_(rule), found_(found), state_(start) {
+  // `events` receives the run, unless it is null.
+  Script(const WhatIfs::Options& options, const EditedState& start, const ScriptPlace& place,
+         Fields& found, std::vector<engine::Event>* events)
+      : options_(options), start_(start), place_(place), found_(found), state_(start) {
     state_.intercept = [this](const std::string& request) { return Intercept(request); };
+    state_.events = events;
   }
 
   // Runs statements until one fails. The error names it. A changed detail is noted, and is no
-  // failure.
+  // failure. Requires that ValidateScript() accepts the script.
   absl::Status Run(absl::string_view script) {
     for (const absl::string_view one : absl::StrSplit(script, "; ", absl::SkipWhitespace())) {
       const absl::Status status = RunStatement(std::string(one));
@@ -115,18 +77,27 @@ class Script {
     return absl::OkStatus();
   }
 
+  // Returns the first `on` statement whose request was never sent.
+  std::optional<std::string> UnusedHook() const {
+    for (const Hook& hook : hooks_) {
+      if (!hook.has_fired) return absl::StrCat("on ", hook.request, ": ", hook.statement);
+    }
+    return std::nullopt;
+  }
+
  private:
   // A statement that runs before a request. `request` may end in the number of the occurrence.
   struct Hook {
     std::string request;
     std::string statement;
+    bool has_fired = false;
   };
 
-  absl::Status RunStatement(const std::string& statement) {
+  absl::Status RunStatement(const std::string& text) {
     for (const Scenario::Shorthand& shorthand : options_.scenario.shorthand()) {
-      if (shorthand.name() == statement) return RunShorthand(shorthand.script());
+      if (shorthand.name() == text) return Run(shorthand.script());
     }
-    const auto [word, rest] = SplitOnce(statement);
+    const auto [word, rest] = SplitOnce(text);
     const auto [head, body] = SplitOnce(rest, ": ");
     if (word == "on") {
       hooks_.push_back({head, body});
@@ -138,43 +109,46 @@ class Script {
         RETURN_IF_ERROR(RunStatement(absl::StrReplaceAll(body, {{"$(i)", absl::StrCat(at)}})));
       return absl::OkStatus();
     }
-    ASSIGN_OR_RETURN(const std::string expanded, Expand(statement));
-    return std::apply([&](auto... words) { return RunExpanded(words...); }, SplitOnce(expanded));
+    NoteStatement(text);
+    ASSIGN_OR_RETURN(const std::string expanded,
+                     Expand(text, [&](const std::string& one) { return Evaluate(one); }));
+    ASSIGN_OR_RETURN(const Statement statement, ParseStatement(expanded));
+    return Execute(statement);
   }
 
-  absl::Status RunShorthand(const std::string& script) {
-    constexpr int kDepthMax = 8;
-    if (++depth_ > kDepthMax) return Wrong("the shorthands are recursive");
-    const absl::Status status = Run(script);
-    --depth_;
-    return status;
+  void NoteStatement(const std::string& text) {
+    if (state_.events == nullptr) return;
+    engine::Event& event = state_.events->emplace_back();
+    event.set_kind(engine::Event::SCRIPT);
+    event.set_text(text);
+    event.set_source(place_.source);
   }
 
-  absl::Status RunExpanded(const std::string& word, const std::string& rest) {
-    const auto [second, value] = SplitOnce(rest);
-    if (word == "pass" || word == "start") return Expect(RunManager(word), rest == "fails");
-    if (word == "admit" || word == "deny") return Expect(Review(rest), word == "deny");
-    if (word == "reseal") return state_.Reseal();
-    if (word == "wait") {
-      ASSIGN_OR_RETURN(const int64_t seconds, NumberIn(rest));
-      state_.now_ms += 1000 * seconds;
-      return absl::OkStatus();
+  absl::Status Execute(const Statement& statement) {
+    switch (statement.kind) {
+      case Statement::Kind::kPass:
+      case Statement::Kind::kStart:
+        return Expect(RunManager(statement.kind), statement.fails);
+      case Statement::Kind::kReview:
+        return Expect(Review(statement.value), statement.fails);
+      case Statement::Kind::kReseal:
+        return state_.Reseal();
+      case Statement::Kind::kWait:
+        state_.now_ms += 1000 * statement.number;
+        return absl::OkStatus();
+      case Statement::Kind::kFail: {
+        const auto [reason, message] = SplitOnce(statement.value);
+        response_ = api::ToStatus({static_cast<int>(statement.number), reason, message});
+        return absl::OkStatus();
+      }
+      case Statement::Kind::kDeploy:
+        return Deploy(statement.value);
+      case Statement::Kind::kEdit:
+        return state_.Edit(statement.path, statement.edit, statement.value);
+      case Statement::Kind::kCheck:
+        break;
     }
-    if (word == "fail") {
-      ASSIGN_OR_RETURN(const int64_t code, NumberIn(second));
-      const auto [reason, message] = SplitOnce(value);
-      response_ = api::ToStatus({static_cast<int>(code), reason, message});
-      return absl::OkStatus();
-    }
-    if (word == "deploy") return Deploy(rest);
-    if (word == "clear") return state_.Edit(rest, FieldEdit::kClear, "");
-    if (word == "change") return state_.Edit(rest, FieldEdit::kChange, "");
-    if (word == "extend") return state_.Edit(second, FieldEdit::kExtend, value);
-    if (word == "has" || word == "no") return Check(rest, word, "");
-    if (second == "=") return state_.Edit(word, FieldEdit::kSet, value);
-    if (second == "+=") return state_.Edit(word, FieldEdit::kAppend, value);
-    if (second == "==" || second == "!=" || second == "~") return Check(word, second, value);
-    return Wrong("unknown statement");
+    return Check(statement.path, statement.test, statement.value);
   }
 
   absl::Status Check(const std::string& path, const std::string& test, const std::string& value) {
@@ -190,22 +164,11 @@ class Script {
       return Wrong("it is " + (found ? shown : "absent"));
     const std::map<std::string, const char*> phrases = {
         {"==", ""}, {"!=", "not "}, {"~", "contains "}, {"has", "present"}, {"no", ""}};
-    found_.Add({.subject = absl::StrCat("`", path, "` under the rule ", rule_),
+    found_.Add({.subject = absl::StrCat("`", path, "` under the rule ", place_.rule),
                 .was = absl::StrCat(phrases.at(test), value.substr(0, kShownMax)),
                 .now = shown,
-                .edit = absl::StrCat(options_.scenario_path, ": the what-if of ", rule_)});
+                .edit = absl::StrCat(place_.source, ": the what-if of ", place_.rule)});
     return absl::OkStatus();
-  }
-
-  // Replaces each "$(...)" with its value, from the inside out.
-  absl::StatusOr<std::string> Expand(std::string text) const {
-    for (size_t at = text.rfind("$("); at != std::string::npos;
-         at = at == 0 ? std::string::npos : text.rfind("$(", at - 1)) {
-      const size_t size = text.find(')', at) - at;
-      ASSIGN_OR_RETURN(const std::string value, Evaluate(text.substr(at + 2, size - 2)));
-      text.replace(at, size + 1, value);
-    }
-    return text;
   }
 
   absl::StatusOr<std::string> Evaluate(const std::string& expression) const {
@@ -252,17 +215,20 @@ class Script {
   absl::Status Intercept(const std::string& request) {
     const std::string numbered = absl::StrCat(request, " ", ++requests_[request]);
     response_ = absl::OkStatus();
-    for (const Hook& hook : std::vector<Hook>(hooks_)) {
-      if (hook.request == request || hook.request == numbered)
-        hook_error_.Update(Run(hook.statement));
+    // A hook may add hooks, which apply to later requests.
+    for (size_t at = 0, count = hooks_.size(); at < count; ++at) {
+      if (hooks_[at].request != request && hooks_[at].request != numbered) continue;
+      hooks_[at].has_fired = true;
+      const std::string statement = hooks_[at].statement;
+      hook_error_.Update(Run(statement));
     }
     return response_;
   }
 
   // Runs a pass, or the check at startup.
-  absl::Status RunManager(const std::string& what) {
+  absl::Status RunManager(Statement::Kind what) {
     for (const char* text : {"requeue", "warnings", "writes"}) state_.texts[text].clear();
-    if (what == "start") {
+    if (what == Statement::Kind::kStart) {
       api::Client client(state_, state_.configuration.user);
       return lifecycle::dispatch::CheckStoredState(client,
                                                    state_.configuration.controller_state_version);
@@ -286,8 +252,8 @@ class Script {
     if (verb != "create") {
       request.verb = api::Verb::kUpdate;
       request.before = state_.Read(request.key).object;
-      if (verb != "update" || request.before == nullptr)
-        return hook_error_ = Wrong("expected a create, or an update of a stored object");
+      if (request.before == nullptr)
+        return hook_error_ = Wrong("the object that it updates is not stored");
     }
     const api::AdmissionResponse response = options_.webhook.Review(request, state_);
     if (response.mutated != nullptr)
@@ -307,57 +273,85 @@ class Script {
 
   const WhatIfs::Options& options_;
   const EditedState& start_;
-  const std::string& rule_;
+  const ScriptPlace& place_;
   Fields& found_;
   EditedState state_;
   std::vector<Hook> hooks_;
   std::map<std::string, int> requests_;
   absl::Status response_;    // The error that a hook has chosen for the current request.
   absl::Status hook_error_;  // A failure of the script during a pass or review.
-  int depth_ = 0;
 };
 
-// Returns a description of the first alternative that fails, or an empty string.
-std::string FailureOf(const WhatIfs::Options& options, const EditedState& start,
-                      const std::string& rule, const std::string& text, Fields& found) {
-  const absl::StatusOr<std::vector<std::string>> scripts = AlternativesOf(text);
-  if (!scripts.ok()) return absl::StrCat("`", text, "`: ", scripts.status().message());
-  for (const std::string& script : *scripts) {
-    const absl::Status status = Script(options, start, rule, found).Run(script);
-    if (!status.ok()) return absl::StrCat(status.message(), ", in `", script, "`");
-  }
-  return "";
+bool AppliesTo(const Scenario& scenario, const Scenario::WhatIf& what_if, const std::string& design) {
+  const auto& designs = what_if.designs().empty() ? scenario.what_if_designs() : what_if.designs();
+  return designs.empty() || absl::c_linear_search(designs, design);
 }
 
 }  // namespace
 
-std::optional<Fields> WhatIfs::Run(const SentWrite& write, absl::string_view claim, bool again) {
-  std::optional<Fields> failures;
+std::string WhatIfs::SourceOf(size_t what_if, size_t script) const {
+  const ScriptLines& lines = options_.script_lines;
+  if (what_if >= lines.size()) return options_.scenario_path;
+  return absl::StrCat(options_.scenario_path, ":", lines[what_if].at(script));
+}
+
+void WhatIfs::RunScript(const EditedState& start, int what_if_at, int script_at, bool describing,
+                        Result& result) {
+  const Scenario::WhatIf& what_if = options_.scenario.what_if(what_if_at);
+  const ScriptPlace place = {what_if.rule(), SourceOf(what_if_at, script_at)};
+  const std::vector<std::string> alternatives =
+      AlternativesOf(what_if.given(), what_if.script(script_at)).value();
+  for (const std::string& text : alternatives) {
+    std::vector<engine::Event> events;
+    Script script(options_, start, place, result.found, describing ? &events : nullptr);
+    if (const absl::Status status = script.Run(text); !status.ok()) {
+      if (result.found.wrong().empty()) result.failed_run = std::move(events);
+      return result.found.Expect(
+          absl::StrCat(place.rule, "; at ", status.message(), ", in ", place.source), false);
+    }
+    if (const std::optional<std::string> hook = script.UnusedHook()) {
+      errors_.insert(absl::StrCat(place.source, ": `", *hook,
+                                  "` never fires, because the manager sends no such request in `",
+                                  text, "`"));
+    }
+  }
+}
+
+std::optional<WhatIfs::Result> WhatIfs::Run(const SentWrite& write, absl::string_view claim,
+                                            bool describing) {
+  std::optional<Result> result;
   const auto& all = options_.scenario.what_if();
-  for (const Write one : AllWrites()) {
-    if (all.empty() || !write.writes.Has(one)) continue;
+  if (all.empty()) return result;
+  for (const Write one : write.writes) {
     const std::string before = absl::StrCat(InfoOf(one).name, claim.empty() ? "" : " ", claim);
     const base::Hash128 content = sim::ContentDigest(*write.trace.start);
     const auto [started, first] = started_in_.emplace(before, content);
-    if (!first && !(again && started->second == content)) continue;
+    if (!first && !(describing && started->second == content)) continue;
     const EditedState start(write);
-    for (const Scenario::WhatIf& what_if : all) {
-      if (what_if.before() != before) continue;
-      if (!failures) failures.emplace();
-      for (const std::string& script : what_if.script()) {
-        const std::string given = what_if.given().empty() ? "" : what_if.given() + "; ";
-        const std::string failure =
-            FailureOf(options_, start, what_if.rule(), given + script, *failures);
-        failures->Expect(absl::StrCat(what_if.rule(), "; at ", failure), failure.empty());
-      }
+    for (int at = 0; at < all.size(); ++at) {
+      if (all[at].before() != before || !AppliesTo(options_.scenario, all[at], options_.design.name))
+        continue;
+      if (!result) result.emplace();
+      for (int script = 0; script < all[at].script_size(); ++script)
+        RunScript(start, at, script, describing, *result);
     }
   }
-  return failures;
+  return result;
+}
+
+uint32_t WhatIfs::CountSkipped() const {
+  uint32_t skipped = 0;
+  for (const Scenario::WhatIf& what_if : options_.scenario.what_if()) {
+    if (!AppliesTo(options_.scenario, what_if, options_.design.name))
+      skipped += static_cast<uint32_t>(what_if.script_size());
+  }
+  return skipped;
 }
 
 std::vector<std::string> WhatIfs::Unreached() const {
   std::vector<std::string> unreached;
   for (const Scenario::WhatIf& what_if : options_.scenario.what_if()) {
+    if (!AppliesTo(options_.scenario, what_if, options_.design.name)) continue;
     const std::string goal = "what-if before " + what_if.before();
     if (!started_in_.contains(what_if.before()) &&
         std::find(unreached.begin(), unreached.end(), goal) == unreached.end())

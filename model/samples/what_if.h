@@ -11,6 +11,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,28 +29,47 @@ class Scenario;
 
 namespace model::samples {
 
+class EditedState;
+
+// The line of each script in its file, by the indexes of its `what_if` and of itself.
+using ScriptLines = std::vector<std::vector<int>>;
+
 class WhatIfs {
  public:
   // The references must outlive this object.
   struct Options {
     const Scenario& scenario;
     std::string scenario_path;
+    ScriptLines script_lines;  // May be empty.
     const lifecycle::api::Admission& webhook;
     const lifecycle::api::Timing& timing;
     const lifecycle::dispatch::Design& design;
   };
   explicit WhatIfs(Options options) : options_(options) {}
 
-  // Runs the scripts that start before the pass with this stored write, under a claim of this type.
-  // Each runs only in the first such state, and there again if `again`. Returns a description of
-  // each script that fails, or nullopt if none ran.
-  std::optional<Fields> Run(const SentWrite& write, absl::string_view claim, bool again);
+  struct Result {
+    Fields found;                           // Has a description of each script that fails.
+    std::vector<engine::Event> failed_run;  // Of the first of them, if `describing`.
+  };
+  // Runs the scripts of the design that start before the pass with this stored write, under a claim
+  // of this type. Each runs only in the first such state, and there again if `describing`. Returns
+  // nullopt if none ran.
+  std::optional<Result> Run(const SentWrite& write, absl::string_view claim, bool describing);
 
-  // Returns the starting points of the scripts that have not run.
+  // Returns the starting points of the scripts of the design that have not run.
   std::vector<std::string> Unreached() const;
+  // Counts the scripts that name only other designs.
+  uint32_t CountSkipped() const;
+  // Has "FILE:LINE: ..." for each script that passed although one of its `on` statements never ran.
+  const std::set<std::string>& errors() const { return errors_; }
 
  private:
+  std::string SourceOf(size_t what_if, size_t script) const;
+  void RunScript(const EditedState& start, int what_if_at, int script_at, bool describing,
+                 Result& result);
+
   const Options options_;
+  std::set<std::string> errors_;
   std::map<std::string, base::Hash128> started_in_;  // The state's content, by starting point.
 };
 

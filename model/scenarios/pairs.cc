@@ -143,6 +143,7 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   scenario.clear_settings();
   scenario.clear_vary_inputs();
   scenario.clear_what_if();
+  scenario.clear_what_if_designs();
   scenario.clear_shorthand();
   scenario.set_faults_max(kFaults);
   scenario.set_combine(Scenario::EVERYWHERE);

@@ -68,15 +68,24 @@ absl::StatusOr<LoadedScenario> LoadIndexed(const std::string& directory, const F
   return loaded;
 }
 
-}  // namespace
-
-absl::StatusOr<std::shared_ptr<const Scenario>> ParseScenario(absl::string_view text,
-                                                              absl::string_view file) {
+// Sets only the members `scenario` and `script_lines`.
+absl::StatusOr<LoadedScenario> ParseWithLines(absl::string_view text, absl::string_view file) {
   auto scenario = std::make_shared<Scenario>();
   google::protobuf::TextFormat::ParseInfoTree places;
   RETURN_IF_ERROR(engine::ParseTextProto(text, file, *scenario, places));
   RETURN_IF_ERROR(CheckScenario(*scenario, places, file));
-  return std::shared_ptr<const Scenario>(std::move(scenario));
+  LoadedScenario loaded;
+  loaded.script_lines = LinesOfScripts(*scenario, places);
+  loaded.scenario = std::move(scenario);
+  return loaded;
+}
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<const Scenario>> ParseScenario(absl::string_view text,
+                                                              absl::string_view file) {
+  ASSIGN_OR_RETURN(const LoadedScenario loaded, ParseWithLines(text, file));
+  return loaded.scenario;
 }
 
 absl::StatusOr<LoadedScenario> ScenarioFromLines(const std::string& name,
@@ -111,12 +120,11 @@ absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file) {
   std::ostringstream bytes;
   bytes << stream.rdbuf();
   if (!stream) return Unreadable(file, "expected a file that can be read");
-  LoadedScenario loaded;
+  ASSIGN_OR_RETURN(LoadedScenario loaded, ParseWithLines(bytes.str(), file));
   const std::filesystem::path path(file);
   loaded.name = path.stem().string();
   loaded.path = file;
   loaded.sha256 = base::Sha256Hex(bytes.str());
-  ASSIGN_OR_RETURN(loaded.scenario, ParseScenario(bytes.str(), file));
   return loaded;
 }
 

@@ -23,6 +23,8 @@ struct LoadedScenario {
   std::string sha256;  // SHA-256 of the file, in hex.
   std::shared_ptr<const Scenario> scenario;
   std::vector<std::string> lines = {};  // The text of a scenario that has no file.
+  // The line of each what-if script in the file, by the indexes of its `what_if` and of itself.
+  std::vector<std::vector<int>> script_lines = {};
 };
 
 // Returns a scenario that has no file, so that its schedules contain `lines`. Errors: as

@@ -15,6 +15,8 @@
 #include "engine/text_errors.h"
 #include "lifecycle/api/configuration.h"
 #include "lifecycle/api/plan_content.h"
+#include "lifecycle/dispatch/design.h"
+#include "model/samples/script.h"
 #include "model/scenarios/goals.h"
 #include "model/scenarios/rules.h"
 #include "model/scenarios/scenario.pb.h"
@@ -87,7 +89,7 @@ class Validator {
          {&Validator::CheckNames, &Validator::CheckClaimants, &Validator::CheckDatabase,
           &Validator::CheckNumbers, &Validator::CheckFiles, &Validator::CheckPeople,
           &Validator::CheckArtifacts, &Validator::CheckCorrections, &Validator::CheckGoals,
-          &Validator::CheckRulesAndWrites}) {
+          &Validator::CheckRulesAndWrites, &Validator::CheckWhatIfs}) {
       RETURN_IF_ERROR((this->*check)());
     }
     return absl::OkStatus();
@@ -405,6 +407,38 @@ class Validator {
     return absl::OkStatus();
   }
 
+  absl::Status CheckDesigns(const Part& part, const char* field,
+                            const google::protobuf::RepeatedPtrField<std::string>& names) const {
+    for (int i = 0; i < names.size(); ++i) {
+      if (lifecycle::dispatch::DesignByName(names[i]).ok()) continue;
+      return Expected(part.LineOf(field, i),
+                      absl::StrCat("a design, such as current, got \"", names[i], "\""));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckWhatIfs() const {
+    RETURN_IF_ERROR(CheckDesigns(whole_, "what_if_designs", scenario_.what_if_designs()));
+    for (int i = 0; i < scenario_.what_if_size(); ++i) {
+      const Scenario::WhatIf& what_if = scenario_.what_if(i);
+      const Part part = whole_.Inside("what_if", what_if, i);
+      RETURN_IF_ERROR(CheckDesigns(part, "designs", what_if.designs()));
+      if (FindIn(Writes(), samples::SplitOnce(what_if.before()).first) == nullptr) {
+        return Expected(part.LineOf("before"),
+                        absl::StrCat("a durable write and its claim, such as \"job-created Apply\", "
+                                     "got \"", what_if.before(), "\""));
+      }
+      for (int at = 0; at < what_if.script_size(); ++at) {
+        const absl::Status status =
+            samples::ValidateScript(scenario_, what_if.given(), what_if.script(at));
+        if (status.ok()) continue;
+        return Expected(part.LineOf("script", at),
+                        absl::StrCat("a valid script, but at ", status.message()));
+      }
+    }
+    return absl::OkStatus();
+  }
+
   // Returns whether `one` is non-null and applies to a family in this scenario.
   bool IsOurs(const Named* one) const {
     const GoalFamilies has = Families();
@@ -443,6 +477,16 @@ class Validator {
 };
 
 }  // namespace
+
+std::vector<std::vector<int>> LinesOfScripts(const Scenario& scenario, const ParseInfoTree& places) {
+  std::vector<std::vector<int>> lines(scenario.what_if_size());
+  for (int i = 0; i < scenario.what_if_size(); ++i) {
+    const Part part = Part(scenario, &places, 1).Inside("what_if", scenario.what_if(i), i);
+    for (int at = 0; at < scenario.what_if(i).script_size(); ++at)
+      lines[i].push_back(part.LineOf("script", at));
+  }
+  return lines;
+}
 
 absl::Status CheckScenario(const Scenario& scenario, const ParseInfoTree& places,
                            absl::string_view file) {

@@ -5,6 +5,8 @@
 
 #include <google/protobuf/text_format.h>
 
+#include <vector>
+
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 
@@ -17,6 +19,10 @@ class Scenario;
 absl::Status CheckScenario(const Scenario& scenario,
                            const google::protobuf::TextFormat::ParseInfoTree& places,
                            absl::string_view file);
+
+// Returns LoadedScenario::script_lines.
+std::vector<std::vector<int>> LinesOfScripts(
+    const Scenario& scenario, const google::protobuf::TextFormat::ParseInfoTree& places);
 
 }  // namespace model
 

@@ -52,6 +52,10 @@ void AddScenario(const ScenarioReport& scenario, const GateReport& report, Resul
       result.add_problems(absl::StrCat(scenario.scenario(), ": ", messages.back()));
     }
   }
+  for (const std::string& error : scenario.script_errors()) {
+    messages.push_back(error);
+    result.add_problems(error);
+  }
   check.set_message(failed ? absl::StrJoin(messages, "\n") : scenario.covers());
   if (IsIncomplete(scenario, report)) {
     check.set_status(Check::incomplete);

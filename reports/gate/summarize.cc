@@ -149,6 +149,7 @@ const char* VerdictOf(const model::CheckResult& result) {
   if (!result.violations.empty()) return kUnreadable;
   // An unreached goal may lie beyond the limit.
   if (!engine::IsComplete(result.ended)) return kUndecided;
+  if (!result.script_errors.empty()) return kUnreached;
   const bool is_sampled = result.ended == engine::Ended::kBudget;
   return result.unreached.empty() || is_sampled ? kReadable : kUnreached;
 }
@@ -280,6 +281,8 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   }
   for (const model::FoundWindow& found : result.admitted) AddAdmitted(found, report);
   AddExcused(result.excused, report);
+  report.mutable_script_errors()->Add(result.script_errors.begin(), result.script_errors.end());
+  report.set_scripts_skipped(result.scripts_skipped);
   *report.mutable_changes() = ChangesOf(result.deviations);
   for (const model::NewWrite& write : result.new_writes) *report.add_new_writes() = ToProto(write);
   if (result.ended == engine::Ended::kBudget) {
