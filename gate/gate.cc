@@ -109,6 +109,7 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
   if (options.quick) check.state_budget = kQuickStates;
   if (options.fail_fast) check.stop_at_level = model::Level::kInvariant;
   check.follow_replanning = true;
+  check.compare_ends = !options.explore.scenarios.empty();
   check.merge_checks_max = options.quick ? 0 : kMergeChecks;
   if (options.exhaustive) {
     check.faults_max = engine::kNoLimit;
@@ -184,7 +185,8 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   }
   if (!options.shard.empty()) {
     ASSIGN_OR_RETURN(shard, reports::NewShard(options.shard));
-    reports::AddInput("flags", absl::StrCat(SearchFlags(options), " ", absl::StrJoin(names, " ")), *shard);
+    reports::AddInput("flags", absl::StrCat(SearchFlags(options), " ", absl::StrJoin(names, " ")),
+                      *shard);
     SelectShard(request.scenarios, *shard);
     shard->set_whole(report.whole());
     report.set_whole(false);

@@ -17,6 +17,7 @@
 #include "lifecycle/api/timing.h"
 #include "model/cut_runs.h"
 #include "model/designs.h"
+#include "model/lost_writes.h"
 #include "model/passes/admission_memo.h"
 #include "model/passes/facts.h"
 #include "model/passes/polls.h"
@@ -209,23 +210,25 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
   parts->actors.FollowPolls(std::bind_front(NextPollTimeout, std::cref(parts->runner)));
   if (!options.search_only) {
     parts->sampler.emplace(samples::Sampler::Options{
-        *parts->scenario, scenario.path, scenario.script_lines, parts->webhook, parts->timing, parts->design,
-        options.vary_jobs && parts->scenario->vary_inputs(),
+        *parts->scenario, scenario.path, scenario.script_lines, parts->webhook, parts->timing,
+        parts->design, options.vary_jobs && parts->scenario->vary_inputs(),
         options.memo ? &parts->caches->careful : nullptr});
   }
   parts->system.emplace(
       parts->initial, parts->runner, parts->actors, parts->goals,
-      OperatorSystem::Options{.operations = OperationsOf(*parts->scenario),
-                              .readings = ReadingsOf(*parts->scenario),
-                              .all_minor = parts->scenario->combine() == Scenario::NOWHERE,
-                              .digest = parts->digest,
-                              .resync = options.resync,
-                              .follow_replanning = options.follow_replanning,
-                              .probe = options.probe,
-                              .comparer = options.search_only ? nullptr : &parts->comparer,
-                              .growth = options.watch_growth ? &parts->growth : nullptr,
-                              .sampler = parts->sampler ? &*parts->sampler : nullptr,
-                              .memos = {&parts->caches->setup_passes, &parts->caches->passes}});
+      OperatorSystem::Options{
+          .operations = OperationsOf(*parts->scenario),
+          .readings = ReadingsOf(*parts->scenario),
+          .all_minor = parts->scenario->combine() == Scenario::NOWHERE,
+          .digest = parts->digest,
+          .resync = options.resync,
+          .follow_replanning = options.follow_replanning,
+          .probe = options.probe,
+          .compare_ends = options.design.name == current.name && !options.search_only,
+          .comparer = options.search_only ? nullptr : &parts->comparer,
+          .growth = options.watch_growth ? &parts->growth : nullptr,
+          .sampler = parts->sampler ? &*parts->sampler : nullptr,
+          .memos = {&parts->caches->setup_passes, &parts->caches->passes}});
   return std::unique_ptr<Workbench>(new Workbench(std::move(parts)));
 }
 
@@ -378,6 +381,43 @@ void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t b
   AddViolated(property, description.violated);
 }
 
+// Returns the entry's pass with its faults, or nullopt if it is another step or has none.
+std::optional<Move> FaultedPassOf(OperatorSystem& system, const sim::World& state,
+                                  const engine::PathEntry& entry) {
+  if (entry.choices.empty() && entry.crash_point.ordinal == 0) return std::nullopt;
+  std::vector<OperatorSystem::Step> steps;
+  system.Steps(state, steps);
+  for (const OperatorSystem::Step& step : steps) {
+    if (!step.pass || system.Label(state, step) != entry.step) continue;
+    Move move = {.step = step, .crash_point = entry.crash_point.ordinal};
+    for (const engine::Choice& choice : entry.choices)
+      move.picks.push_back({choice.point, choice.picked});
+    return move;
+  }
+  return std::nullopt;
+}
+
+// Adds a violation to the first step whose fault loses a write.
+void DescribeLostWrite(OperatorSystem& system, const engine::Replayed<sim::World>& replayed,
+                       ReplayDescription& description) {
+  if (!system.MayCompareEnds() || !replayed.start) return;
+  LostWrites lost_writes(system);
+  for (size_t at = 0; at < replayed.steps.size(); ++at) {
+    const sim::World& before = at == 0 ? *replayed.start : *replayed.steps[at - 1].state;
+    const std::optional<Move> move = FaultedPassOf(system, before, replayed.steps[at].entry);
+    if (!move) continue;
+    const EndComparison comparison = lost_writes.Compare(before, *move);
+    if (comparison.kind != EndComparison::Kind::kLost) continue;
+    engine::TimelineStep& step = *description.timeline.mutable_steps(static_cast<int>(at));
+    engine::PropertyViolation& violation = *step.add_violations();
+    violation.set_property(kStopLosesNoWrite);
+    violation.set_text(comparison.text);
+    violation.set_event(step.events_size() - 1);
+    if (comparison.write) *violation.mutable_lost_write() = *comparison.write;
+    return AddViolated(PropertyNamed(kStopLosesNoWrite), description.violated);
+  }
+}
+
 // Shared by `gate` and `replay`, so that both describe a path identically.
 ReplayDescription DescribeReplay(OperatorSystem& system,
                                  const engine::Replayed<sim::World>& replayed,
@@ -410,10 +450,14 @@ ReplayDescription DescribeReplay(OperatorSystem& system,
     }
   }
   const std::optional<Property> claimed = ViolatedBy(violates);
+  // Another violation usually loses writes too.
+  if (description.violated.empty() && (!claimed || claimed == PropertyNamed(kStopLosesNoWrite)))
+    DescribeLostWrite(system, replayed, description);
   if (!claimed || Has(description.violated, *claimed) || replayed.last() == nullptr)
     return description;
   const sim::World& last = *replayed.last();
   const int64_t began_ms = replayed.start->now_ms;
+  if (claimed == PropertyNamed(kStopLosesNoWrite)) return description;
   if (system.IsCut(last)) {
     OperatorSystem beyond = system.Endless().ForWalks();
     DescribeLasso(beyond, StartOfQuietPhase(last), /*spin=*/false, began_ms, description);
@@ -525,6 +569,14 @@ struct InjectedStop {
   uint32_t faults = 0;
 };
 
+// A pass whose faults are followed to the end of their runs (lost_writes.h).
+struct ComparedPass {
+  sim::World state;
+  OperatorSystem::Step step;
+  sim::Family family;
+  WriteSet writes;
+};
+
 // Runs the search and builds the CheckResult.
 class Collector {
  public:
@@ -538,7 +590,10 @@ class Collector {
       explorer.FinishCutRunsWith(std::bind_front(&CutRuns::Finish, &cut_runs));
     bench_.system().SkipRepeatedProbes(!options_.all_probes);
     bench_.system().Observe(options_.observer);
+    if (bench_.system().MayCompareEnds())
+      bench_.system().VisitFaultFreePasses(std::bind_front(&Collector::SelectPass, this));
     engine::Exploration exploration = explorer.Explore();
+    bench_.system().VisitFaultFreePasses(nullptr);
     bench_.system().Observe(nullptr);
     bench_.system().SkipRepeatedProbes(false);
     const bool is_deterministic = DiscardResultsOfHiddenState(exploration);
@@ -568,6 +623,9 @@ class Collector {
     for (size_t at = 0; at < result_.excused.size(); ++at)
       result_.excused[at] =
           exploration.goals[GoalOf(Excuses()[at])].times + cut_runs.counts().excused[at];
+    // Another violation usually loses writes too, and its runs may not end.
+    if (result_.violations.empty() && result_.ended != engine::Ended::kInterrupted)
+      CompareEnds(explorer);
     if (options_.watch_growth && !engine::IsComplete(result_.ended)) {
       result_.grows = bench_.growth().Describe();
     }
@@ -602,6 +660,63 @@ class Collector {
       stops_.push_back({tag, node, faults});
     };
     return engine;
+  }
+
+  // Keeps the first pass of each kind: with these writes, from this phase and claim.
+  void SelectPass(const sim::World& state, const OperatorSystem::Step& step,
+                  const PassRecord& record) {
+    const WriteSet& writes = record.trace.writes;
+    const bool takes_every_kind = options_.compare_ends || scenario_.scenario->compare_ends();
+    const bool is_comparable =
+        state.truth.replanning == sim::Replanning::kNotFollowed && !record.trace.resumed;
+    if (writes.empty() || !is_comparable || !(takes_every_kind || HasUnrecognized(writes))) return;
+    const ResourceView start = spec::ResourceAt(state, record.trace.resource);
+    if (start.key == nullptr) return;
+    base::Hasher kind;
+    AddToKey(writes, kind);
+    for (const SentWrite& write : record.writes) kind.Int(write.site.line);
+    kind.Text(start.key->name).Text(*start.phase).Text(start.claim ? start.claim->type() : "");
+    if (takes_every_kind) kind.Int(start.meta->generation()).Int(state.truth.apply_claims);
+    if (kinds_of_compared_passes_.insert(kind.Finish()).second)
+      compared_passes_.push_back({state, step, start.family, writes});
+  }
+
+  // Stops at the first lost write.
+  void CompareEnds(engine::Explorer<OperatorSystem>& explorer) {
+    if (compared_passes_.empty()) return;
+    const auto property = static_cast<size_t>(PropertyNamed(kStopLosesNoWrite));
+    LostWrites lost_writes(bench_.system());
+    for (const ComparedPass& pass : compared_passes_) {
+      for (const Move& move : lost_writes.FaultsOf(pass.state, pass.step)) {
+        const EndComparison comparison = lost_writes.Compare(pass.state, move);
+        if (comparison.kind == EndComparison::Kind::kNotComparable) {
+          ++result_.ends_not_compared;
+          continue;
+        }
+        ++result_.properties[property].premises;
+        for (const Write write : pass.writes) ++result_.writes[{pass.family, write}].compared;
+        if (comparison.exemption != nullptr)
+          ++result_.excused[ExcuseOfGoal(GoalOf(*comparison.exemption)).value()];
+        if (comparison.kind != EndComparison::Kind::kLost) continue;
+        ++result_.properties[property].violations;
+        return AddLostWrite(explorer, pass.state, move, comparison.text);
+      }
+    }
+  }
+
+  void AddLostWrite(engine::Explorer<OperatorSystem>& explorer, const sim::World& state,
+                    const Move& move, const std::string& text) {
+    OperatorSystem& system = bench_.system();
+    const engine::Key128 key = system.Key(state);
+    uint32_t node = 0;
+    while (explorer.nodes().KeyOf(node) != key) ++node;
+    engine::Path path = explorer.PathTo(node);
+    path.entries.push_back(PathOf(system, explorer.StateOf(node), {move}).entries.front());
+    Violation& violation = result_.violations.emplace_back();
+    violation.property = PropertyNamed(kStopLosesNoWrite);
+    violation.text = text;
+    violation.faults = explorer.nodes().RankOf(node).faults + 1;
+    AddSchedule(scenario_, options_, system, path, violation);
   }
 
   bool StopsAt(Property property) const {
@@ -762,6 +877,8 @@ class Collector {
   Workbench& bench_;
   CheckResult result_;
   std::vector<InjectedStop> stops_;
+  std::vector<ComparedPass> compared_passes_;
+  std::set<base::Hash128> kinds_of_compared_passes_;
 };
 
 }  // namespace

@@ -63,7 +63,8 @@ struct CheckOptions {
   // Skip the comparison properties, which run the controllers in states that the search does not
   // reach.
   bool search_only = false;
-  bool probe = true;  // Run the first passes after a restart in every state.
+  bool compare_ends = false;  // As if every scenario had that field.
+  bool probe = true;          // Run the first passes after a restart in every state.
   // Target number of merged states to verify (engine/merge_check.h). A mismatch aborts.
   uint32_t merge_checks_max = 0;
   // Allow one crash in addition to the scenario's own fault bound.
@@ -114,7 +115,8 @@ struct WriteRow {
   uint64_t stored = 0;        // Times a pass stored it.
   uint64_t stops_before = 0;  // Crashes injected just before it.
   uint64_t stops_after = 0;
-  FaultCounts faults;  // See Coverage::faults.
+  uint64_t compared = 0;  // Faults of passes with it whose ends were compared (lost_writes.h).
+  FaultCounts faults;     // See Coverage::faults.
 };
 
 struct CheckResult {
@@ -129,8 +131,9 @@ struct CheckResult {
   bool extra_crash = false;  // One crash was allowed in addition to `faults_max`.
   Scenario::Combine combine = Scenario::EVERYWHERE;
   engine::Statistics statistics;
-  uint64_t merge_checks = 0;  // Merged states verified.
-  std::string grows;          // The result of Growth::Describe(); see watch_growth.
+  uint64_t merge_checks = 0;       // Merged states verified.
+  std::string grows;               // The result of Growth::Describe(); see watch_growth.
+  uint64_t ends_not_compared = 0;  // See EndComparison::Kind::kNotComparable.
   uint32_t longest_recovery_steps = 0;
   uint32_t longest_recovery_passes = 0;
   std::vector<PropertyResult> properties;  // By Property.
@@ -140,8 +143,8 @@ struct CheckResult {
   std::vector<FoundWindow> admitted;  // They do not fail the scenario.
   ExcuseCounts excused = ExcuseCounts(Excuses().size());  // Nor do these.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
-  std::vector<std::string> script_errors;  // See WhatIfs::errors().
-  uint32_t scripts_skipped = 0;  // They name only other designs.
+  std::vector<std::string> script_errors;    // See WhatIfs::errors().
+  uint32_t scripts_skipped = 0;              // They name only other designs.
   std::map<WriteOfFamily, WriteRow> writes;  // Durable writes that were reached.
   std::map<WindowKey, WindowRow> windows;    // Crash windows that were reached.
   RuleCounts rules;                          // Rules that were reached.

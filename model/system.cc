@@ -102,6 +102,7 @@ OperatorSystem OperatorSystem::ForWalks() const {
   copy.options_.probe = false;
   copy.options_.comparer = nullptr;
   copy.options_.sampler = nullptr;
+  copy.visit_pass_ = nullptr;
   return copy;
 }
 
@@ -316,6 +317,13 @@ std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step
   return step.pass ? RunPass(from, step, run) : TakeWorldStep(from, step, run);
 }
 
+sim::World OperatorSystem::TakeUnchecked(const State& state, const sim::WorldStep& step) const {
+  sim::World next = state;
+  actors_.Take(next, step);
+  sim::EndStep(next, options_.digest);
+  return next;
+}
+
 sim::World OperatorSystem::TakeWorldStep(const State& state, const Step& step,
                                          engine::StepRun<State>& run) {
   sim::World next = state;
@@ -381,6 +389,7 @@ sim::World OperatorSystem::RunPass(const State& state, const Step& step,
     first_passes_.push_back({id, checked.verdicts, StoredAWrite(record)});
   }
   if (observer_ != nullptr) observer_->OnPass(record, step.traits);
+  if (visit_pass_ && record.result && !record.trace.faulted) visit_pass_(state, step, record);
   TrackReplanning(record);
   return runner_.NextState(std::move(record));
 }

@@ -8,6 +8,7 @@
 #define MODEL_SYSTEM_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -93,8 +94,10 @@ class OperatorSystem {
     bool resync = true;              // Also run passes that are not due.
     bool follow_replanning = false;  // See model/replanning.h.
     bool probe = true;               // Probe every state.
-    Comparer* comparer = nullptr;    // Checks comparison properties. Optional; not owned.
-    Growth* growth = nullptr;        // Optional; not owned.
+    // Lost writes may be checked (lost_writes.h). The windows of other designs lose some by design.
+    bool compare_ends = false;
+    Comparer* comparer = nullptr;  // Checks comparison properties. Optional; not owned.
+    Growth* growth = nullptr;      // Optional; not owned.
     // Checks single steps against the specification. Optional; not owned.
     samples::Sampler* sampler = nullptr;
     std::vector<PassMemo*> memos = {};  // Asked for nondeterminism. Not owned.
@@ -134,8 +137,12 @@ class OperatorSystem {
   std::string Who(const State& state, const Step& step) const;
   std::string About(const State& state, const Step& step) const;
   std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run);
+  // Returns the state after a step of the environment, without checking a property.
+  State TakeUnchecked(const State& state, const sim::WorldStep& step) const;
   engine::StateStatus Check(const State& state, engine::Visit& visit);
   EndState EndStateOf(const State& state) const { return {state, actors_, runner_}; }
+  bool MayCompareEnds() const { return options_.compare_ends; }
+  const PassRunner& runner() const { return runner_; }
   bool IsEndless() const { return options_.readings == Readings::kEndless; }
   size_t PropertyCount() const { return Properties().size(); }
   size_t GoalCount() const { return goals_.size(); }
@@ -156,6 +163,11 @@ class OperatorSystem {
 
   // Reports later states and steps to `observer`, unless it is null. It is not owned.
   void Observe(SearchObserver* observer) { observer_ = observer; }
+
+  // Calls `visit` for each later pass that ends without a fault, unless `visit` is empty. The
+  // copies for walks do not call it.
+  using PassVisitor = std::function<void(const State&, const Step&, const PassRecord&)>;
+  void VisitFaultFreePasses(PassVisitor visit) { visit_pass_ = std::move(visit); }
 
  private:
   // The result of a restarted process's first pass over one resource.
@@ -181,6 +193,7 @@ class OperatorSystem {
   Options options_;
   Observations observations_;
   SearchObserver* observer_ = nullptr;
+  PassVisitor visit_pass_;
   bool skip_repeated_probes_ = false;
   std::vector<FirstPass> first_passes_;  // Known from the steps of the current state.
 };

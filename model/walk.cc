@@ -44,22 +44,7 @@ class WalkRecorder final : public engine::Recorder {
   WalkCounts& counts_;
 };
 
-class CrashPointCounter final : public engine::CrashSink<sim::World> {
- public:
-  bool Take(const engine::CrashOffer<sim::World>&) override {
-    ++count;
-    return false;
-  }
-
-  uint32_t count = 0;
-};
-
-// The fault-free steps of a state.
-struct QuietSteps {
-  std::vector<OperatorSystem::Step> automatic;
-  std::vector<OperatorSystem::Step> help;
-  std::optional<OperatorSystem::Step> clock;
-};
+}  // namespace
 
 QuietSteps QuietStepsOf(std::vector<OperatorSystem::Step> steps) {
   QuietSteps quiet;
@@ -77,8 +62,6 @@ QuietSteps QuietStepsOf(std::vector<OperatorSystem::Step> steps) {
   }
   return quiet;
 }
-
-}  // namespace
 
 Walk::Walk(OperatorSystem& system, sim::World start, WalkCounts& counts, uint32_t faults)
     : system_(system), counts_(counts), state_(std::move(start)), faults_(faults) {

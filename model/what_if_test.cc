@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "model/check.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
@@ -14,27 +15,25 @@
 namespace model {
 namespace {
 
+// Returns a scenario whose script is on line 4. `more` follows the script in its `what_if`.
+absl::StatusOr<LoadedScenario> ScenarioWith(const std::string& script,
+                                            const std::string& before = "apply-succeeded Apply",
+                                            const std::string& more = "") {
+  return ScenarioFromLines("script", {R"(family: SCHEMA policy: "Always" statements: 1)",
+                                      R"(shorthand { name: "lost" script: "clear log; wait 30" })",
+                                      R"(shorthand { name: "loop" script: "loop" })",
+                                      absl::StrCat("what_if { rule: 'a-rule' before: '", before,
+                                                   "' script: \"", script, "\" ", more, " }")});
+}
+
 CheckResult CheckScript(const std::string& script,
                         const std::string& before = "apply-succeeded Apply") {
-  const auto scenario =
-      std::make_shared<Scenario>(*ParseScenario(R"(family: SCHEMA policy: "Always" statements: 1
-                        shorthand { name: "lost" script: "clear log; wait 30" }
-                        shorthand { name: "loop" script: "loop" })",
-                                                "script")
-                                      .value());
-  Scenario::WhatIf& what_if = *scenario->add_what_if();
-  what_if.set_rule("a-rule");
-  what_if.set_before(before);
-  what_if.add_script(script);
-  LoadedScenario loaded;
-  loaded.name = "script";
-  loaded.scenario = scenario;
   static const std::shared_ptr<Caches> caches = MakeCaches();
   CheckOptions options;
   options.faults_max = 0;
   options.vary_jobs = false;
   options.caches = caches;
-  return Check(loaded, options).value();
+  return Check(ScenarioWith(script, before).value(), options).value();
 }
 
 TEST(WhatIfTest, AScriptThatDescribesTheControllerHolds) {
@@ -55,7 +54,7 @@ TEST(WhatIfTest, AScriptThatDescribesTheControllerHolds) {
   }
 }
 
-TEST(WhatIfTest, AWrongOrInvalidStatementIsAViolationThatNamesIt) {
+TEST(WhatIfTest, AWrongStatementIsAViolationThatNamesIt) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"pass; has claim", "breaks a-rule; at `has claim`: it is absent"},
       {"no claim", "`no claim`: it is {"},
@@ -63,26 +62,17 @@ TEST(WhatIfTest, AWrongOrInvalidStatementIsAViolationThatNamesIt) {
       {"claim.type != Apply", "it is Apply"},
       {"proof.outcome != x", "it is absent"},
       {"claim.type ~ x", "it is Apply"},
-      {"<wait 0|lost>; pass; proof.outcome == ApplySucceeded", "in `lost; pass;"},
+      {"<wait 0|lost>; pass; proof.outcome == ApplySucceeded", "it is OutcomeUnknown"},
       {"pass; no writes", "it is write lease"},
       {"pass; writes == write lease", "it is write lease"},
       {"pass; has warnings; has claim", "`has claim`"},
-      {"wait $(timing typo)", "no timing named typo"},
       {"pass fails", "it succeeds"},
       {"on get job: fail 500 InternalError down; pass", "`pass`: down"},
       {"on get job: clear proof; pass fails", "no value to clear"},
       {"request = job; admit update", "cleanup TTL"},
       {"request = pod; deny create", "it succeeds"},
-      {"deny delete", "expected a create"},
-      {"no claim.typo", "no field \"typo\""},
-      {"no approval.typo", "no field \"typo\""},
-      {"no typo", "no object named typo"},
       {"approval.spec.plan_fingerprint = x", "no object named approval"},
-      {"claim.attempt = x", "invalid value"},
       {"claim.id = $(proof.outcome)", "proof.outcome is absent"},
-      {"<wait 0|wait 1>; <pass>", "differ in size"},
-      {"loop", "recursive"},
-      {"typo", "unknown statement"},
   };
   for (const auto& [script, message] : cases) {
     const CheckResult result = CheckScript(script);
@@ -92,9 +82,74 @@ TEST(WhatIfTest, AWrongOrInvalidStatementIsAViolationThatNamesIt) {
   }
 }
 
+TEST(WhatIfTest, AnInvalidScriptIsBadInputAtItsLine) {
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"wait $(timing typo)", "no timing named typo"},
+      {"deny delete", "expected `create` or `update`"},
+      {"no claim.typo", "no field \"typo\""},
+      {"no approval.typo", "no field \"typo\""},
+      {"no typo", "no object named typo"},
+      {"claim.attempt = x", "invalid value"},
+      {"<wait 0|wait 1>; <pass>", "differ in size"},
+      {"loop", "recursive"},
+      {"typo", "unknown statement"},
+      {"on create jbo: fail 500; pass", "no kind named jbo"},
+      {"on delete job: fail 500; pass", "get, list, create or write"},
+      {"on get job: clear claim.typo; pass", "no field \"typo\""},
+      {"pass; no status.unresolvedRun", "no field \"unresolvedRun\""},
+      {"claim.id = $(was claim.typo)", "no field \"typo\""},
+      {"request.typo = x", "no kind has the field"},
+      {"pass fials", "`fails`"},
+      {"fail 500; pass", "`on REQUEST: `"},
+      {"deploy typo", "no release named typo"},
+  };
+  for (const auto& [script, message] : cases) {
+    const std::string error(ScenarioWith(script).status().message());
+    EXPECT_TRUE(absl::StartsWith(error, "script:4: ") && absl::StrContains(error, message))
+        << script << "\ngot: " << error << "\nwant line 4 and: " << message;
+  }
+}
+
+TEST(WhatIfTest, AFaultThatNeverFiresIsAnError) {
+  const CheckResult result = CheckScript("on create job: fail 500; pass");
+  ASSERT_EQ(result.script_errors.size(), 1u);
+  EXPECT_TRUE(absl::StrContains(result.script_errors[0], "`on create job: fail 500` never fires"))
+      << result.script_errors[0];
+}
+
+TEST(WhatIfTest, AScriptRunsUnderEveryDesignUnlessItNamesSome) {
+  CheckOptions options;
+  options.design = DesignByName("newer").value();
+  options.faults_max = 0;
+  options.vary_jobs = false;
+  const auto check = [&](const std::string& designs) {
+    return Check(ScenarioWith("no claim", "apply-succeeded Apply", designs).value(), options)
+        .value();
+  };
+  EXPECT_EQ(check("").violations.size(), 1u);
+  EXPECT_EQ(check("designs: 'newer'").violations.size(), 1u);
+  const CheckResult skipped = check("designs: 'current'");
+  EXPECT_EQ(skipped.violations.size(), 0u);
+  EXPECT_EQ(skipped.scripts_skipped, 1u);
+}
+
+TEST(WhatIfTest, TheTraceOfAFailedScriptShowsItsRun) {
+  const CheckResult result = CheckScript("<wait 0|lost>; pass; proof.outcome == ApplySucceeded");
+  ASSERT_EQ(result.violations.size(), 1u);
+  std::vector<std::string> shown;
+  for (const engine::Event& event : result.violations[0].timeline.steps().rbegin()->events()) {
+    if (event.kind() == engine::Event::SCRIPT) shown.push_back(event.text());
+    shown.insert(shown.end(), event.writes().begin(), event.writes().end());
+  }
+  EXPECT_EQ(shown, (std::vector<std::string>{"clear log", "wait 30", "pass", "lease-held",
+                                             "job-cleanup-set", "apply-unknown",
+                                             "proof.outcome == ApplySucceeded"}));
+}
+
 TEST(WhatIfTest, AWrongDetailOnlyChangesAConvention) {
   for (const char* script : {"pass; warnings ~ Lost", "status.conditions[Ready].reason == Other",
-                             "pass; writes == write resource, write job, write lease"}) {
+                             "pass; writes == write resource, write job, write lease",
+                             "pass; job.spec.ttl_seconds_after_finished == 7"}) {
     const CheckResult result = CheckScript(script);
     EXPECT_EQ(result.violations.size(), 0u) << script;
     EXPECT_EQ(result.deviations.size(), 1u) << script;

@@ -349,6 +349,18 @@ std::vector<PropertyInfo> WriteInvariants() {
                      "nothing else on which recovery depends.",
        .check = "At each stored write, unless an outdated CRD prunes it.",
        .at_write = {WriteIsWhole}},
+      {.name = kStopLosesNoWrite,
+       .level = Level::kInvariant,
+       .kind = PropertyKind::kComparison,
+       .risk = Risk::kUnforeseen,
+       .definition = "If a run with a stop or a failed request ends with the same outcome as the "
+                     "runs without that fault, it leaves the same stored facts.",
+       .check =
+           "Each fault of a pass is followed to the end of the run and through one refresh, so "
+           "a write that the refresh repeats is only delayed. Every scenario checks the passes "
+           "with a declared or undeclared write. One with `compare_ends`, or that the command "
+           "names, checks all kinds of passes. A replay checks its own faults. The verdict "
+           "counts the runs that cannot be compared."},
   };
 }
 

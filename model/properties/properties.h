@@ -96,6 +96,7 @@ Property PropertyNamed(absl::string_view name);
 // The properties that the search itself must know.
 inline constexpr char kRecoveryEnds[] = "recovery-ends";
 inline constexpr char kEveryWriteIsListed[] = "every-write-is-listed";
+inline constexpr char kStopLosesNoWrite[] = "stop-loses-no-write";
 inline constexpr char kNoSpin[] = "no-spin";
 inline constexpr char kMemoryIsLostInACrash[] = "memory-is-lost-in-a-crash";
 

@@ -142,6 +142,7 @@ absl::StatusOr<LoadedScenario> CombineScenarios(const LoadedScenario& first,
   // User actions assume the typical settings, and varied inputs must start out valid.
   scenario.clear_settings();
   scenario.clear_vary_inputs();
+  scenario.clear_compare_ends();
   scenario.clear_what_if();
   scenario.clear_what_if_designs();
   scenario.clear_shorthand();

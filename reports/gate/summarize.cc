@@ -282,6 +282,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   for (const model::FoundWindow& found : result.admitted) AddAdmitted(found, report);
   AddExcused(result.excused, report);
   report.mutable_script_errors()->Add(result.script_errors.begin(), result.script_errors.end());
+  report.set_ends_not_compared(result.ends_not_compared);
   report.set_scripts_skipped(result.scripts_skipped);
   *report.mutable_changes() = ChangesOf(result.deviations);
   for (const model::NewWrite& write : result.new_writes) *report.add_new_writes() = ToProto(write);
@@ -297,6 +298,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
     write->set_stored(row.stored);
     write->set_stops_before(row.stops_before);
     write->set_stops_after(row.stops_after);
+    write->set_compared(row.compared);
     for (const auto& [fault, passes] : row.faults) {
       FaultReport* counted = write->add_faults();
       counted->set_name(std::string(model::WriteFaultName(fault)));

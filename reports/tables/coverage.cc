@@ -20,6 +20,7 @@ struct Reached {
   uint64_t times = 0;
   uint64_t stops_before = 0;
   uint64_t stops_after = 0;
+  uint64_t compared = 0;
 };
 // By name and family.
 using ReachedNames = std::map<std::pair<std::string, std::string>, Reached>;
@@ -32,6 +33,7 @@ ReachedNames WritesReached(const GateReport& report) {
       total.times += write.stored();
       total.stops_before += write.stops_before();
       total.stops_after += write.stops_after();
+      total.compared += write.compared();
     }
   }
   return reached;
@@ -76,7 +78,7 @@ void AddProblem(const CoverageItem& item, absl::string_view what, CoverageReport
   coverage.add_problems(absl::StrCat(item.name(), " of a ", item.family(), " ", what));
 }
 
-void AddWrite(const CoverageItem& item, CoverageReport& coverage) {
+void AddWrite(const CoverageItem& item, const ReachedNames& reached, CoverageReport& coverage) {
   if (item.exempt().empty()) {
     if (item.reached() == 0) {
       AddProblem(item, "was never stored", coverage);
@@ -84,6 +86,9 @@ void AddWrite(const CoverageItem& item, CoverageReport& coverage) {
       AddProblem(item, "was never stopped before", coverage);
     } else if (item.stops_after() == 0) {
       AddProblem(item, "was never stopped after", coverage);
+    } else if (reached.at({item.name(), item.family()}).compared == 0) {
+      AddProblem(item, "was never checked for a lost write; see `compare_ends` in scenario.proto",
+                 coverage);
     }
   }
   if (item.reached() > 0) coverage.set_writes_reached(coverage.writes_reached() + 1);
@@ -141,7 +146,7 @@ CoverageReport CoverageOf(const GateReport& report) {
   for (const char* family : kFamilies) {
     for (const model::Named& write : model::Writes()) {
       if (!write.IsFor(family)) continue;
-      AddWrite(ItemOf(write, family, writes), coverage);
+      AddWrite(ItemOf(write, family, writes), writes, coverage);
     }
   }
   for (const char* family : kFamilies) {

@@ -1,0 +1,319 @@
+#include "model/lost_writes.h"
+
+#include <set>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/random.h"
+#include "engine/retake.h"
+#include "lifecycle/api/names.h"
+#include "model/cut_runs.h"
+#include "model/passes/check_context.h"
+#include "model/passes/recorder.h"
+
+namespace model {
+namespace {
+
+namespace api = lifecycle::api;
+
+// A longer run is not compared. recovery-ends judges whether it ends.
+constexpr int kComparedStepsMax = 3000;
+// Order 0 always takes the first step, so that runs soon meet in equal states. A difference counts
+// only if the runs without the fault have it in these further, random orders too.
+constexpr uint64_t kRandomOrders = 8;
+
+bool HasUnknownOutcome(const sim::World& state) {
+  return absl::c_any_of(state.objects, [](const sim::Entry& entry) {
+    const ResourceView view = ViewOf(entry.object);
+    return view.unresolved != nullptr ||
+           (view.proof != nullptr && view.proof->outcome() != api::proof_outcome::kApplySucceeded);
+  });
+}
+
+// Hashes the databases, what users have done, and the state of each resource in outline.
+base::Hash128 OutcomeOfRun(const sim::World& end) {
+  base::Hasher outcome;
+  for (const auto& database : end.truth.databases) {
+    outcome.Int(database->in_force).Int(database->statements).Bool(database->changed_by_hand);
+    for (const auto& file : database->files)
+      outcome.Int(file.committed).Bool(file.recorded).Bool(file.dirty);
+  }
+  for (const auto& [act, left] : end.person) outcome.Int(left);
+  for (const sim::Entry& entry : end.objects) {
+    const ResourceView view = ViewOf(entry.object);
+    if (view.key == nullptr) continue;
+    outcome.Text(MaskedName(*view.key)).Int(view.meta->generation()).Text(*view.phase);
+    outcome.Bool(view.claim != nullptr)
+        .Bool(view.proof != nullptr)
+        .Bool(view.unresolved != nullptr);
+    // Of two resources with one database, either may be the one that applies.
+    if (view.schema != nullptr) outcome.Bool(view.schema->status().has_applied());
+    if (view.migration != nullptr) outcome.Text(view.migration->status().last_run().outcome());
+  }
+  return outcome.Finish();
+}
+
+// A fact that all runs without the fault have and the run with it lacks, or the reverse.
+struct FactDifference {
+  StoredFact fact;
+  bool is_missing = false;
+};
+
+// Returns the differences, the plainest first: a missing object comes before its fields.
+std::vector<FactDifference> DifferencesOf(
+    const std::set<StoredFact>& facts, const std::vector<const std::set<StoredFact>*>& references) {
+  std::vector<FactDifference> differences;
+  for (const StoredFact& fact : *references.front()) {
+    const auto has_it = [&](const auto* reference) { return reference->contains(fact); };
+    if (!facts.contains(fact) && absl::c_all_of(references, has_it))
+      differences.push_back({fact, /*is_missing=*/true});
+  }
+  for (const StoredFact& fact : facts) {
+    const auto has_it = [&](const auto* reference) { return reference->contains(fact); };
+    if (absl::c_none_of(references, has_it)) differences.push_back({fact, /*is_missing=*/false});
+  }
+  absl::c_stable_sort(differences,
+                      [](const auto& a, const auto& b) { return a.fact.kind < b.fact.kind; });
+  return differences;
+}
+
+std::string PlaceText(const FactPlace& place) {
+  return place.path.empty() ? place.object : absl::StrCat(place.path, " of ", place.object);
+}
+
+// Completes "the run ends ...". `facts` are those of that run.
+std::string DifferenceText(const FactDifference& difference, const std::set<StoredFact>& facts) {
+  const StoredFact& fact = difference.fact;
+  const std::string place = PlaceText(fact.place);
+  switch (fact.kind) {
+    case StoredFact::Kind::kExists:
+      return (difference.is_missing ? "without " : "with a leftover ") + place;
+    case StoredFact::Kind::kSharesName:
+      return absl::StrCat("with ", place, difference.is_missing ? " different from " : " equal to ",
+                          PlaceText(fact.other));
+    case StoredFact::Kind::kHasValue:
+      break;
+  }
+  const auto actual = facts.lower_bound({.kind = fact.kind, .place = fact.place});
+  if (!difference.is_missing || actual == facts.end() || actual->place != fact.place)
+    return absl::StrCat(difference.is_missing ? "without" : "with", " \"", fact.value, "\" in ",
+                        place);
+  return absl::StrCat("with \"", actual->value, "\" instead of \"", fact.value, "\" in ", place);
+}
+
+bool Changes(const SentWrite& write, const FactPlace& place) {
+  if (!write.stored || MaskedName(write.request.key) != place.object) return false;
+  if (write.before == nullptr || write.after == nullptr) return true;
+  return absl::c_any_of(api::Diff(*write.before->message, *write.after->message),
+                        [&](const api::FieldPath& changed) {
+                          const std::string path = changed.ToString();
+                          return absl::StartsWith(place.path, path) ||
+                                 (!place.path.empty() && changed.IsUnder(place.path));
+                        });
+}
+
+// Whether a Warning of the faulted pass names the object of `place`. A Pod goes by its Job's name.
+// Every Warning is about the resource, so none announces a loss in that.
+bool IsAnnounced(const PassRecord& faulted, const FactPlace& place) {
+  if (place.object.empty() || place.object == MaskedName(faulted.trace.resource)) return false;
+  const std::string name = place.object.substr(place.object.find('/') + 1);
+  return absl::c_any_of(faulted.trace.warnings, [&](const std::string& warning) {
+    return absl::StrContains(MaskedText(warning), name.substr(0, name.find(' ')));
+  });
+}
+
+}  // namespace
+
+struct LostWrites::End {
+  sim::World state;
+  base::Hash128 outcome;
+  std::set<StoredFact> facts;
+  std::optional<Course> after_a_refresh = {};
+};
+
+LostWrites::LostWrites(const OperatorSystem& system)
+    : system_(system.Endless().ForWalks()), runner_(system.runner()) {}
+LostWrites::~LostWrites() = default;
+
+std::vector<Move> LostWrites::FaultsOf(const sim::World& state,
+                                       const OperatorSystem::Step& pass) const {
+  engine::FindingList ignored;
+  CrashPointCounter crash_points;
+  engine::StepRun<sim::World> run(ignored, crash_points);
+  run.Start({});
+  runner_.Record(state, pass.id, &run);
+  std::vector<Move> moves;
+  for (uint32_t ordinal = 1; ordinal <= crash_points.count; ++ordinal)
+    moves.push_back({.step = pass, .crash_point = ordinal});
+  for (uint32_t point = 0; point < run.points().size(); ++point) {
+    for (uint32_t option = 1; option < run.points()[point].options; ++option) {
+      engine::StepRun<sim::World> with_pick(ignored, crash_points);
+      with_pick.Start({.picks = {{point, option}}});
+      const bool pauses = !runner_.Record(state, pass.id, &with_pick).result;
+      if (!pauses) moves.push_back({.step = pass, .picks = {{point, option}}});
+    }
+  }
+  return moves;
+}
+
+// Like the quiet phase of a walk. Returns nullopt if the state is at rest or is a deadlock.
+std::optional<OperatorSystem::Step> LostWrites::NextStep(const sim::World& state, uint64_t order) {
+  std::vector<OperatorSystem::Step> steps;
+  system_.Steps(state, steps);
+  const QuietSteps quiet = QuietStepsOf(std::move(steps));
+  const auto one_of = [&](const std::vector<OperatorSystem::Step>& offered) {
+    return order == 0 ? offered.front()
+                      : base::Random(system_.Key(state).lo + order).OneOf(offered);
+  };
+  if (!quiet.automatic.empty()) return one_of(quiet.automatic);
+  const engine::StateStatus status = system_.EndStateOf(state).Status();
+  if (status == engine::StateStatus::kOpen) return quiet.clock;
+  if (status == engine::StateStatus::kWaiting && !quiet.help.empty()) return one_of(quiet.help);
+  return std::nullopt;
+}
+
+sim::World LostWrites::Take(const sim::World& state, const OperatorSystem::Step& step,
+                            const OnPass& on_pass) {
+  if (!step.pass) return system_.TakeUnchecked(state, *step.world);
+  PassRecord record = runner_.Record(state, step.id);
+  if (on_pass) on_pass(record);
+  return runner_.NextState(std::move(record));
+}
+
+LostWrites::Course LostWrites::Follow(sim::World state, uint64_t order, const OnPass& on_pass) {
+  const bool is_remembered = order == 0 && !on_pass;
+  state = StartOfQuietPhase(std::move(state));
+  std::vector<std::pair<engine::Key128, bool>> trail;  // With HasUnknownOutcome().
+  Course course;
+  while (trail.size() < kComparedStepsMax) {
+    const engine::Key128 key = system_.Key(state);
+    if (is_remembered) {
+      // A state of this very trail has no end so far, which is right for a cycle.
+      const auto [known, is_new] = courses_.try_emplace(key);
+      course = known->second;
+      if (!is_new) break;
+    }
+    trail.emplace_back(key, HasUnknownOutcome(state));
+    if (const std::optional<OperatorSystem::Step> step = NextStep(state, order)) {
+      state = Take(state, *step, on_pass);
+      continue;
+    }
+    std::unique_ptr<End>& end = ends_[key];
+    if (end == nullptr)
+      end = std::make_unique<End>(End{state, OutcomeOfRun(state), FactsOfStore(state)});
+    course.end = end.get();
+    break;
+  }
+  for (auto at = trail.rbegin(); at != trail.rend(); ++at) {
+    course.had_unknown_outcome |= at->second;
+    if (is_remembered) courses_[at->first] = course;
+  }
+  return course;
+}
+
+// Lets the longest refresh interval pass, since a write that a refresh repeats is only delayed.
+LostWrites::Course LostWrites::AfterARefresh(Course course, const OnPass& on_pass) {
+  if (course.end == nullptr) return course;
+  std::optional<Course>& later = course.end->after_a_refresh;
+  if (!later || on_pass) {
+    int64_t left_ms = 0;
+    for (const sim::Entry& entry : course.end->state.objects) {
+      if (const ResourceView view = ViewOf(entry.object); view.key != nullptr)
+        left_ms = std::max(left_ms, WithJitter(IntervalMs(view, runner_.timing())));
+    }
+    Course latest = {.end = course.end};
+    while (latest.end != nullptr) {
+      const sim::World& state = latest.end->state;
+      std::vector<OperatorSystem::Step> steps;
+      system_.Steps(state, steps);
+      const std::optional<OperatorSystem::Step> clock = QuietStepsOf(std::move(steps)).clock;
+      if (!clock) break;
+      sim::World advanced = Take(state, *clock, nullptr);
+      left_ms -= std::max<int64_t>(advanced.now_ms - state.now_ms, 1);
+      if (left_ms < 0) break;
+      const Course next = Follow(std::move(advanced), /*order=*/0, on_pass);
+      latest = {next.end, latest.had_unknown_outcome || next.had_unknown_outcome};
+    }
+    later = latest;
+  }
+  return {later->end, course.had_unknown_outcome || later->had_unknown_outcome};
+}
+
+// Returns the first write to one of the `places` in the run without the fault. A write that no
+// check knows by name is the likelier cause, so it takes precedence.
+std::optional<engine::Event> LostWrites::WriteOf(const sim::World& state,
+                                                 const OperatorSystem::Step& pass,
+                                                 const std::vector<FactPlace>& places) {
+  std::optional<engine::Event> found;
+  bool is_unrecognized = false;
+  const OnPass find = [&](const PassRecord& record) {
+    for (const SentWrite& write : record.writes) {
+      const bool is_better = !found || (!is_unrecognized && HasUnrecognized(write.writes));
+      if (!is_better || absl::c_none_of(places, std::bind_front(Changes, std::cref(write))))
+        continue;
+      is_unrecognized = HasUnrecognized(write.writes);
+      found.emplace().set_kind(engine::Event::REQUEST);
+      DescribeStoredWrite(write.writes, write.before, write.after, *found);
+      SetSource(write.site, *found);
+    }
+  };
+  AfterARefresh(Follow(Take(state, pass, find), /*order=*/0, find), find);
+  return found;
+}
+
+EndComparison LostWrites::Compare(const sim::World& state, const Move& move) {
+  using enum EndComparison::Kind;
+  engine::FindingList ignored;
+  engine::Retaken<sim::World> crashed;
+  engine::OneCrashPoint<sim::World> sink(move.crash_point, crashed);
+  engine::StepRun<sim::World> run(ignored, sink);
+  run.Start({.picks = move.picks});
+  const PassRecord record = runner_.Record(state, move.step.id, &run);
+  STOPGAP_CHECK(crashed.crash_taken == (move.crash_point != 0), "the pass has no such stop");
+  // A resumed pass writes from stale reads, so it is no reference: a stop rightly drops such
+  // writes.
+  const bool is_paused = !record.result && !crashed.crash_taken;
+  if (is_paused || record.trace.resumed) return {kNotComparable};
+
+  Course faulted = Follow(crashed.crash_taken ? *crashed.state : runner_.NextState(record), 0);
+  const Course plain = Follow(Take(state, move.step, nullptr), /*order=*/0);
+  const auto is_comparable = [&](const Course& reference) {
+    return faulted.end != nullptr && reference.end != nullptr &&
+           faulted.end->outcome == reference.end->outcome &&
+           faulted.had_unknown_outcome == reference.had_unknown_outcome;
+  };
+  if (!is_comparable(plain)) return {kNotComparable};
+  if (faulted.end == plain.end || faulted.end->facts == plain.end->facts) return {kSame};
+
+  faulted = AfterARefresh(faulted);
+  std::vector<const std::set<StoredFact>*> references;
+  std::vector<FactDifference> differences;
+  for (uint64_t order = 0; order <= kRandomOrders; ++order) {
+    const Course reference = AfterARefresh(order == 0 ? plain : Follow(state, order));
+    if (!is_comparable(reference)) continue;
+    references.push_back(&reference.end->facts);
+    differences = DifferencesOf(faulted.end->facts, references);
+    if (differences.empty()) return {kSame};
+  }
+  const auto is_announced = [&](const FactDifference& one) {
+    return !crashed.crash_taken &&
+           (IsAnnounced(record, one.fact.place) || IsAnnounced(record, one.fact.other));
+  };
+  std::erase_if(differences, is_announced);
+  if (differences.empty()) return {kNotComparable};
+  if (const spec::Exemption* exemption = spec::FindExemptionOfLoss(faulted.end->state))
+    return {.kind = kExcused, .exemption = exemption};
+
+  const StoredFact& fact = differences.front().fact;
+  std::optional<engine::Event> write = WriteOf(state, move.step, {fact.place, fact.other});
+  const std::string text =
+      absl::StrCat(api::ShortName(record.trace.resource), ": after ",
+                   crashed.crash_taken ? "a stop" : "a failed request", ", the run ends ",
+                   DifferenceText(differences.front(), faulted.end->facts),
+                   write ? "; see the write at " + write->source() : "");
+  return {.kind = kLost, .text = text, .write = std::move(write)};
+}
+
+}  // namespace model

@@ -1,0 +1,80 @@
+// Checks stop-loses-no-write, which knows no feature of the lifecycle: if a run with a stop or a
+// failed request ends with the same outcome as the runs without that fault, it leaves the same
+// stored facts.
+//
+// See: docs/internals/design.md#lost-writes.
+
+#ifndef MODEL_LOST_WRITES_H_
+#define MODEL_LOST_WRITES_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/key.h"
+#include "model/guarantees/exemptions.h"
+#include "model/stored_facts.h"
+#include "model/system.h"
+#include "model/walk.h"
+
+namespace model {
+
+// The result of comparing the run after one fault with the runs without it.
+struct EndComparison {
+  enum class Kind {
+    kSame,
+    // The outcomes differ, a run does not end, the pass has paused, or its Warning about a failed
+    // request names the object that differs.
+    kNotComparable,
+    kExcused,
+    kLost,
+  };
+  Kind kind = Kind::kSame;
+  const spec::Exemption* exemption = nullptr;  // For kExcused.
+  std::string text = {};                       // For kLost: the message of the violation.
+  // For kLost: the write that stores the fact in the run without the fault, if there is one.
+  std::optional<engine::Event> write = {};
+};
+
+class LostWrites {
+ public:
+  // `system` must outlive this object.
+  explicit LostWrites(const OperatorSystem& system);
+  ~LostWrites();
+
+  // Returns `pass` with each stop and with each failed request that it offers in `state`.
+  std::vector<Move> FaultsOf(const sim::World& state, const OperatorSystem::Step& pass) const;
+
+  // Takes `move`, a pass with faults, in `state`, and follows the run to its end without faults.
+  EndComparison Compare(const sim::World& state, const Move& move);
+
+ private:
+  struct End;
+  // A state at rest, and whether an outcome was unknown on the way there. `end` is null if the run
+  // does not come to rest.
+  struct Course {
+    End* end = nullptr;
+    bool had_unknown_outcome = false;
+  };
+  using OnPass = std::function<void(const PassRecord&)>;
+
+  std::optional<OperatorSystem::Step> NextStep(const sim::World& state, uint64_t order);
+  sim::World Take(const sim::World& state, const OperatorSystem::Step& step, const OnPass& on_pass);
+  Course Follow(sim::World state, uint64_t order, const OnPass& on_pass = nullptr);
+  Course AfterARefresh(Course course, const OnPass& on_pass = nullptr);
+  std::optional<engine::Event> WriteOf(const sim::World& state, const OperatorSystem::Step& pass,
+                                       const std::vector<FactPlace>& places);
+
+  OperatorSystem system_;
+  const PassRunner& runner_;
+  std::map<engine::Key128, Course> courses_;  // From each state, in the first order.
+  std::map<engine::Key128, std::unique_ptr<End>> ends_;
+};
+
+}  // namespace model
+
+#endif  // MODEL_LOST_WRITES_H_
