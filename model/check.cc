@@ -574,7 +574,6 @@ struct ComparedPass {
   sim::World state;
   OperatorSystem::Step step;
   sim::Family family;
-  WriteSet writes;
 };
 
 // Runs the search and builds the CheckResult.
@@ -591,9 +590,9 @@ class Collector {
     bench_.system().SkipRepeatedProbes(!options_.all_probes);
     bench_.system().Observe(options_.observer);
     if (bench_.system().MayCompareEnds())
-      bench_.system().VisitFaultFreePasses(std::bind_front(&Collector::SelectPass, this));
+      bench_.system().VisitPasses(std::bind_front(&Collector::SelectPass, this));
     engine::Exploration exploration = explorer.Explore();
-    bench_.system().VisitFaultFreePasses(nullptr);
+    bench_.system().VisitPasses(nullptr);
     bench_.system().Observe(nullptr);
     bench_.system().SkipRepeatedProbes(false);
     const bool is_deterministic = DiscardResultsOfHiddenState(exploration);
@@ -666,6 +665,11 @@ class Collector {
   void SelectPass(const sim::World& state, const OperatorSystem::Step& step,
                   const PassRecord& record) {
     const WriteSet& writes = record.trace.writes;
+    const auto follows_a_fault = [](const SentWrite& write) {
+      return write.stored && write.trace.faulted && write.fault == WriteFault::kNone;
+    };
+    // The same pass without its fault has all its writes.
+    if (record.trace.faulted && absl::c_none_of(record.writes, follows_a_fault)) return;
     const bool takes_every_kind = options_.compare_ends || scenario_.scenario->compare_ends();
     const bool is_comparable =
         state.truth.replanning == sim::Replanning::kNotFollowed && !record.trace.resumed;
@@ -677,8 +681,10 @@ class Collector {
     for (const SentWrite& write : record.writes) kind.Int(write.site.line);
     kind.Text(start.key->name).Text(*start.phase).Text(start.claim ? start.claim->type() : "");
     if (takes_every_kind) kind.Int(start.meta->generation()).Int(state.truth.apply_claims);
-    if (kinds_of_compared_passes_.insert(kind.Finish()).second)
-      compared_passes_.push_back({state, step, start.family, writes});
+    if (!kinds_of_compared_passes_.insert(kind.Finish()).second) return;
+    const std::tuple place(bench_.system().Key(state), step.id.process, step.id.work);
+    if (places_of_compared_passes_.insert(place).second)
+      compared_passes_.push_back({state, step, start.family});
   }
 
   // Stops at the first lost write.
@@ -694,7 +700,7 @@ class Collector {
           continue;
         }
         ++result_.properties[property].premises;
-        for (const Write write : pass.writes) ++result_.writes[{pass.family, write}].compared;
+        for (const Write write : comparison.writes) ++result_.writes[{pass.family, write}].compared;
         if (comparison.exemption != nullptr)
           ++result_.excused[ExcuseOfGoal(GoalOf(*comparison.exemption)).value()];
         if (comparison.kind != EndComparison::Kind::kLost) continue;
@@ -715,7 +721,8 @@ class Collector {
     Violation& violation = result_.violations.emplace_back();
     violation.property = PropertyNamed(kStopLosesNoWrite);
     violation.text = text;
-    violation.faults = explorer.nodes().RankOf(node).faults + 1;
+    violation.faults = explorer.nodes().RankOf(node).faults +
+                       static_cast<uint32_t>(move.picks.size()) + (move.crash_point != 0 ? 1 : 0);
     AddSchedule(scenario_, options_, system, path, violation);
   }
 
@@ -879,6 +886,7 @@ class Collector {
   std::vector<InjectedStop> stops_;
   std::vector<ComparedPass> compared_passes_;
   std::set<base::Hash128> kinds_of_compared_passes_;
+  std::set<std::tuple<engine::Key128, size_t, size_t>> places_of_compared_passes_;
 };
 
 }  // namespace

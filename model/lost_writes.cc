@@ -24,6 +24,22 @@ constexpr int kComparedStepsMax = 3000;
 // only if the runs without the fault have it in these further, random orders too.
 constexpr uint64_t kRandomOrders = 8;
 
+// Lists the crash points of a pass, and takes none.
+class OrdinalsOfStops final : public engine::CrashSink<sim::World> {
+ public:
+  bool Take(const engine::CrashOffer<sim::World>& offer) override {
+    ordinals.push_back(offer.ordinal);
+    return false;
+  }
+
+  std::vector<uint32_t> ordinals;
+};
+
+Move WithoutLastFault(Move move) {
+  if (std::exchange(move.crash_point, 0) == 0) move.picks.pop_back();
+  return move;
+}
+
 bool HasUnknownOutcome(const sim::World& state) {
   return absl::c_any_of(state.objects, [](const sim::Entry& entry) {
     const ResourceView view = ViewOf(entry.object);
@@ -114,9 +130,11 @@ bool Changes(const SentWrite& write, const FactPlace& place) {
                         });
 }
 
-// Whether a Warning of the faulted pass names the object of `place`. A Pod goes by its Job's name.
-// Every Warning is about the resource, so none announces a loss in that.
+// Whether the pass has a failed request, and delivers a Warning that names the object
+// of `place`. A Pod goes by its Job's name. Every Warning is about the resource, so none announces a loss in that.
 bool IsAnnounced(const PassRecord& faulted, const FactPlace& place) {
+  if (!faulted.trace.faulted || !sim::DeliversEvents(faulted.end, faulted.trace.resource.namespace_))
+    return false;
   if (place.object.empty() || place.object == MaskedName(faulted.trace.resource)) return false;
   const std::string name = place.object.substr(place.object.find('/') + 1);
   return absl::c_any_of(faulted.trace.warnings, [&](const std::string& warning) {
@@ -139,23 +157,36 @@ LostWrites::~LostWrites() = default;
 
 std::vector<Move> LostWrites::FaultsOf(const sim::World& state,
                                        const OperatorSystem::Step& pass) const {
-  engine::FindingList ignored;
-  CrashPointCounter crash_points;
-  engine::StepRun<sim::World> run(ignored, crash_points);
-  run.Start({});
-  runner_.Record(state, pass.id, &run);
   std::vector<Move> moves;
-  for (uint32_t ordinal = 1; ordinal <= crash_points.count; ++ordinal)
-    moves.push_back({.step = pass, .crash_point = ordinal});
-  for (uint32_t point = 0; point < run.points().size(); ++point) {
-    for (uint32_t option = 1; option < run.points()[point].options; ++option) {
-      engine::StepRun<sim::World> with_pick(ignored, crash_points);
-      with_pick.Start({.picks = {{point, option}}});
-      const bool pauses = !runner_.Record(state, pass.id, &with_pick).result;
-      if (!pauses) moves.push_back({.step = pass, .picks = {{point, option}}});
+  // Adds the pass with these picks and each stop that follows them. Returns its choice points.
+  const auto add = [&](const engine::Picks& picks) {
+    engine::FindingList ignored;
+    OrdinalsOfStops stops;
+    engine::StepRun<sim::World> run(ignored, stops);
+    run.Start({.picks = picks, .fresh_from = picks.empty() ? 0 : picks.back().point + 1});
+    if (const bool pauses = !runner_.Record(state, pass.id, &run).result; !pauses) {
+      if (!picks.empty()) moves.push_back({.step = pass, .picks = picks});
+      for (const uint32_t ordinal : stops.ordinals) moves.push_back({pass, picks, ordinal});
     }
+    return run.points();
+  };
+  const std::vector<engine::Run::Point> points = add({});
+  for (uint32_t point = 0; point < points.size(); ++point) {
+    for (uint32_t option = 1; option < points[point].options; ++option) add({{point, option}});
   }
   return moves;
+}
+
+LostWrites::TakenPass LostWrites::TakePass(const sim::World& state, const Move& move) const {
+  engine::FindingList ignored;
+  engine::Retaken<sim::World> crashed;
+  engine::OneCrashPoint<sim::World> sink(move.crash_point, crashed);
+  engine::StepRun<sim::World> run(ignored, sink);
+  run.Start({.picks = move.picks});
+  PassRecord record = runner_.Record(state, move.step.id, &run);
+  STOPGAP_CHECK(crashed.crash_taken == (move.crash_point != 0), "the pass has no such stop");
+  sim::World next = crashed.crash_taken ? *std::move(crashed.state) : runner_.NextState(record);
+  return {std::move(record), std::move(next)};
 }
 
 // Like the quiet phase of a walk. Returns nullopt if the state is at rest or is a deadlock.
@@ -243,8 +274,7 @@ LostWrites::Course LostWrites::AfterARefresh(Course course, const OnPass& on_pas
 
 // Returns the first write to one of the `places` in the run without the fault. A write that no
 // check knows by name is the likelier cause, so it takes precedence.
-std::optional<engine::Event> LostWrites::WriteOf(const sim::World& state,
-                                                 const OperatorSystem::Step& pass,
+std::optional<engine::Event> LostWrites::WriteOf(const TakenPass& reference,
                                                  const std::vector<FactPlace>& places) {
   std::optional<engine::Event> found;
   bool is_unrecognized = false;
@@ -259,26 +289,31 @@ std::optional<engine::Event> LostWrites::WriteOf(const sim::World& state,
       SetSource(write.site, *found);
     }
   };
-  AfterARefresh(Follow(Take(state, pass, find), /*order=*/0, find), find);
+  find(reference.record);
+  AfterARefresh(Follow(reference.next, /*order=*/0, find), find);
   return found;
 }
 
 EndComparison LostWrites::Compare(const sim::World& state, const Move& move) {
+  const TakenPass reference = TakePass(state, WithoutLastFault(move));
+  EndComparison comparison = Compare(state, move, reference);
+  comparison.writes = reference.record.trace.writes;
+  return comparison;
+}
+
+EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
+                                  const TakenPass& reference_pass) {
   using enum EndComparison::Kind;
-  engine::FindingList ignored;
-  engine::Retaken<sim::World> crashed;
-  engine::OneCrashPoint<sim::World> sink(move.crash_point, crashed);
-  engine::StepRun<sim::World> run(ignored, sink);
-  run.Start({.picks = move.picks});
-  const PassRecord record = runner_.Record(state, move.step.id, &run);
-  STOPGAP_CHECK(crashed.crash_taken == (move.crash_point != 0), "the pass has no such stop");
+  const TakenPass pass = TakePass(state, move);
+  const PassRecord& record = pass.record;
+  const bool stops = move.crash_point != 0;
   // A resumed pass writes from stale reads, so it is no reference: a stop rightly drops such
   // writes.
-  const bool is_paused = !record.result && !crashed.crash_taken;
+  const bool is_paused = !reference_pass.record.result || (!record.result && !stops);
   if (is_paused || record.trace.resumed) return {kNotComparable};
 
-  Course faulted = Follow(crashed.crash_taken ? *crashed.state : runner_.NextState(record), 0);
-  const Course plain = Follow(Take(state, move.step, nullptr), /*order=*/0);
+  Course faulted = Follow(pass.next, /*order=*/0);
+  const Course plain = Follow(reference_pass.next, /*order=*/0);
   const auto is_comparable = [&](const Course& reference) {
     return faulted.end != nullptr && reference.end != nullptr &&
            faulted.end->outcome == reference.end->outcome &&
@@ -288,18 +323,21 @@ EndComparison LostWrites::Compare(const sim::World& state, const Move& move) {
   if (faulted.end == plain.end || faulted.end->facts == plain.end->facts) return {kSame};
 
   faulted = AfterARefresh(faulted);
+  // Other steps may come before the pass, unless the reference needs its failed request.
+  const sim::World& start = reference_pass.record.trace.faulted ? reference_pass.next : state;
   std::vector<const std::set<StoredFact>*> references;
   std::vector<FactDifference> differences;
   for (uint64_t order = 0; order <= kRandomOrders; ++order) {
-    const Course reference = AfterARefresh(order == 0 ? plain : Follow(state, order));
+    const Course reference = AfterARefresh(order == 0 ? plain : Follow(start, order));
     if (!is_comparable(reference)) continue;
     references.push_back(&reference.end->facts);
     differences = DifferencesOf(faulted.end->facts, references);
     if (differences.empty()) return {kSame};
   }
   const auto is_announced = [&](const FactDifference& one) {
-    return !crashed.crash_taken &&
-           (IsAnnounced(record, one.fact.place) || IsAnnounced(record, one.fact.other));
+    // If a stop follows a failed request, the run without the stop is the one that may give up.
+    const PassRecord& failed = stops ? reference_pass.record : record;
+    return IsAnnounced(failed, one.fact.place) || IsAnnounced(failed, one.fact.other);
   };
   std::erase_if(differences, is_announced);
   if (differences.empty()) return {kNotComparable};
@@ -307,12 +345,11 @@ EndComparison LostWrites::Compare(const sim::World& state, const Move& move) {
     return {.kind = kExcused, .exemption = exemption};
 
   const StoredFact& fact = differences.front().fact;
-  std::optional<engine::Event> write = WriteOf(state, move.step, {fact.place, fact.other});
-  const std::string text =
-      absl::StrCat(api::ShortName(record.trace.resource), ": after ",
-                   crashed.crash_taken ? "a stop" : "a failed request", ", the run ends ",
-                   DifferenceText(differences.front(), faulted.end->facts),
-                   write ? "; see the write at " + write->source() : "");
+  std::optional<engine::Event> write = WriteOf(reference_pass, {fact.place, fact.other});
+  const std::string text = absl::StrCat(api::ShortName(record.trace.resource), ": after ",
+                                        stops ? "a crash" : "a failed request", ", the run ends ",
+                                        DifferenceText(differences.front(), faulted.end->facts),
+                                        write ? "; see the write at " + write->source() : "");
   return {.kind = kLost, .text = text, .write = std::move(write)};
 }
 

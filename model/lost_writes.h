@@ -38,6 +38,7 @@ struct EndComparison {
   std::string text = {};                       // For kLost: the message of the violation.
   // For kLost: the write that stores the fact in the run without the fault, if there is one.
   std::optional<engine::Event> write = {};
+  WriteSet writes = {};  // Those of the pass without the fault.
 };
 
 class LostWrites {
@@ -46,10 +47,12 @@ class LostWrites {
   explicit LostWrites(const OperatorSystem& system);
   ~LostWrites();
 
-  // Returns `pass` with each stop and with each failed request that it offers in `state`.
+  // Returns `pass` with each stop and with each failed request that it offers in `state`, and with
+  // each stop that follows a failed request.
   std::vector<Move> FaultsOf(const sim::World& state, const OperatorSystem::Step& pass) const;
 
   // Takes `move`, a pass with faults, in `state`, and follows the run to its end without faults.
+  // The runs without the fault are those without the last one of `move`.
   EndComparison Compare(const sim::World& state, const Move& move);
 
  private:
@@ -60,13 +63,19 @@ class LostWrites {
     End* end = nullptr;
     bool had_unknown_outcome = false;
   };
+  struct TakenPass {
+    PassRecord record;
+    sim::World next;
+  };
   using OnPass = std::function<void(const PassRecord&)>;
 
+  TakenPass TakePass(const sim::World& state, const Move& move) const;
+  EndComparison Compare(const sim::World& state, const Move& move, const TakenPass& reference_pass);
   std::optional<OperatorSystem::Step> NextStep(const sim::World& state, uint64_t order);
   sim::World Take(const sim::World& state, const OperatorSystem::Step& step, const OnPass& on_pass);
   Course Follow(sim::World state, uint64_t order, const OnPass& on_pass = nullptr);
   Course AfterARefresh(Course course, const OnPass& on_pass = nullptr);
-  std::optional<engine::Event> WriteOf(const sim::World& state, const OperatorSystem::Step& pass,
+  std::optional<engine::Event> WriteOf(const TakenPass& reference,
                                        const std::vector<FactPlace>& places);
 
   OperatorSystem system_;

@@ -126,7 +126,7 @@ TEST(NewWriteTest, ACorrectWriteIsOnlyReportedAsNew) {
 
 TEST(NewWriteTest, AWriteThatAStopLosesIsAViolationThatNamesItsLine) {
   ExpectViolation(CheckFeature(Feature::kReceiptOnce),
-                  "stop-loses-no-write: migration/a: after a stop, the run ends without "
+                  "stop-loses-no-write: migration/a: after a crash, the run ends without "
                   "metadata.annotations[example.com/applied-by] of migration/a; see the write at "
                   "model/lost_writes_test.cc:");
 }

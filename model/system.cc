@@ -389,7 +389,7 @@ sim::World OperatorSystem::RunPass(const State& state, const Step& step,
     first_passes_.push_back({id, checked.verdicts, StoredAWrite(record)});
   }
   if (observer_ != nullptr) observer_->OnPass(record, step.traits);
-  if (visit_pass_ && record.result && !record.trace.faulted) visit_pass_(state, step, record);
+  if (visit_pass_ && record.result) visit_pass_(state, step, record);
   TrackReplanning(record);
   return runner_.NextState(std::move(record));
 }

@@ -164,10 +164,10 @@ class OperatorSystem {
   // Reports later states and steps to `observer`, unless it is null. It is not owned.
   void Observe(SearchObserver* observer) { observer_ = observer; }
 
-  // Calls `visit` for each later pass that ends without a fault, unless `visit` is empty. The
+  // Calls `visit` for each later pass that runs to its end, unless `visit` is empty. The
   // copies for walks do not call it.
   using PassVisitor = std::function<void(const State&, const Step&, const PassRecord&)>;
-  void VisitFaultFreePasses(PassVisitor visit) { visit_pass_ = std::move(visit); }
+  void VisitPasses(PassVisitor visit) { visit_pass_ = std::move(visit); }
 
  private:
   // The result of a restarted process's first pass over one resource.

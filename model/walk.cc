@@ -44,6 +44,16 @@ class WalkRecorder final : public engine::Recorder {
   WalkCounts& counts_;
 };
 
+class CrashPointCounter final : public engine::CrashSink<sim::World> {
+ public:
+  bool Take(const engine::CrashOffer<sim::World>&) override {
+    ++count;
+    return false;
+  }
+
+  uint32_t count = 0;
+};
+
 }  // namespace
 
 QuietSteps QuietStepsOf(std::vector<OperatorSystem::Step> steps) {

@@ -24,17 +24,6 @@ struct Move {
   uint32_t crash_point = 0;  // 0: the step runs to its end.
 };
 
-// Counts the crash points of a step, and takes none.
-class CrashPointCounter final : public engine::CrashSink<sim::World> {
- public:
-  bool Take(const engine::CrashOffer<sim::World>&) override {
-    ++count;
-    return false;
-  }
-
-  uint32_t count = 0;
-};
-
 // The fault-free steps of a state.
 struct QuietSteps {
   std::vector<OperatorSystem::Step> automatic;

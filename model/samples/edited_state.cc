@@ -156,8 +156,9 @@ absl::Status ValidateRequest(bool is_schema, absl::string_view verb, absl::strin
     return absl::InvalidArgumentError("expected a request with get, list, create or write");
   const std::shared_ptr<Message> empty = NewObject(object, is_schema);
   const std::optional<api::Kind> kind = empty ? api::KindOfMessage(*empty) : std::nullopt;
-  if ((kind && ScriptName(*kind) == object) || (verb == "get" && object == "log"))
-    return absl::OkStatus();
+  const bool is_part =
+      (verb == "get" && object == "log") || (verb == "write" && object == "status");
+  if ((kind && ScriptName(*kind) == object) || is_part) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat("there is no kind named ", object));
 }
 
@@ -352,6 +353,9 @@ api::Response EditedState::Respond(const api::Call& call) {
   if (const std::string name = RequestName(call); !name.empty()) {
     if (write != nullptr) Note("writes", name);
     response.status = intercept(name);
+    const bool writes_status =
+        name == "write resource" && write->subresource == api::Subresource::kStatus;
+    if (writes_status && response.status.ok()) response.status = intercept("write status");
     if (!response.status.ok()) return response;
   }
   if (write != nullptr) return Store(*write);
