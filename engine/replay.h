@@ -46,6 +46,7 @@ struct Replayed {
     PathEntry entry;
     std::string who;                          // The actor, if the system defines Who().
     std::string about;                        // The resource, if the system defines About().
+    std::string does;                         // A sentence, if the system defines Describe().
     std::vector<Event> events;                // Events before the crash point, if any.
     std::vector<Finding> findings;            // Violations before the crash point, if any.
     std::optional<State> state;               // The resulting state, if any.
@@ -154,7 +155,12 @@ class Replayer {
       retaken = retake(entry.choices.size(), entry.crash_point.ordinal);
       if (MisfitOf(entry, retaken)) return misfit;
     }
+    std::string does;
+    if constexpr (requires { system_.Describe(state, steps[*chosen], state); }) {
+      if (retaken.state) does = system_.Describe(state, steps[*chosen], *retaken.state);
+    }
     Append(entry, position, std::move(retaken));
+    result_.steps.back().does = std::move(does);
     if constexpr (requires { system_.Who(state, steps[*chosen]); }) {
       result_.steps.back().who = std::move(who);
       result_.steps.back().about = std::move(about);

@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -24,10 +25,10 @@
 #include "gate/progress.h"
 #include "gate/workers.h"
 #include "model/passes/prepare.h"
+#include "model/properties/properties.h"
 #include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/table/table.h"
-#include "reports/gate/causes.h"
 #include "reports/gate/summarize.h"
 #include "reports/result.h"
 
@@ -48,13 +49,19 @@ reports::ScenarioReport Failed(const model::LoadedScenario& scenario, const std:
   return report;
 }
 
-// Prints the scenario's violations, except those of the properties in `announced`.
-void AnnounceViolations(const reports::ScenarioReport& report, std::set<std::string>& announced) {
-  for (const reports::ViolationReport& violation : report.violations()) {
-    if (!announced.insert(violation.property()).second) continue;
-    std::fprintf(stderr, "stopgap: %s violates %s: %s\n", report.scenario().c_str(),
-                 violation.property().c_str(), reports::TitleOfViolation(violation.text()).c_str());
-  }
+// Prints the scenario's gravest violation, unless one of that level is in `announced`. One bug
+// breaks many properties, and the report names them.
+void AnnounceViolations(const reports::ScenarioReport& report, std::set<model::Level>& announced) {
+  if (report.violations().empty()) return;
+  const auto rank = [](const reports::ViolationReport& violation) {
+    const model::PropertyInfo& info = model::InfoOf(model::PropertyNamed(violation.property()));
+    return std::pair(info.level, info.risk);
+  };
+  const reports::ViolationReport& gravest = *absl::c_min_element(
+      report.violations(), [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
+  if (!announced.insert(rank(gravest).first).second) return;
+  std::fprintf(stderr, "stopgap: %s violates %s\n", report.scenario().c_str(),
+               gravest.property().c_str());
 }
 
 // Runs in the child: explores and returns the report's bytes.
@@ -190,7 +197,7 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request) {
 
   // Reports are accepted in the order of size, which depends on neither timing nor earlier runs.
   std::map<size_t, reports::ScenarioReport> waiting, accepted;
-  std::set<std::string> announced;
+  std::set<model::Level> announced;
   bool stopped = false;
   const auto take = [&](size_t task, const std::optional<std::string>& bytes) {
     // A signal to the process group also ends the workers.

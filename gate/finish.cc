@@ -94,7 +94,9 @@ absl::StatusOr<engine::Timeline> DetailedTimeline(const std::string& schedule) {
 reports::Result WithHtmlDetails(reports::Result result) {
   for (reports::CauseReport& cause : *result.mutable_causes()) {
     absl::StatusOr<engine::Timeline> timeline = DetailedTimeline(cause.schedule());
-    if (timeline.ok()) *cause.mutable_timeline() = *std::move(timeline);
+    if (!timeline.ok()) continue;
+    reports::AssignRoles(cause.property(), *timeline);
+    *cause.mutable_timeline() = *std::move(timeline);
   }
   AddDefinitions(result);
   return result;

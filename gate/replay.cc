@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/command.h"
 #include "base/status_macros.h"
@@ -60,26 +61,22 @@ reports::Result WithTrace(reports::Result page, const engine::ScheduleFile& file
                           const model::ReplayResult& result) {
   AddDefinitions(page);
   reports::CauseReport* run = page.add_causes();
+  if (absl::c_linear_search(result.violated, result.claimed)) {
+    *run = reports::CauseOf(std::string(model::InfoOf(*result.claimed).name),
+                            MessageOf(*result.claimed, result.timeline), result.timeline);
+  } else {
+    run->set_title(absl::StrCat("A run of ", file.schedule.scenario));
+    for (std::string& fault : reports::FaultsIn(result.timeline))
+      run->add_injected_faults(std::move(fault));
+    *run->mutable_timeline() = result.timeline;
+  }
   run->set_number(1);
-  run->set_title(absl::StrCat("A run of ", file.schedule.scenario));
   run->add_seen_in(file.schedule.scenario);
   run->set_scenario(file.schedule.scenario);
-  if (result.claimed && result.outcome == model::ReplayResult::Outcome::kViolated) {
-    const model::PropertyInfo& info = model::InfoOf(*result.claimed);
-    run->set_title(reports::TitleOfViolation(MessageOf(*result.claimed, result.timeline)));
-    run->set_property(std::string(info.name));
-    run->set_expected(std::string(info.definition));
-    for (reports::PlaceReport& place : reports::LocateViolation(result.timeline, run->property())) {
-      *run->add_where() = std::move(place);
-    }
-  }
-  for (std::string& fault : reports::FaultsIn(result.timeline))
-    run->add_injected_faults(std::move(fault));
   run->set_faults(static_cast<uint32_t>(run->injected_faults_size()));
   run->set_steps(static_cast<uint32_t>(result.timeline.steps_size()));
   run->set_schedule_file(file.file);
   run->set_replay(base::ReplayCommand(file.file));
-  *run->mutable_timeline() = result.timeline;
   return page;
 }
 

@@ -103,7 +103,7 @@ TEST(TableTest, EveryRowHasExamplesThatStopAndRecover) {
         timelines.push_back(example.timeline());
     }
     EXPECT_THAT(timelines, testing::Not(testing::IsEmpty()));
-    EXPECT_THAT(timelines, testing::Each(ContainsRegex("the process stops.*manager")));
+    EXPECT_THAT(timelines, testing::Each(ContainsRegex("the manager crashes.*manager")));
   }
   // The rows of the page "Mutation lifecycle".
   EXPECT_THAT(ids, ElementsAre("finalizer", "claim", "epoch", "projection", "snapshot", "approval",
@@ -125,8 +125,8 @@ TEST(TableTest, TheCommandOfARowSavesSchedulesThatReplay) {
     replay.file = line.substr(line.rfind(' ') + 1);
     replays.push_back(OutputOf(0, [&] { return RunReplay(replay); }));
   }
-  EXPECT_THAT(replays, ElementsAre(ContainsRegex("stops right after it creates.*adopts"),
-                                   ContainsRegex("stops right after it marks.*55s.*unknown")));
+  EXPECT_THAT(replays, ElementsAre(ContainsRegex("crashes right after it creates.*adopts"),
+                                   ContainsRegex("crashes right after it marks.*55s.*unknown")));
 }
 
 TEST(TableTest, AScenarioOfAnotherLifecycleContradictsTheTable) {

@@ -1,6 +1,7 @@
 #include "model/check.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <tuple>
@@ -29,6 +30,7 @@
 #include "model/scenarios/rules.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/scenarios/setup.h"
+#include "model/short_names.h"
 #include "model/timeline.h"
 #include "model/walk.h"
 #include "sim/state/names.h"
@@ -239,7 +241,15 @@ struct ReplayDescription {
   engine::Timeline timeline;
   std::vector<Property> violated;  // In order of first occurrence.
   Deviations deviations;
+  ShortNames names;  // Of all its states. The timeline does not use them yet.
 };
+
+void LearnNames(const engine::Replayed<sim::World>& replayed, ShortNames& names) {
+  if (replayed.start) names.Learn(*replayed.start);
+  for (const auto& step : replayed.steps) {
+    if (step.state) names.Learn(*step.state);
+  }
+}
 
 bool Has(const std::vector<Property>& violated, Property property) {
   return std::find(violated.begin(), violated.end(), property) != violated.end();
@@ -267,6 +277,9 @@ class FromHere {
   std::string Label(const State& state, const Step& step) { return system_.Label(state, step); }
   std::string Who(const State& state, const Step& step) { return system_.Who(state, step); }
   std::string About(const State& state, const Step& step) { return system_.About(state, step); }
+  std::string Describe(const State& state, const Step& step, const State& next) {
+    return system_.Describe(state, step, next);
+  }
   std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run) {
     return system_.Execute(state, step, run);
   }
@@ -313,9 +326,11 @@ size_t SkipToTheHang(OperatorSystem& system, sim::World& state, std::vector<Move
 // Returns the steps of a path from `last`, without their violations: a continuation does not know
 // the faults before it. `began_ms` is the time of the initial state.
 engine::Timeline ContinuationOf(OperatorSystem& system, const sim::World& last,
-                                const engine::Path& path, int64_t began_ms) {
+                                const engine::Path& path, int64_t began_ms, ShortNames& names) {
   FromHere from(system, last);
-  engine::Timeline continuation = TimelineOf(engine::Replay(from, path));
+  const engine::Replayed<sim::World> replayed = engine::Replay(from, path);
+  LearnNames(replayed, names);
+  engine::Timeline continuation = TimelineOf(replayed);
   for (engine::TimelineStep& step : *continuation.mutable_steps()) {
     step.clear_violations();
     step.set_at_ms(step.at_ms() + last.now_ms - began_ms);
@@ -352,8 +367,8 @@ void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t b
       const std::vector<Move> moves(walk.moves().begin(),
                                     walk.moves().begin() + walk.failure()->moves);
       const engine::Path path = PathOf(system, last, moves);
-      return AddFailedRecovery(ContinuationOf(system, last, path, began_ms), *walk.failure(),
-                               description);
+      return AddFailedRecovery(ContinuationOf(system, last, path, began_ms, description.names),
+                               *walk.failure(), description);
     }
     hang = walk.failure()->text;
     std::vector<Move> moves = walk.moves();
@@ -372,7 +387,8 @@ void DescribeLasso(OperatorSystem& system, sim::World last, bool spin, int64_t b
   engine::Path on;
   on.entries = lasso->stem;
   on.entries.insert(on.entries.end(), lasso->loop.begin(), lasso->loop.end());
-  const engine::Timeline continuation = ContinuationOf(system, last, on, began_ms);
+  const engine::Timeline continuation =
+      ContinuationOf(system, last, on, began_ms, description.names);
   for (int at = 0; at < continuation.steps_size(); ++at) {
     const bool in_stem = static_cast<size_t>(at) < lasso->stem.size();
     *(in_stem ? cycle.add_stem() : cycle.add_loop()) = continuation.steps(at);
@@ -418,12 +434,40 @@ void DescribeLostWrite(OperatorSystem& system, const engine::Replayed<sim::World
   }
 }
 
+// The check of a state includes the passes that would follow a restart. Marks their violations, and
+// keeps those passes at the step where each property first fails.
+void MarkViolationsAfterRestart(OperatorSystem& system,
+                                const engine::Replayed<sim::World>& replayed,
+                                engine::Timeline& timeline) {
+  std::map<std::string, bool> is_after_restart;  // By property.
+  for (int at = 0; at < timeline.steps_size(); ++at) {
+    engine::TimelineStep& step = *timeline.mutable_steps(at);
+    std::optional<std::vector<engine::NextPass>> passes;
+    for (engine::PropertyViolation& violation : *step.mutable_violations()) {
+      if (violation.event() >= 0 || !replayed.steps[at].state) continue;
+      const auto [known, is_first] = is_after_restart.emplace(violation.property(), false);
+      if (is_first) {
+        if (!passes) passes = system.DescribeProbe(*replayed.steps[at].state);
+        known->second = absl::c_any_of(*passes, [&](const engine::NextPass& pass) {
+          return absl::c_any_of(pass.violations(), [&](const engine::PropertyViolation& one) {
+            return one.property() == violation.property();
+          });
+        });
+        if (known->second) step.mutable_next()->Assign(passes->begin(), passes->end());
+      }
+      violation.set_after_restart(known->second);
+    }
+  }
+}
+
 // Shared by `gate` and `replay`, so that both describe a path identically.
 ReplayDescription DescribeReplay(OperatorSystem& system,
                                  const engine::Replayed<sim::World>& replayed,
                                  absl::string_view violates) {
   ReplayDescription description;
   description.timeline = TimelineOf(replayed);
+  LearnNames(replayed, description.names);
+  MarkViolationsAfterRestart(system, replayed, description.timeline);
   const auto add = [&](const std::vector<engine::Finding>& findings) {
     for (const engine::Finding& finding : findings) {
       const auto property = static_cast<Property>(finding.property);
@@ -494,7 +538,8 @@ void AddAlternativeStops(OperatorSystem& system, const sim::World& state,
     system.Execute(state, step, run);
     for (const auto& [label, crash_point] : crash_points.states) {
       engine::OtherStop* stop = description.add_stops();
-      stop->set_label(label);
+      stop->set_when(DescribeMoment(label, /*events=*/{}));
+      stop->set_taken(description.stops_size() == static_cast<int>(entry.crash_point.ordinal));
       for (engine::NextPass& pass : system.DescribeProbe(crash_point))
         *stop->add_next() = std::move(pass);
     }
@@ -512,6 +557,7 @@ void AddDetails(OperatorSystem& system, const engine::Replayed<sim::World>& repl
     for (std::string& line : ChangedObjects(*before, *step.state)) {
       description.add_objects(std::move(line));
     }
+    description.clear_next();
     for (engine::NextPass& pass : system.DescribeProbe(*step.state))
       *description.add_next() = std::move(pass);
     AddAlternativeStops(system, *before, step.entry, description);
@@ -556,7 +602,10 @@ void AddSchedule(const LoadedScenario& scenario, const CheckOptions& options,
                  OperatorSystem& system, const engine::Path& path, Violation& violation) {
   const std::string violates = absl::StrCat(InfoOf(violation.property).name, ": ", violation.text);
   const engine::Replayed<sim::World> replayed = engine::Replay(system, path);
-  violation.timeline = DescribeReplay(system, replayed, violates).timeline;
+  ReplayDescription description = DescribeReplay(system, replayed, violates);
+  description.names.Shorten(description.timeline);
+  violation.timeline = std::move(description.timeline);
+  violation.text = description.names.Shorten(violation.text);
   violation.schedule = Recorded(scenario, options, path, replayed, violates);
 }
 
@@ -992,6 +1041,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   const bool whole = !request.step || *request.step >= schedule.path.entries.size();
   ReplayDescription description = DescribeReplay(system, replayed, whole ? schedule.violates : "");
   if (request.detailed) AddDetails(system, replayed, description.timeline);
+  description.names.Shorten(description.timeline);
   result.timeline = std::move(description.timeline);
   result.violated = std::move(description.violated);
   result.deviations = std::move(description.deviations);

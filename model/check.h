@@ -193,7 +193,8 @@ engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& op
                           const engine::Path& path, const engine::Replayed<sim::World>& replayed,
                           std::string violates);
 
-// Replays `path`, which leads to `violation`, and fills in its schedule and timeline.
+// Replays `path`, which leads to `violation`, and fills in its schedule and timeline. Gives its
+// text the timeline's short names.
 void AddSchedule(const LoadedScenario& scenario, const CheckOptions& options,
                  OperatorSystem& system, const engine::Path& path, Violation& violation);
 

@@ -19,6 +19,7 @@
 #include "model/replanning.h"
 #include "model/samples/sampler.h"
 #include "model/scenarios/setup.h"
+#include "model/sentences.h"
 #include "model/timeline.h"
 #include "sim/apiserver/cluster_reader.h"
 #include "sim/ptah/executor_rules.h"
@@ -286,7 +287,7 @@ std::string OperatorSystem::Who(const State& state, const Step& step) const {
     case sim::StepKind::kAdvanceClock:
       return "clock";
     case sim::StepKind::kPerson:
-      return "person";
+      return "user";
     case sim::StepKind::kRival:
       return "rival";
     case sim::StepKind::kDeliver:
@@ -307,6 +308,11 @@ std::string OperatorSystem::Who(const State& state, const Step& step) const {
 std::string OperatorSystem::About(const State& state, const Step& step) const {
   if (!step.pass) return "";
   return api::ShortName(state.processes[step.id.process].work[step.id.work].resource);
+}
+
+std::string OperatorSystem::Describe(const State& state, const Step& step,
+                                     const State& next) const {
+  return step.pass ? "" : SentenceOf(*step.world, state, next);
 }
 
 std::optional<sim::World> OperatorSystem::Execute(const State& state, const Step& step,

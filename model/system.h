@@ -136,6 +136,8 @@ class OperatorSystem {
   // of a pass, such as "schema/a", and "" for other steps.
   std::string Who(const State& state, const Step& step) const;
   std::string About(const State& state, const Step& step) const;
+  // Returns the sentence of a step that has led to `next`, or "" for a pass, which has events.
+  std::string Describe(const State& state, const Step& step, const State& next) const;
   std::optional<State> Execute(const State& state, const Step& step, engine::StepRun<State>& run);
   // Returns the state after a step of the environment, without checking a property.
   State TakeUnchecked(const State& state, const sim::WorldStep& step) const;

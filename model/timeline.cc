@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "lifecycle/api/json.h"
@@ -85,46 +87,59 @@ void Append(const std::vector<typename Messages::value_type>& from, Messages* in
   for (const auto& one : from) *into->Add() = one;
 }
 
-// Describes the fault that a choice injects.
-std::string DescribeChoice(const engine::Choice& choice) {
-  const std::string what = absl::StrCat("\"", choice.label, "\"");
-  const std::pair<absl::string_view, std::string> kDescriptions[] = {
-      {WriteFaultName(WriteFault::kConflict), absl::StrCat(what, " fails with a conflict")},
-      {WriteFaultName(WriteFault::kLostNotStored), absl::StrCat(what, " is lost in transit")},
-      {WriteFaultName(WriteFault::kLostStored),
-       absl::StrCat("the response to ", what, " is lost, though it was stored")},
-      {WriteFaultName(WriteFault::kRefused), absl::StrCat(what, " is refused")},
-      {WriteFaultName(WriteFault::kErrorStored),
-       absl::StrCat(what, " returns an error, though it was stored")},
-      {WriteFaultName(WriteFault::kLate),
-       absl::StrCat("the response to ", what, " is lost, and it may be stored later")},
-      {WriteFaultName(WriteFault::kForbidden),
-       absl::StrCat(what, " is refused, as is every retry")},
-      {WriteFaultName(WriteFault::kThrottled),
-       absl::StrCat(what, " is refused, as is every write from now on")},
-  };
-  for (const auto& [meaning, description] : kDescriptions) {
-    if (choice.meaning == meaning) return description;
+// Returns `does` with the name of the Job or Lease that `request` mentions: "creates job/a" for
+// "creates the Job" and "create job/a". A run may have several, which ShortNames tells apart.
+std::string NamingTarget(const std::string& does, absl::string_view request) {
+  for (const absl::string_view word : absl::StrSplit(request, ' ')) {
+    for (const api::Kind kind : {api::Kind::kJob, api::Kind::kLease}) {
+      if (absl::StartsWith(word, absl::StrCat(api::ShortKindName(kind), "/")))
+        return absl::StrReplaceAll(does, {{absl::StrCat("the ", api::KindName(kind)), word}});
+    }
   }
-  return absl::StrCat(what, " ", choice.meaning);
+  return does;
 }
 
-// "the process stops right after it creates the Job", from "stop after job-created job/a".
-std::string DescribeCrashPoint(const std::string& label, const std::vector<engine::Event>& events) {
-  absl::string_view rest = label;
-  const bool after = absl::ConsumePrefix(&rest, "stop after ");
-  if (!after && !absl::ConsumePrefix(&rest, "stop before ")) return label;
-  std::string does;
-  if (after && !events.empty()) does = events.back().does();
-  const std::vector<absl::string_view> names = absl::StrSplit(rest.substr(0, rest.find(' ')), '+');
-  for (const absl::string_view name : names) {
-    const std::optional<Write> write = WriteByName(name);
-    if (after && !does.empty()) break;
-    if (write) absl::StrAppend(&does, does.empty() ? "" : ", ", InfoOf(*write).does);
+// Removes the number that a repeated label has: "patch a (2)".
+absl::string_view WithoutRepetition(absl::string_view label) {
+  return absl::EndsWith(label, ")") ? label.substr(0, label.rfind(" (")) : label;
+}
+
+// "the request to patch the status of schema/a", from "patch schema/a status".
+std::string DescribeRequest(absl::string_view request) {
+  if (!absl::ConsumeSuffix(&request, " status")) return absl::StrCat("the request to ", request);
+  const size_t space = request.find(' ');
+  return absl::StrCat("the request to ", request.substr(0, space), " the status of",
+                      request.substr(space));
+}
+
+// Describes the fault that a choice of a pass of `subject` injects.
+std::string DescribeChoice(const engine::Choice& choice, const std::string& subject,
+                           const std::vector<engine::Event>& events) {
+  const absl::string_view label = WithoutRepetition(choice.label);
+  if (absl::StartsWith(label, "before ") || absl::StartsWith(label, "after "))
+    return absl::StrCat(subject, " pauses ", DescribeMoment(label, events));
+  const std::string request = DescribeRequest(label);
+  const auto stored = absl::c_find_if(events, [&](const engine::Event& event) {
+    return event.text() == label && !event.writes().empty() && !event.response().empty();
+  });
+  const std::string succeeds =
+      stored == events.end()
+          ? request + " succeeds"
+          : absl::StrCat(subject, " ", NamingTarget(stored->does(), stored->text()));
+  const std::pair<WriteFault, std::string> kDescriptions[] = {
+      {WriteFault::kConflict, request + " fails with a conflict"},
+      {WriteFault::kLostNotStored, request + " is lost in transit"},
+      {WriteFault::kLostStored, succeeds + ", but the response is lost"},
+      {WriteFault::kRefused, request + " is refused"},
+      {WriteFault::kErrorStored, succeeds + ", but the API server returns an error"},
+      {WriteFault::kLate, request + " times out, and may still be stored later"},
+      {WriteFault::kForbidden, request + " is refused, as is every retry"},
+      {WriteFault::kThrottled, request + " is refused, as is every write from now on"},
+  };
+  for (const auto& [fault, description] : kDescriptions) {
+    if (choice.meaning == WriteFaultName(fault)) return description;
   }
-  return does.empty()
-             ? label
-             : absl::StrCat("the process stops right ", after ? "after" : "before", " it ", does);
+  return absl::StrCat(request, " ", choice.meaning);
 }
 
 // A write is recorded before a stop or a pause is offered there, because they are named after it.
@@ -135,14 +150,18 @@ bool IsLastWriteUnsent(const engine::PathEntry& entry, const std::vector<engine:
          absl::StartsWith(entry.choices.back().label, "before " + events.back().writes(0));
 }
 
-// Describes the faults injected in a step. A step that is itself a fault contributes its label.
-std::vector<std::string> FaultsOf(const engine::PathEntry& entry,
-                                  const std::vector<engine::Event>& events, bool step_is_fault) {
+// Describes the faults injected in a step. A step that is itself a fault contributes its sentence.
+std::vector<std::string> FaultsOf(const engine::Replayed<sim::World>::Step& step,
+                                  bool step_is_fault) {
+  const std::string subject = step.who == "manager" ? "the manager" : step.who;
   std::vector<std::string> faults;
-  if (step_is_fault) faults.push_back(entry.step);
-  for (const engine::Choice& choice : entry.choices) faults.push_back(DescribeChoice(choice));
-  if (entry.crash_point.ordinal != 0)
-    faults.push_back(DescribeCrashPoint(entry.crash_point.label, events));
+  if (step_is_fault) faults.push_back(step.does);
+  for (const engine::Choice& choice : step.entry.choices)
+    faults.push_back(DescribeChoice(choice, subject, step.events));
+  if (step.entry.crash_point.ordinal != 0) {
+    faults.push_back(absl::StrCat(subject, " crashes ",
+                                  DescribeMoment(step.entry.crash_point.label, step.events)));
+  }
   return faults;
 }
 
@@ -166,6 +185,25 @@ bool ShowOnlyTheScript(engine::TimelineStep& step) {
 
 }  // namespace
 
+std::string DescribeMoment(absl::string_view label, const std::vector<engine::Event>& events) {
+  absl::ConsumePrefix(&label, "stop ");
+  const bool after = absl::ConsumePrefix(&label, "after ");
+  absl::ConsumePrefix(&label, "before ");
+  const std::string side = after ? "right after " : "right before ";
+  // The last event of a pass that ends at a write is that write.
+  std::string does = events.empty() ? "" : events.back().does();
+  const std::vector<std::string> names = absl::StrSplit(label.substr(0, label.find(' ')), '+');
+  if (events.empty() || !absl::c_equal(events.back().writes(), names)) {
+    does.clear();
+    for (const std::string& name : names) {
+      if (const std::optional<Write> write = WriteByName(name))
+        absl::StrAppend(&does, does.empty() ? "" : ", ", InfoOf(*write).does);
+    }
+  }
+  return does.empty() ? side + DescribeRequest(label)
+                      : absl::StrCat(side, "it ", NamingTarget(does, label));
+}
+
 engine::Timeline TimelineOf(const engine::Replayed<sim::World>& replayed) {
   engine::Timeline timeline;
   if (!replayed.start) return timeline;
@@ -180,14 +218,17 @@ engine::Timeline TimelineOf(const engine::Replayed<sim::World>& replayed) {
   for (const auto& step : replayed.steps) {
     engine::TimelineStep* described = timeline.add_steps();
     described->set_step(step.entry.step);
+    described->set_does(step.does);
     described->set_who(step.who);
     described->set_about(step.about);
     described->set_at_ms(now - began);
     Append(step.events, described->mutable_events());
+    for (engine::Event& event : *described->mutable_events())
+      event.set_does(NamingTarget(event.does(), event.text()));
     if (IsLastWriteUnsent(step.entry, step.events)) described->mutable_events()->RemoveLast();
     const uint32_t injected = static_cast<uint32_t>(step.entry.choices.size()) +
                               (step.entry.crash_point.ordinal != 0 ? 1 : 0);
-    for (std::string& fault : FaultsOf(step.entry, step.events, step.faults > faults + injected)) {
+    for (std::string& fault : FaultsOf(step, step.faults > faults + injected)) {
       described->add_faults(std::move(fault));
     }
     faults = step.faults;

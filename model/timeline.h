@@ -6,14 +6,19 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "engine/replay.h"
 #include "engine/timeline.pb.h"
 #include "sim/state/world.h"
 
 namespace model {
 
-// Returns the timeline of a replay. Deterministic.
+// Returns the timeline of a replay, with generated names; see ShortNames. Deterministic.
 engine::Timeline TimelineOf(const engine::Replayed<sim::World>& replayed);
+
+// Returns "right after it creates job/a" for the label of a crash point or pause, such as "stop
+// after job-created job/a". `events` are those of the pass up to there, or empty.
+std::string DescribeMoment(absl::string_view label, const std::vector<engine::Event>& events);
 
 // Converts findings to protos. Set `of_state` if they come from a state rather than a step.
 std::vector<engine::PropertyViolation> ViolationsOf(const std::vector<engine::Finding>& findings,

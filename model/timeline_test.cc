@@ -43,7 +43,7 @@ TEST(TimelineTest, RecordsActorsFaultsAndStateChanges) {
   EXPECT_EQ(stopped.who(), "manager");
   EXPECT_EQ(stopped.about(), "schema/a");
   ASSERT_EQ(stopped.faults_size(), 1);
-  EXPECT_EQ(stopped.faults(0), "the process stops right after it adds its finalizer");
+  EXPECT_EQ(stopped.faults(0), "the manager crashes right after it adds its finalizer");
   const std::vector<engine::Fact> stored(timeline.steps(1).stored().begin(),
                                          timeline.steps(1).stored().end());
   EXPECT_NE(TextOf(stored).find("claim=Apply, nothing dispatched;"), std::string::npos)

@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "base/files.h"
@@ -109,6 +110,10 @@ PlaceReport FirstPlaceOf(const CauseReport& cause) {
     if (!place.source().empty()) return place;
   }
   return {};
+}
+
+bool HasExpectedError(const engine::Event& event) {
+  return absl::StrContains(event.response(), "already exists");
 }
 
 std::string CoverageSummary(const CoverageReport& coverage) {

@@ -13,7 +13,7 @@
 namespace reports {
 
 // The format version of Result. Increment it when a field is renamed, removed or changes meaning.
-inline constexpr uint32_t kResultVersion = 9;
+inline constexpr uint32_t kResultVersion = 10;
 
 // The gate's verdicts: all checks passed; a check failed; the search is incomplete.
 inline constexpr char kReadable[] = "readable";
@@ -76,6 +76,9 @@ std::string Plural(uint64_t count, const std::string& noun);
 
 // Returns the first of a cause's places that has a `source`, or an empty one.
 PlaceReport FirstPlaceOf(const CauseReport& cause);
+
+// Returns whether the response is AlreadyExists, which an idempotent create expects.
+bool HasExpectedError(const engine::Event& event);
 
 // Returns a one-line summary such as "58 of 61 writes and 190 of 206 rules, ...".
 std::string CoverageSummary(const CoverageReport& coverage);

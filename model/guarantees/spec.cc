@@ -260,7 +260,8 @@ std::span<const Guarantee> Guarantees() {
       {.name = "sql-runs-once",
        .headline = "no SQL is applied twice",
        .sentence = "No statement of a schema's plan or of a migration file is applied twice.",
-       .clauses = {{"runs once", RunsOnce, "{id} ran a statement that had been applied"}}},
+       .clauses = {{"runs once", RunsOnce,
+                    "{id} ran an SQL statement that had already been applied"}}},
 
       {.name = "sql-is-authorized",
        .headline = "no SQL runs without authorization",
@@ -278,7 +279,7 @@ std::span<const Guarantee> Guarantees() {
        .headline = "two executors never change one database at once",
        .sentence = "At any time, at most one Apply runs in a realm, and at most one executor "
                    "changes a database.",
-       .clauses = {{"runs alone", RunsAlone, "two executors in one realm: {id} and another"}}},
+       .clauses = {{"runs alone", RunsAlone, "{id} and another run change one database at once"}}},
 
       {.name = "operator-stops-no-executor",
        .headline = "neither the operator nor a deletion stops running SQL",
@@ -296,7 +297,7 @@ std::span<const Guarantee> Guarantees() {
        .sentence = "The resource names every run that may have written to a database, until the "
                    "run is settled or a Warning Event has announced its loss.",
        .clauses = {{"remembered", IsRemembered,
-                    "the run {id} was forgotten without an outcome, a settlement or a Warning"}}},
+                    "{id} was forgotten: no status records it, and no Warning Event names it"}}},
 
       {.name = "nothing-is-left-in-silence",  // With LeavesNoFinalizer.
        .headline = "no Job, Lease or finalizer is left behind in silence",

@@ -19,9 +19,8 @@ using sim::OperationTruth;
 void OneJobPerClaim(const sim::World& world, Findings& findings) {
   for (const auto& [id, operation] : world.truth.operations) {
     if (!operation.mutating || operation.created == Count::kNone) continue;
-    findings.Expect(operation.created == Count::kOne, [&, id = id] {
-      return absl::StrCat("more than one Job was stored for claim ", id);
-    });
+    findings.Expect(operation.created == Count::kOne,
+                    [&, id = id] { return absl::StrCat("more than one Job was stored for ", id); });
   }
 }
 

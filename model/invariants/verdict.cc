@@ -105,7 +105,7 @@ class WriteChecker {
     const sim::Entry* entry = world_.Find(operation.resource);
     const ResourceView view = ViewOf(entry == nullptr ? nullptr : entry->object);
     if (view.claim == nullptr || view.claim->id() != operation.id) return "the claim is gone";
-    if (!view.claim->dispatch_started()) return "the claim's mark is not stored";
+    if (!view.claim->dispatch_started()) return "the claim is not marked as dispatched";
     const auto approval = world_.truth.approvals.find(operation.approval_uid);
     if (approval != world_.truth.approvals.end()) {
       for (const std::string& spender : approval->second.spent_by) {
@@ -409,8 +409,8 @@ class WriteChecker {
 void VerdictIsSound(const VerdictContext& context, Findings& findings) {
   const CheckedVerdict& checked = context.checked;
   const auto describe = [&] {
-    return absl::StrCat(api::ShortName(context.write.trace.resource), ": unsound verdict \"",
-                        VerdictName(checked.verdict), "\": ", *checked.unsound);
+    return absl::StrCat(api::ShortName(context.write.trace.resource), ": the manager ",
+                        InfoOf(checked.verdict).write, ", but ", *checked.unsound);
   };
   const Clause clause{checked.clause, context.write,
                       context.write.world_before->truth.operations.Get(checked.operation)};

@@ -222,7 +222,7 @@ TEST_F(DispatchVerdictTest, UnsoundWithACreateInFlight) {
 TEST_F(DispatchVerdictTest, NotWithoutTheMark) {
   claimed_.mutable_status()->mutable_active_operation()->clear_dispatch_started();
   Put(claimed_, "a");
-  EXPECT_EQ(Dispatch(), "dispatch of op, but the claim's mark is not stored");
+  EXPECT_EQ(Dispatch(), "dispatch of op, but the claim is not marked as dispatched");
 }
 
 TEST_F(DispatchVerdictTest, NotForAnotherClaim) {

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "lifecycle/api/kind.h"
 #include "lifecycle/api/names.h"
 #include "lifecycle/api/retirement.h"
@@ -84,17 +83,6 @@ void AddResource(const ResourceView& view, int64_t began_ms, Facts& facts) {
   if (view.schema != nullptr && api::HasRetirement(view.schema->status())) {
     facts.Add(facts.Of("retirement", key), "pending for an earlier release");
   }
-}
-
-// Abbreviates a Job name by removing the common prefix and most of the digest: "Job apply-a-a60b".
-std::string JobName(const std::string& name) {
-  constexpr size_t kDigits = 4;
-  const size_t digest = name.rfind('-');
-  const absl::string_view shown = absl::StripPrefix(name, "ptah-");
-  if (digest == std::string::npos || name.size() - digest - 1 <= kDigits) {
-    return absl::StrCat("Job ", shown);
-  }
-  return absl::StrCat("Job ", shown.substr(0, shown.size() - (name.size() - digest - 1 - kDigits)));
 }
 
 std::string JobText(const api::Job& job) {
@@ -175,7 +163,7 @@ std::vector<engine::Fact> StoredFacts(const sim::World& world, int64_t began_ms)
     const api::Key& key = entry.object->key;
     switch (key.kind) {
       case api::Kind::kJob:
-        facts.Add(JobName(key.name), JobText(entry.object->As<api::Job>()));
+        facts.Add(api::ShortName(key), JobText(entry.object->As<api::Job>()));
         break;
       case api::Kind::kLease:
         facts.Add(facts.Of("Lease", key), HolderText(entry.object->As<api::Lease>(), world));

@@ -95,7 +95,7 @@ constexpr WriteInfo kWrites[] = {
      .definition = "Marks an approval as consumed, immediately before its Apply's dispatch mark."},
     {.name = "dispatch-mark",
      .title = "marked as dispatched",
-     .does = "marks the claim: a Job may exist",
+     .does = "marks the claim as dispatched",
      .fields = "activeOperation.dispatchStarted",
      .definition =
          "Records in the claim that its Job may exist. A marked Apply is never dispatched again."},

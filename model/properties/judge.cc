@@ -22,7 +22,7 @@ void ReportFailure(Property property, const spec::Clause& clause, const spec::Ca
     const std::string failure = absl::StrReplaceAll(
         clause.failure,
         {{"{id}", at.facts.id}, {"{lease}", at.facts.lease}, {"{job}", at.facts.dropped_job.name}});
-    if (at.truth.resource.name.empty()) return failure;
+    if (at.truth.resource.name.empty() || at.truth.type == sim::kRivalType) return failure;
     return absl::StrCat(lifecycle::api::ShortName(at.truth.resource), ": ", failure);
   });
 }

@@ -6,10 +6,12 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "model/guarantees/spec.h"
 #include "model/properties/properties.h"
+#include "reports/result.h"
 
 namespace reports {
 namespace {
@@ -21,7 +23,7 @@ using engine::TimelineStep;
 PlaceReport PlaceOf(const Event& event) {
   PlaceReport place;
   if (event.kind() == Event::RULE) {
-    place.set_what(absl::StrCat("follows ", event.text()));
+    place.set_what(absl::StrCat("follows the rule ", event.text()));
   } else if (event.kind() == Event::READ || event.kind() == Event::END) {
     place.set_what(event.text());
   } else {
@@ -64,7 +66,7 @@ std::vector<PlaceReport> PlacesOf(const Events& events, int at) {
   if (places.size() < 2 && !by_call && call >= 0) places.push_back(PlaceOf(events[call]));
   // Add the previous significant or failed write of the same pass.
   for (int before = call - 1; before >= 0; --before) {
-    const bool has_failed = !events[before].response().empty();
+    const bool has_failed = !events[before].response().empty() && !HasExpectedError(events[before]);
     if (!(has_failed || IsSignificant(events[before])) || events[before].source().empty()) continue;
     places.push_back(PlaceOf(events[before]));
     std::string what = "before that it " + places.back().what();
@@ -160,8 +162,77 @@ std::vector<PlaceReport> PlacesInCycle(const engine::Timeline& timeline) {
   return away;
 }
 
-std::string SignText(const std::string& message, const std::vector<PlaceReport>& where) {
-  return where.empty() ? message : absl::StrCat(message, " (", where.front().source(), ")");
+// A violation of a timeline: the indexes of its step and of itself in that step.
+struct Position {
+  int step = 0;
+  int violation = 0;
+};
+
+// Returns the lines of the first of `passes` that violates `property`, if any does.
+std::optional<std::vector<PlaceReport>> PlacesAfterRestart(
+    const google::protobuf::RepeatedPtrField<engine::NextPass>& passes,
+    const std::string& property) {
+  for (const engine::NextPass& pass : passes) {
+    for (const PropertyViolation& violation : pass.violations()) {
+      if (violation.property() == property) return PlacesOf(pass.events(), violation.event());
+    }
+  }
+  return std::nullopt;
+}
+
+// Returns the lines of the violation's own pass. There are none if another actor's step has it.
+std::vector<PlaceReport> PlacesAt(const engine::Timeline& timeline, Position at) {
+  const TimelineStep& step = timeline.steps(at.step);
+  const PropertyViolation& violation = step.violations(at.violation);
+  if (violation.event() >= 0) return PlacesOf(step.events(), violation.event());
+  if (violation.after_restart()) {
+    if (auto places = PlacesAfterRestart(step.next(), violation.property())) return *places;
+  }
+  return PlacesOf(step.events(), step.events_size());
+}
+
+std::optional<Position> FirstViolationOf(const std::string& property,
+                                         const engine::Timeline& timeline) {
+  for (int step = 0; step < timeline.steps_size(); ++step) {
+    for (int at = 0; at < timeline.steps(step).violations_size(); ++at) {
+      if (timeline.steps(step).violations(at).property() == property) return Position{step, at};
+    }
+  }
+  return std::nullopt;
+}
+
+// Returns the first invariant that fails on the way to a harm, which is usually closer to the bug.
+// One that the run itself breaks comes before one that only a restart would break.
+std::optional<Position> FirstSignIn(const engine::Timeline& timeline) {
+  std::optional<Position> first;
+  std::tuple<bool, int, int, model::Risk> first_rank;
+  for (int at = 0; at < timeline.steps_size(); ++at) {
+    const TimelineStep& step = timeline.steps(at);
+    for (int index = 0; index < step.violations_size(); ++index) {
+      const PropertyViolation& sign = step.violations(index);
+      const model::PropertyInfo& info = model::InfoOf(model::PropertyNamed(sign.property()));
+      if (info.level != model::Level::kInvariant || info.kind == model::PropertyKind::kComparison)
+        continue;
+      const int event = sign.event() < 0 ? step.events_size() : sign.event();
+      const std::tuple rank(sign.after_restart(), at, event, info.risk);
+      if (first && first_rank <= rank) continue;
+      first = {at, index};
+      first_rank = rank;
+    }
+  }
+  return first;
+}
+
+// Sets the first sign of `cause`, and puts its line and its rule before the cause's own lines.
+void SetFirstSign(const std::string& message, std::vector<PlaceReport> places, CauseReport& cause) {
+  constexpr size_t kPlacesMax = 2;
+  cause.set_first_sign(message);
+  places.resize(std::min(places.size(), kPlacesMax));
+  for (const PlaceReport& own : cause.where()) {
+    const auto is_same = [&](const PlaceReport& place) { return place.source() == own.source(); };
+    if (absl::c_none_of(places, is_same)) places.push_back(own);
+  }
+  cause.mutable_where()->Assign(places.begin(), places.end());
 }
 
 // One violation among those of all scenarios.
@@ -273,30 +344,15 @@ class Gatherer {
             Of(at).steps(), at};
   }
 
-  std::string HarmOf(const model::PropertyInfo& violated) const {
-    for (const model::spec::Guarantee& guarantee : model::spec::Guarantees()) {
-      if (guarantee.name == violated.name)
-        return absl::StrCat("breaks the guarantee \"", guarantee.headline, "\"");
-    }
+  bool HasAnyHarm() const {
     for (size_t at = 0; at < seen_.size(); ++at) {
-      if (model::LevelOf(PropertyOf(at)) == model::Level::kGuarantee)
-        return "none was traced to this violation";
+      if (model::LevelOf(PropertyOf(at)) == model::Level::kGuarantee) return true;
     }
-    return "none was found within the search, but an invariant is broken";
+    return false;
   }
 
-  // The first invariant that fails on the way to a harm is usually closer to the bug. If its trace
-  // has none, this takes one from another trace of the same cause.
-  void AddFirstSign(size_t harm, const std::vector<size_t>& members, CauseReport& cause) const {
-    for (const TimelineStep& step : Of(harm).timeline().steps()) {
-      for (const PropertyViolation& sign : step.violations()) {
-        const model::PropertyInfo& info = model::InfoOf(model::PropertyNamed(sign.property()));
-        if (info.level != model::Level::kInvariant || info.kind == model::PropertyKind::kComparison)
-          continue;
-        return cause.set_first_sign(
-            SignText(sign.text(), LocateViolation(Of(harm).timeline(), sign.property())));
-      }
-    }
+  // Takes the first sign of a harm whose trace has none from another trace of the same cause.
+  void BorrowFirstSign(size_t harm, const std::vector<size_t>& members, CauseReport& cause) const {
     std::optional<size_t> first;
     const auto order = [&](size_t at) {
       const bool is_comparison =
@@ -307,36 +363,25 @@ class Gatherer {
       if (model::LevelOf(PropertyOf(member)) != model::Level::kInvariant) continue;
       if (!first || order(member) < order(*first)) first = member;
     }
-    if (first) cause.set_first_sign(SignText(Of(*first).text(), seen_[*first].where));
+    if (!first) return;
+    SetFirstSign("in another run, " + Of(*first).text(), seen_[*first].where, cause);
   }
 
   CauseReport Report(size_t simplest, const std::vector<size_t>& members) const {
     const ViolationReport& violation = Of(simplest);
     const ScenarioReport& scenario = *scenarios_[seen_[simplest].scenario];
-    CauseReport cause;
-    cause.set_property(violation.property());
-    cause.set_title(TitleOfViolation(violation.text()));
-    const model::PropertyInfo& info = model::InfoOf(PropertyOf(simplest));
-    cause.set_level(std::string(model::LevelName(info.level)));
-    cause.set_expected(std::string(info.definition));
-    cause.set_harm(HarmOf(info));
-    if (info.level == model::Level::kGuarantee) {
-      AddFirstSign(simplest, members, cause);
-    } else {
-      cause.set_risk(std::string(model::RiskText(info.risk)));
+    CauseReport cause = CauseOf(violation.property(), violation.text(), violation.timeline());
+    if (model::LevelOf(PropertyOf(simplest)) != model::Level::kGuarantee) {
+      cause.set_harm(HasAnyHarm() ? "none was traced to this violation"
+                                  : "none was found within the search, but an invariant is broken");
+    } else if (cause.first_sign().empty()) {
+      BorrowFirstSign(simplest, members, cause);
     }
-    const size_t end_of_title = violation.text().find("; ");
-    cause.set_actual(
-        violation.text().substr(end_of_title == std::string::npos ? 0 : end_of_title + 2));
-    for (const PlaceReport& place : seen_[simplest].where) *cause.add_where() = place;
-    for (std::string& fault : FaultsIn(violation.timeline()))
-      cause.add_injected_faults(std::move(fault));
     cause.set_scenario(scenario.scenario());
     cause.set_input_file(scenario.path());
     cause.set_design(scenario.design());
     cause.set_faults(violation.faults());
     cause.set_steps(violation.steps());
-    *cause.mutable_timeline() = violation.timeline();
     cause.set_schedule(violation.schedule());
     std::set<std::string> others;
     for (const size_t member : members) {
@@ -370,33 +415,61 @@ std::vector<std::string> FaultsIn(const engine::Timeline& timeline) {
 std::vector<PlaceReport> LocateViolation(const engine::Timeline& timeline,
                                          const std::string& property) {
   const auto matches = [&](const PropertyViolation& found) { return found.property() == property; };
-  // A violation in a state may come from the pass that would follow a restart.
-  const auto after_restart = [&]() -> std::optional<std::vector<PlaceReport>> {
-    for (const engine::NextPass& pass : timeline.next()) {
-      const auto there = std::find_if(pass.violations().begin(), pass.violations().end(), matches);
-      if (there != pass.violations().end()) return PlacesOf(pass.events(), there->event());
-    }
-    return std::nullopt;
+  if (absl::c_any_of(timeline.violations(), matches))
+    return PlacesAfterRestart(timeline.next(), property).value_or(std::vector<PlaceReport>());
+  const std::optional<Position> at = FirstViolationOf(property, timeline);
+  if (!at) return PlacesInCycle(timeline);
+  std::vector<PlaceReport> places = PlacesAt(timeline, *at);
+  const bool is_after_step = timeline.steps(at->step).violations(at->violation).after_restart();
+  AddPrecedingWrite(timeline, at->step + (is_after_step ? 1 : 0), places);
+  return places;
+}
+
+void AssignRoles(const std::string& property, engine::Timeline& timeline) {
+  const auto assign = [&](std::optional<Position> at, PropertyViolation::Role role) {
+    if (at) timeline.mutable_steps(at->step)->mutable_violations(at->violation)->set_role(role);
   };
-  if (std::any_of(timeline.violations().begin(), timeline.violations().end(), matches)) {
-    return after_restart().value_or(std::vector<PlaceReport>());
+  assign(FirstViolationOf(property, timeline), PropertyViolation::REPORTED);
+  if (model::LevelOf(model::PropertyNamed(property)) == model::Level::kGuarantee)
+    assign(FirstSignIn(timeline), PropertyViolation::FIRST_SIGN);
+}
+
+CauseReport CauseOf(const std::string& property, const std::string& message,
+                    const engine::Timeline& timeline) {
+  const model::PropertyInfo& info = model::InfoOf(model::PropertyNamed(property));
+  CauseReport cause;
+  cause.set_property(property);
+  cause.set_title(TitleOfViolation(message));
+  cause.set_level(std::string(model::LevelName(info.level)));
+  cause.set_expected(std::string(info.definition));
+  const size_t end_of_title = message.find("; ");
+  cause.set_actual(message.substr(end_of_title == std::string::npos ? 0 : end_of_title + 2));
+  for (PlaceReport& place : LocateViolation(timeline, property))
+    *cause.add_where() = std::move(place);
+  for (std::string& fault : FaultsIn(timeline)) cause.add_injected_faults(std::move(fault));
+  *cause.mutable_timeline() = timeline;
+  AssignRoles(property, *cause.mutable_timeline());
+  if (info.level != model::Level::kGuarantee) {
+    cause.set_risk(std::string(model::RiskText(info.risk)));
+    return cause;
   }
-  for (int at = 0; at < timeline.steps_size(); ++at) {
-    const TimelineStep& step = timeline.steps(at);
-    const auto violation =
-        std::find_if(step.violations().begin(), step.violations().end(), matches);
-    if (violation == step.violations().end()) continue;
-    const bool in_state = violation->event() < 0;
-    if (auto places = in_state ? after_restart() : std::nullopt) {
-      AddPrecedingWrite(timeline, at + 1, *places);
-      return *places;
+  for (const model::spec::Guarantee& guarantee : model::spec::Guarantees()) {
+    if (guarantee.name == property)
+      cause.set_harm(absl::StrCat("breaks the guarantee \"", guarantee.headline, "\""));
+  }
+  if (const std::optional<Position> sign = FirstSignIn(timeline)) {
+    // The sign says more than the write that merely precedes the harm.
+    if (const std::optional<Position> harm = FirstViolationOf(property, timeline)) {
+      const std::vector<PlaceReport> own = PlacesAt(timeline, *harm);
+      if (!PlacesAt(timeline, *sign).empty()) cause.mutable_where()->Assign(own.begin(), own.end());
     }
-    std::vector<PlaceReport> places =
-        PlacesOf(step.events(), in_state ? step.events_size() : violation->event());
-    AddPrecedingWrite(timeline, at, places);
-    return places;
+    std::vector<PlaceReport> places = PlacesAt(timeline, *sign);
+    const PropertyViolation& violation = timeline.steps(sign->step).violations(sign->violation);
+    if (!places.empty() && !violation.after_restart())
+      places.front().set_what(absl::StrCat("step ", sign->step, " ", places.front().what()));
+    SetFirstSign(violation.text(), std::move(places), cause);
   }
-  return PlacesInCycle(timeline);
+  return cause;
 }
 
 void GatherCauses(GateReport& report) {

@@ -19,6 +19,14 @@ namespace reports {
 // violations.
 void GatherCauses(GateReport& report);
 
+// Returns what one run shows of a violation of `property`, which must be a known name: its title,
+// harm or risk, first sign, lines and faults, and the timeline with its roles.
+CauseReport CauseOf(const std::string& property, const std::string& message,
+                    const engine::Timeline& timeline);
+
+// Marks the first violation of `property` in `timeline` and, for a guarantee, its first sign.
+void AssignRoles(const std::string& property, engine::Timeline& timeline);
+
 // Returns the write, read or rule at which `property` was violated, followed by the writes that led
 // to it. Empty if no pass was involved.
 std::vector<PlaceReport> LocateViolation(const engine::Timeline& timeline,

@@ -91,6 +91,22 @@ TEST(CausesTest, NamesTheFailedWriteBeforeTheViolatingOne) {
             "before that it requests \"PATCH status\", and gets an error (409)");
 }
 
+TEST(CausesTest, AHarmLeadsWithTheLineOfTheFirstSignThatTheRunItselfHas) {
+  engine::Timeline timeline;
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(R"(
+      steps { violations { property: "one-job-per-claim" event: -1 after_restart: true } }
+      steps { events { kind: REQUEST does: "creates the Job" source: "sign.cc:1" }
+              violations { property: "unmarked-apply-has-no-job" text: "no mark" event: 0 } }
+      steps { events { kind: REQUEST does: "drops the claim" source: "harm.cc:2" }
+              violations { property: "claim-or-record" event: 0 } })",
+                                                            &timeline));
+  const CauseReport cause = CauseOf("claim-or-record", "a harm", timeline);
+  EXPECT_EQ(cause.first_sign(), "no mark");
+  ASSERT_EQ(cause.where_size(), 2);
+  EXPECT_EQ(cause.where(0).source(), "sign.cc:1");
+  EXPECT_EQ(cause.where(1).source(), "harm.cc:2");
+}
+
 TEST(CausesTest, TheTitleStatesTheClauseThatFailed) {
   GateReport report;
   AddViolation("only-the-authorized-plan", "a.cc:5", 0, *report.add_scenarios())

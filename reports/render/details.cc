@@ -129,6 +129,30 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   return details;
 }
 
+std::vector<Detail> MainDetailsOf(const CauseReport& cause) {
+  constexpr int kPlacesMax = 3;
+  std::vector<Detail> details;
+  const auto add = [&](const char* label, const std::string& text, bool is_command = false) {
+    if (!text.empty()) details.push_back({label, text, is_command});
+  };
+  add("harm", cause.harm());
+  add("risk", cause.risk());
+  if (cause.level() != "guarantee") {
+    add("expected", cause.expected());
+    if (cause.actual() + "." != cause.title()) add("actual", cause.actual());
+  }
+  const auto& faults = cause.injected_faults();
+  if (faults.empty()) add("faults", "none are needed");
+  for (int at = 0; at < faults.size(); ++at) add("faults", (at > 0 ? "then " : "") + faults[at]);
+  add("first sign", cause.first_sign());
+  for (int at = 0; at < std::min(cause.where_size(), kPlacesMax); ++at)
+    add("where", PlaceText(cause.where(at)));
+  add("seen in", ScenarioList(cause));
+  add("replay", cause.replay(), /*is_command=*/true);
+  add("explain", cause.explain(), /*is_command=*/true);
+  return details;
+}
+
 std::string CoverageLine(const CampaignReport& campaign) {
   if (campaign.planned_runs() == 0 && campaign.untested().empty()) return "";
   const auto share = [](const auto& figures, const char* noun) {

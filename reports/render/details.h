@@ -20,6 +20,10 @@ struct Detail {
 // Returns the non-empty facts about `cause` in display order, without its title and timeline.
 std::vector<Detail> DetailsOf(const CauseReport& cause);
 
+// Returns those that tell the story of a gate's violation: the harm, the faults, the line that
+// first went wrong, and the commands for the rest.
+std::vector<Detail> MainDetailsOf(const CauseReport& cause);
+
 // The notices that a format can leave out, because it shows them in another way.
 struct NoticeOptions {
   bool warnings = true;

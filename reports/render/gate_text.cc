@@ -152,8 +152,7 @@ std::string OtherViolations(const Result& result, GateTextOptions options) {
   std::vector<std::string> items;
   for (const CauseReport& cause : result.causes()) {
     if (cause.number() == 1) continue;
-    std::string item = absl::StrCat("VIOLATION ", cause.number(), "  ", cause.title(), " (",
-                                    cause.property(), ")");
+    std::string item = absl::StrCat("VIOLATION ", cause.number(), "  ", cause.title());
     if (!cause.where().empty() && !cause.where(0).source().empty())
       absl::StrAppend(&item, "\n  where       ", PlaceText(cause.where(0)));
     if (!cause.replay().empty()) absl::StrAppend(&item, "\n  replay      ", cause.replay());
@@ -163,12 +162,16 @@ std::string OtherViolations(const Result& result, GateTextOptions options) {
 }
 
 std::string ViolationsText(const Result& result, GateTextOptions options) {
-  constexpr size_t kRowsShown = 5;
   std::string text;
   for (const CauseReport& cause : result.causes()) {
-    if (cause.number() > 1 && !options.verbose) break;
-    absl::StrAppend(&text, CauseText(absl::StrCat("VIOLATION ", cause.number()), cause), "\n",
-                    TimelineText(cause.timeline(), options.verbose ? SIZE_MAX : kRowsShown));
+    const std::string tag = absl::StrCat("VIOLATION ", cause.number());
+    if (options.verbose) {
+      absl::StrAppend(&text, CauseText(tag, cause, DetailsOf(cause)), "\n",
+                      TimelineText(cause.timeline()));
+    } else if (cause.number() == 1) {
+      absl::StrAppend(&text, CauseText(tag, cause, MainDetailsOf(cause)), "\n",
+                      ShortTimelineText(cause.timeline()));
+    }
   }
   return text.empty() ? ""
                       : absl::StrCat(absl::StripLeadingAsciiWhitespace(text), "\n",

@@ -11,11 +11,12 @@
 
 namespace reports {
 
-std::string CauseText(const std::string& tag, const CauseReport& cause) {
+std::string CauseText(const std::string& tag, const CauseReport& cause,
+                      const std::vector<Detail>& details) {
   constexpr size_t kTextColumns = 106;
   std::string text = absl::StrCat("\n", tag, "  ", cause.title(), "\n");
   std::string previous;
-  for (const Detail& detail : DetailsOf(cause)) {
+  for (const Detail& detail : details) {
     for (const std::string& line :
          Wrapped(detail.text, detail.is_command ? detail.text.size() : kTextColumns)) {
       absl::StrAppendFormat(&text, "  %-12s%s\n", detail.label == previous ? "" : detail.label,
@@ -51,10 +52,10 @@ std::string RenderTerminal(const Result& result) {
   for (const std::string& notice : NoticesOf(result, {.warnings = false, .assumptions = false}))
     absl::StrAppend(&text, notice, "\n");
   for (const CauseReport& cause : result.warnings()) {
-    text += CauseText(absl::StrCat("WARNING ", cause.number()), cause);
+    text += CauseText(absl::StrCat("WARNING ", cause.number()), cause, DetailsOf(cause));
   }
   for (const CauseReport& cause : result.causes()) {
-    text += CauseText(absl::StrCat("BUG ", cause.number()), cause);
+    text += CauseText(absl::StrCat("BUG ", cause.number()), cause, DetailsOf(cause));
   }
   if (result.campaign().lacks_evidence())
     return absl::StrCat(text, "\nverdict: ", result.headline(), ".\n", MissingEvidenceText(result));

@@ -5,13 +5,16 @@
 #define REPORTS_RENDER_TERMINAL_H_
 
 #include <string>
+#include <vector>
 
+#include "reports/render/details.h"
 #include "reports/result.pb.h"
 
 namespace reports {
 
-// Returns an empty line, a cause's title preceded by `tag`, and its details in two columns.
-std::string CauseText(const std::string& tag, const CauseReport& cause);
+// Returns an empty line, a cause's title preceded by `tag`, and `details` in two columns.
+std::string CauseText(const std::string& tag, const CauseReport& cause,
+                      const std::vector<Detail>& details);
 
 // Returns the final report of `try`: notices, causes and, last, the verdict.
 std::string RenderTerminal(const Result& result);

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "reports/result.h"
 
@@ -29,12 +32,15 @@ constexpr size_t kColumns = 120;
 constexpr char kEventTag[] = "EVENT  ";
 constexpr char kFaultTag[] = "FAULT  ";
 constexpr char kViolationTag[] = "VIOLATION  ";
+constexpr char kFirstSignTag[] = "FIRST SIGN  ";
+
+constexpr char kAfterRestart[] = " (if the manager restarts here)";
 
 std::string Indent(size_t columns) { return std::string(columns, ' '); }
 
 std::string ViolationText(const PropertyViolation& violation) {
   return absl::StrCat(
-      kViolationTag, violation.text(),
+      kViolationTag, violation.text(), violation.after_restart() ? kAfterRestart : "",
       violation.property().empty() ? "" : absl::StrCat(" (", violation.property(), ")"));
 }
 
@@ -76,9 +82,7 @@ std::vector<std::string> ActionsOf(const google::protobuf::RepeatedPtrField<Even
     if (event.kind() != Event::REQUEST) continue;
     std::string action = event.does();
     if (event.writes().empty()) {
-      // AlreadyExists is the expected response to an idempotent create.
-      if (event.response().empty() || absl::StrContains(event.response(), "already exists"))
-        continue;
+      if (event.response().empty() || HasExpectedError(event)) continue;
       action = absl::StrCat("gets an error for \"", event.text(), "\"");
     } else if (has_major_write && IsMinor(event)) {
       continue;
@@ -124,26 +128,32 @@ bool IsOfNextPass(const Timeline& timeline, const PropertyViolation& violation) 
              });
 }
 
-Row RowOf(const Timeline& timeline, const TimelineStep& step, int at) {
+// Returns what a step other than a pass does, unless it is a fault, which is printed with its tag.
+std::vector<std::string> OwnActionOf(const TimelineStep& step) {
+  const std::string& does = step.does().empty() ? step.step() : step.does();
+  if (absl::c_linear_search(step.faults(), does)) return {};
+  return {does};
+}
+
+// The `property` and `after_restart` of those in earlier rows. A broken one usually stays broken.
+using ShownViolations = std::set<std::pair<std::string, bool>>;
+
+Row RowOf(const Timeline& timeline, const TimelineStep& step, int at, ShownViolations& shown) {
   Row row;
   row.first = row.last = at;
   row.at_ms = step.at_ms();
   row.who = step.who();
   row.about = step.about();
-  if (step.about().empty()) {
-    // A step that is itself a fault is printed once, with the fault tag.
-    if (std::find(step.faults().begin(), step.faults().end(), step.step()) == step.faults().end()) {
-      row.actions.push_back(step.step());
-    }
-  } else {
-    row.actions = ActionsOf(step.events());
-  }
+  row.actions = step.about().empty() ? OwnActionOf(step) : ActionsOf(step.events());
   for (const Event& event : step.events()) {
     if (event.kind() == Event::WARNING) row.tagged.push_back(kEventTag + event.text());
   }
   for (const std::string& fault : step.faults()) row.tagged.push_back(kFaultTag + fault);
   for (const PropertyViolation& violation : step.violations()) {
-    if (!IsOfNextPass(timeline, violation)) row.tagged.push_back(ViolationText(violation));
+    if (IsOfNextPass(timeline, violation)) continue;
+    if (violation.property().empty() ||
+        shown.emplace(violation.property(), violation.after_restart()).second)
+      row.tagged.push_back(ViolationText(violation));
   }
   AddFacts(step.stored(), row);
   for (const Fact& fact : step.truth()) {
@@ -201,8 +211,9 @@ using Steps = google::protobuf::RepeatedPtrField<TimelineStep>;
 // omitted and counted in `left_out`.
 std::vector<Row> RowsOf(const Timeline& timeline, const Steps& steps, int first, int& left_out) {
   std::vector<Row> rows;
+  ShownViolations shown;
   for (int at = 0; at < steps.size(); ++at) {
-    Row row = RowOf(timeline, steps[at], first + at);
+    Row row = RowOf(timeline, steps[at], first + at, shown);
     const bool has_content = !row.actions.empty() || !row.untagged() || !row.order.empty();
     if (!has_content && at + 1 < steps.size()) {
       ++left_out;
@@ -237,14 +248,9 @@ std::string TextOf(const Row& row, const Columns& columns) {
       {{steps}, {columns.time ? Seconds(row.at_ms) : ""}, Wrapped(who, kWidths[2]), what, stored});
 }
 
-// Returns the text of the last `rows_max` rows.
-std::string TextOf(const std::vector<Row>& rows, const Columns& columns, size_t rows_max) {
-  const size_t hidden = rows.size() - std::min(rows.size(), rows_max);
+std::string TextOf(const std::vector<Row>& rows, const Columns& columns) {
   std::string text;
-  if (hidden > 0)
-    text = absl::StrCat("       (steps ", rows.front().first, " to ", rows[hidden - 1].last,
-                        ": see the replay)\n");
-  for (size_t at = hidden; at < rows.size(); ++at) text += TextOf(rows[at], columns);
+  for (const Row& row : rows) text += TextOf(row, columns);
   return text;
 }
 
@@ -296,6 +302,9 @@ void AddEvents(const google::protobuf::RepeatedPtrField<Event>& events,
 std::string WholeStepText(const TimelineStep& step, int at) {
   std::string text = absl::StrCat(Indent(at < 10 ? 2 : (at < 100 ? 1 : 0)), at, "  ",
                                   Seconds(step.at_ms()), "  ", step.step(), "\n");
+  for (const std::string& does : OwnActionOf(step)) {
+    if (does != step.step()) AddWrapped(does, 7, text);
+  }
   AddEvents(step.events(), step.violations(), 7, text);
   for (const std::string& fault : step.faults()) AddWrapped(kFaultTag + fault, 5, text);
   for (const PropertyViolation& violation : step.violations()) {
@@ -374,7 +383,164 @@ std::vector<Fact> FactsAfter(const Timeline& timeline, int at,
   return facts;
 }
 
+// --- The short trace -------------------------------------------------------------------------
+
+// Consecutive steps of a short trace: one step, or the passes of one manager over one resource.
+struct Episode {
+  int first = 0, last = 0;
+  std::string subject;               // Of passes: "the manager".
+  std::vector<std::string> actions;  // What the subject does, or else one whole sentence.
+  std::vector<std::string> tagged;   // Faults, the first sign and the reported violation.
+  std::string database;              // Its new state, if that has changed.
+};
+
+std::string SubjectOf(const TimelineStep& step, const Columns& columns) {
+  if (step.about().empty()) return "";
+  return absl::StrCat(columns.about ? absl::StrCat("for ", step.about(), ", ") : "",
+                      step.who() == "manager" ? "the " : "", step.who());
+}
+
+// Describes the pass after a restart in which `violation` occurs. Empty if it is part of the run.
+std::string RestartText(const TimelineStep& step, const PropertyViolation& violation,
+                        const Columns& columns) {
+  if (!violation.after_restart()) return "";
+  for (const NextPass& pass : step.next()) {
+    const auto is_it = [&](const auto& one) { return one.property() == violation.property(); };
+    if (absl::c_none_of(pass.violations(), is_it)) continue;
+    const std::vector<std::string> actions = ActionsOf(pass.events());
+    return absl::StrCat("if the manager restarts here, ",
+                        columns.about ? "for " + pass.about() + " " : "", "it ",
+                        actions.empty() ? "changes nothing" : absl::StrJoin(actions, ", "));
+  }
+  return "";
+}
+
+Episode EpisodeOf(const TimelineStep& step, int at, const Columns& columns) {
+  Episode episode;
+  episode.first = episode.last = at;
+  episode.subject = SubjectOf(step, columns);
+  episode.actions = step.about().empty() ? OwnActionOf(step) : ActionsOf(step.events());
+  for (const std::string& fault : step.faults()) episode.tagged.push_back(kFaultTag + fault);
+  std::vector<PropertyViolation> shown(step.violations().begin(), step.violations().end());
+  std::erase_if(shown, [](const auto& one) { return one.role() == PropertyViolation::OTHER; });
+  absl::c_sort(shown, [](const PropertyViolation& a, const PropertyViolation& b) {
+    const auto order = [](const PropertyViolation& one) {
+      return std::pair(one.after_restart(), one.role() == PropertyViolation::REPORTED);
+    };
+    return order(a) < order(b);
+  });
+  for (const PropertyViolation& violation : shown) {
+    const std::string restart = RestartText(step, violation, columns);
+    if (!restart.empty() && !absl::c_linear_search(episode.tagged, restart))
+      episode.tagged.push_back(restart);
+    episode.tagged.push_back(absl::StrCat(
+        violation.role() == PropertyViolation::REPORTED ? kViolationTag : kFirstSignTag,
+        violation.text().substr(0, violation.text().find("; "))));
+  }
+  for (const Fact& fact : step.truth()) {
+    if (absl::StartsWith(fact.of(), "database")) episode.database = FactText(fact);
+  }
+  return episode;
+}
+
+// Leaves out the passes that change nothing, and numbers the steps from `first`.
+std::vector<Episode> EpisodesOf(const Steps& steps, int first, const Columns& columns) {
+  std::vector<Episode> episodes;
+  for (int at = 0; at < steps.size(); ++at) {
+    Episode next = EpisodeOf(steps[at], first + at, columns);
+    if (next.actions.empty() && next.tagged.empty()) continue;
+    const bool continues = !episodes.empty() && !next.subject.empty() &&
+                           next.subject == episodes.back().subject && next.tagged.empty() &&
+                           episodes.back().tagged.empty();
+    if (!continues) {
+      episodes.push_back(std::move(next));
+      continue;
+    }
+    episodes.back().last = next.last;
+    for (std::string& action : next.actions) {
+      if (!absl::c_linear_search(episodes.back().actions, action))
+        episodes.back().actions.push_back(std::move(action));
+    }
+  }
+  return episodes;
+}
+
+// Appends `sentence` beside the numbers of its steps.
+void AddSentence(int first, int last, absl::string_view sentence, bool has_numbers,
+                 std::string& text) {
+  constexpr size_t kSentenceColumns = 89;
+  std::string steps = first == last ? absl::StrCat(first) : absl::StrCat(first, "-", last);
+  if (!has_numbers) steps.clear();
+  const char* hanging = "";
+  for (const std::string& line : Wrapped(sentence, kSentenceColumns)) {
+    absl::StrAppendFormat(&text, "%7s  %s%s\n", std::exchange(steps, ""),
+                          std::exchange(hanging, "  "), line);
+  }
+}
+
+void AddEpisode(Episode episode, std::string& text) {
+  constexpr size_t kActionsMax = 5;
+  if (episode.actions.size() > kActionsMax) {
+    episode.actions.erase(episode.actions.begin() + 1, episode.actions.end() - (kActionsMax - 2));
+    episode.actions.insert(episode.actions.begin() + 1, "...");
+  }
+  std::vector<std::string> sentences = std::move(episode.tagged);
+  if (!episode.actions.empty()) {
+    sentences.insert(sentences.begin(),
+                     absl::StrCat(episode.subject, episode.subject.empty() ? "" : " ",
+                                  absl::StrJoin(episode.actions, ", ")));
+  }
+  if (!episode.database.empty()) absl::StrAppend(&sentences.front(), " (", episode.database, ")");
+  for (size_t at = 0; at < sentences.size(); ++at)
+    AddSentence(episode.first, episode.last, sentences[at], /*has_numbers=*/at == 0, text);
+}
+
+// Appends the tagged episodes, and `others_max` others: those that change a database, then the
+// last.
+void AddEpisodes(const std::vector<Episode>& episodes, size_t others_max, std::string& text) {
+  std::vector<bool> is_shown;
+  for (const Episode& episode : episodes) is_shown.push_back(!episode.tagged.empty());
+  for (const bool only_sql : {true, false}) {
+    for (size_t at = episodes.size(); at-- > 0 && others_max > 0;) {
+      if (is_shown[at] || (only_sql && episodes[at].database.empty())) continue;
+      is_shown[at] = true;
+      --others_max;
+    }
+  }
+  for (size_t at = 0, end = 0; at < episodes.size(); at = end) {
+    for (end = at + 1; !is_shown[at] && end < episodes.size() && !is_shown[end];) ++end;
+    if (end == at + 1) {  // It takes no more room than its omission.
+      AddEpisode(episodes[at], text);
+    } else {
+      AddSentence(episodes[at].first, episodes[end - 1].last, "(see the replay)",
+                  /*has_numbers=*/true, text);
+    }
+  }
+}
+
 }  // namespace
+
+std::string ShortTimelineText(const Timeline& timeline) {
+  constexpr size_t kOthersMax = 7, kOthersOfAHangMax = 3;
+  const Columns columns = ColumnsFor(timeline, {});
+  const engine::Cycle& hang = timeline.cycle();
+  std::string text;
+  AddEpisodes(EpisodesOf(timeline.steps(), 0, columns),
+              hang.property().empty() ? kOthersMax : kOthersOfAHangMax, text);
+  if (!hang.property().empty()) {
+    const int first = timeline.steps_size() + hang.steps_skipped();
+    AddEpisodes(EpisodesOf(hang.stem(), first, columns), kOthersOfAHangMax, text);
+    const std::vector<Episode> loop = EpisodesOf(hang.loop(), first + hang.stem_size(), columns);
+    AddSentence(
+        0, 0,
+        absl::StrCat(kViolationTag, loop.empty() ? "work remains, but nothing changes any more"
+                                                 : "from here on, this repeats forever:"),
+        /*has_numbers=*/false, text);
+    AddEpisodes(loop, kOthersOfAHangMax, text);
+  }
+  if (text.empty()) return "  The violation is in the scenario's initial state.\n";
+  return "   step  what happens\n" + text;
+}
 
 std::vector<std::string> Wrapped(absl::string_view text, size_t columns) {
   std::vector<std::string> lines;
@@ -388,7 +554,7 @@ std::vector<std::string> Wrapped(absl::string_view text, size_t columns) {
   return lines;
 }
 
-std::string TimelineText(const Timeline& timeline, size_t rows_max) {
+std::string TimelineText(const Timeline& timeline) {
   int left_out = 0;
   const std::vector<Row> rows = RowsOf(timeline, timeline.steps(), 0, left_out);
   const int skipped = timeline.cycle().steps_skipped();
@@ -403,7 +569,7 @@ std::string TimelineText(const Timeline& timeline, size_t rows_max) {
                               {"action"},
                               {columns.stored ? "stored state" : ""}});
   AddBeginning(timeline, text);
-  text += TextOf(rows, columns, rows_max);
+  text += TextOf(rows, columns);
   if (left_out > 0) {
     absl::StrAppend(&text, "       (", left_out,
                     left_out == 1 ? " step that changes" : " steps that change",
@@ -416,10 +582,10 @@ std::string TimelineText(const Timeline& timeline, size_t rows_max) {
       2, text);
   if (skipped > 0 || !stem.empty()) text += "  without further faults, the run continues:\n";
   if (skipped > 0) absl::StrAppend(&text, "       (", Plural(skipped, "step"), ": not shown)\n");
-  text += TextOf(stem, columns, rows_max / 2);
+  text += TextOf(stem, columns);
   absl::StrAppend(&text, loop.empty() ? "  deadlock: work remains, but no step changes anything\n"
                                       : "  then this cycle repeats forever:\n");
-  text += TextOf(loop, columns, rows_max / 2);
+  text += TextOf(loop, columns);
   for (const std::string& line : timeline.cycle().leaves()) {
     absl::StrAppend(&text, "  each iteration leaves: ", line, "\n");
   }

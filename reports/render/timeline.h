@@ -1,9 +1,9 @@
-// Renders the timeline of one run as plain text, at three levels of detail.
+// Renders the timeline of one run as plain text, at four levels of detail.
 
 #ifndef REPORTS_RENDER_TIMELINE_H_
 #define REPORTS_RENDER_TIMELINE_H_
 
-#include <cstdint>
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -12,11 +12,13 @@
 
 namespace reports {
 
-// Returns a table of the actors' actions. Consecutive steps of one actor share a row, and steps
-// that change nothing are omitted.
-// Shows only the last `rows_max` rows of the schedule and of what follows it, and counts the
-// others.
-std::string TimelineText(const engine::Timeline& timeline, size_t rows_max = SIZE_MAX);
+// Returns a few sentences about a run of the gate: every fault, the violations that have a role,
+// and the last other steps.
+std::string ShortTimelineText(const engine::Timeline& timeline);
+
+// Returns a table of the actors' actions. Consecutive steps of one actor share a row, steps that
+// change nothing are omitted, and a property appears where it is first violated.
+std::string TimelineText(const engine::Timeline& timeline);
 
 // Returns every step in full: the rules a pass followed, its writes with their changed fields and
 // source lines, and its result.

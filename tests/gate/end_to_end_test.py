@@ -31,7 +31,7 @@ def test_a_planted_bug_is_found_and_replayed(stopgap):
 
 def test_the_first_hole_kills_a_migration_halfway(stopgap):
     assert re.search(
-        r"(?s)half done.*removes its finalizer.*collect garbage, stop.*admitted",
+        r"(?s)half done.*removes its finalizer.*garbage collector.*admitted",
         stopgap.report(0, f"replay {TREE}/docs/gate/killed-migration.schedule"))
 
 

@@ -9,6 +9,7 @@ import textwrap
 import pytest
 
 from support import TREE
+from support.programs import comparable
 
 
 @pytest.fixture(autouse=True)
@@ -139,7 +140,7 @@ def test_a_failed_regression_is_reported_like_any_violation(gate):
     printed = gate.report(1, "gate --fail-fast --sarif r.sarif --junit r.xml", gate.directory)
     message = "a Job exists for a claim without the dispatch mark"
     for part in (f"VIOLATION 1  schema/a: {message}", "regressions/planted.schedule",
-                 "FAULT  the process stops", "verdict: unreadable in 1 of 2 regressions"):
+                 "FAULT  the manager crashes", "verdict: unreadable in 1 of 2 regressions"):
         assert part in printed
     assert "0 scenarios" not in printed
     gate.report(1, re.search(r"^  replay +\S+ (.*)", printed, re.M)[1])
@@ -182,6 +183,28 @@ def test_the_search_goes_on_from_an_invariant_to_the_harm(gate):
     printed = gate.report(1, "gate --fail-fast --exchange mark,create schema-job-deleted")
     assert re.search("^VIOLATION 1 .*\n  harm +breaks the guarantee", printed)
     assert "  first sign  " in printed
+
+
+def test_a_violation_tells_its_story_on_one_screen(gate):
+    command = "gate schema-job-deleted --exchange mark,create"
+    run = gate.call(*command.split(), STOPGAP_CALLED="./stopgap")
+    printed = run.stdout
+    assert len((run.stderr + printed).splitlines()) <= 36, run.stderr + printed
+    assert not re.search("[0-9a-f]{8}|job/|pod/|delete-job|also fails", printed), printed
+    assert re.search(r"^  where +step 3 creates the Job: lifecycle/dispatch/driver.cc", printed, re.M)
+    trace = printed[printed.index("what happens"):printed.index("verdict:")]
+    assert re.findall("(FAULT|FIRST SIGN|VIOLATION)  (.{20})", trace) == [
+        ("FAULT", "the manager crashes "), ("FIRST SIGN", "schema/a: the manage"),
+        ("FAULT", "a user deletes the J"), ("FAULT", "Pod 1 is slow to sen"),
+        ("VIOLATION", "schema/a: the Apply ")], trace
+    page = (TREE / "docs/gate/reports.md").read_text()
+    quoted = re.search(rf"{command}\n(.*?)    \.\.\.\n", page, re.S)[1]
+    assert comparable(printed).startswith(comparable(textwrap.dedent(quoted))), printed
+
+    replayed = gate.report(1, "replay schedules/latest/1.schedule")
+    assert not re.search("[0-9a-f]{8}|job/|pod/", replayed), replayed
+    assert replayed.count("(one-job-per-claim)") == 1, replayed
+    assert "also fails" in gate.report(1, command + " --verbose")
 
 
 def test_a_hang_names_the_resource_and_where_it_is_stuck(gate):

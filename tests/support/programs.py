@@ -31,6 +31,11 @@ TARGETS = {
 }
 
 
+def comparable(text):
+    """Masks the line numbers of C++ sources, so that a page's quotation survives an edit."""
+    return re.sub(r"\.cc:\d+", ".cc:LINE", text)
+
+
 class Program:
     """A program of Stopgap, with its working directory and additional environment variables."""
 
