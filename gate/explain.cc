@@ -10,6 +10,7 @@
 #include "base/command.h"
 #include "base/nearest.h"
 #include "base/status_macros.h"
+#include "model/scenarios/assumptions.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
 #include "reports/render/timeline.h"
@@ -18,6 +19,7 @@
 namespace gate {
 namespace {
 
+constexpr char kAllAssumptions[] = "assumptions";
 constexpr size_t kExplanationColumns = 100;
 constexpr size_t kLabelColumns = 12;
 constexpr size_t kListedScenariosMax = 8;
@@ -69,9 +71,21 @@ std::string ScenarioExplanation(const model::LoadedScenario& loaded) {
                                 {"source", loaded.path}}});
 }
 
+std::string AssumptionsExplanation() {
+  std::string text = "The gate's guarantees hold only while the environment meets these:\n\n";
+  for (const model::AssumptionInfo& info : model::Assumptions()) {
+    absl::StrAppend(&text, info.name, "\n");
+    for (const std::string& line : reports::Wrapped(info.statement, kExplanationColumns - 2))
+      absl::StrAppend(&text, "  ", line, "\n");
+  }
+  return absl::StrCat(text, "\n`", base::Program(),
+                      " explain NAME` says what happens without one, and how to make it hold.\n");
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> Explanation(const std::string& name) {
+  if (name == kAllAssumptions) return AssumptionsExplanation();
   const std::string directory = absl::StrCat(base::Root(), "/scenarios");
   // The other definitions are built in, and need no scenarios.
   std::vector<std::string> known =
@@ -88,6 +102,7 @@ absl::StatusOr<std::string> Explanation(const std::string& name) {
     return Formatted(one);
   }
   for (const reports::DefinedName& one : defined) known.push_back(one.name);
+  known.push_back(kAllAssumptions);
   const std::vector<std::string> nearest = base::NearestTo(name, known);
   return base::UsageError(
       "unknown name \"", name, "\"; ",

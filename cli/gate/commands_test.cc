@@ -89,13 +89,9 @@ TEST(GateTest, ExhaustiveExcludesFaultsMax) {
                                 "--exhaustive"));
 }
 
-// Removes the coverage line, which depends on the journal.
+// Removes the coverage, which depends on the journal.
 std::string WithoutReached(const std::string& printed) {
-  std::string kept;
-  for (const absl::string_view line : absl::StrSplit(printed, '\n')) {
-    if (!absl::StartsWith(line, "not reached: ")) absl::StrAppend(&kept, line, "\n");
-  }
-  return kept;
+  return printed.substr(0, printed.find("left out: ")) + printed.substr(printed.find("assumes: "));
 }
 
 TEST(GateTest, PrintsTheSameBytesWithTheJournalOff) {
@@ -105,7 +101,7 @@ TEST(GateTest, PrintsTheSameBytesWithTheJournalOff) {
     return Printed([&] { EXPECT_EQ(Gate(arguments), base::kExitOk); });
   };
   const std::string with_journal = run(true);
-  EXPECT_TRUE(absl::StrContains(with_journal, " rules, ")) << with_journal;
+  EXPECT_TRUE(absl::StrContains(with_journal, "lifecycle")) << with_journal;
   const std::string without_journal = run(false);
   EXPECT_EQ(WithoutReached(with_journal), WithoutReached(without_journal));
 }

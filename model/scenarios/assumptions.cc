@@ -32,7 +32,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .why = "A manager cannot distinguish a paused node from a dead one, and the operator's "
             "documentation lets the Lease expire. Only the database could reject the old holder.",
      .mitigation = "Power off an unreachable node before removing its Pods, and let the database "
-                   "close idle sessions."},
+                   "close idle sessions.",
+     .protects = "sql-runs-once one-executor-per-realm operator-stops-no-executor"},
     {.assumption = sim::Assumption::kStatementEndsWithClient,
      .name = "statement-ends-with-client",
      .statement = "The database ends a killed executor's statement before the Pod is reported as "
@@ -47,7 +48,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .why = "The operator's documentation releases the database once every Pod has stopped. A "
             "longer wait would not be sufficient either, because a statement has no time limit.",
      .mitigation = "PostgreSQL does not meet this by default. Set "
-                   "`client_connection_check_interval` and `statement_timeout`."},
+                   "`client_connection_check_interval` and `statement_timeout`.",
+     .protects = "operator-stops-no-executor"},
     {.assumption = sim::Assumption::kLostCommitIsReported,
      .name = "lost-commit-is-reported",
      .statement =
@@ -59,7 +61,8 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "assumption, because it treats every failed Apply as unknown.",
      .without = "The run is recorded as failed, and the record omits a file that it applied or "
                 "partly applied.",
-     .why = "The executor's report is the only source of a run's outcome."},
+     .why = "The executor's report is the only source of a run's outcome.",
+     .protects = "status-is-true"},
     {.assumption = sim::Assumption::kNamespaceOutlivesItsRuns,
      .name = "namespace-outlives-its-runs",
      .statement = "A namespace is not deleted while an operation in it is unsettled.",
@@ -159,7 +162,8 @@ constexpr AssumptionInfo kAssumptions[] = {
      .why = "The operator's documentation derives the Lease from the declared key, and not from "
             "the database.",
      .mitigation = "Before changing a key or URL, suspend every resource of the database and wait "
-                   "for their Jobs."},
+                   "for their Jobs.",
+     .protects = "one-executor-per-realm"},
     {.assumption = sim::Assumption::kSecretIsNotRepointed,
      .name = "secret-is-not-repointed",
      .statement = "A Secret leads to the same database from the reading for a plan until the start "
@@ -182,7 +186,8 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "(schema-clock-ahead, migration-clock-ahead, schema-clocks-differ, "
                 "migration-clocks-differ).",
      .without = "At 11 seconds, a proof starts while the Apply can still run.",
-     .why = "An executor on an unreachable node has only its own clock."},
+     .why = "An executor on an unreachable node has only its own clock.",
+     .protects = "one-executor-per-realm operator-stops-no-executor"},
     {.assumption = sim::Assumption::kRejectionsEnd,
      .name = "rejections-end",
      .statement =
@@ -209,7 +214,8 @@ constexpr AssumptionInfo kAssumptions[] = {
          "The write that replaces a claim by its record stores neither, so the run is forgotten.",
      .why = "The API server drops an unknown field, and stores the rest of the write before the "
             "manager can see that.",
-     .mitigation = "Install a release's CRDs before its manager."},
+     .mitigation = "Install a release's CRDs before its manager.",
+     .protects = "no-run-is-forgotten nothing-is-left-in-silence claim-or-record"},
     {.assumption = sim::Assumption::kWarningsAreDelivered,
      .name = "warnings-are-delivered",
      .statement = "Each Warning Event that a manager sends reaches the resource's users.",
@@ -222,7 +228,8 @@ constexpr AssumptionInfo kAssumptions[] = {
                 "without anyone being told.",
      .why = "Kubernetes delivers Events on a best-effort basis, and keeps them for an hour by "
             "default. A resource that is gone has no status.",
-     .mitigation = "Export Warning Events, and read a resource's status before deleting it."},
+     .mitigation = "Export Warning Events, and read a resource's status before deleting it.",
+     .protects = "no-run-is-forgotten nothing-is-left-in-silence"},
 };
 
 }  // namespace

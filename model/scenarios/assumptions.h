@@ -26,6 +26,8 @@ struct AssumptionInfo {
   absl::string_view without;    // The consequence if it does not hold.
   absl::string_view why;        // Why the lifecycle cannot do without it.
   absl::string_view mitigation = {};  // How an administrator can make it hold.
+  // Space-separated guarantees that fail without it. Those with an exemption need not be listed.
+  absl::string_view protects = {};
 };
 
 // Returns all assumptions, in the order in which reports list them.

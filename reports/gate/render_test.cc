@@ -118,7 +118,7 @@ TEST(TerminalTest, ShowsCoverageGaps) {
   *report.mutable_coverage() = CoverageOf(report);
   report.add_record_problems("status.resolvedRun is never written");
   const std::string summary = GateText(ResultOf(report));
-  EXPECT_TRUE(absl::StrContains(summary, "not reached: "));
+  EXPECT_TRUE(absl::StrContains(summary, "lifecycle rules"));
   EXPECT_TRUE(
       absl::StrContains(summary, "UNREACHED: finalizer-added of a schema was never stored"));
   EXPECT_TRUE(absl::StrContains(summary, "RECORD: status.resolvedRun is never written"));

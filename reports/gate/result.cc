@@ -125,6 +125,8 @@ void AddGuarantees(GateReport& report) {
       guarantee.set_name(counted.name());
       guarantee.set_promise(std::string(specified.headline));
       guarantee.set_status(StatusOf(counted, report));
+      for (std::string& name : AssumptionsOf(model::PropertyNamed(counted.name())))
+        guarantee.add_depends_on(std::move(name));
     }
   }
 }

@@ -6,7 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "engine/schedule.h"
 #include "model/coverage.h"
 #include "model/passes/windows.h"
@@ -231,6 +233,18 @@ std::string CoverageText(const model::CheckResult& result) {
       return "stopped at the first violation";
   }
   return "";
+}
+
+std::vector<std::string> AssumptionsOf(model::Property property) {
+  std::vector<std::string> names;
+  for (const model::AssumptionInfo& info : model::Assumptions()) {
+    const std::set<absl::string_view> protects = absl::StrSplit(info.protects, ' ');
+    if (protects.contains(model::InfoOf(property).name) ||
+        absl::c_linear_search(model::Excuses(), model::Excuse{info.assumption, property})) {
+      names.emplace_back(info.name);
+    }
+  }
+  return names;
 }
 
 google::protobuf::RepeatedPtrField<ChangeReport> ChangesOf(const model::Deviations& deviations) {

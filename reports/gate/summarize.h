@@ -4,6 +4,7 @@
 #define REPORTS_GATE_SUMMARIZE_H_
 
 #include <string>
+#include <vector>
 
 #include "model/check.h"
 #include "reports/report.pb.h"
@@ -36,6 +37,9 @@ inline constexpr char kCurrentDesign[] = "current";
 // Returns whether the scenario could not be run or reached a limit. With --exhaustive, the limits
 // of states and memory do not count, but the time limit does.
 bool IsIncomplete(const ScenarioReport& scenario, const GateReport& report);
+
+// Returns the names of the assumptions without which `property` is known to fail, in their order.
+std::vector<std::string> AssumptionsOf(model::Property property);
 
 // Returns one report for each changed convention.
 google::protobuf::RepeatedPtrField<ChangeReport> ChangesOf(const model::Deviations& deviations);

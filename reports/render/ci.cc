@@ -289,7 +289,8 @@ std::string RenderMarkdown(const Result& result) {
   std::string text =
       absl::StrCat("## ", result.command(), ": ", result.verdict(), "\n\n",
                    MarkdownText(result.headline()), "\n\n", FiguresText(result.figures()), "\n");
-  const std::string guarantees = result.has_gate() ? GuaranteesText(result.gate()) : "";
+  const std::string guarantees =
+      result.has_gate() ? GuaranteesText(result.gate(), {.verbose = true}) : "";
   if (!guarantees.empty()) absl::StrAppend(&text, "\n```\n", guarantees, "```\n");
   for (const CauseReport& cause : result.causes()) AddCause(cause, text);
   if (!result.causes().empty()) {

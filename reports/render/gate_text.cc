@@ -19,9 +19,6 @@
 namespace reports {
 namespace {
 
-// Follows the result of an excused property, and the name of an assumption that excuses one.
-constexpr char kExcusedMark[] = "*";
-
 // Returns "label:  text", wrapped to 100 columns with a hanging indent.
 std::string SummaryLine(const std::string& label, const std::string& text) {
   constexpr size_t kLabelColumns = 13, kLabelledColumns = 87;
@@ -228,7 +225,7 @@ std::string ProblemsText(const Result& result, GateTextOptions options) {
   return verdict_says_why ? text : text + ShortList("INCOMPLETE: ", result.incomplete(), options);
 }
 
-// Returns the scenarios' fault bounds: "1 to 4 faults deep, unbounded in 30".
+// Returns the scenarios' fault bounds: "1 to 4 faults in a run, any number in 30 scenarios".
 std::string DepthText(const GateReport& report) {
   std::set<uint32_t> bounds;
   int unbounded = 0;
@@ -236,15 +233,16 @@ std::string DepthText(const GateReport& report) {
     if (scenario.has_faults_max()) bounds.insert(scenario.faults_max());
     unbounded += scenario.covers() == kAnyNumberOfFaults ? 1 : 0;
   }
-  if (unbounded == report.scenarios_size()) return kAnyNumberOfFaults;
+  if (unbounded == report.scenarios_size()) return absl::StrCat(kAnyNumberOfFaults, " in a run");
   if (report.quick()) {
     const auto writes = absl::c_count_if(report.coverage().writes(), IsStoppedAt);
-    return absl::StrCat("stops around ", Plural(writes, "kind"), " of write");
+    return absl::StrCat("a crash before and after ", Plural(writes, "kind"), " of write");
   }
   if (bounds.empty()) return "the search ended early";
   const std::string least = bounds.size() > 1 ? absl::StrCat(*bounds.begin()) : "up";
-  return absl::StrCat(least, " to ", Plural(*bounds.rbegin(), "fault"), " deep",
-                      unbounded > 0 ? absl::StrCat(", unbounded in ", unbounded) : "");
+  return absl::StrCat(
+      least, " to ", Plural(*bounds.rbegin(), "fault"), " in a run",
+      unbounded > 0 ? absl::StrCat(", any number in ", Plural(unbounded, "scenario")) : "");
 }
 
 std::string SearchedText(const GateReport& report) {
@@ -253,7 +251,7 @@ std::string SearchedText(const GateReport& report) {
     const uint64_t settled = sum.walks() - sum.waiting() - sum.failures_size();
     return SummaryLine("searched",
                        absl::StrCat(Plural(sum.walks(), "walk"), ": ", sum.steps(), " steps, ",
-                                    sum.faults(), " faults, of which ", sum.stops(), " stops")) +
+                                    sum.faults(), " faults, of which ", sum.stops(), " crashes")) +
            SummaryLine("end states",
                        absl::StrCat(settled, " in sync or gone, ", sum.waiting(),
                                     " asking for a person, ", sum.failures_size(), " failed"));
@@ -262,7 +260,7 @@ std::string SearchedText(const GateReport& report) {
       report.scenarios(), [](const ScenarioReport& one) { return one.error().empty(); });
   if (explored == 0) return "";
   return SummaryLine("searched", absl::StrCat(Plural(explored, "scenario"), ", ",
-                                              SumOver(report, &ScenarioReport::stops), " stops, ",
+                                              SumOver(report, &ScenarioReport::stops), " crashes, ",
                                               SumOver(report, &ScenarioReport::states), " states; ",
                                               DepthText(report)));
 }
@@ -297,32 +295,39 @@ std::vector<std::string> UnreachedItems(
   return names;
 }
 
-// Counts what the search cut, skipped or did not reach.
-std::string GapsText(const GateReport& report) {
-  std::string text;
-  if (report.quick()) {
-    std::string skipped = absl::StrCat(
-        "the faults at ", Plural(SumOver(report, &ScenarioReport::steps_skipped), "step"));
-    if (!report.filtered())
-      absl::StrAppend(&skipped, "; ", Plural(report.regressions_skipped(), "regression"), "; ",
-                      report.sentences_skipped(), " table sentences; generated pages");
-    text += SummaryLine("skipped", skipped);
-  }
-  if (const uint64_t cut = SumOver(report, &ScenarioReport::runs_cut); cut > 0)
-    text +=
-        SummaryLine("cut", Plural(cut, "run") + " at the end of a scenario, before an end state");
+// Returns the counts of what no run has reached: "2 of 120 writes".
+std::vector<std::string> UnreachedCounts(const GateReport& report) {
   std::vector<std::string> unreached;
   const auto add = [&](size_t count, int all, const char* what) {
     if (count > 0) unreached.push_back(absl::StrCat(count, " of ", all, " ", what));
   };
   const CoverageReport& coverage = report.coverage();
   add(UnreachedItems(coverage.writes(), IsStoppedAt).size(), coverage.writes_size(), "writes");
-  add(coverage.rules_size() - coverage.rules_reached(), coverage.rules_size(), "rules");
-  add(UnreachedProperties(report).size(), report.properties_size(), "properties");
+  add(coverage.rules_size() - coverage.rules_reached(), coverage.rules_size(), "lifecycle rules");
+  add(UnreachedProperties(report).size(), report.properties_size(), "checks");
   if (const size_t goals = SkippedGoals(report).size(); goals > 0)
     unreached.push_back(Plural(goals, "scenario goal"));
-  if (unreached.empty()) return text;
-  return text + SummaryLine("not reached", absl::StrJoin(unreached, ", ") + "; see --verbose");
+  return unreached;
+}
+
+// Says what a pass does not cover.
+std::string LeftOutText(const GateReport& report) {
+  std::vector<std::string> parts = {"faults that are not simulated"};
+  const bool is_bounded = absl::c_any_of(report.scenarios(), &ScenarioReport::has_faults_max);
+  if (IsSwarm(report)) {
+    parts.push_back("every run that no walk took");
+  } else if (report.quick()) {
+    parts.push_back("most combinations of faults");
+  } else if (is_bounded) {
+    parts.push_back("runs with more faults");
+  }
+  if (const uint64_t cut = SumOver(report, &ScenarioReport::runs_cut); cut > 0)
+    parts.push_back("the end of " + Plural(cut, "long run"));
+  if (!report.checks_left_out().empty())
+    parts.push_back("checking " + absl::StrJoin(report.checks_left_out(), ", "));
+  if (const std::vector<std::string> counts = UnreachedCounts(report); !counts.empty())
+    parts.push_back(absl::StrJoin(counts, ", ") + ", which no run reached");
+  return SummaryLine("left out", absl::StrJoin(parts, "; ") + " (see --verbose)");
 }
 
 // Counts the scenarios by the number of faults that they cover.
@@ -336,6 +341,17 @@ std::string BoundsText(const GateReport& report) {
   return SummaryLine("bounds", absl::StrJoin(parts, "; "));
 }
 
+// Counts what --quick has skipped.
+std::string SkippedText(const GateReport& report) {
+  std::string skipped =
+      "the faults at " + Plural(SumOver(report, &ScenarioReport::steps_skipped), "step");
+  if (!report.filtered()) {
+    absl::StrAppend(&skipped, "; ", Plural(report.regressions_skipped(), "regression"), "; ",
+                    Plural(report.sentences_skipped(), "table sentence"));
+  }
+  return SummaryLine("skipped", skipped);
+}
+
 // Returns the lines that only --verbose prints.
 std::string SearchDetails(const GateReport& report) {
   constexpr GateTextOptions kAll = {.verbose = true};
@@ -347,7 +363,8 @@ std::string SearchDetails(const GateReport& report) {
       ShortList("unreached rule: ", UnreachedItems(report.coverage().rules(), IsFollowed), kAll),
       ShortList("unreached property: ", UnreachedProperties(report), kAll),
       ShortList("unreached goal: ", SkippedGoals(report), kAll),
-      ShortList("excused: ", excused, kAll), BoundsText(report),
+      ShortList("excused: ", excused, kAll), report.quick() ? SkippedText(report) : "",
+      BoundsText(report),
       SummaryLine(
           "executed",
           absl::StrCat(SumOver(report, &ScenarioReport::passes), " passes, ",
@@ -372,23 +389,37 @@ std::string ExhaustiveSummary(const GateReport& report) {
                       " hold for any number of faults\n", unfinished);
 }
 
-std::string AssumptionsText(const Result& result) {
-  std::set<std::string> broken;
-  uint64_t cases = 0;
-  for (const ExcuseReport& excuse : result.gate().excused()) {
-    broken.insert(excuse.assumption());
-    cases += excuse.cases();
-  }
+// Says that the guarantees are conditional. Only --verbose names the assumptions.
+std::string AssumptionsText(const Result& result, GateTextOptions options) {
   std::vector<std::string> names;
   for (const AssumptionReport& one : result.assumptions()) {
-    if (one.dropped()) continue;
-    names.push_back(absl::StrCat(one.name(), broken.contains(one.name()) ? kExcusedMark : ""));
+    if (!one.dropped()) names.push_back(one.name());
   }
-  const std::string excused =
-      absl::StrCat(kExcusedMark, " ", Plural(cases, "violation"),
-                   " in runs that break an assumption; see --drop-assumption NAME");
-  return (cases > 0 ? SummaryLine("excused", excused) : "") +
-         SummaryLine("assumes", absl::StrJoin(names, ", ") + "; see `stopgap explain NAME`");
+  if (options.verbose) return SummaryLine("assumes", absl::StrJoin(names, ", "));
+  // The example is deletion-is-not-forced, which may be the dropped one.
+  const bool has_all = std::ssize(names) == result.assumptions_size();
+  return SummaryLine(
+      "assumes",
+      absl::StrCat("the guarantees depend on ", Plural(names.size(), "assumption"),
+                   has_all ? ", such as that nobody removes a finalizer to force a deletion" : "",
+                   "; `stopgap explain assumptions` lists them"));
+}
+
+// Returns the assumptions of a guarantee, each with the violations that it has excused.
+std::string DependenciesText(const GuaranteeReport& guarantee, const GateReport& report) {
+  constexpr size_t kIndent = 15, kColumns = 85;
+  std::vector<std::string> names;
+  for (const std::string& assumption : guarantee.depends_on()) {
+    names.push_back(assumption);
+    for (const ExcuseReport& excuse : report.excused()) {
+      if (excuse.assumption() == assumption && excuse.property() == guarantee.name())
+        absl::StrAppend(&names.back(), " (", excuse.cases(), " excused)");
+    }
+  }
+  std::string text;
+  for (const std::string& line : Wrapped("depends on " + absl::StrJoin(names, ", "), kColumns))
+    absl::StrAppend(&text, std::string(kIndent, ' '), line, "\n");
+  return names.empty() ? "" : text;
 }
 
 std::string DroppedText(const Result& result) {
@@ -428,20 +459,18 @@ std::string ScenarioLine(const ScenarioReport& scenario) {
                          scenario.verdict(), scenario.covers());
 }
 
-std::string GuaranteesText(const GateReport& report) {
+std::string GuaranteesText(const GateReport& report, GateTextOptions options) {
   std::string text;
   bool is_decided = true;
-  std::set<std::string> excused;  // The properties that no line has marked yet.
-  for (const ExcuseReport& excuse : report.excused()) excused.insert(excuse.property());
   for (const GuaranteeReport& guarantee : report.guarantees()) {
     const bool is_violated = guarantee.status() == GuaranteeReport::violated;
     is_decided &= guarantee.status() != GuaranteeReport::undecided && !is_violated;
     if (guarantee.status() == GuaranteeReport::undecided) continue;
-    std::string status = GuaranteeReport::Status_Name(guarantee.status());
-    if (excused.erase(guarantee.name()) > 0 && !is_violated) status += kExcusedMark;
+    const std::string& status = GuaranteeReport::Status_Name(guarantee.status());
     absl::StrAppendFormat(&text, "  %-11s%s\n",
                           is_violated ? absl::AsciiStrToUpper(status) : status,
                           guarantee.promise());
+    if (options.verbose) text += DependenciesText(guarantee, report);
   }
   if (const size_t violated = CountOfLevel(report, "invariant", &PropertyReport::violations);
       violated > 0) {
@@ -453,8 +482,7 @@ std::string GuaranteesText(const GateReport& report) {
     absl::StrAppendFormat(&text, "  %-11s%s\n", "changed",
                           Plural(report.changes_size(), "detail") + " of the conventions");
   if (!is_decided) return text;
-  absl::StrAppendFormat(&text, "  %-11s%d invariants",
-                        absl::StrCat("hold", excused.empty() ? "" : kExcusedMark),
+  absl::StrAppendFormat(&text, "  %-11s%d invariants", "hold",
                         CountOfLevel(report, "invariant", &PropertyReport::premises));
   if (report.changes().empty())
     absl::StrAppend(
@@ -471,14 +499,14 @@ std::string GateText(const Result& result, GateTextOptions options) {
   std::string text = options.verbose ? SearchDetails(report) : "";
   absl::StrAppend(&text, ViolationsText(result, options), ChangesText(result, options),
                   "verdict: ", GateVerdict(report),
-                  result.has_shard() ? "; this is only one shard\n" : "\n", GuaranteesText(report),
-                  ProblemsText(result, options), AdmittedText(report), SearchedText(report),
-                  DroppedText(result));
+                  result.has_shard() ? "; this is only one shard\n" : "\n",
+                  GuaranteesText(report, options), ProblemsText(result, options),
+                  AdmittedText(report), SearchedText(report), DroppedText(result));
   if (report.exhaustive()) text += ExhaustiveSummary(report);
   // Gaps and assumptions qualify a guarantee that holds, and would only distract from a failure.
   const bool has_failed = report.verdict() == kUnreadable || report.verdict() == kUndecided;
   if (!has_failed || options.verbose)
-    absl::StrAppend(&text, GapsText(report), AssumptionsText(result));
+    absl::StrAppend(&text, LeftOutText(report), AssumptionsText(result, options));
   return text;
 }
 

@@ -16,15 +16,16 @@ namespace reports {
 std::string ScenarioHeading();
 std::string ScenarioLine(const ScenarioReport& scenario);
 
-// Returns one line for each guarantee about which the search says something.
-std::string GuaranteesText(const GateReport& report);
-
 struct GateTextOptions {
   // Show every violation's trace, shorten no list, and add the details of the search.
   bool verbose = false;
 };
 
-// Returns the verdict, the guarantees and the extent of the search, in at most 20 lines if the
+// Returns one line for each guarantee about which the search says something. With `verbose`, the
+// assumptions that it depends on follow each.
+std::string GuaranteesText(const GateReport& report, GateTextOptions options);
+
+// Returns the verdict, the guarantees and the extent of the search, in about 15 lines if the
 // current design passes. The gravest violation and its trace precede them.
 std::string GateText(const Result& result, GateTextOptions options = {});
 

@@ -32,8 +32,11 @@ Result Slim(const Result& result) {
   Result slim = result;
   *slim.mutable_matrix() = MatrixOf(result);
   if (!slim.has_campaign()) slim.clear_details();
-  if (!result.gate().excused().empty())
+  if (result.has_gate()) {
+    *slim.mutable_gate()->mutable_guarantees() = result.gate().guarantees();
     *slim.mutable_gate()->mutable_excused() = result.gate().excused();
+    *slim.mutable_gate()->mutable_changes() = result.gate().changes();
+  }
   for (auto* findings : {slim.mutable_causes(), slim.mutable_warnings()}) {
     for (CauseReport& finding : *findings) {
       finding.clear_files();

@@ -14,6 +14,7 @@
 #include "model/properties/properties.h"
 #include "model/scenarios/assumptions.h"
 #include "model/scenarios/rules.h"
+#include "reports/gate/summarize.h"
 #include "reports/result.h"
 
 namespace reports {
@@ -80,20 +81,17 @@ void DefineProperties(std::vector<DefinedName>& names) {
     const absl::string_view level = model::LevelName(info.level);
     std::string topic = absl::StrCat(level, "s");
     topic[0] = absl::ascii_toupper(topic[0]);
-    std::vector<absl::string_view> assumptions;
-    for (const model::Excuse& excuse : model::Excuses()) {
-      if (excuse.property == property) assumptions.push_back(model::InfoOf(excuse.assumption).name);
-    }
-    names.push_back({.name = std::string(info.name),
-                     .kind = "a property",
-                     .definition = std::string(info.definition),
-                     .details = DetailsOf({{"level", level},
-                                           {"kind", model::PropertyKindName(info.kind)},
-                                           {"check", info.check},
-                                           {"excused by", absl::StrJoin(assumptions, ", ")},
-                                           {"risk", model::RiskText(info.risk)}}),
-                     .page = kPropertiesPage.path,
-                     .topic = topic});
+    names.push_back(
+        {.name = std::string(info.name),
+         .kind = "a property",
+         .definition = std::string(info.definition),
+         .details = DetailsOf({{"level", level},
+                               {"kind", model::PropertyKindName(info.kind)},
+                               {"check", info.check},
+                               {"depends on", absl::StrJoin(AssumptionsOf(property), ", ")},
+                               {"risk", model::RiskText(info.risk)}}),
+         .page = kPropertiesPage.path,
+         .topic = topic});
   }
 }
 

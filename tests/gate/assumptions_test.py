@@ -45,35 +45,35 @@ def result_of(gate):
 
 def test_every_report_lists_them(gate):
     formats = ("json", "junit", "sarif", "summary", "html")
-    printed = gate.run(0, "gate", "schema-always", "--faults-max=1",
+    printed = gate.run(0, "gate", "schema-always", "--faults-max=1", "--verbose",
                        *(f"--{name}={name}" for name in formats))
     assumptions = result_of(gate)["assumptions"]
+    explained = " ".join(gate.report(0, "explain assumptions").split())
     assert [one["name"] for one in assumptions] == list(VIOLATES)
     for one in assumptions:
         assert one["name"] in printed
+        assert one["statement"] in explained
         for name in formats:
             assert one["name"] in (gate.directory / name).read_text(), name
 
 
 def test_a_run_that_keeps_them_has_no_excuse(gate):
-    printed = gate.run(0, "gate", "schema-always", "migration-always", "--faults-max=2")
+    printed = gate.run(0, "gate", "schema-always", "migration-always", "--faults-max=2",
+                       "--verbose")
     assert "excused" not in printed
-    assert "*" not in printed
 
 
 @pytest.mark.parametrize("name, scenario", BROKEN_IN.items(), ids=list(BROKEN_IN))
 def test_what_is_excused_is_violated_without_the_assumption(gate, name, scenario):
-    printed = gate.run(0, "gate", scenario, "--json=json")
+    printed = gate.run(0, "gate", scenario, "--json=json", "--verbose")
     excused = result_of(gate)["gate"]["excused"]
     assert name in {one["assumption"] for one in excused}
-    cases = sum(int(one["cases"]) for one in excused)
-    assert re.search(rf"excused: +\* {cases} violations", printed)
-    assert name + "*" in printed
     properties = {one["property"] for one in excused}
     assert properties & VIOLATES[name], properties
     for guarantee in result_of(gate)["gate"]["guarantees"]:
-        is_marked = "holds*     " + guarantee["promise"] in printed
-        assert is_marked == (guarantee["name"] in properties), guarantee
+        for one in (one for one in excused if one["property"] == guarantee["name"]):
+            assert one["assumption"] in guarantee["depends_on"], guarantee
+            assert f"{one['assumption']} ({one['cases']} excused)" in " ".join(printed.split())
 
     gate.run(1, "gate", scenario, "--drop-assumption", name, "--json=json",
              "--stop-at", min(properties & VIOLATES[name]))
@@ -87,9 +87,8 @@ def test_every_report_lists_what_is_excused(gate):
                        *(f"--{name}={name}" for name in formats))
     for text in (printed, *((gate.directory / name).read_text() for name in formats)):
         assert re.search(r"operator-stops-no-executor in \d+ cases, by namespace-out", text)
-    assert (
-        "holds*     neither the operator nor a deletion stops running SQL"
-        in (gate.directory / "summary").read_text())
+    assert re.search(r"stops running SQL\s+depends on [^(]*namespace-outlives-its-runs\s+\(\d+\s+exc",
+                     (gate.directory / "summary").read_text())
     assert '"excused":' in (gate.directory / "html").read_text()
 
 
@@ -152,6 +151,9 @@ def test_each_has_a_replayable_counterexample(gate, name, properties):
     for scenario in result["gate"]["scenarios"]:
         violated = {one["property"] for one in scenario.get("violations", [])}
         assert violated & properties, (scenario["scenario"], violated)
+    for guarantee in result["gate"]["guarantees"]:
+        if guarantee["status"] == "violated":
+            assert name in guarantee["depends_on"], guarantee
     cause = result["causes"][0]
     assert cause["property"] in gate.run(1, "replay", cause["schedule_file"])
 

@@ -28,27 +28,28 @@ def quick_gate_in_readme():
 
 
 def assert_is_a_summary_of_a_quick_gate(printed):
-    assert len(printed.splitlines()) <= 20, printed
+    assert len(printed.splitlines()) <= 18, printed
     assert max(map(len, printed.splitlines())) <= 100, printed
-    for line in (r"searched: +\d+ scenarios",
-                 r"skipped: +the faults at [1-9]\d* steps; \d+ regressions?; [1-9]\d table sent",
-                 r"cut: +\d+ runs", r"not reached: .*\d+ of \d+ rules",
-                 "assumes: +executor-stops-on-time"):
-        assert re.search(line, printed), printed
+    for line in (r"searched: \d+ scenarios",
+                 r"left out: .*most combinations of faults; the end of \d+ long runs; "
+                 r"checking the regressions, the durable-write table.* \d+ of \d+ lifecycle rules",
+                 r"assumes: .* \d+ assumptions, such as .* `stopgap explain assumptions`"):
+        assert re.search(line, " ".join(printed.split())), printed
+    assert not re.search(r"\*|excused|clocks-agree", printed), printed
 
 
 @pytest.mark.nightly
 def test_the_quick_gate_prints_what_the_readme_says_and_counts_what_it_left_out(gate):
     printed = gate.report(0, "gate --quick")
     assert printed.startswith(quick_gate_in_readme()), printed
-    assert not re.search("not reached: .* writes", printed)
+    assert not re.search(r"of\s+\d+\s+writes", printed)
     assert_is_a_summary_of_a_quick_gate(printed)
 
 
 def test_a_small_quick_gate_has_the_readmes_wording_and_counts_what_it_left_out(gate):
     def wording(text):
         """Two scenarios give other counts, and test fewer guarantees."""
-        return re.sub(r"\d+|(holds\*?|untested) +", "_", text)
+        return re.sub(r"\d+|(holds|untested) +", "_", text)
 
     printed = gate.report(0, "gate --quick", gate.directory)
     assert wording(printed).startswith(wording(quick_gate_in_readme())), printed
@@ -132,7 +133,8 @@ def test_a_time_limit_that_is_not_reached_turns_no_check_off(gate):
 
 def test_quick_counts_the_regressions_that_it_leaves_out(gate):
     plant_regression(gate)
-    assert re.search("skipped: .*; 2 regressions;", gate.report(0, "gate --quick", gate.directory))
+    printed = gate.report(0, "gate --quick --verbose", gate.directory)
+    assert re.search(r"skipped: +the faults at [1-9]\d* steps; 2 regressions; [1-9]\d table", printed)
 
 
 def test_a_failed_regression_is_reported_like_any_violation(gate):

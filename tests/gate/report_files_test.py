@@ -146,6 +146,12 @@ class TestPage:
     def test_the_matrix_counts_api_faults(self, page):
         assert re.search(r"^\? \d+$", browser.matrix_cell(page, "dispatch-mark", "conflict").text)
 
+    def test_says_what_a_guarantee_depends_on(self, gate, chromium):
+        gate.report(0, "gate schema-second-pod --html r.html")
+        chromium.get(f"file://{gate.directory}/r.html")
+        text = chromium.find_element("id", "guarantees").text
+        assert re.search(r"holds no SQL is applied twice .*job-runs-once \(\d+ excused\)", text)
+
     def test_shows_masked_fields(self, page, failing):
         with open(failing.directory / "gate.html", encoding="utf-8") as file:
             text = file.read().replace(

@@ -6,9 +6,9 @@ import shutil
 
 
 def test_the_result_depends_on_neither_workers_nor_shards(gate):
-    whole = gate.report(0, "gate --swarm 105 --parallel 2")
+    whole = gate.report(0, "gate --swarm 105 --parallel 2 --json whole.json")
     assert "105 walks: " in whole
-    assert "excused: " in whole
+    assert json.loads((gate.directory / "whole.json").read_text())["gate"]["excused"]
     for shard in (1, 2):
         gate.report(0, f"gate --swarm 105 --parallel 1 --shard {shard}/2 --json {shard}.json")
     assert gate.report(0, "merge 1.json 2.json") == whole
