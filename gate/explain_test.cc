@@ -24,17 +24,17 @@ std::string ExplanationOrError(absl::string_view name) {
 
 // This test has no scenarios/ and no docs/, so the definitions must be built in.
 TEST(ExplainTest, DefinesEveryNameThatAReportCanPrint) {
-  std::vector<absl::string_view> names = {reports::kReadable, reports::kUnreadable,
+  std::vector<absl::string_view> names = {reports::kReadable,  reports::kUnreadable,
                                           reports::kUnreached, reports::kUndecided,
-                                          reports::kStale};
+                                          reports::kStale,     reports::kHoles};
   for (uint32_t at = 0; at < model::Properties().size(); ++at) {
     names.push_back(model::InfoOf(static_cast<model::Property>(at)).name);
   }
   for (int at = 0; at < model::kVerdictCount; ++at) {
     names.push_back(model::VerdictName(static_cast<model::Verdict>(at)));
   }
-  for (uint32_t at = 0; at < model::kAdmittedWindowCount; ++at) {
-    names.push_back(model::InfoOf(static_cast<model::AdmittedWindow>(at)).name);
+  for (uint32_t at = 0; at < model::kKnownWindowCount; ++at) {
+    names.push_back(model::InfoOf(static_cast<model::KnownWindow>(at)).name);
   }
   for (const model::AssumptionInfo& one : model::Assumptions()) names.push_back(one.name);
   for (const model::Named& one : model::Rules()) names.push_back(one.name);

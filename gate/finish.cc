@@ -31,12 +31,15 @@
 namespace gate {
 namespace {
 
-// Saves the schedule of each admitted window and cause. A cause's is printed if it cannot be saved.
+// Saves the schedule of each known window and cause. A cause's is printed if it cannot be saved.
 void SaveSchedules(const std::string& directory, reports::GateReport& report) {
   reports::ScheduleDirectory run(directory);
-  for (reports::AdmittedWindowReport& window : *report.mutable_admitted()) {
-    window.set_replay(
-        base::ReplayCommand(run.Save(window.name() + ".schedule", window.schedule())));
+  for (auto* windows : {report.mutable_admitted(), report.mutable_holes()}) {
+    for (reports::KnownWindowReport& window : *windows) {
+      if (window.schedule().empty()) continue;
+      window.set_replay(
+          base::ReplayCommand(run.Save(window.name() + ".schedule", window.schedule())));
+    }
   }
   for (reports::CauseReport& cause : *report.mutable_causes()) {
     cause.set_schedule_file(run.Save(absl::StrCat(cause.number(), ".schedule"), cause.schedule()));

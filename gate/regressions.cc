@@ -82,7 +82,7 @@ reports::RegressionReport ReplayRegression(reports::RegressionReport regression,
                     std::filesystem::path(regression.file()).stem().string());
   }
   *regression.mutable_changes() = reports::ChangesOf(result->deviations);
-  if (result->outcome == model::ReplayResult::Outcome::kViolated)
+  if (result->outcome == model::ReplayResult::Outcome::kViolated && !result->violated.empty())
     *regression.mutable_failure() = FailureOf(regression.file(), *result);
   return regression;
 }
@@ -92,12 +92,12 @@ reports::RegressionReport ReplayRegression(reports::RegressionReport regression,
 std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResult& result) {
   const std::string claimed =
       result.claimed ? std::string(model::InfoOf(*result.claimed).name) : "every property";
-  if (result.outcome == model::ReplayResult::Outcome::kHolds && !result.admitted.empty()) {
-    std::vector<absl::string_view> names;
-    for (const model::AdmittedWindow window : result.admitted)
-      names.push_back(model::InfoOf(window).name);
+  std::vector<absl::string_view> admitted, holes;
+  for (const model::KnownWindow window : result.known_windows)
+    (model::InfoOf(window).is_hole ? holes : admitted).push_back(model::InfoOf(window).name);
+  if (result.outcome == model::ReplayResult::Outcome::kHolds && !admitted.empty()) {
     return absl::StrCat("admitted by the ", file.schedule.design,
-                        " design: ", absl::StrJoin(names, ", "));
+                        " design: ", absl::StrJoin(admitted, ", "));
   }
   if (result.outcome == model::ReplayResult::Outcome::kHolds) {
     for (const auto& [excuse, step] : result.excused) {
@@ -117,6 +117,8 @@ std::string Conclusion(const engine::ScheduleFile& file, const model::ReplayResu
   for (const model::Property property : result.violated) {
     violated.emplace_back(model::InfoOf(property).name);
   }
+  for (const absl::string_view hole : holes)
+    violated.push_back(absl::StrCat("the known hole ", hole));
   return absl::StrCat("violated: ", absl::StrJoin(violated, ", "));
 }
 

@@ -39,11 +39,12 @@ void PrintEndState(const model::ReplayResult& result) {
   std::puts("\nat the end of the schedule");
   for (const engine::Fact& fact : result.end_state)
     std::printf("  %-12s %s\n", fact.of().c_str(), fact.is().c_str());
-  for (const model::AdmittedWindow window : result.admitted) {
-    const model::AdmittedWindowInfo& info = model::InfoOf(window);
+  for (const model::KnownWindow window : result.known_windows) {
+    const model::KnownWindowInfo& info = model::InfoOf(window);
     std::puts("");
-    for (const std::string& line :
-         reports::Wrapped(absl::StrCat("HARM  ", info.text, " ", info.harm), /*columns=*/100))
+    for (const std::string& line : reports::Wrapped(
+             absl::StrCat(info.is_hole ? "KNOWN HOLE  " : "HARM  ", info.text, " ", info.harm),
+             /*columns=*/100))
       std::puts(line.c_str());
   }
   for (const reports::ChangeReport& change : reports::ChangesOf(result.deviations))
@@ -88,6 +89,10 @@ bool WriteReplayOutputs(const reports::OutputFiles& outputs, const engine::Sched
   result.set_headline(Conclusion(file, replayed));
   for (const model::Property property : replayed.violated) {
     result.mutable_replay()->add_violated(std::string(model::InfoOf(property).name));
+  }
+  for (const model::KnownWindow window : replayed.known_windows) {
+    const model::KnownWindowInfo& info = model::InfoOf(window);
+    if (info.is_hole) result.mutable_replay()->add_holes(std::string(info.name));
   }
   *result.mutable_replay()->mutable_changes() = reports::ChangesOf(replayed.deviations);
   *result.mutable_replay()->mutable_timeline() = replayed.timeline;

@@ -88,6 +88,8 @@ class Swarm {
       }
     }
     *report.mutable_changes() = reports::ChangesOf(counts.deviations);
+    for (const model::KnownWindow hole : counts.holes)
+      report.add_holes(std::string(model::InfoOf(hole).name));
     report.set_steps(counts.steps);
     report.set_passes(counts.passes);
     report.set_stops(counts.crashes);

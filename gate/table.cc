@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "base/command.h"
@@ -21,6 +22,7 @@
 #include "reports/render/json.h"
 #include "reports/render/schedule_directory.h"
 #include "reports/render/timeline.h"
+#include "reports/result.h"
 #include "reports/tables/definitions.h"
 #include "reports/tables/durable_writes.h"
 
@@ -186,8 +188,12 @@ absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGra
     std::fputs(reports::ApplyTableMarkdown(table).c_str(), stdout);
     if (options.all) std::printf("\n%s", reports::FurtherTablesMarkdown(table, {}).c_str());
   }
-  if (table.violated().empty()) return code;
-  base::Warn("a property is violated; run `stopgap gate` for details");
+  const auto holes = absl::c_count_if(table.sections(0).rows(),
+                                      [](const WriteTable::Row& row) { return row.hole(); });
+  if (table.violated().empty() && holes == 0) return code;
+  if (holes > 0) base::Warn("the design has " + reports::Plural(holes, "known hole"));
+  if (!table.violated().empty())
+    base::Warn("a property is violated; run `stopgap gate` for details");
   return base::kExitFailed;
 }
 

@@ -33,6 +33,10 @@ int Conclude(reports::GateReport& report) {
     report.set_verdict(unreadable ? reports::kUnreadable : reports::kUnreached);
     return has_invalid_script && !unreadable ? base::kExitUsage : base::kExitFailed;
   }
+  if (!report.holes().empty()) {
+    report.set_verdict(reports::kHoles);
+    return base::kExitFailed;
+  }
   if (undecided) {
     report.set_verdict(reports::kUndecided);
     return base::kExitIncomplete;

@@ -667,7 +667,7 @@ class Collector {
       result_.scripts_skipped = scripts->CountSkipped();
     }
     AddTable();
-    AddAdmittedWindows(explorer, exploration);
+    AddKnownWindows(explorer, exploration);
     for (size_t at = 0; at < result_.excused.size(); ++at)
       result_.excused[at] =
           exploration.goals[GoalOf(Excuses()[at])].times + cut_runs.counts().excused[at];
@@ -831,16 +831,16 @@ class Collector {
     text = absl::StrCat(bench_.system().EndStateOf(*replayed.last()).DescribeHang(), "; ", text);
   }
 
-  void AddAdmittedWindows(engine::Explorer<OperatorSystem>& explorer,
-                          const engine::Exploration& exploration) {
-    for (const AdmittedWindow window : bench_.runner().concessions().windows) {
-      const AdmittedWindowInfo& info = InfoOf(window);
+  void AddKnownWindows(engine::Explorer<OperatorSystem>& explorer,
+                       const engine::Exploration& exploration) {
+    for (const KnownWindow window : bench_.runner().concessions().windows) {
+      const KnownWindowInfo& info = InfoOf(window);
       if (const std::optional<engine::Occurrence>& first =
               exploration.goals[GoalOf(window)].first) {
         engine::Path path = explorer.PathTo(*first);
         if (info.needs_stop) path = WithStopIn(window, bench_.system(), std::move(path));
         const engine::Replayed<sim::World> replayed = engine::Replay(bench_.system(), path);
-        result_.admitted.push_back(
+        result_.known_windows.push_back(
             {window, replayed.steps.back().faults,
              Recorded(scenario_, options_, path, replayed, /*violates=*/"")});
       }
@@ -850,13 +850,13 @@ class Collector {
   // Returns what the scenario must reach and has not reached so far. A scenario's goals describe
   // the current design. Another design's goals are its windows.
   std::vector<std::string> Unreached(const std::vector<engine::GoalRecord>& reached) const {
-    const std::vector<AdmittedWindow>& windows = bench_.runner().concessions().windows;
+    const std::vector<KnownWindow>& windows = bench_.runner().concessions().windows;
     std::vector<std::string> names;
     if (bench_.what_ifs() != nullptr) names = bench_.what_ifs()->Unreached();
     const auto require = [&](uint32_t goal) {
       if (reached[goal].times == 0) names.push_back(bench_.goals().NameOf(goal));
     };
-    for (const AdmittedWindow window : windows) {
+    for (const KnownWindow window : windows) {
       if (absl::c_linear_search(InfoOf(window).scenarios, scenario_.name)) require(GoalOf(window));
     }
     if (!windows.empty()) return names;
@@ -1015,6 +1015,25 @@ Followed Follow(OperatorSystem& system, const engine::Path& path,
   return followed;
 }
 
+// Adds a violation to the step that opens each hole among `opened`. Returns whether there is one.
+bool AddHoles(const engine::Replayed<sim::World>& replayed, const std::vector<KnownWindow>& opened,
+              engine::Timeline& timeline) {
+  bool has_hole = false;
+  for (const KnownWindow window : opened) {
+    if (!InfoOf(window).is_hole) continue;
+    has_hole = true;
+    const auto step = absl::c_find_if(replayed.steps, [&](const auto& one) {
+      return absl::c_linear_search(one.goals, GoalOf(window));
+    });
+    engine::PropertyViolation& violation =
+        *timeline.mutable_steps(static_cast<int>(step - replayed.steps.begin()))->add_violations();
+    violation.set_property(std::string(spec::GuaranteeBrokenBy(window)));
+    violation.set_text("this opens a known hole");
+    violation.set_event(-1);
+  }
+  return has_hole;
+}
+
 }  // namespace
 
 absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
@@ -1045,7 +1064,8 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   result.timeline = std::move(description.timeline);
   result.violated = std::move(description.violated);
   result.deviations = std::move(description.deviations);
-  result.admitted = WindowsOpenedBy(replayed);
+  result.known_windows = WindowsOpenedBy(replayed);
+  const bool has_hole = AddHoles(replayed, result.known_windows, result.timeline);
   for (const Excuse& excuse : Excuses()) {
     const auto has_it = [&](const auto& step) {
       return absl::c_linear_search(step.goals, GoalOf(excuse));
@@ -1060,7 +1080,7 @@ absl::StatusOr<ReplayResult> ReplaySchedule(const LoadedScenario& scenario,
   result.recorded = Recorded(scenario, options, replayed.path(), replayed, schedule.violates);
   const bool shows =
       result.claimed ? Has(result.violated, *result.claimed) : !result.violated.empty();
-  if (shows || (!result.violated.empty() && !result.divergence)) {
+  if (shows || ((has_hole || !result.violated.empty()) && !result.divergence)) {
     result.outcome = ReplayResult::Outcome::kViolated;
   } else if (result.divergence) {
     result.outcome = ReplayResult::Outcome::kDiverged;

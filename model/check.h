@@ -6,6 +6,7 @@
 #ifndef MODEL_CHECK_H_
 #define MODEL_CHECK_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -98,9 +99,9 @@ struct Violation {
   engine::Timeline timeline;
 };
 
-// A window that the design admits, and the shortest schedule that shows it.
+// A known window of the design, and the shortest schedule that shows it.
 struct FoundWindow {
-  AdmittedWindow window = AdmittedWindow::kMissingJob;
+  KnownWindow window = KnownWindow::kMissingJob;
   uint32_t faults = 0;
   engine::Schedule schedule;
 };
@@ -139,9 +140,9 @@ struct CheckResult {
   std::vector<PropertyResult> properties;  // By Property.
   std::vector<Violation> violations;       // The shortest one for each violated property.
   Deviations deviations;
-  std::vector<NewWrite> new_writes;   // All of them, while `deviations` has only the first.
-  std::vector<FoundWindow> admitted;  // They do not fail the scenario.
-  ExcuseCounts excused = ExcuseCounts(Excuses().size());  // Nor do these.
+  std::vector<NewWrite> new_writes;        // All of them, while `deviations` has only the first.
+  std::vector<FoundWindow> known_windows;  // Only the holes fail the scenario.
+  ExcuseCounts excused = ExcuseCounts(Excuses().size());  // They do not fail it.
   std::vector<std::string> unreached;        // Goals the scenario must reach and did not.
   std::vector<std::string> script_errors;    // See WhatIfs::errors().
   uint32_t scripts_skipped = 0;              // They name only other designs.
@@ -154,7 +155,9 @@ struct CheckResult {
 
   // Returns whether the scenario passed.
   bool readable() const {
-    return violations.empty() && deviations.empty() && unreached.empty() && script_errors.empty() &&
+    const auto is_hole = [](const FoundWindow& found) { return InfoOf(found.window).is_hole; };
+    return std::ranges::none_of(known_windows, is_hole) && violations.empty() &&
+           deviations.empty() && unreached.empty() && script_errors.empty() &&
            engine::IsComplete(ended);
   }
 };
@@ -210,7 +213,7 @@ absl::StatusOr<CheckOptions> OptionsOf(const engine::ScheduleFile& file);
 struct ReplayResult {
   // Whether the schedule still reproduces a violation.
   enum class Outcome {
-    kViolated,  // A property is violated.
+    kViolated,  // A property is violated, perhaps by a known hole.
     kHolds,     // No property is violated, not even the recorded one.
     kDiverged,  // The code no longer follows the schedule, so the replay is inconclusive.
   };
@@ -221,7 +224,7 @@ struct ReplayResult {
   std::optional<Property> claimed;               // The property in the schedule's `violates` field.
   std::vector<Property> violated;                // In order of first occurrence.
   Deviations deviations;                         // They do not affect the outcome.
-  std::vector<AdmittedWindow> admitted;          // The admitted windows that the run opens.
+  std::vector<KnownWindow> known_windows;        // Those that the run opens.
   // Each with the first step that has it, in the order of Excuses().
   std::vector<std::pair<Excuse, size_t>> excused;
   std::vector<engine::Fact> end_state;  // See EndFacts().

@@ -43,11 +43,11 @@ void AdaptWorld(const Concessions& concessions, sim::World& initial) {
   }
 }
 
-std::vector<AdmittedWindow> WindowsOpenedBy(const engine::Replayed<sim::World>& replayed) {
-  std::vector<AdmittedWindow> opened;
+std::vector<KnownWindow> WindowsOpenedBy(const engine::Replayed<sim::World>& replayed) {
+  std::vector<KnownWindow> opened;
   for (const auto& step : replayed.steps) {
-    for (uint32_t number = 0; number < kAdmittedWindowCount; ++number) {
-      const auto window = static_cast<AdmittedWindow>(number);
+    for (uint32_t number = 0; number < kKnownWindowCount; ++number) {
+      const auto window = static_cast<KnownWindow>(number);
       if (absl::c_linear_search(step.goals, GoalOf(window)) &&
           !absl::c_linear_search(opened, window)) {
         opened.push_back(window);
@@ -57,7 +57,7 @@ std::vector<AdmittedWindow> WindowsOpenedBy(const engine::Replayed<sim::World>& 
   return opened;
 }
 
-engine::Path WithStopIn(AdmittedWindow window, OperatorSystem& system, engine::Path path) {
+engine::Path WithStopIn(KnownWindow window, OperatorSystem& system, engine::Path path) {
   const engine::Replayed<sim::World> replayed = engine::Replay(system, path);
   for (uint32_t ordinal = 1;; ++ordinal) {
     const auto stopped = RetakeEntry(system, replayed, path.entries.size() - 1, ordinal);

@@ -1,5 +1,5 @@
 // Applies the scenarios, which are written for the current design, to the other designs, and
-// extracts the admitted windows from a search.
+// extracts the known windows from a search.
 //
 // See: docs/gate/designs.md.
 
@@ -19,11 +19,11 @@ namespace model {
 // would acknowledge a run repairs the database instead.
 void AdaptWorld(const Concessions& concessions, sim::World& initial);
 
-// Returns the admitted windows that the steps of `replayed` open, in order of first occurrence.
-std::vector<AdmittedWindow> WindowsOpenedBy(const engine::Replayed<sim::World>& replayed);
+// Returns the known windows that the steps of `replayed` open, in order of first occurrence.
+std::vector<KnownWindow> WindowsOpenedBy(const engine::Replayed<sim::World>& replayed);
 
 // Returns `path`, whose last step must open `window`, with a stop after the write that opens it.
-engine::Path WithStopIn(AdmittedWindow window, OperatorSystem& system, engine::Path path);
+engine::Path WithStopIn(KnownWindow window, OperatorSystem& system, engine::Path path);
 
 }  // namespace model
 

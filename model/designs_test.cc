@@ -39,7 +39,7 @@ TEST(DesignsTest, AListedWindowThatIsGoneFails) {
                                    "window refused-create-is-unknown"}));
 }
 
-TEST(DesignsTest, AnAdmittedWindowExcusesNoOtherCauseOfItsProperty) {
+TEST(DesignsTest, AnKnownWindowExcusesNoOtherCauseOfItsProperty) {
   const auto failures = FailuresOf({.concessions = "execution", .policy = "older"});
   for (const char* property :
        {"unknown-outcome-is-justified", "refused-create-is-not-lost", "no-owed-release-forgotten",

@@ -51,7 +51,7 @@ class UsedExemptions final : public SearchObserver {
     engine::Replay(system, schedule.path);
   }
 
-  void ExpectAllOf(std::variant<sim::Assumption, AdmittedWindow> ground) const {
+  void ExpectAllOf(std::variant<sim::Assumption, KnownWindow> ground) const {
     for (const spec::Exemption& row : spec::Exemptions()) {
       if (row.ground != ground || row.cause.explains == nullptr) continue;
       EXPECT_TRUE(absl::c_linear_search(used_, &row))
@@ -128,7 +128,7 @@ TEST(ExemptionsTest, ARepeatedPodOrCreate) {
   used.ExpectAllOf(sim::Assumption::kJobIsStoredOnce);
 }
 
-TEST(ExemptionsTest, TheAdmittedWindows) {
+TEST(ExemptionsTest, TheKnownWindows) {
   UsedExemptions used;
   for (const char* scenario : {"migration-always", "schema-upgraded-reason-rewritten",
                                "migration-deleted-foreground", "migration-pod-killed"}) {
@@ -140,8 +140,8 @@ TEST(ExemptionsTest, TheAdmittedWindows) {
                 "newer");
   }
   used.Replay("lease-for-a-retired-claim", "newer");
-  for (uint32_t window = 0; window < kAdmittedWindowCount; ++window)
-    used.ExpectAllOf(static_cast<AdmittedWindow>(window));
+  for (uint32_t window = 0; window < kKnownWindowCount; ++window)
+    used.ExpectAllOf(static_cast<KnownWindow>(window));
 }
 
 }  // namespace

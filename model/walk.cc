@@ -36,6 +36,8 @@ class WalkRecorder final : public engine::Recorder {
   void Premise(uint32_t property) override { ++counts_.premises[property]; }
   void Goal(uint32_t goal, uint32_t) override {
     if (const std::optional<size_t> excuse = ExcuseOfGoal(goal)) ++counts_.excused[*excuse];
+    const std::optional<KnownWindow> window = WindowOfGoal(goal);
+    if (window && InfoOf(*window).is_hole) counts_.holes.insert(*window);
   }
 
   std::optional<Walk::Failure> failure;

@@ -42,6 +42,7 @@ struct WalkCounts {
   std::vector<uint64_t> premises = std::vector<uint64_t>(Properties().size());  // By Property.
   ExcuseCounts excused = ExcuseCounts(Excuses().size());
   Deviations deviations = {};
+  std::set<KnownWindow> holes = {};
 };
 
 class Walk {

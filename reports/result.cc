@@ -3,6 +3,8 @@
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
 
+#include <set>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
@@ -146,6 +148,9 @@ void AddWalks(const WalksReport& part, WalksReport& sum) {
     sums.Resize(std::max(sums.size(), counts.size()), 0);
     for (int at = 0; at < counts.size(); ++at) sums[at] += counts[at];
   };
+  std::set<std::string> holes(sum.holes().begin(), sum.holes().end());
+  holes.insert(part.holes().begin(), part.holes().end());
+  sum.mutable_holes()->Assign(holes.begin(), holes.end());
   add_each(part.premises(), *sum.mutable_premises());
   add_each(part.excused(), *sum.mutable_excused());
 }

@@ -19,6 +19,8 @@ inline constexpr uint32_t kResultVersion = 10;
 inline constexpr char kReadable[] = "readable";
 inline constexpr char kUnreadable[] = "unreadable";
 inline constexpr char kUndecided[] = "undecided";
+// The design has known holes (docs/gate/designs.md), and nothing else has failed.
+inline constexpr char kHoles[] = "holes";
 // No property is violated, but a goal or a coverage target was not reached.
 inline constexpr char kUnreached[] = "unreached";
 // For the gate as a whole only: readable, but a checked-in file is out of date.

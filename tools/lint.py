@@ -336,7 +336,7 @@ def names_exist(files):
         return
     known = ours.union(PLAIN_WORDS, (os.path.splitext(file.name)[0] for file in files))
     known.update(vocabulary.properties(_reader(files), (file.path for file in files)))
-    # The names of user actions and of admitted windows.
+    # The names of user actions and of known windows.
     for table in ("sim/state/act.cc", "model/passes/concessions.cc"):
         known.update(re.findall(r'"([a-z-]+)"', _reader(files)(table)))
     token = re.compile(r"(?<![\w./#-])[a-z]+(?:-[a-z]+){2,}(?![\w/-]|\.\w)")

@@ -105,7 +105,7 @@ void AddWitness(const Parser& parser, Invocation& parsed) {
       parser, "witness",
       {"A goal is a durable write, such as dispatch-mark, or a value of a scenario's `reaches` "
        "field, such as \"verdict adopt\", \"step kill\", \"act suspend\", \"phase InSync\" or "
-       "\"outcome Partial\". With --design, \"window NAME\" is an admitted window.",
+       "\"outcome Partial\". With --design, \"window NAME\" is an admitted window or a hole.",
        "The special goal unknown-outcome shows two runs that look identical to the controller "
        "although the Job ended differently.",
        "Exit codes: 0 reached; 1 unreachable; 2 invalid input; 3 a limit was reached first."});

@@ -299,7 +299,7 @@ constexpr Cause kLetGoEarly = {
 // --- The table ---
 
 using enum sim::Assumption;
-using enum AdmittedWindow;
+using enum KnownWindow;
 
 constexpr Exemption kExemptions[] = {
     {kNamespaceOutlivesItsRuns, "operator-stops-no-executor", "deletion", kNamespaceDeleted},
@@ -366,7 +366,7 @@ constexpr Exemption kExemptions[] = {
 bool IsInForce(const Exemption& row, const Transition& step) {
   if (const auto* assumption = std::get_if<sim::Assumption>(&row.ground))
     return step.before.truth.assumptions.Has(*assumption);
-  return step.concessions.Admits(std::get<AdmittedWindow>(row.ground));
+  return step.concessions.Has(std::get<KnownWindow>(row.ground));
 }
 
 }  // namespace
@@ -404,7 +404,7 @@ const Exemption* FindExemptionOfLoss(const sim::World& end) {
   return nullptr;
 }
 
-absl::string_view GuaranteeBrokenBy(AdmittedWindow window) {
+absl::string_view GuaranteeBrokenBy(KnownWindow window) {
   for (const Exemption& row : kExemptions) {
     if (row.ground != decltype(row.ground)(window)) continue;
     for (const Guarantee& guarantee : Guarantees()) {

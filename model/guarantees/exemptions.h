@@ -2,7 +2,7 @@
 //
 // The simulator keeps some assumptions by not offering a fault. For the others it does offer the
 // fault, such as a forced deletion, so that everything else is checked after it. The harm that no
-// operator can prevent then needs a row here. So does a window that a design's page admits. A row
+// operator can prevent then needs a row here. So does a known window of a design. A row
 // covers one clause, and only for the operation that its cause has affected.
 //
 // See: docs/gate/exemptions.md, which is generated from the table.
@@ -46,8 +46,8 @@ struct Cause {
 };
 
 struct Exemption {
-  // The row applies only while the assumption is in force, or in a design that admits the window.
-  std::variant<sim::Assumption, AdmittedWindow> ground;
+  // The row applies only while the assumption is in force, or in a design that has the window.
+  std::variant<sim::Assumption, KnownWindow> ground;
   absl::string_view property;
   absl::string_view clause;
   Cause cause;
@@ -66,7 +66,7 @@ const Exemption* FindExemptionOfHang(const StuckResource& resource);
 const Exemption* FindExemptionOfLoss(const sim::World& end);
 
 // Returns the name of the guarantee that the window violates, or an empty string.
-absl::string_view GuaranteeBrokenBy(AdmittedWindow window);
+absl::string_view GuaranteeBrokenBy(KnownWindow window);
 
 }  // namespace model::spec
 

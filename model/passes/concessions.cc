@@ -5,7 +5,7 @@
 
 namespace model {
 
-const AdmittedWindowInfo& InfoOf(AdmittedWindow window) {
+const KnownWindowInfo& InfoOf(KnownWindow window) {
   static constexpr char kNeedlessDoubt[] =
       "A migration stays blocked until a reading or a person settles the run, and a schema keeps "
       "the Lease until its proof ends, even if no SQL has run.";
@@ -13,8 +13,8 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window) {
       "Every other change to the database waits until the Lease expires, and nothing says why.";
   static constexpr char kKilled[] =
       "Running SQL is killed, which can leave a migration file or a plan half applied.";
-  // In the order of enum AdmittedWindow.
-  static constexpr AdmittedWindowInfo kWindows[kAdmittedWindowCount] = {
+  // In the order of enum KnownWindow.
+  static constexpr KnownWindowInfo kWindows[kKnownWindowCount] = {
       {"missing-job-is-unknown",
        "A marked Apply without a Job is recorded as unknown while its create could still arrive.",
        {"migration-always", "schema-always"},
@@ -43,36 +43,44 @@ const AdmittedWindowInfo& InfoOf(AdmittedWindow window) {
        "adopted, and the proof waits for observeAfter.",
        {"schema-upgraded-reason-rewritten"},
        "The schema keeps the Lease until the Apply's deadline, and its Job is not cleaned up."},
-      {"foreground-deletion-stops-the-executor",
-       "A foreground deletion makes the garbage collector delete a running Apply's Job despite the "
-       "finalizer, which stops its SQL.",
-       {"migration-deleted-foreground", "schema-deleted-foreground"},
-       kKilled},
-      {"lost-status-does-not-hold-deletion",
-       "A resource without its status loses its finalizer while its Job runs SQL, so a deletion "
-       "kills the executor.",
-       {"migration-status-lost-deleted", "schema-status-lost-deleted"},
-       kKilled},
-      {"lease-is-taken-for-a-retired-claim",
-       "A deposed manager takes the Lease for a claim that its successor has retired, which locks "
-       "the database until the Lease expires.",
-       {},
-       kLocked},
-      {"unresolved-run-does-not-hold-deletion",
-       "A migration whose run was recorded as unknown loses its finalizer while the executor can "
-       "still write, so a deletion kills the executor.",
-       {"migration-unknown-then-deleted"},
-       kKilled},
+      {.name = "foreground-deletion-stops-the-executor",
+       .text = "A foreground deletion makes the garbage collector delete a running Apply's Job "
+               "despite the "
+               "finalizer, which stops its SQL.",
+       .scenarios = {"migration-deleted-foreground", "schema-deleted-foreground"},
+       .harm = kKilled,
+       .is_hole = true},
+      {.name = "lost-status-does-not-hold-deletion",
+       .text = "A resource without its status loses its finalizer while its Job runs SQL, so a "
+               "deletion "
+               "kills the executor.",
+       .scenarios = {"migration-status-lost-deleted", "schema-status-lost-deleted"},
+       .harm = kKilled,
+       .is_hole = true},
+      {.name = "lease-is-taken-for-a-retired-claim",
+       .text = "A deposed manager takes the Lease for a claim that its successor has retired, "
+               "which locks "
+               "the database until the Lease expires.",
+       .scenarios = {},
+       .harm = kLocked,
+       .is_hole = true},
+      {.name = "unresolved-run-does-not-hold-deletion",
+       .text = "A migration whose run was recorded as unknown loses its finalizer while the "
+               "executor can "
+               "still write, so a deletion kills the executor.",
+       .scenarios = {"migration-unknown-then-deleted"},
+       .harm = kKilled,
+       .is_hole = true},
   };
   return kWindows[static_cast<size_t>(window)];
 }
 
-bool Concessions::Admits(AdmittedWindow window) const {
+bool Concessions::Has(KnownWindow window) const {
   return std::find(windows.begin(), windows.end(), window) != windows.end();
 }
 
 const Concessions& ConcessionsOf(absl::string_view design) {
-  using enum AdmittedWindow;
+  using enum KnownWindow;
   static const auto& by_design = *new std::map<absl::string_view, Concessions>([] {
     const Concessions newer = {
         .windows = {kMissingJob, kUnclearCreate, kUnresolvedRunDeleted, kForegroundDeletion,

@@ -1,5 +1,6 @@
-// Concessions state how the page that describes a design departs from the properties: the windows
-// that it admits, and the mechanisms that it lacks.
+// Concessions state how the page that describes a design departs from the properties: its known
+// windows, and the mechanisms that it lacks. The page admits some of those windows. The others are
+// holes, which fail the gate. A search continues through both.
 //
 // Concessions are looked up by name and never derived from the design's Policy, which is code under
 // test. A wrong policy therefore fails the gate instead of excusing itself.
@@ -17,7 +18,7 @@
 
 namespace model {
 
-enum class AdmittedWindow : uint8_t {
+enum class KnownWindow : uint8_t {
   kMissingJob,
   kUnclearCreate,
   kRefusedCreate,
@@ -29,23 +30,24 @@ enum class AdmittedWindow : uint8_t {
   kLeaseOfRetiredClaim,
   kUnresolvedRunDeleted,
 };
-inline constexpr uint32_t kAdmittedWindowCount =
-    static_cast<uint32_t>(AdmittedWindow::kUnresolvedRunDeleted) + 1;
+inline constexpr uint32_t kKnownWindowCount =
+    static_cast<uint32_t>(KnownWindow::kUnresolvedRunDeleted) + 1;
 
-struct AdmittedWindowInfo {
+struct KnownWindowInfo {
   absl::string_view name;  // A heading in docs/gate/designs.md.
   absl::string_view text;  // The cause and its consequence, in one sentence.
   // The scenarios that must show the window. Unused entries are empty.
   std::array<absl::string_view, 2> scenarios;
   absl::string_view harm;   // What users suffer, in one sentence.
   bool needs_stop = false;  // The consequence requires a stop after the write that opens it.
+  bool is_hole = false;     // It follows from the page, but no page states its harm.
 };
 
-const AdmittedWindowInfo& InfoOf(AdmittedWindow window);
+const KnownWindowInfo& InfoOf(KnownWindow window);
 
-// The defaults are those of the current design, which admits nothing.
+// The defaults are those of the current design, which has no known window.
 struct Concessions {
-  std::vector<AdmittedWindow> windows = {};
+  std::vector<KnownWindow> windows = {};
   bool has_copy = true;                     // An annotation copies the unresolved run.
   bool has_acknowledgment = true;           // A user can settle a migration's run.
   bool has_proof_settlement = true;         // A user can settle a schema's proof.
@@ -57,7 +59,7 @@ struct Concessions {
   bool dispatches_in_refused_realm = true;     // Otherwise the census also precedes each Job.
   bool kills_at_deadline = false;              // The runner gives its child no grace period.
 
-  bool Admits(AdmittedWindow window) const;
+  bool Has(KnownWindow window) const;
 };
 
 // Returns the concessions for a Design::name, or the defaults for a design without a page. The

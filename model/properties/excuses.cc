@@ -8,8 +8,8 @@
 namespace model {
 namespace {
 
-// The goals of verdicts and of admitted windows come first.
-constexpr uint32_t kFirstExcuseGoal = kVerdictCount + kAdmittedWindowCount;
+// The goals of verdicts and of known windows come first.
+constexpr uint32_t kFirstExcuseGoal = kVerdictCount + kKnownWindowCount;
 
 Excuse ExcuseOf(const spec::Exemption& row) {
   return {std::get<sim::Assumption>(row.ground), PropertyByName(row.property).value()};
@@ -21,7 +21,7 @@ const std::vector<Excuse>& Excuses() {
   static const auto& excuses = *new std::vector<Excuse>([] {
     std::vector<Excuse> distinct;
     for (const spec::Exemption& row : spec::Exemptions()) {
-      if (std::holds_alternative<AdmittedWindow>(row.ground)) continue;
+      if (std::holds_alternative<KnownWindow>(row.ground)) continue;
       if (!absl::c_linear_search(distinct, ExcuseOf(row))) distinct.push_back(ExcuseOf(row));
     }
     return distinct;
@@ -35,11 +35,16 @@ uint32_t GoalOf(Excuse excuse) {
   return kFirstExcuseGoal + static_cast<uint32_t>(listed - Excuses().begin());
 }
 
-uint32_t GoalOf(AdmittedWindow window) { return kVerdictCount + static_cast<uint32_t>(window); }
+uint32_t GoalOf(KnownWindow window) { return kVerdictCount + static_cast<uint32_t>(window); }
 
 uint32_t GoalOf(const spec::Exemption& exemption) {
-  const auto* window = std::get_if<AdmittedWindow>(&exemption.ground);
+  const auto* window = std::get_if<KnownWindow>(&exemption.ground);
   return window != nullptr ? GoalOf(*window) : GoalOf(ExcuseOf(exemption));
+}
+
+std::optional<KnownWindow> WindowOfGoal(uint32_t goal) {
+  if (goal < kVerdictCount || goal >= kFirstExcuseGoal) return std::nullopt;
+  return static_cast<KnownWindow>(goal - kVerdictCount);
 }
 
 std::optional<size_t> ExcuseOfGoal(uint32_t goal) {

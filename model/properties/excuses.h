@@ -32,8 +32,11 @@ using ExcuseCounts = std::vector<uint64_t>;
 
 // Return the number of the goal that counts the argument. `excuse` must be in Excuses().
 uint32_t GoalOf(Excuse excuse);
-uint32_t GoalOf(AdmittedWindow window);
+uint32_t GoalOf(KnownWindow window);
 uint32_t GoalOf(const spec::Exemption& exemption);
+
+// Returns the window that `goal` counts, or nullopt if it is another kind of goal.
+std::optional<KnownWindow> WindowOfGoal(uint32_t goal);
 
 // Returns the index in Excuses() that `goal` counts, or nullopt if it is another kind of goal.
 std::optional<size_t> ExcuseOfGoal(uint32_t goal);

@@ -29,7 +29,7 @@ void ReportFailure(Property property, const spec::Clause& clause, const spec::Ca
 
 // Whether a schedule can show the window at this step. It cannot show a stop at a write whose
 // response is lost, and no stop is offered beyond the end of a scenario (model/replanning.h).
-bool CanShow(AdmittedWindow window, const spec::Transition& step) {
+bool CanShow(KnownWindow window, const spec::Transition& step) {
   if (step.write != nullptr && step.write->fault != WriteFault::kNone) return false;
   const bool offers_stops = step.before.truth.replanning == sim::Replanning::kNotFollowed;
   return offers_stops || !InfoOf(window).needs_stop;
@@ -86,8 +86,10 @@ bool Findings::CountIfExempt(const Clause& clause) {
 void Findings::Count(const spec::Exemption& exemption, const spec::Transition& step) {
   if (used_ != nullptr) used_->push_back(&exemption);
   // A window is reported with a schedule to the step that opens it. A probe has no schedule.
-  if (const auto* window = std::get_if<AdmittedWindow>(&exemption.ground)) {
-    if (exemption.cause.is_consequence || !in_step() || !CanShow(*window, step)) return;
+  // Any harm that a hole does in a run counts, because that run must fail.
+  if (const auto* window = std::get_if<KnownWindow>(&exemption.ground)) {
+    const bool opens_it = !exemption.cause.is_consequence && CanShow(*window, step);
+    if (!in_step() || !(opens_it || InfoOf(*window).is_hole)) return;
   }
   Reach(GoalOf(exemption));
 }

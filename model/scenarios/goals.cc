@@ -69,8 +69,8 @@ std::string ExcuseName(const Excuse& excuse) {
 
 Names WindowNames() {
   Names names;
-  for (uint32_t window = 0; window < kAdmittedWindowCount; ++window) {
-    names.push_back(InfoOf(static_cast<AdmittedWindow>(window)).name);
+  for (uint32_t window = 0; window < kKnownWindowCount; ++window) {
+    names.push_back(InfoOf(static_cast<KnownWindow>(window)).name);
   }
   return names;
 }
@@ -190,7 +190,7 @@ Goals::Goals(const std::vector<std::string>& asked) {
 uint32_t Goals::OfVerdict(Verdict verdict) const { return static_cast<uint32_t>(verdict); }
 
 uint32_t Goals::OfStep(sim::StepKind kind) const {
-  return kVerdictCount + kAdmittedWindowCount + Excuses().size() + static_cast<uint32_t>(kind);
+  return kVerdictCount + kKnownWindowCount + Excuses().size() + static_cast<uint32_t>(kind);
 }
 
 std::optional<uint32_t> Goals::OfText(absl::string_view kind, absl::string_view name) const {

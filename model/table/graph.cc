@@ -25,9 +25,9 @@ class GoalRecorder final : public engine::Recorder {
   std::set<std::pair<uint32_t, uint32_t>> goals;  // Fault count and goal.
 };
 
-// Returns the admitted windows that the pass opens, by the index of the write.
-std::map<uint32_t, AdmittedWindow> WindowsOpenedIn(const PassRecord& record) {
-  std::map<uint32_t, AdmittedWindow> opened;
+// Returns the known windows that the pass opens, by the index of the write.
+std::map<uint32_t, KnownWindow> WindowsOpenedIn(const PassRecord& record) {
+  std::map<uint32_t, KnownWindow> opened;
   if (record.trace.concessions->windows.empty()) return opened;
   // A goal is reported with the fault count of its write, so numbering the writes identifies it.
   PassRecord numbered = record;
@@ -37,7 +37,7 @@ std::map<uint32_t, AdmittedWindow> WindowsOpenedIn(const PassRecord& record) {
   Findings findings(run);
   CheckPass(numbered, findings, {.probe = true});
   for (const auto& [at, goal] : recorder.goals) {
-    for (const AdmittedWindow window : record.trace.concessions->windows) {
+    for (const KnownWindow window : record.trace.concessions->windows) {
       if (goal == GoalOf(window)) opened[at] = window;
     }
   }
@@ -47,7 +47,7 @@ std::map<uint32_t, AdmittedWindow> WindowsOpenedIn(const PassRecord& record) {
 // `crashes` has the nodes of the pass's crash points, by ordinal.
 std::vector<StoredWrite> StoredWritesOf(const PassRecord& record,
                                         const std::map<uint32_t, uint32_t>& crashes) {
-  const std::map<uint32_t, AdmittedWindow> opened = WindowsOpenedIn(record);
+  const std::map<uint32_t, KnownWindow> opened = WindowsOpenedIn(record);
   std::vector<StoredWrite> writes;
   uint32_t crash_points = 0;
   for (uint32_t at = 0; at < record.writes.size(); ++at) {

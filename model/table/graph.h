@@ -43,7 +43,7 @@ struct StoredWrite {
   bool after_fault = false;  // This request or an earlier one of the pass met a fault.
   // The claim that the write serves. A finalizer serves the claim that its pass goes on to write.
   ClaimKind claim = ClaimKind::kNone;
-  std::optional<AdmittedWindow> opens;
+  std::optional<KnownWindow> opens;
   Crash before, after;
 };
 

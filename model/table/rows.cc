@@ -142,14 +142,15 @@ std::vector<RowSpec> DerivedRows() {
   return rows;
 }
 
-RowSpec RowOf(AdmittedWindow window) {
-  const AdmittedWindowInfo& info = InfoOf(window);
-  RowSpec row = {.id = std::string(info.name),
-                 .title = absl::StrCat("Admitted window: ", info.text),
-                 .matches = [window](const StoredWrite& write) { return write.opens == window; },
-                 .covers = AnyDisturbance(),
-                 .needs_a_fault = true,
-                 .stored = {Fact::kOutcomeUnknown, Fact::kLeaseHeld, Fact::kReleasePending}};
+RowSpec RowOf(KnownWindow window) {
+  const KnownWindowInfo& info = InfoOf(window);
+  RowSpec row = {
+      .id = std::string(info.name),
+      .title = absl::StrCat(info.is_hole ? "Known hole: " : "Admitted window: ", info.text),
+      .matches = [window](const StoredWrite& write) { return write.opens == window; },
+      .covers = AnyDisturbance(),
+      .needs_a_fault = true,
+      .stored = {Fact::kOutcomeUnknown, Fact::kLeaseHeld, Fact::kReleasePending}};
   if (info.needs_stop) row.afterwards = {Hazard::kRelease};
   for (const absl::string_view scenario : info.scenarios) {
     if (!scenario.empty()) row.scenarios.emplace_back(scenario);

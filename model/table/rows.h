@@ -45,8 +45,8 @@ std::vector<RowSpec> ApplyRows(const Concessions& concessions);
 // Apply without faults makes. They do not end the windows of ApplyRows().
 std::vector<RowSpec> DerivedRows();
 
-// Returns the row of a window that a design admits.
-RowSpec RowOf(AdmittedWindow window);
+// Returns the row of a known window of a design.
+RowSpec RowOf(KnownWindow window);
 
 // Returns the row of --all for one write of one kind of claim.
 RowSpec RowOf(Write write, ClaimKind claim);

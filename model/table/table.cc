@@ -80,7 +80,7 @@ std::vector<std::string> ScenariosOfAnApply(const Concessions& concessions) {
     absl::c_copy(ScenariosOf(row), std::back_inserter(names));
     absl::c_copy(row.hazard_scenarios, std::back_inserter(names));
   }
-  for (const AdmittedWindow window : concessions.windows) {
+  for (const KnownWindow window : concessions.windows) {
     if (InfoOf(window).needs_stop)
       absl::c_copy(ScenariosOf(RowOf(window)), std::back_inserter(names));
   }
@@ -127,7 +127,7 @@ std::vector<std::string> ApplyConditions() {
 }
 
 // Returns the first of `rows` that matches a write which opens `window`, or null.
-const RowSpec* OpeningRow(AdmittedWindow window, const std::vector<RowSpec>& rows,
+const RowSpec* OpeningRow(KnownWindow window, const std::vector<RowSpec>& rows,
                           const std::vector<Recoveries*>& graphs) {
   for (const RowSpec& row : rows) {
     for (const Recoveries* one : graphs) {
@@ -259,15 +259,16 @@ class TableBuilder {
     return row;
   }
 
-  // Adds the row of an admitted window, which begins with its harm. Only a window that needs a stop
+  // Adds the row of a known window, which begins with its harm. Only a window that needs a stop
   // has a recovery to describe.
-  absl::Status AddAdmittedRow(AdmittedWindow window, WriteTable::Section& section) {
-    const AdmittedWindowInfo& info = InfoOf(window);
+  absl::Status AddWindowRow(KnownWindow window, WriteTable::Section& section) {
+    const KnownWindowInfo& info = InfoOf(window);
     const RowSpec spec = RowOf(window);
     WriteTable::Row& row = *section.add_rows();
     row.set_id(spec.id);
     row.set_write(spec.title);
-    row.set_admitted(true);
+    row.set_admitted(!info.is_hole);
+    row.set_hole(info.is_hole);
     WriteTable::Sentence& harm = *row.add_if_stopped();
     harm.set_text(absl::StrCat("Harm: ", info.harm));
     if (info.needs_stop) {
@@ -287,14 +288,14 @@ class TableBuilder {
   }
 
   absl::Status AddApplySection() {
-    const std::vector<AdmittedWindow>& windows = ConcessionsOf(table_.design()).windows;
+    const std::vector<KnownWindow>& windows = ConcessionsOf(table_.design()).windows;
     used_.Use(ScenariosOfAnApply(ConcessionsOf(table_.design())));
     WriteTable::Section& section = AddSection("An Apply", ApplyConditions());
     std::vector<RowSpec> rows = rows_;
     for (const Recoveries* plain : used_.Use(PlainScenarios()))
       InsertDerivedRows(plain->graph(), rows);
-    std::multimap<const RowSpec*, AdmittedWindow> opened;
-    for (const AdmittedWindow window : windows) {
+    std::multimap<const RowSpec*, KnownWindow> opened;
+    for (const KnownWindow window : windows) {
       const RowSpec* row = OpeningRow(window, rows, used_.all());
       opened.emplace(row == nullptr ? &rows.back() : row, window);
     }
@@ -308,7 +309,7 @@ class TableBuilder {
       for (std::string& message : CounterexamplesOf(row, scope, request_.observed))
         table_.add_counterexamples(std::move(message));
       for (auto [at, end] = opened.equal_range(&row); at != end; ++at) {
-        RETURN_IF_ERROR(AddAdmittedRow(at->second, section));
+        RETURN_IF_ERROR(AddWindowRow(at->second, section));
       }
     }
     for (const char* scenario : {"schema-approved", "migration-approved"}) {

@@ -34,7 +34,8 @@ void AddScenario(const ScenarioReport& scenario, const GateReport& report, Resul
     result.add_incomplete(absl::StrCat(scenario.scenario(), ": ", scenario.error()));
     return;
   }
-  const bool failed = scenario.verdict() == kUnreadable || scenario.verdict() == kUnreached;
+  const bool failed = scenario.verdict() == kUnreadable || scenario.verdict() == kUnreached ||
+                      !scenario.holes().empty();
   Check& check = AddCheck(scenario.family(), scenario.scenario(),
                           failed ? Check::failed : Check::passed, result);
   std::vector<std::string> messages;
@@ -45,6 +46,8 @@ void AddScenario(const ScenarioReport& scenario, const GateReport& report, Resul
     }
     messages.push_back(absl::StrCat(violation.property(), ": ", violation.text()));
   }
+  for (const KnownWindowReport& hole : scenario.holes())
+    messages.push_back("known hole " + hole.name());
   for (const std::string& goal : scenario.unreached()) {
     messages.push_back(absl::StrCat("\"", goal, "\" is a goal but was never reached"));
     // A scenario with a violation is already reported as a cause.
@@ -104,7 +107,10 @@ void SumExcuses(GateReport& report) {
 
 GuaranteeReport::Status StatusOf(const PropertyReport& guarantee, const GateReport& report) {
   if (guarantee.violations() > 0) return GuaranteeReport::violated;
-  for (const AdmittedWindowReport& window : report.admitted()) {
+  for (const KnownWindowReport& hole : report.holes()) {
+    if (hole.guarantee() == guarantee.name()) return GuaranteeReport::hole;
+  }
+  for (const KnownWindowReport& window : report.admitted()) {
     if (window.guarantee() == guarantee.name()) return GuaranteeReport::admitted;
   }
   const bool is_incomplete = absl::c_any_of(
@@ -158,7 +164,10 @@ std::string HeadlineOf(const GateReport& report) {
   if (!report.causes().empty()) {
     return absl::StrCat(Plural(report.causes_size(), "violation"), ": ", report.causes(0).title());
   }
-
+  if (report.verdict() == kHoles) {
+    return absl::StrCat("The design has ", Plural(report.holes_size(), "known hole"),
+                        ", and no other violation was found.");
+  }
   if (report.verdict() == kReadable && !report.admitted().empty()) {
     return absl::StrCat("Every window is readable, except for ", report.admitted_size(),
                         " that the design admits.");
@@ -194,8 +203,13 @@ Result ResultOf(const GateReport& report) {
     write_faults += scenario.write_faults();
     states += scenario.states();
   }
-  for (const AdmittedWindowReport& window : report.admitted()) {
+  for (const KnownWindowReport& window : report.admitted()) {
     result.add_notes(absl::StrCat("admitted window ", window.name(), ": ", window.text()));
+  }
+  for (const KnownWindowReport& hole : report.holes()) {
+    const std::string text = absl::StrCat(hole.text(), " ", hole.harm());
+    AddCheck("known holes", hole.name(), Check::failed, result).set_message(text);
+    result.add_problems(absl::StrCat("known hole ", hole.name(), ": ", text));
   }
   AddFigure("scenarios", static_cast<uint64_t>(report.scenarios_size()), result);
   AddFigure("stops tried", stops, result);

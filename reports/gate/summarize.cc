@@ -62,31 +62,56 @@ void AddViolation(const model::Violation& violation, ScenarioReport& report) {
   added->set_schedule(engine::FormatSchedule(violation.schedule));
 }
 
-void AddAdmitted(const model::FoundWindow& found, ScenarioReport& report) {
-  AdmittedWindowReport* added = report.add_admitted();
-  added->set_name(std::string(model::InfoOf(found.window).name));
-  added->set_text(std::string(model::InfoOf(found.window).text));
-  added->set_guarantee(std::string(model::spec::GuaranteeBrokenBy(found.window)));
-  added->set_faults(found.faults);
-  added->set_steps(static_cast<uint32_t>(found.schedule.path.entries.size()));
-  added->set_schedule(engine::FormatSchedule(found.schedule));
+KnownWindowReport ReportOf(model::KnownWindow window) {
+  KnownWindowReport report;
+  report.set_name(std::string(model::InfoOf(window).name));
+  report.set_text(std::string(model::InfoOf(window).text));
+  report.set_harm(std::string(model::InfoOf(window).harm));
+  report.set_guarantee(std::string(model::spec::GuaranteeBrokenBy(window)));
+  return report;
 }
 
-void TotalAdmitted(GateReport& report) {
-  const auto rank = [](const AdmittedWindowReport& one) {
+void AddKnownWindow(const model::FoundWindow& found, ScenarioReport& report) {
+  KnownWindowReport& added =
+      *(model::InfoOf(found.window).is_hole ? report.add_holes() : report.add_admitted());
+  added = ReportOf(found.window);
+  added.set_faults(found.faults);
+  added.set_steps(static_cast<uint32_t>(found.schedule.path.entries.size()));
+  added.set_schedule(engine::FormatSchedule(found.schedule));
+}
+
+using KnownWindows = google::protobuf::RepeatedPtrField<KnownWindowReport>;
+
+// Returns the simplest of each name, sorted by name.
+KnownWindows SimplestOf(const KnownWindows& all) {
+  const auto rank = [](const KnownWindowReport& one) {
     return std::pair(one.faults(), one.steps());
   };
-  std::map<std::string, AdmittedWindowReport> simplest;
+  std::map<std::string, KnownWindowReport> simplest;
+  for (const KnownWindowReport& found : all) {
+    KnownWindowReport& best = simplest[found.name()];
+    const uint32_t seen = best.scenarios();
+    if (seen == 0 || rank(found) < rank(best)) best = found;
+    best.set_scenarios(seen + 1);
+  }
+  KnownWindows sorted;
+  for (auto& [name, best] : simplest) *sorted.Add() = std::move(best);
+  return sorted;
+}
+
+void TotalKnownWindows(GateReport& report) {
+  KnownWindows admitted, holes;
   for (const ScenarioReport& scenario : report.scenarios()) {
-    for (const AdmittedWindowReport& found : scenario.admitted()) {
-      AdmittedWindowReport& best = simplest[found.name()];
-      const uint32_t seen = best.scenarios();
-      if (seen == 0 || rank(found) < rank(best)) best = found;
-      best.set_scenarios(seen + 1);
+    admitted.MergeFrom(scenario.admitted());
+    holes.MergeFrom(scenario.holes());
+    for (uint32_t number = 0; number < model::kKnownWindowCount; ++number) {
+      const auto window = static_cast<model::KnownWindow>(number);
+      if (absl::c_linear_search(scenario.walks().holes(), model::InfoOf(window).name))
+        *holes.Add() = ReportOf(window);
     }
   }
-  report.clear_admitted();
-  for (auto& [name, best] : simplest) *report.add_admitted() = std::move(best);
+  *report.mutable_admitted() = SimplestOf(admitted);
+  *report.mutable_holes() = SimplestOf(holes);
 }
 
 // Counts the distinct durable writes reached by either family.
@@ -153,7 +178,9 @@ const char* VerdictOf(const model::CheckResult& result) {
   if (!engine::IsComplete(result.ended)) return kUndecided;
   if (!result.script_errors.empty()) return kUnreached;
   const bool is_sampled = result.ended == engine::Ended::kBudget;
-  return result.unreached.empty() || is_sampled ? kReadable : kUnreached;
+  if (!result.unreached.empty() && !is_sampled) return kUnreached;
+  const auto is_hole = [](const auto& found) { return model::InfoOf(found.window).is_hole; };
+  return absl::c_any_of(result.known_windows, is_hole) ? kHoles : kReadable;
 }
 
 NewWriteReport ToProto(const model::NewWrite& write) {
@@ -293,7 +320,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   for (const model::Violation& violation : result.violations) {
     AddViolation(violation, report);
   }
-  for (const model::FoundWindow& found : result.admitted) AddAdmitted(found, report);
+  for (const model::FoundWindow& found : result.known_windows) AddKnownWindow(found, report);
   AddExcused(result.excused, report);
   report.mutable_script_errors()->Add(result.script_errors.begin(), result.script_errors.end());
   report.set_ends_not_compared(result.ends_not_compared);
@@ -329,7 +356,7 @@ ScenarioReport Summarize(const model::CheckResult& result) {
 }
 
 void Total(GateReport& report) {
-  TotalAdmitted(report);
+  TotalKnownWindows(report);
   TotalChanges(report);
   std::vector<std::pair<uint64_t, uint64_t>> totals(model::Properties().size());
   for (const ScenarioReport& scenario : report.scenarios()) {

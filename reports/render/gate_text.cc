@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -64,9 +65,15 @@ WalksReport WalksOf(const GateReport& report) {
   return sum;
 }
 
+std::string HolesClause(const GateReport& report) {
+  return absl::StrCat("the design has ", Plural(report.holes_size(), "known hole"),
+                      " and no other violation");
+}
+
 std::string SwarmVerdict(const GateReport& report) {
   const WalksReport sum = WalksOf(report);
   std::string line = report.verdict();
+  if (report.verdict() == kHoles) absl::StrAppend(&line, "; ", HolesClause(report));
   if (!sum.failures().empty())
     absl::StrAppend(&line, " in ", sum.failures_size(), " of ", Plural(sum.walks(), "walk"));
   if (sum.walks() < sum.planned())
@@ -97,6 +104,7 @@ std::string GateVerdict(const GateReport& report) {
   if (report.verdict() == kStale) {
     line += ": every window is readable, but a checked-in file is out of date";
   }
+  if (report.verdict() == kHoles) absl::StrAppend(&line, "; ", HolesClause(report));
   if (report.verdict() == kChanged)
     line += "; nothing is violated, but the gate exits with 4 until the edit is made";
   if (unreadable > 0) absl::StrAppend(&line, " in ", unreadable, of_all);
@@ -104,6 +112,8 @@ std::string GateVerdict(const GateReport& report) {
     absl::StrAppend(&line, unreadable > 0 ? " and " : " in ", violated, " of ",
                     Plural(report.regressions_size(), "regression"));
   }
+  if (report.verdict() != kHoles && !report.holes().empty())
+    absl::StrAppend(&line, ", besides ", Plural(report.holes_size(), "known hole"));
   if (!report.admitted().empty()) {
     absl::StrAppend(&line, ", apart from ", Plural(report.admitted_size(), "admitted window"));
   }
@@ -175,9 +185,28 @@ std::string ViolationsText(const Result& result, GateTextOptions options) {
                                      OtherViolations(result, options));
 }
 
-std::string AdmittedText(const GateReport& report) {
+// Beside another violation, the holes are only counted, unless the output is verbose.
+std::string HolesText(const Result& result, GateTextOptions options) {
+  constexpr size_t kColumns = 86;
+  if (!result.causes().empty() && !options.verbose) return "";
   std::string text;
-  for (const AdmittedWindowReport& window : report.admitted()) {
+  for (const KnownWindowReport& hole : result.gate().holes()) {
+    const char* label = "KNOWN HOLE";
+    for (const std::string& line : Wrapped(hole.text(), kColumns))
+      absl::StrAppendFormat(&text, "%-14s%s\n", std::exchange(label, ""), line);
+    absl::StrAppend(
+        &text, "  harm        ", hole.harm(), "\n",
+        hole.replay().empty() ? "  name        " + hole.name() : "  replay      " + hole.replay(),
+        "\n");
+  }
+  return text.empty() ? "" : text + "\n";
+}
+
+// Likewise the admitted windows.
+std::string AdmittedText(const Result& result, GateTextOptions options) {
+  if (!result.causes().empty() && !options.verbose) return "";
+  std::string text;
+  for (const KnownWindowReport& window : result.gate().admitted()) {
     absl::StrAppend(&text, SummaryLine("admitted", window.text()));
     absl::StrAppendFormat(&text, "%13s%s\n", "",
                           window.replay().empty() ? window.name() : window.replay());
@@ -313,7 +342,8 @@ std::vector<std::string> UnreachedCounts(const GateReport& report) {
 // Says what a pass does not cover.
 std::string LeftOutText(const GateReport& report) {
   std::vector<std::string> parts = {"faults that are not simulated"};
-  const bool is_bounded = absl::c_any_of(report.scenarios(), &ScenarioReport::has_faults_max);
+  const bool is_bounded = absl::c_any_of(
+      report.scenarios(), [](const ScenarioReport& one) { return one.has_faults_max(); });
   if (IsSwarm(report)) {
     parts.push_back("every run that no walk took");
   } else if (report.quick()) {
@@ -467,8 +497,8 @@ std::string GuaranteesText(const GateReport& report, GateTextOptions options) {
     is_decided &= guarantee.status() != GuaranteeReport::undecided && !is_violated;
     if (guarantee.status() == GuaranteeReport::undecided) continue;
     const std::string& status = GuaranteeReport::Status_Name(guarantee.status());
-    absl::StrAppendFormat(&text, "  %-11s%s\n",
-                          is_violated ? absl::AsciiStrToUpper(status) : status,
+    const bool fails = is_violated || guarantee.status() == GuaranteeReport::hole;
+    absl::StrAppendFormat(&text, "  %-11s%s\n", fails ? absl::AsciiStrToUpper(status) : status,
                           guarantee.promise());
     if (options.verbose) text += DependenciesText(guarantee, report);
   }
@@ -497,11 +527,11 @@ std::string GuaranteesText(const GateReport& report, GateTextOptions options) {
 std::string GateText(const Result& result, GateTextOptions options) {
   const GateReport& report = result.gate();
   std::string text = options.verbose ? SearchDetails(report) : "";
-  absl::StrAppend(&text, ViolationsText(result, options), ChangesText(result, options),
-                  "verdict: ", GateVerdict(report),
+  absl::StrAppend(&text, ViolationsText(result, options), HolesText(result, options),
+                  ChangesText(result, options), "verdict: ", GateVerdict(report),
                   result.has_shard() ? "; this is only one shard\n" : "\n",
                   GuaranteesText(report, options), ProblemsText(result, options),
-                  AdmittedText(report), SearchedText(report), DroppedText(result));
+                  AdmittedText(result, options), SearchedText(report), DroppedText(result));
   if (report.exhaustive()) text += ExhaustiveSummary(report);
   // Gaps and assumptions qualify a guarantee that holds, and would only distract from a failure.
   const bool has_failed = report.verdict() == kUnreadable || report.verdict() == kUndecided;

@@ -43,9 +43,9 @@ constexpr ReferencePage kExemptionsPage = {
     "gate/exemptions.md", "Exemptions", "`model/guarantees/exemptions.cc`",
     "A failed check is a violation, unless a row below covers that clause of the "
     "[property](properties.md) for the operation in question. A row applies only while its "
-    "[assumption](assumptions.md) is in force, or in a [design](designs.md) that admits its "
-    "window. The default design admits none. The verdict counts what an assumption has excused, "
-    "and lists each window."};
+    "[assumption](assumptions.md) is in force, or in a [design](designs.md) that has its "
+    "window or hole. The default design has none. A hole still fails the gate: its rows only let "
+    "the search continue. `--verbose` counts what an assumption has excused."};
 constexpr ReferencePage kRulesPage = {
     "lifecycle/rules.md", "Rules", "`model/scenarios/rules.cc`",
     "A rule is one named check or action of a pass or of the executor. Search `lifecycle/` for its "
@@ -110,6 +110,7 @@ void DefineVerdicts(std::vector<DefinedName>& names) {
        "Every property holds, recovery always finishes and every goal was reached, within the "
        "bounds of the search."},
       {kUnreadable, "A guarantee or an invariant was violated, or another check failed."},
+      {kHoles, "The chosen design has known holes, and no other violation was found."},
       {kUnreached, "No property was violated, but a goal or a coverage target was not reached."},
       {kUndecided, "The search is incomplete: it reached a limit, or a shard is missing."},
       {kChanged, "Every guarantee and invariant holds, but a convention has changed."},
@@ -176,10 +177,11 @@ void DefineWrites(std::vector<DefinedName>& names) {
 }
 
 void DefineWindows(std::vector<DefinedName>& names) {
-  for (uint32_t at = 0; at < model::kAdmittedWindowCount; ++at) {
-    const model::AdmittedWindowInfo& info = model::InfoOf(static_cast<model::AdmittedWindow>(at));
+  for (uint32_t at = 0; at < model::kKnownWindowCount; ++at) {
+    const model::KnownWindowInfo& info = model::InfoOf(static_cast<model::KnownWindow>(at));
     names.push_back({.name = std::string(info.name),
-                     .kind = "a window that another design admits",
+                     .kind = info.is_hole ? "a known hole of another design"
+                                          : "a window that another design admits",
                      .definition = std::string(info.text),
                      .page = "gate/designs.md"});
   }
@@ -206,13 +208,16 @@ std::string ReferenceText(const ReferencePage& page, const std::vector<DefinedNa
 
 std::string ExemptionsTable() {
   std::string text =
-      "\n| assumption or window | property | clause | cause |\n| --- | --- | --- | --- |\n";
+      "\n| assumption, window or hole | property | clause | cause |\n| --- | --- | --- | --- |\n";
   for (const model::spec::Exemption& row : model::spec::Exemptions()) {
     const absl::string_view ground =
         std::visit([](auto one) { return model::InfoOf(one).name; }, row.ground);
-    const bool is_window = std::holds_alternative<model::AdmittedWindow>(row.ground);
-    absl::StrAppend(&text, "| ", is_window ? "window " : "", ground, " | ", row.property, " | ",
-                    row.clause, " | ", row.cause.text, " |\n");
+    const auto* window = std::get_if<model::KnownWindow>(&row.ground);
+    const char* kind = window == nullptr                ? ""
+                       : model::InfoOf(*window).is_hole ? "hole "
+                                                        : "window ";
+    absl::StrAppend(&text, "| ", kind, ground, " | ", row.property, " | ", row.clause, " | ",
+                    row.cause.text, " |\n");
   }
   return text;
 }

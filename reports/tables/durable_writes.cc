@@ -104,11 +104,13 @@ std::string HtmlText(absl::string_view text) {
   return html;
 }
 
+bool IsHarmful(const WriteTable::Row& row) { return row.admitted() || row.hole(); }
+
 // Returns the class of the window that follows a write of the row `id`.
 const char* WindowClass(const WriteTable::Section& section, const std::string& id) {
   for (int at = 0; at < section.rows_size(); ++at) {
     if (section.rows(at).id() != id) continue;
-    if (at + 1 < section.rows_size() && section.rows(at + 1).admitted()) return "admitted";
+    if (at + 1 < section.rows_size() && IsHarmful(section.rows(at + 1))) return "harmful";
     if (section.rows(at).may_be_unknown()) return "unknown";
   }
   return "known";
@@ -129,12 +131,13 @@ std::string HtmlDiagram(const WriteTable& table) {
          "</div><figcaption>The writes of an approved Apply without faults, from top to bottom. "
          "Each bar is a crash window, and each write links to its row. "
          "<b class=\"unknown\">Amber</b>: the row has a recovery that records an unknown outcome. "
-         "<b class=\"admitted\">Red</b>: the design admits a window there.</figcaption></figure>\n";
+         "<b class=\"harmful\">Red</b>: the design has a hole or admits a window "
+         "there.</figcaption></figure>\n";
 }
 
 std::string HtmlRow(const WriteTable& table, const WriteTable::Row& row, bool further) {
   std::string html = absl::StrCat(
-      "<details id=\"", Escaped(row.id()), "\"", row.admitted() ? " class=\"admitted\"" : "",
+      "<details id=\"", Escaped(row.id()), "\"", IsHarmful(row) ? " class=\"harmful\"" : "",
       "><summary><span>", HtmlText(row.write()), "<small>", HtmlText(RowNote(row)),
       "</small></span><span>", HtmlText(row.next()), "</span><span>", StopText(row, HtmlText));
   if (further) {
@@ -156,7 +159,7 @@ std::string HtmlRow(const WriteTable& table, const WriteTable::Row& row, bool fu
 
 constexpr char kTableStyle[] = R"css(
 :root { color-scheme: light dark; --line: #8885; --bar: #4a90c2; }
-.unknown { --bar: #c98a00; } .admitted { --bar: #d1453b; } b { color: var(--bar); }
+.unknown { --bar: #c98a00; } .harmful { --bar: #d1453b; } b { color: var(--bar); }
 body { font: 16px/1.5 system-ui, sans-serif; max-width: 76rem; margin: 2rem auto; padding: 0 1rem; }
 h1 { font-size: 1.6rem; } h2 { font-size: 1.25rem; margin-top: 2.5rem; }
 h3, h4 { font-size: 1rem; margin: .5rem 0; } code { font-size: .85em; overflow-wrap: anywhere; }
@@ -176,7 +179,7 @@ summary { cursor: pointer; } summary:hover, details[open] > summary { background
 summary > :first-child::before { content: "\25B8\A0"; }
 details[open] > summary > :first-child::before { content: "\25BE\A0"; }
 summary small { display: block; } details > div { padding: 0 .6rem .6rem 1.6rem; }
-details.admitted { border-left: 4px solid var(--bar); }
+details.harmful { border-left: 4px solid var(--bar); }
 pre { font-size: .8rem; overflow-x: auto; padding: .6rem; background: #8881; }
 @media (max-width: 50rem) {
   .head { display: none; } summary { display: block; } summary > span { display: block; }
@@ -233,8 +236,7 @@ std::string TableHtml(const WriteTable& table) {
       "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>",
       title, "</title>\n<style>", kTableStyle, "</style>\n<h1>", title, "</h1>\n");
   if (!table.violated().empty())
-    absl::StrAppend(&html, "<p class=\"admitted\"><b>", HtmlText(ViolatedText(table)),
-                    "</b></p>\n");
+    absl::StrAppend(&html, "<p class=\"harmful\"><b>", HtmlText(ViolatedText(table)), "</b></p>\n");
   html += HtmlDiagram(table);
   for (int at = 0; at < table.sections_size(); ++at) {
     const WriteTable::Section& section = table.sections(at);

@@ -4,20 +4,63 @@
 """
 
 import json
+import re
+
+import pytest
 
 from support import TREE
 
-NEWER = {"missing-job-is-unknown", "unclear-create-is-unknown",
-         "unresolved-run-does-not-hold-deletion"}
+NEWER = {"missing-job-is-unknown", "unclear-create-is-unknown"}
 EXECUTION = NEWER | {"uncertain-release-is-unrecorded"}
 OLDER = EXECUTION | {"refused-create-is-unknown", "ordinary-release-is-unrecorded"}
+# Every page has these.
+HOLES = {"foreground-deletion-stops-the-executor", "lease-is-taken-for-a-retired-claim",
+         "lost-status-does-not-hold-deletion", "unresolved-run-does-not-hold-deletion"}
 
 
-def search(gate, design, *scenarios, faults=1, code=0):
+def search(gate, design, *scenarios, faults=1, verdicts=("readable", "holes")):
     """Returns the gate's report, which is also in gate.json."""
-    gate.run(code, "gate", "--design", design, "--faults-max", str(faults), "--parallel", "1",
-             "--json", "gate.json", *scenarios)
-    return json.loads((gate.directory / "gate.json").read_text())["gate"]
+    run = gate.call("gate", "--design", design, "--faults-max", str(faults), "--parallel", "1",
+                    "--json", "gate.json", *scenarios)
+    report = json.loads((gate.directory / "gate.json").read_text())["gate"]
+    assert report["verdict"] in verdicts, run.stdout + run.stderr
+    assert run.returncode == (0 if report["verdict"] == "readable" else 1), run.stdout
+    return report
+
+
+@pytest.mark.nightly(stage="designs")
+@pytest.mark.parametrize("design", ["newer", "execution", "older-patched", "older"])
+def test_a_whole_design_has_exactly_the_known_holes(gate, design):
+    gate.report(1, f"gate --quiet --design {design} --json gate.json")
+    result = json.loads((gate.directory / "gate.json").read_text())
+    assert {one["name"] for one in result["gate"]["holes"]} == HOLES
+    assert result["incomplete"] == []
+    # The oldest page has two more, and older-patched shows that they cause all its violations.
+    failed = {one["scenario"] for one in result["gate"]["scenarios"] if one["violations"]}
+    if design == "older":
+        assert failed >= {"migration-job-annotated", "migration-elsewhere-killed"}
+    else:
+        assert (result["verdict"], failed) == ("holes", set())
+
+
+def test_a_hole_fails_the_gate_and_the_search_goes_on(gate):
+    printed = gate.report(1, "gate --design newer --faults-max 2 --fail-fast "
+                          "migration-deleted-foreground --json gate.json --junit gate.xml")
+    assert "verdict: holes; the design has 2 known holes and no other violation" in printed
+    assert re.search("HOLE +neither the operator nor a deletion", printed), printed
+    assert re.search("holds +no SQL is applied twice", printed), printed
+    result = json.loads((gate.directory / "gate.json").read_text())
+    holes = {one["name"] for one in result["gate"]["holes"]}
+    assert holes <= HOLES
+    assert result["causes"] == []
+    assert {one["name"] for one in result["gate"]["admitted"]} == NEWER
+    for hole in holes:
+        assert f'<failure type="{hole}"' in (gate.directory / "gate.xml").read_text()
+        assert f"known hole {hole}" in gate.report(1, f"replay schedules/latest/{hole}.schedule")
+
+
+def test_a_hole_fails_random_walks(gate):
+    assert "KNOWN HOLE" in gate.report(1, "gate --design newer --swarm 60")
 
 
 def test_the_holes_of_the_pages_stay_in_their_designs(gate):
@@ -25,7 +68,7 @@ def test_the_holes_of_the_pages_stay_in_their_designs(gate):
                          ("status-lost-then-deleted", "lost-status-does-not-hold-deletion"),
                          ("lease-for-a-retired-claim", "lease-is-taken-for-a-retired-claim")]:
         schedule = f"{TREE}/scenarios/regressions/{name}.schedule"
-        assert window in gate.run(0, "replay", "--design", "newer", schedule)
+        assert f"known hole {window}" in gate.run(1, "replay", "--design", "newer", schedule)
         printed = gate.run(0, "replay", schedule)
         assert "EXCUSED  operator-stops-no-executor" not in printed
         # A lost status still loses the run's outcome.
@@ -121,14 +164,14 @@ def test_a_paused_pass_may_leave_the_lease_to_expire(gate):
 
 
 def test_a_listed_window_must_be_found(gate):
-    report = search(gate, "newer", "schema-always", faults=0, code=1)
+    report = search(gate, "newer", "schema-always", faults=0, verdicts=["unreached"])
     assert "window missing-job-is-unknown" in report["scenarios"][0]["unreached"]
 
 
 def test_a_window_that_the_page_does_not_admit_fails(gate):
-    report = search(gate, "older", "migration-job-annotated", code=1)
+    report = search(gate, "older", "migration-job-annotated", verdicts=["unreadable"])
     assert report["admitted"]
-    report = search(gate, "older", "migration-elsewhere-killed", code=1)
+    report = search(gate, "older", "migration-elsewhere-killed", verdicts=["unreadable"])
     assert [one["property"] for one in report["scenarios"][0]["violations"]] == ["recovery-ends"]
     search(gate, "older-patched", "migration-job-annotated", "migration-elsewhere-killed")
 

@@ -31,8 +31,8 @@ def test_a_planted_bug_is_found_and_replayed(stopgap):
 
 def test_the_first_hole_kills_a_migration_halfway(stopgap):
     assert re.search(
-        r"(?s)half done.*removes its finalizer.*garbage collector.*admitted",
-        stopgap.report(0, f"replay {TREE}/docs/gate/killed-migration.schedule"))
+        r"(?s)half done.*removes its finalizer.*garbage collector.*known hole",
+        stopgap.report(1, f"replay {TREE}/docs/gate/killed-migration.schedule"))
 
 
 def test_bazel_runs_the_gate_in_the_callers_directory(gate_program, directory):

@@ -69,8 +69,8 @@ def test_a_quick_result_never_passes_for_a_complete_one(gate):
 def test_only_a_checked_guarantee_holds(gate):
     assert re.search("untested +two executors", gate.report(0, "gate schema-always --quick"))
     assert "hold" not in gate.report(3, "gate schema-always --states-max 5")
-    printed = gate.report(0, "gate --quick --design newer migration-deleted-foreground")
-    assert re.search("admitted +neither the operator nor a deletion", printed)
+    printed = gate.report(1, "gate --quick --design older migration-always")
+    assert re.search("admitted +no Job, Lease or finalizer", printed)
 
 
 def test_quick_stops_before_and_after_each_write_in_fewer_states(gate):
@@ -218,9 +218,9 @@ def test_a_hang_names_the_resource_and_where_it_is_stuck(gate):
 
 
 def test_a_replay_shows_warnings_and_the_end_state(gate):
-    printed = gate.report(0, f"replay {TREE}/docs/gate/killed-migration.schedule")
+    printed = gate.report(1, f"replay {TREE}/docs/gate/killed-migration.schedule")
     assert "EVENT  Warning " in printed
-    assert "HARM  A migration whose run was recorded as unknown" in printed
+    assert "KNOWN HOLE  A migration whose run was recorded as unknown" in printed
     assert re.search(
         r"\n  database +file 1: 1 of 2 .*\n  Lease +held .*\n"
         r"  migration/a +gone\n", printed)

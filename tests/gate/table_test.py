@@ -29,8 +29,8 @@ def test_the_readme_quotes_the_table():
 
 @pytest.mark.nightly(stage="designs")
 class TestOtherDesigns:
-    def test_an_admitted_window_has_its_own_row(self, gate):
-        table = json.loads(gate.report(0, "table --format json --design execution"))
+    def test_an_admitted_window_and_a_hole_each_have_a_row(self, gate):
+        table = json.loads(gate.report(1, "table --format json --design execution"))
         rows = {row["id"]: row for row in table["sections"][0]["rows"]}
         assert [name for name in rows if name not in ROWS] == [
             "missing-job-is-unknown", "unclear-create-is-unknown",
@@ -42,9 +42,11 @@ class TestOtherDesigns:
         assert re.search(
             "Lease is held and no release is pending.*never releases the Lease",
             cell(rows["uncertain-release-is-unrecorded"]))
+        assert rows["lost-status-does-not-hold-deletion"]["write"].startswith("Known hole: ")
+        assert rows["missing-job-is-unknown"]["write"].startswith("Admitted window: ")
         assert "waits" not in cell(rows["mark"])
 
     def test_a_violation_is_named_and_fails(self, gate):
         printed = gate.report(1, "table --design older")
         assert re.search("Explored runs violate .*`recorded-job-was-read-back`", printed)
-        assert "row `ordinary-release-is-unrecorded`" in printed
+        assert "`ordinary-release-is-unrecorded`" in printed
