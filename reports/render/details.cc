@@ -101,11 +101,11 @@ std::vector<Detail> DetailsOf(const CauseReport& cause) {
   if (cause.differences_size() > kDifferencesMax) {
     add("actual", absl::StrCat("and ", cause.differences_size() - kDifferencesMax, " more"));
   }
+  add("first sign", cause.first_sign());
   for (const PlaceReport& place : cause.where()) {
     add("where", PlaceText(place));
     for (const std::string& caller : place.callers()) add("where", "called from " + caller);
   }
-  add("first sign", cause.first_sign());
   add("faults",
       cause.injected_faults().empty() ? "none" : absl::StrJoin(cause.injected_faults(), "; then "));
   for (const std::string& trigger : cause.other_triggers()) add("also when", trigger);

@@ -143,6 +143,32 @@ class TestPage:
         assert browser.matrix_cell(page, "job-created", "stop after").text == "violation 1"
         assert re.search(r"^\? \d+$", browser.matrix_cell(page, "job-created", "stop before").text)
 
+    def test_the_step_and_the_matrix_agree_on_the_stop(self, page):
+        stops = {one.text: one.value_of_css_property("border-left-color")
+                 for one in page.find_elements("css selector", "button.stop")}
+        failed = browser.matrix_cell(page, "job-created", "stop after")
+        assert stops.get("right after it creates the Job (violation 1)") == (
+            failed.value_of_css_property("color")), stops
+        # The matrix passes no stop of a failed scenario, so the step has only red and grey ones.
+        grey = page.find_element("css selector", ".pane").value_of_css_property("border-left-color")
+        assert set(stops.values()) <= {failed.value_of_css_property("color"), grey}, stops
+
+    def test_tells_the_story_of_the_text(self, page, failing):
+        story = " ".join(failing.output.split())
+        shown = [one.text for one in page.find_elements("css selector", ".row .injected")]
+        violations = [one.text for one in page.find_elements("css selector", ".row .message")]
+        assert [f"FAULT {fault}" in story for fault in shown] == [True], (shown, story)
+        assert [one.replace("violation:", "VIOLATION") in story for one in violations] == [True], (
+            violations, story)
+
+    def test_an_expected_error_is_not_red(self, gate, chromium):
+        gate.report(1, "gate schema-always --exchange mark,create --faults-max 1 --html r.html")
+        chromium.get(f"file://{gate.directory}/r.html")
+        error, = chromium.find_elements(
+            "xpath", "//*[@role='option']//div[contains(text(), 'already exists')]")
+        red = chromium.find_element("css selector", ".row .message").value_of_css_property("color")
+        assert error.value_of_css_property("color") != red
+
     def test_the_matrix_counts_api_faults(self, page):
         assert re.search(r"^\? \d+$", browser.matrix_cell(page, "dispatch-mark", "conflict").text)
 
