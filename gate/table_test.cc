@@ -96,9 +96,10 @@ TEST(TableTest, EveryRowHasExamplesThatStopAndRecover) {
   for (const WriteTable::Row& row : table.sections(0).rows()) {
     SCOPED_TRACE(row.id());
     ids.push_back(row.id());
-    EXPECT_THAT(page, HasSubstr(LastCellOf(row)));
     std::vector<std::string> timelines;
     for (const WriteTable::Sentence& sentence : row.if_stopped()) {
+      EXPECT_THAT(page, HasSubstr(sentence.has_exception() ? sentence.exception().recovery()
+                                                           : sentence.text()));
       for (const WriteTable::Example& example : sentence.examples())
         timelines.push_back(example.timeline());
     }

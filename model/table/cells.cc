@@ -343,7 +343,10 @@ class RecoveryText {
       // The usual case, which ends the decision list, precedes its exceptions.
       const Case& one = at == 0 ? cases_.back() : cases_[at - 1];
       WriteTable::Sentence& sentence = *add(SentenceOf(one, nullptr));
-      if (at > 0 && label_.empty()) sentence.set_starts_line(true);
+      if (at > 0 && label_.empty()) {
+        sentence.set_starts_line(true);
+        *sentence.mutable_exception() = ExceptionOf(one);
+      }
       for (const int outcome : one.outcomes) {
         if (courses_[outcome].actions.back().records_unknown) row.set_may_be_unknown(true);
         if (schedule_of)
@@ -389,8 +392,23 @@ class RecoveryText {
     return summary;
   }
 
+  WriteTable::Exception ExceptionOf(const Case& one) const {
+    WriteTable::Exception exception;
+    for (const Conjunction& conjunction : one.any_of)
+      exception.add_any_of(
+          std::string(absl::StripPrefix(TextOf(std::vector<Conjunction>{conjunction}), "if ")));
+    exception.set_recovery(RecoveryOf(one, nullptr));
+    exception.set_otherwise(one.overlaps);
+    return exception;
+  }
+
   // Returns the sentence of a case. `also` is a further recovery that it must describe, or null.
   std::string SentenceOf(const Case& one, const Observed* also) const {
+    return ConditionText(one) + RecoveryOf(one, also);
+  }
+
+  // Returns the part of that sentence after the condition.
+  std::string RecoveryOf(const Case& one, const Observed* also) const {
     const bool any_waits =
         absl::c_any_of(one.outcomes, [&](int outcome) { return courses_[outcome].waits; });
     std::vector<std::string> alternatives;
@@ -405,7 +423,7 @@ class RecoveryText {
       if (any_waits && !course.waits) alternatives.back() += " without a wait";
       in_first_pass &= summary.common.in_first_pass;
     }
-    return absl::StrCat(ConditionText(one), in_first_pass ? "the next pass " : "recovery ",
+    return absl::StrCat(in_first_pass ? "the next pass " : "recovery ",
                         absl::StrJoin(alternatives, ", or "));
   }
 

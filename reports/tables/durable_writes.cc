@@ -1,6 +1,8 @@
 #include "reports/tables/durable_writes.h"
 
+#include <map>
 #include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
@@ -41,6 +43,62 @@ std::string StopText(const WriteTable::Row& row, std::string format(absl::string
   return text;
 }
 
+// An exception to the usual recovery: its condition, and the recovery.
+using Clause = std::pair<std::string, std::string>;
+
+// An exception of so many rows is printed once.
+constexpr size_t kSharingRowsMin = 3;
+
+// Returns the exceptions that many rows have, each with the ids of those rows.
+std::map<Clause, std::vector<std::string>> SharedClauses(const WriteTable::Section& section) {
+  std::map<Clause, std::vector<std::string>> rows;
+  for (const WriteTable::Row& row : section.rows()) {
+    for (const WriteTable::Sentence& sentence : row.if_stopped()) {
+      if (sentence.exception().otherwise()) continue;  // It depends on the sentences before it.
+      for (const std::string& condition : sentence.exception().any_of())
+        rows[{condition, sentence.exception().recovery()}].push_back(row.id());
+    }
+  }
+  std::erase_if(rows, [](const auto& one) { return one.second.size() < kSharingRowsMin; });
+  return rows;
+}
+
+// Returns the rows of `section` without the exceptions that many share, which become its first
+// conditions.
+WriteTable::Section WithSharedClausesBelow(const WriteTable::Section& section) {
+  const auto shared = SharedClauses(section);
+  WriteTable::Section shorter = section;
+  for (WriteTable::Row& row : *shorter.mutable_rows()) {
+    bool has_lost_a_clause = false, has_exception = false;
+    const auto sentences = std::exchange(*row.mutable_if_stopped(), {});
+    for (WriteTable::Sentence sentence : sentences) {
+      const WriteTable::Exception& exception = sentence.exception();
+      std::vector<std::string> own;
+      for (const std::string& condition : exception.any_of()) {
+        if (exception.otherwise() || !shared.contains({condition, exception.recovery()}))
+          own.push_back(condition);
+      }
+      has_lost_a_clause |= std::ssize(own) < exception.any_of_size();
+      if (sentence.has_exception() && own.empty()) continue;
+      if (sentence.has_exception() && has_lost_a_clause) {
+        sentence.set_text(
+            absl::StrCat(exception.otherwise() && has_exception ? "Otherwise, if " : "If ",
+                         absl::StrJoin(own, ", or if "), ", ", exception.recovery(), "."));
+      }
+      has_exception |= sentence.has_exception();
+      *row.add_if_stopped() = std::move(sentence);
+    }
+  }
+  shorter.clear_conditions();
+  for (const auto& [clause, rows] : shared) {
+    shorter.add_conditions(absl::StrCat("If ", clause.first, ", ", clause.second,
+                                        ". This takes precedence in the rows `",
+                                        absl::StrJoin(rows, "`, `"), "`."));
+  }
+  shorter.mutable_conditions()->MergeFrom(section.conditions());
+  return shorter;
+}
+
 // Returns the small print below a row's title: its id, and the further events that it covers.
 std::string RowNote(const WriteTable::Row& row) {
   return absl::StrCat("row `", row.id(), "`", row.covers().empty() ? "" : "; also covers ",
@@ -72,7 +130,7 @@ std::string MarkdownLine(const std::vector<std::string>& cells) {
   return absl::StrCat("| ", absl::StrJoin(cells, " | "), " |\n");
 }
 
-// `columns` is 3, 4 with user actions, or 5 with counts.
+// `columns` is 4, or 5 with counts.
 std::string MarkdownRows(const WriteTable::Section& section, size_t columns) {
   std::vector<std::string> cells = {kWriteColumns[0], kWriteColumns[1], kWriteColumns[2],
                                     kUserColumn, "Stops"};
@@ -84,6 +142,29 @@ std::string MarkdownRows(const WriteTable::Section& section, size_t columns) {
              UserActionsText(row), absl::StrCat(row.stops())};
     cells.resize(columns);
     text += MarkdownLine(cells);
+  }
+  return text;
+}
+
+// The rows have no markup of their own, so that they can be pasted into another page.
+std::string MarkdownApplyRows(const WriteTable::Section& section) {
+  std::string text = MarkdownLine({std::begin(kWriteColumns), std::end(kWriteColumns)}) +
+                     MarkdownLine({"---", "---", "---"});
+  for (const WriteTable::Row& row : section.rows()) {
+    text += MarkdownLine({row.write(), row.next(),
+                          StopText(row, [](absl::string_view one) { return std::string(one); })});
+  }
+  return text;
+}
+
+// Lists the ids of the rows in order, and the further events that each covers.
+std::string MarkdownRowNotes(const WriteTable::Section& section) {
+  std::string text = "The rows, in order:\n\n";
+  for (int at = 0; at < section.rows_size(); ++at) {
+    const WriteTable::Row& row = section.rows(at);
+    absl::StrAppend(&text, at + 1, ". `", row.id(), "`",
+                    row.covers().empty() ? "" : " also covers ", absl::StrJoin(row.covers(), ", "),
+                    "\n");
   }
   return text;
 }
@@ -135,11 +216,13 @@ std::string HtmlDiagram(const WriteTable& table) {
          "there.</figcaption></figure>\n";
 }
 
-std::string HtmlRow(const WriteTable& table, const WriteTable::Row& row, bool further) {
+// `cell` is the third column. The examples are those of all of the row's sentences.
+std::string HtmlRow(const WriteTable& table, const WriteTable::Row& row, const std::string& cell,
+                    bool further) {
   std::string html = absl::StrCat(
       "<details id=\"", Escaped(row.id()), "\"", IsHarmful(row) ? " class=\"harmful\"" : "",
       "><summary><span>", HtmlText(row.write()), "<small>", HtmlText(RowNote(row)),
-      "</small></span><span>", HtmlText(row.next()), "</span><span>", StopText(row, HtmlText));
+      "</small></span><span>", HtmlText(row.next()), "</span><span>", cell);
   if (further) {
     absl::StrAppend(&html, "<small>",
                     row.user_actions().empty() ? "" : absl::StrCat(kUserColumn, ": "),
@@ -199,11 +282,12 @@ openRow();
 }  // namespace
 
 std::string ApplyTableMarkdown(const WriteTable& table) {
+  const WriteTable::Section section = WithSharedClausesBelow(table.sections(0));
   return absl::StrCat(
       "# ", TitleOfTable(table), "\n\n",
       table.violated().empty() ? "" : absl::StrCat(ViolatedText(table), "\n\n"),
-      MarkdownRows(table.sections(0), 3), "\n", MarkdownConditions(table.sections(0)), "\n`",
-      ExampleCommand(table, "ROW"),
+      MarkdownApplyRows(section), "\n", MarkdownConditions(section), "\n",
+      MarkdownRowNotes(section), "\n`", ExampleCommand(table, "ROW"),
       "` replays the cases of a row. `--all` adds the other writes and the assumptions.\n");
 }
 
@@ -239,12 +323,16 @@ std::string TableHtml(const WriteTable& table) {
     absl::StrAppend(&html, "<p class=\"harmful\"><b>", HtmlText(ViolatedText(table)), "</b></p>\n");
   html += HtmlDiagram(table);
   for (int at = 0; at < table.sections_size(); ++at) {
-    const WriteTable::Section& section = table.sections(at);
+    const WriteTable::Section section =
+        at == 0 ? WithSharedClausesBelow(table.sections(at)) : table.sections(at);
     absl::StrAppend(&html, "<h2>", Escaped(section.heading()), "</h2>\n<p>",
                     HtmlText(absl::StrJoin(section.conditions(), " ")),
                     " Select a row to see its examples.</p>\n", "<div class=\"head\"><span>",
                     absl::StrJoin(kWriteColumns, "</span><span>"), "</span></div>\n");
-    for (const WriteTable::Row& row : section.rows()) html += HtmlRow(table, row, at > 0);
+    for (int row = 0; row < section.rows_size(); ++row) {
+      html += HtmlRow(table, table.sections(at).rows(row), StopText(section.rows(row), HtmlText),
+                      at > 0);
+    }
   }
   if (!table.unreached().empty())
     absl::StrAppend(&html, "<p>", HtmlText(UnreachedText(table)), "</p>\n");

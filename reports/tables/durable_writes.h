@@ -13,7 +13,8 @@
 
 namespace reports {
 
-// Returns the first section: the three columns for an Apply, and their scope.
+// Returns the first section: the three columns for an Apply, and below them their scope and any
+// exception that many rows share.
 std::string ApplyTableMarkdown(const model::WriteTable& table);
 
 // Returns the number of sentences in the cells of `markdown`, a result of ApplyTableMarkdown().

@@ -1,5 +1,7 @@
 // Tests of the tables, using hand-built gate reports.
 
+#include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -38,9 +40,31 @@ model::WriteTable TableWithOneRow() {
 
 TEST(DurableWritesTest, ARowHasThreeCellsAndItsId) {
   EXPECT_EQ(CountSentences(ApplyTableMarkdown(TableWithOneRow())), 3u);
-  EXPECT_TRUE(absl::StrContains(
-      ApplyTableMarkdown(TableWithOneRow()),
-      "| `dispatchStarted`<br><sub>row `mark`</sub> | Next. | Stored. Recovers. |\n"));
+  EXPECT_TRUE(absl::StrContains(ApplyTableMarkdown(TableWithOneRow()),
+                                "| `dispatchStarted` | Next. | Stored. Recovers. |\n"));
+}
+
+TEST(DurableWritesTest, AnExceptionOfManyRowsAndTheirNotesAreBelowTheTable) {
+  model::WriteTable table;
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(R"(sections {
+      rows { id: "a" write: "A" covers: "an upgrade"
+             if_stopped { text: "If late, it drops." exception { any_of: "late" recovery: "it drops" } } }
+      rows { id: "b" write: "B"
+             if_stopped { text: "If edited or late, it drops."
+                          exception { any_of: ["edited", "late"] recovery: "it drops" } } }
+      rows { id: "c" write: "C"
+             if_stopped { text: "If late, it drops." exception { any_of: "late" recovery: "it drops" } }
+             if_stopped { text: "Otherwise, if new, it waits."
+                          exception { any_of: "new" recovery: "it waits" otherwise: true } } }
+      })",
+                                                            &table));
+  EXPECT_THAT(
+      ApplyTableMarkdown(table),
+      testing::HasSubstr("| A |  |  |\n"
+                         "| B |  | If edited, it drops. |\n"
+                         "| C |  | If new, it waits. |\n\n"
+                         "- If late, it drops. This takes precedence in the rows `a`, `b`, `c`.\n\n"
+                         "The rows, in order:\n\n1. `a` also covers an upgrade\n2. `b`\n"));
 }
 
 TEST(DurableWritesTest, HtmlEscapesTheExamples) {

@@ -24,7 +24,7 @@ def test_the_readme_quotes_the_table():
     quoted = [line for line in (TREE / "README.md").read_text().splitlines()
               if line.startswith("| `dispatchStarted`")]
     assert len(quoted) == 1
-    assert quoted[0] in re.sub("<br><sub>.*?</sub>", "", PAGE)
+    assert quoted[0] in PAGE
 
 
 @pytest.mark.nightly(stage="designs")
