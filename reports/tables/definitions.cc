@@ -1,12 +1,15 @@
 #include "reports/tables/definitions.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "model/invariants/verdict.h"
 #include "model/passes/concessions.h"
 #include "model/passes/writes.h"
@@ -176,6 +179,62 @@ void DefineWrites(std::vector<DefinedName>& names) {
   }
 }
 
+// The stored fields that the durable-write table names.
+constexpr std::pair<const char*, const char*> kFieldsOfTheTable[] = {
+    {"activeOperation",
+     "In the status: the claim, which records the current operation and reserves its Job's name."},
+    {"admissionSnapshot",
+     "In the claim: the Job's template and the cluster objects that shape its Pod, fixed before "
+     "the Job is created."},
+    {"Consumed", "A condition of an approval: an Apply has spent it, and no other can use it."},
+    {"dispatchNotAfter",
+     "In an Apply's claim: the time after which no Job is created and no executor starts SQL."},
+    {"dispatchStarted",
+     "In the claim: the dispatch mark. It is set just before the Job is created, so it means that "
+     "a Job may exist."},
+    {"jobUID", "In the claim: the UID of its Job, recorded once that Job has been read back."},
+    {"leaseEpoch", "In the claim: the token of the Lease acquisition on which the claim depends."},
+    {"mayWriteUntil",
+     "In a migration's unresolved run: the time until which its executor may still write."},
+    {"nextReconciliationTime", "In the status: the time of the next refresh or retry."},
+    {"observeAfter",
+     "In a schema's pending observation: the earliest start of the proof, if the executor was not "
+     "seen to end."},
+    {"pendingBindingRetirement",
+     "In a schema's status: the plan and the Job from before an upgrade that are still to be "
+     "cleaned up."},
+    {"pendingLockRelease",
+     "In the status: the record that the Lease is still to be released. It outlives the claim."},
+    {"pendingObservation",
+     "In a schema's status: the outcome of an Apply, until a proof has read the database."},
+    {"unresolvedRun",
+     "In a migration's status: a run whose effect is unknown or partial, until a reading or a user "
+     "settles it."},
+};
+
+// Defines those fields, and any other by the writes that may change it.
+void DefineFields(std::vector<DefinedName>& names) {
+  std::map<std::string, std::set<absl::string_view>> writers;  // By the last part of a path.
+  for (const model::Named& write : model::Writes()) {
+    const absl::string_view fields = model::InfoOf(*model::WriteByName(write.name)).fields;
+    for (const absl::string_view path : absl::StrSplit(fields, ' ', absl::SkipEmpty())) {
+      if (!absl::StrContains(path, '['))
+        writers[std::string(path.substr(path.rfind('.') + 1))].insert(write.name);
+    }
+  }
+  std::map<std::string, std::string> definitions(std::begin(kFieldsOfTheTable),
+                                                 std::end(kFieldsOfTheTable));
+  for (const auto& [name, writes] : writers)
+    definitions.emplace(name, "A field that the manager stores.");
+  for (const auto& [name, definition] : definitions) {
+    names.push_back({.name = name,
+                     .kind = "a stored field",
+                     .definition = definition,
+                     .details = DetailsOf({{"changed by", absl::StrJoin(writers[name], ", ")}}),
+                     .page = "lifecycle/objects.md"});
+  }
+}
+
 void DefineWindows(std::vector<DefinedName>& names) {
   for (uint32_t at = 0; at < model::kKnownWindowCount; ++at) {
     const model::KnownWindowInfo& info = model::InfoOf(static_cast<model::KnownWindow>(at));
@@ -232,6 +291,7 @@ std::vector<DefinedName> DefinedNames() {
   DefineRules(names);
   DefineWrites(names);
   DefineWindows(names);
+  DefineFields(names);
   return names;
 }
 

@@ -24,8 +24,8 @@ struct DefinedName {
   std::string topic = {};  // Its section of a generated page.
 };
 
-// Returns the properties, verdicts, assumptions, rules, durable writes and admitted windows, in the
-// order of their pages.
+// Returns the properties, verdicts, assumptions, rules, durable writes, known windows and stored
+// fields, in the order of their pages.
 std::vector<DefinedName> DefinedNames();
 
 // Returns docs/lifecycle/writes.md, which `stopgap table --write` generates with the tables.

@@ -27,6 +27,14 @@ def test_the_readme_quotes_the_table():
     assert quoted[0] in PAGE
 
 
+def test_explain_knows_the_fields_that_the_table_names(gate):
+    cells = "".join(line for line in PAGE.splitlines() if line.startswith(("|", "- ")))
+    fields = set(re.findall(r"`(\w+)`", cells)) - set(ROWS)
+    assert "dispatchNotAfter" in fields
+    for field in sorted(fields):
+        assert gate.report(0, f"explain {field}").startswith(f"{field}: a stored field")
+
+
 @pytest.mark.nightly(stage="designs")
 class TestOtherDesigns:
     def test_an_admitted_window_and_a_hole_each_have_a_row(self, gate):
