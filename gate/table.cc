@@ -7,10 +7,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/command.h"
 #include "base/files.h"
-#include "base/nearest.h"
 #include "base/status_macros.h"
 #include "gate/documents.h"
 #include "gate/explore.h"
@@ -78,11 +78,19 @@ absl::Status AddTimelines(WriteTable::Row& row) {
   return absl::OkStatus();
 }
 
+// Checks the argument of --example before the exploration, which is slow.
+absl::Status CheckRowId(const std::string& id, model::TableRequest request) {
+  const std::vector<std::string> ids = model::RowIdsOfTable(request);
+  if (absl::c_linear_search(ids, id)) return absl::OkStatus();
+  request.all = false;
+  return base::UsageError("--example: the table has no row \"", id, "\"", "; its rows are ",
+                          absl::StrJoin(model::RowIdsOfTable(request), ", "),
+                          ", and `table --all` prints the others");
+}
+
 absl::Status ShowExamples(const TableOptions& options, const WriteTable& table) {
-  std::vector<std::string> ids;
   for (const WriteTable::Section& section : table.sections()) {
     for (const WriteTable::Row& row : section.rows()) {
-      ids.push_back(row.id());
       if (row.id() != options.example) continue;
       reports::ScheduleDirectory directory(options.schedule_dir);
       int number = 0;
@@ -100,8 +108,8 @@ absl::Status ShowExamples(const TableOptions& options, const WriteTable& table) 
       return absl::OkStatus();
     }
   }
-  return base::UsageError("--example: the table has no row \"", options.example, "\"",
-                          base::DidYouMean(options.example, ids));
+  return base::UsageError("--example: no explored run makes the write of the row ",
+                          options.example);
 }
 
 absl::StatusOr<model::TableRequest> RequestForTable(const TableOptions& options) {
@@ -120,7 +128,10 @@ absl::StatusOr<model::TableRequest> RequestForTable(const TableOptions& options)
 
 absl::StatusOr<int> RunTable(const TableOptions& options) {
   ASSIGN_OR_RETURN(const model::TableRequest request, RequestForTable(options));
-  if (!options.example.empty()) RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
+  if (!options.example.empty()) {
+    RETURN_IF_ERROR(CheckRowId(options.example, request));
+    RETURN_IF_ERROR(base::CheckWritableDirectory(options.schedule_dir));
+  }
   const absl::StatusOr<model::TableGraphs> graphs =
       ExploreInWorkers(request, model::ScenariosOfTable(request), kDefaultWorkers);
   const bool is_incomplete =

@@ -359,6 +359,19 @@ std::set<std::string> ScenariosOfTable(const TableRequest& request) {
   return {names.begin(), names.end()};
 }
 
+std::vector<std::string> RowIdsOfTable(const TableRequest& request) {
+  const Concessions& concessions = ConcessionsOf(request.options.design.name);
+  std::vector<std::string> ids;
+  for (const table::RowSpec& row : table::ApplyRows(concessions)) ids.push_back(row.id);
+  for (const table::RowSpec& row : table::DerivedRows()) ids.push_back(row.id);
+  for (const KnownWindow window : concessions.windows) ids.push_back(table::RowOf(window).id);
+  if (!request.all) return ids;
+  for (const ClaimKind claim : {ClaimKind::kChange, ClaimKind::kReading, ClaimKind::kNone}) {
+    for (const Write write : AllWrites()) ids.push_back(table::RowOf(write, claim).id);
+  }
+  return ids;
+}
+
 absl::StatusOr<table::Graph> ExploreForTable(const TableRequest& request,
                                              const std::string& scenario) {
   ASSIGN_OR_RETURN(const LoadedScenario loaded, table::LoadWithSlowRestarts(request, scenario));

@@ -33,6 +33,10 @@ struct TableRequest {
 // Returns the names of the scenarios from which the table is derived.
 std::set<std::string> ScenariosOfTable(const TableRequest& request);
 
+// Returns the ids that the table's rows can have, without exploring anything. A derived row, or one
+// of `all`, exists only if some run makes its write.
+std::vector<std::string> RowIdsOfTable(const TableRequest& request);
+
 // Explores one of those scenarios, which takes about a second. Errors: InvalidArgument if it cannot
 // be loaded; otherwise those of table::ExploreGraph().
 absl::StatusOr<table::Graph> ExploreForTable(const TableRequest& request,

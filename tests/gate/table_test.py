@@ -27,6 +27,12 @@ def test_the_readme_quotes_the_table():
     assert quoted[0] in PAGE
 
 
+def test_an_unknown_row_is_refused_before_any_scenario_is_loaded(gate):
+    error = gate.report(2, "table --example nope", root=gate.directory)
+    assert 'no row "nope"' in error
+    assert set(ROWS) <= set(re.findall(r"\w+", error))
+
+
 def test_explain_knows_the_fields_that_the_table_names(gate):
     cells = "".join(line for line in PAGE.splitlines() if line.startswith(("|", "- ")))
     fields = set(re.findall(r"`(\w+)`", cells)) - set(ROWS)
