@@ -230,9 +230,9 @@ class TestSetUp:
 
     def test_only_full_installs_the_large_packages(self, host):
         host.add_fake("apt-get", 'echo "$*" >>"$LOG/apt-get"')
-        host.write("missing", "chromium\nlibgtest-dev\npostgresql\n")
-        for arguments, expected in (([], ["libgtest-dev"]),
-                                    (["--full"], ["libgtest-dev", "postgresql", "chromium"])):
+        host.write("missing", "chromium\nlibbenchmark-dev\nlibgtest-dev\npostgresql\n")
+        quick = ["libbenchmark-dev", "libgtest-dev"]
+        for arguments, expected in (([], quick), (["--full"], [*quick, "postgresql", "chromium"])):
             run_tests(host, *arguments)
             assert host.calls("apt-get")[-1].split("recommends ")[1].split() == expected
             assert pathlib.Path(host.clone, ".stopgap/kopf").exists() == bool(arguments)

@@ -253,7 +253,7 @@ class TestInstall:
     def test_the_default_is_what_all_bazel_targets_need(self, host):
         host.write("missing", "libpq-dev\nlibgtest-dev\nlibbenchmark-dev\nchromium\n")
         host.run_script("tools/install")
-        assert re.search(" libpq-dev libgtest-dev libbenchmark-dev$", host.calls("apt-get")[-1])
+        assert re.search(" libpq-dev libbenchmark-dev libgtest-dev$", host.calls("apt-get")[-1])
 
     def test_a_test_sets_up_nothing(self, host):
         shutil.copy(os.path.join(TREE, "tools/build_go"), os.path.join(host.clone, "tools"))
