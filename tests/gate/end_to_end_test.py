@@ -25,8 +25,10 @@ def test_the_table_is_the_checked_in_one(stopgap):
 
 
 def test_a_planted_bug_is_found_and_replayed(stopgap):
-    stopgap.assert_as_in_readme(1, "gate schema-always --exchange mark,create --html report.html")
-    stopgap.assert_as_in_readme(1, "replay schedules/latest/1.schedule")
+    printed = stopgap.assert_as_in_readme(
+        1, "gate schema-job-deleted --exchange mark,create --html report.html")
+    assert 'breaks the guarantee "no SQL is applied twice"' in printed
+    assert "sql-runs-once" in stopgap.report(1, "replay schedules/latest/1.schedule")
 
 
 def test_the_first_hole_kills_a_migration_halfway(stopgap):

@@ -68,8 +68,9 @@ class Program:
         pattern = rf"^    \$ \./stopgap {re.escape(command)}\n((?:    [^$].*\n)+)"
         block = re.search(pattern, (TREE / "README.md").read_text("utf-8"), re.MULTILINE)[1]
         output = self.report(code, command)
-        lines = iter(output.splitlines())
-        for quoted in (line[4:] for line in block.splitlines() if line.strip() != "..."):
+        lines = iter(comparable(output).splitlines())
+        for quoted in (line[4:] for line in comparable(block).splitlines()
+                       if line.strip() != "..."):
             assert any(line == quoted for line in lines), f"no '{quoted}' in\n{output}"
         return output
 
