@@ -81,7 +81,10 @@ void AddChecksLeftOut(reports::GateReport& report) {
       absl::c_any_of(report.scenarios(), [](const reports::ScenarioReport& scenario) {
         return scenario.error().empty() && scenario.design() != reports::kCurrentDesign;
       });
-  if (has_other_design) report.add_checks_left_out("the content of writes, and lost writes");
+  if (has_other_design) report.add_checks_left_out("the content of writes");
+  const auto is_swarm = [](const reports::ScenarioReport& one) { return one.has_walks(); };
+  if (has_other_design || absl::c_any_of(report.scenarios(), is_swarm))
+    report.add_checks_left_out("lost writes");
 }
 
 // Replays the text of a schedule. Errors: the schedule or its scenario is invalid.

@@ -113,6 +113,9 @@ int PrintStep(const ReplayOptions& options, const engine::ScheduleFile& file,
     std::puts("\nobjects");
     for (const std::string& line : result.view) std::printf("  %s\n", line.c_str());
   }
+  // The violation may be in an earlier step.
+  if (result.outcome == model::ReplayResult::Outcome::kViolated)
+    std::printf("\n%s\n", Conclusion(file, result).c_str());
   return CodeOf(result);
 }
 

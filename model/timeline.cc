@@ -179,7 +179,7 @@ bool ShowOnlyTheScript(engine::TimelineStep& step) {
   step.mutable_events()->DeleteSubrange(0, pass_events);
   for (engine::PropertyViolation& violation : *step.mutable_violations())
     violation.set_event(violation.event() - pass_events);
-  step.set_who("script");
+  step.set_who("the script");
   return true;
 }
 

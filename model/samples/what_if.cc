@@ -105,8 +105,11 @@ class Script {
     }
     if (word == "times") {
       ASSIGN_OR_RETURN(const int64_t count, NumberIn(head));
+      NoteStatement(text);
+      const bool was_repeating = std::exchange(is_repeating_, true);
       for (int64_t at = 0; at < count; ++at)
         RETURN_IF_ERROR(RunStatement(absl::StrReplaceAll(body, {{"$(i)", absl::StrCat(at)}})));
+      is_repeating_ = was_repeating;
       return absl::OkStatus();
     }
     NoteStatement(text);
@@ -117,7 +120,7 @@ class Script {
   }
 
   void NoteStatement(const std::string& text) {
-    if (state_.events == nullptr) return;
+    if (state_.events == nullptr || is_repeating_) return;
     engine::Event& event = state_.events->emplace_back();
     event.set_kind(engine::Event::SCRIPT);
     event.set_text(text);
@@ -278,11 +281,13 @@ class Script {
   EditedState state_;
   std::vector<Hook> hooks_;
   std::map<std::string, int> requests_;
-  absl::Status response_;    // The error that a hook has chosen for the current request.
-  absl::Status hook_error_;  // A failure of the script during a pass or review.
+  absl::Status response_;      // The error that a hook has chosen for the current request.
+  absl::Status hook_error_;    // A failure of the script during a pass or review.
+  bool is_repeating_ = false;  // The trace shows a `times` statement only once.
 };
 
-bool AppliesTo(const Scenario& scenario, const Scenario::WhatIf& what_if, const std::string& design) {
+bool AppliesTo(const Scenario& scenario, const Scenario::WhatIf& what_if,
+               const std::string& design) {
   const auto& designs = what_if.designs().empty() ? scenario.what_if_designs() : what_if.designs();
   return designs.empty() || absl::c_linear_search(designs, design);
 }
@@ -329,7 +334,8 @@ std::optional<WhatIfs::Result> WhatIfs::Run(const SentWrite& write, absl::string
     if (!first && !(describing && started->second == content)) continue;
     const EditedState start(write);
     for (int at = 0; at < all.size(); ++at) {
-      if (all[at].before() != before || !AppliesTo(options_.scenario, all[at], options_.design.name))
+      if (all[at].before() != before ||
+          !AppliesTo(options_.scenario, all[at], options_.design.name))
         continue;
       if (!result) result.emplace();
       for (int script = 0; script < all[at].script_size(); ++script)

@@ -24,6 +24,8 @@ PlaceReport PlaceOf(const Event& event) {
   PlaceReport place;
   if (event.kind() == Event::RULE) {
     place.set_what(absl::StrCat("follows the rule ", event.text()));
+  } else if (event.kind() == Event::SCRIPT) {
+    place.set_what(absl::StrCat("the script fails at `", event.text(), "`"));
   } else if (event.kind() == Event::READ || event.kind() == Event::END) {
     place.set_what(event.text());
   } else {
@@ -184,7 +186,18 @@ std::optional<std::vector<PlaceReport>> PlacesAfterRestart(
 std::vector<PlaceReport> PlacesAt(const engine::Timeline& timeline, Position at) {
   const TimelineStep& step = timeline.steps(at.step);
   const PropertyViolation& violation = step.violations(at.violation);
-  if (violation.event() >= 0) return PlacesOf(step.events(), violation.event());
+  if (violation.event() >= 0) {
+    std::vector<PlaceReport> places = PlacesOf(step.events(), violation.event());
+    if (const int statement = LastOf(step.events(), violation.event(), Event::SCRIPT);
+        statement >= 0)
+      places.insert(places.begin(), PlaceOf(step.events(statement)));
+    if (violation.has_lost_write()) {
+      PlaceReport lost = PlaceOf(violation.lost_write());
+      lost.set_what("without the fault, it " + lost.what());
+      places.insert(places.begin(), std::move(lost));
+    }
+    return places;
+  }
   if (violation.after_restart()) {
     if (auto places = PlacesAfterRestart(step.next(), violation.property())) return *places;
   }

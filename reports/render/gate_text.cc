@@ -133,6 +133,10 @@ std::string GateVerdict(const GateReport& report) {
     absl::StrAppend(&line, "; ", Plural(missing, "regression"), " not replayed");
   if (report.skipped() > 0)
     absl::StrAppend(&line, "; --fail-fast skipped ", Plural(report.skipped(), "scenario"));
+  uint32_t scripts = 0;
+  for (const ScenarioReport& scenario : report.scenarios()) scripts += scenario.scripts_skipped();
+  if (scripts > 0)
+    absl::StrAppend(&line, "; skipped ", Plural(scripts, "what-if script"), " for other designs");
   if (report.quick()) line += " (quick: only a sample of the faults; run `gate` for all)";
   return line;
 }
@@ -223,8 +227,11 @@ std::string CanaryText(const CanaryReport& canary) {
 
 // Lists the failed checks of coverage and of checked-in files.
 std::string CoverageProblems(const GateReport& report, GateTextOptions options) {
-  std::vector<std::string> unreached;
+  std::vector<std::string> invalid, unreached, vacuous;
+  for (const std::string& property : report.vacuous())
+    vacuous.push_back("no scenario exercised " + property);
   for (const ScenarioReport& scenario : report.scenarios()) {
+    absl::c_copy(scenario.script_errors(), std::back_inserter(invalid));
     if (scenario.verdict() == kUndecided) continue;  // The goal may lie beyond the limit.
     for (const std::string& goal : scenario.unreached())
       unreached.push_back(
@@ -235,11 +242,11 @@ std::string CoverageProblems(const GateReport& report, GateTextOptions options) 
   for (const RegressionReport& one : report.regressions()) {
     if (one.verdict() == kDiverged) stale.push_back(absl::StrCat(one.file(), ": ", one.text()));
   }
-  return absl::StrCat(ShortList("UNREACHED: ", unreached, options),
-                      ShortList("VACUOUS: no scenario exercised ", report.vacuous(), options),
-                      ShortList("RECORD: ", report.record_problems(), options),
-                      ShortList("TABLE: ", report.table_problems(), options),
-                      ShortList("STALE: ", stale, options));
+  return absl::StrCat(
+      ShortList("SCRIPT: ", invalid, options), ShortList("UNREACHED: ", unreached, options),
+      ShortList("VACUOUS: ", vacuous, options),
+      ShortList("RECORD: ", report.record_problems(), options),
+      ShortList("TABLE: ", report.table_problems(), options), ShortList("STALE: ", stale, options));
 }
 
 // Lists everything but violations that keeps the gate from passing.
@@ -353,6 +360,8 @@ std::string LeftOutText(const GateReport& report) {
   }
   if (const uint64_t cut = SumOver(report, &ScenarioReport::runs_cut); cut > 0)
     parts.push_back("the end of " + Plural(cut, "long run"));
+  if (const uint64_t runs = SumOver(report, &ScenarioReport::ends_not_compared); runs > 0)
+    parts.push_back("lost writes in " + Plural(runs, "run") + " that cannot be compared");
   if (!report.checks_left_out().empty())
     parts.push_back("checking " + absl::StrJoin(report.checks_left_out(), ", "));
   if (const std::vector<std::string> counts = UnreachedCounts(report); !counts.empty())

@@ -1,0 +1,128 @@
+"""Tests the gate as a maintainer meets it: after a change, with a limit, or with a new script."""
+
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from support import TREE, programs
+
+GUIDE = (TREE / "docs/gate/add-a-write.md").read_text()
+
+
+def scenario_with_script(gate, script, more=""):
+    """Writes a scenario whose script is on line 4, and returns its name."""
+    (gate.directory / "script.textproto").write_text(f"""\
+family: MIGRATION policy: "Always" faults_max: 1 combine: NOWHERE
+files {{ version: 1 }} person {{ what: "repair" }}
+what_if {{ rule: "work-on-a-claim" before: "job-created Apply" {more}
+  script: "{script}" }}
+""")
+    return "./script.textproto"
+
+
+@pytest.mark.parametrize("script, message", [
+    ("on create jbo: fail 500; pass", "there is no kind named jbo"),
+    ("pass; no status.unresolvedRun", 'there is no field "unresolvedRun"'),
+])
+def test_a_misspelt_script_is_bad_input_at_its_line(gate, script, message):
+    error = gate.report(2, "gate " + scenario_with_script(gate, script))
+    assert "script.textproto:4: " in error
+    assert message in error
+
+
+def test_a_fault_of_a_script_that_never_fires_is_an_error(gate):
+    done = gate.call("gate", "--quick", scenario_with_script(gate, "on get log: fail 500; pass"))
+    assert done.returncode == 2, done.stdout
+    assert "script.textproto:4: `on get log: fail 500` never fires" in done.stdout
+
+
+def test_a_failed_script_shows_its_own_run(gate):
+    scenario = scenario_with_script(gate, "on create job: fail 403; pass fails; has job")
+    printed = " ".join(gate.report(1, "gate --quick " + scenario).split())
+    assert "script.textproto:4" in printed
+    assert "`fail 403`" in printed
+    assert "records its Job's UID" not in printed  # Only the search's own pass does that.
+
+
+def test_the_verdict_counts_the_scripts_of_other_designs(gate):
+    gate.report(1, "gate --quick --design newer " + scenario_with_script(gate, "no claim"))
+    scenario = scenario_with_script(gate, "no claim", 'designs: "current"')
+    printed = " ".join(gate.report(0, "gate --quick --design newer " + scenario).split())
+    assert "1 what-if script for other designs" in printed
+
+
+def test_a_limit_that_is_not_reached_changes_nothing(gate):
+    (gate.directory / "docs").symlink_to(TREE / "docs")
+    (gate.directory / "scenarios").mkdir()
+    shutil.copy(TREE / "scenarios/schema/schema-always.textproto", gate.directory / "scenarios")
+    printed = gate.report(1, "gate", gate.directory)
+    assert "UNREACHED" in printed
+    assert re.search(r"^VACUOUS: and \d+ more", printed, re.MULTILINE), printed
+    assert gate.report(1, "gate --states-max 5000000", gate.directory) == printed
+
+
+def test_a_pass_names_the_checks_that_it_left_out(gate):
+    printed = " ".join(gate.report(0, "gate --quick schema-always").split())
+    assert "the regressions, the durable-write table, the generated pages, coverage" in printed
+    assert re.search(r"lost writes in \d+ runs", printed), printed
+
+
+@pytest.mark.parametrize("name", ["job-replaced-before-its-outcome", "retry-pod-is-rejected"])
+def test_a_schedule_replays_after_its_jobs_got_other_names(gate, name):
+    schedule = (TREE / f"scenarios/regressions/{name}.schedule").read_text()
+    renamed = re.sub(r"((?:job|pod)/ptah-[a-z]+-a)-[0-9a-f]{16}", r"\1-0123456789abcdef", schedule)
+    assert renamed != schedule
+    (gate.directory / "renamed.schedule").write_text(renamed)
+    assert "holds now" in gate.report(0, "replay renamed.schedule")
+
+
+def build_the_guides_versions(directory):
+    """Returns the gate with the guide's bug, with its fix, and with its declaration too."""
+    bug, fix, declaration = re.findall(r"```cpp\n(.*?)```", GUIDE, re.DOTALL)
+
+    def edit(file, old, new):
+        return f"[[mutant.edit]]\nfile = '{file}'\nold = '''{old}'''\nnew = '''{new}'''\n"
+
+    settle = "lifecycle/migration/settle.cc"
+    after, before = "  RETURN_IF_ERROR(stored);\n", "  const absl::Status stored = StoreOutcome("
+    edits = {
+        "bug": edit(settle, after, after + bug),
+        "fix": edit(settle, before, fix + before),
+        "declared": edit(settle, before, fix + before) + edit(
+            "model/passes/declared_writes.cc", "  return {\n", "  return {\n" + declaration),
+    }
+    (directory / "guide.toml").write_text(
+        "".join(f"[[mutant]]\nname = '{name}'\n{text}" for name, text in edits.items()))
+    subprocess.run([TREE / "tools/mutants.py", "--file", directory / "guide.toml", "--keep",
+                    directory / "built"], check=True)
+    return [programs.Program(directory / "built" / name, directory) for name in edits]
+
+
+def assert_prints(quoted, printed):
+    """Line numbers change with every edit of the source, so they are not compared."""
+    def lines(text):
+        return [re.sub(r"(\.cc):\d+", r"\1", line).strip() for line in text.splitlines()]
+
+    missing = [line for line in lines(quoted) if line != "..." and line not in lines(printed)]
+    assert not missing, printed
+
+
+@pytest.mark.nightly
+@pytest.mark.usefixtures("network")
+def test_the_guide_to_adding_a_write(directory):
+    bug, fix, declared = build_the_guides_versions(directory)
+    violation, change = re.findall(r"\$ \./stopgap gate migration-always\n((?:    .*\n)+)", GUIDE)
+    assert_prints(violation, bug.report(1, "gate migration-always"))
+    bug.report(1, "gate migration-always --quick")
+    assert_prints(change, fix.report(4, "gate migration-always"))
+
+    checkout = directory / "checkout"
+    for name in ("docs", "scenarios"):
+        shutil.copytree(TREE / name, checkout / name)
+    declared.report(4, "table --check", checkout)
+    declared.report(0, "table --write", checkout)
+    declared.report(0, "gate migration-always", checkout)
+    row = re.search(r"^\| `receipt-written`.*", GUIDE, re.MULTILINE)[0]
+    assert row in (checkout / "docs/gate/durable-writes.md").read_text()
