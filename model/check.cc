@@ -750,8 +750,6 @@ class Collector {
         }
         ++result_.properties[property].premises;
         for (const Write write : comparison.writes) ++result_.writes[{pass.family, write}].compared;
-        if (comparison.exemption != nullptr)
-          ++result_.excused[ExcuseOfGoal(GoalOf(*comparison.exemption)).value()];
         if (comparison.kind != EndComparison::Kind::kLost) continue;
         ++result_.properties[property].violations;
         return AddLostWrite(explorer, pass.state, move, comparison.text);

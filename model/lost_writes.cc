@@ -131,9 +131,11 @@ bool Changes(const SentWrite& write, const FactPlace& place) {
 }
 
 // Whether the pass has a failed request, and delivers a Warning that names the object
-// of `place`. A Pod goes by its Job's name. Every Warning is about the resource, so none announces a loss in that.
+// of `place`. A Pod goes by its Job's name. Every Warning is about the resource, so none announces
+// a loss in that.
 bool IsAnnounced(const PassRecord& faulted, const FactPlace& place) {
-  if (!faulted.trace.faulted || !sim::DeliversEvents(faulted.end, faulted.trace.resource.namespace_))
+  if (!faulted.trace.faulted ||
+      !sim::DeliversEvents(faulted.end, faulted.trace.resource.namespace_))
     return false;
   if (place.object.empty() || place.object == MaskedName(faulted.trace.resource)) return false;
   const std::string name = place.object.substr(place.object.find('/') + 1);
@@ -341,8 +343,6 @@ EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
   };
   std::erase_if(differences, is_announced);
   if (differences.empty()) return {kNotComparable};
-  if (const spec::Exemption* exemption = spec::FindExemptionOfLoss(faulted.end->state))
-    return {.kind = kExcused, .exemption = exemption};
 
   const StoredFact& fact = differences.front().fact;
   std::optional<engine::Event> write = WriteOf(reference_pass, {fact.place, fact.other});

@@ -16,7 +16,6 @@
 #include <vector>
 
 #include "engine/key.h"
-#include "model/guarantees/exemptions.h"
 #include "model/stored_facts.h"
 #include "model/system.h"
 #include "model/walk.h"
@@ -30,12 +29,10 @@ struct EndComparison {
     // The outcomes differ, a run does not end, the pass has paused, or its Warning about a failed
     // request names the object that differs.
     kNotComparable,
-    kExcused,
     kLost,
   };
   Kind kind = Kind::kSame;
-  const spec::Exemption* exemption = nullptr;  // For kExcused.
-  std::string text = {};                       // For kLost: the message of the violation.
+  std::string text = {};  // For kLost: the message of the violation.
   // For kLost: the write that stores the fact in the run without the fault, if there is one.
   std::optional<engine::Event> write = {};
   WriteSet writes = {};  // Those of the pass without the fault.

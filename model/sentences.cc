@@ -39,9 +39,7 @@ std::string TemplateOf(const sim::StartPodStep& step) {
 std::string TemplateOf(const sim::RunStep& step) {
   switch (step.mode) {
     case sim::RunStep::kFinish:
-      return step.statements == 0
-                 ? "{} runs and exits"
-                 : absl::StrCat("{} runs ", Statements(step.statements), " and exits");
+      return step.statements == 0 ? "{} runs and exits" : "{} runs its remaining SQL and exits";
     case sim::RunStep::kPause:
       return step.statements == 0 ? "{} is slow to send its SQL"
                                   : "{} runs " + Statements(step.statements);

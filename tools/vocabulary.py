@@ -7,6 +7,7 @@ import re
 Kind = collections.namedtuple("Kind", "listed_in enumeration")
 KINDS = (
     Kind("model/passes/writes.cc", "Write"),
+    Kind("model/passes/declared_writes.cc", None),
     Kind("model/scenarios/rules.cc", None),
     Kind("model/scenarios/assumptions.cc", None),
 )

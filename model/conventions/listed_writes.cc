@@ -35,7 +35,7 @@ void WriteIsListed(const CheckContext& context, Findings& findings) {
 
 std::vector<PropertyInfo> WriteConventions() {
   return {
-      {.name = kEveryWriteIsListed,
+      {.name = "every-write-is-listed",
        .level = Level::kConvention,
        .definition = "Every change that a manager stores is a listed durable write, and changes "
                      "only the fields that the list declares.",

@@ -46,9 +46,6 @@ constexpr Cause kRequestRefused = {
       return at.facts.warns_of_obstacle_to_pass &&
              sim::Contains(at.world.truth.deleted_namespaces, at.view.key->namespace_);
     }};
-constexpr Cause kRecordsDeleted = {
-    .text = "A user has deleted its namespace, which takes the records that a recovery needs.",
-    .explains_loss = [](const sim::World& end) { return !end.truth.deleted_namespaces.empty(); }};
 
 // --- deletion-is-not-forced ---
 
@@ -307,7 +304,6 @@ constexpr Exemption kExemptions[] = {
     {kNamespaceOutlivesItsRuns, "nothing-is-left-in-silence", "lease", kLeaseWarningRefused},
     {kNamespaceOutlivesItsRuns, "nothing-is-left-in-silence", "job", kJobWarningRefused},
     {kNamespaceOutlivesItsRuns, "recovery-ends", "recovered", kRequestRefused},
-    {kNamespaceOutlivesItsRuns, "stop-loses-no-write", "same facts", kRecordsDeleted},
 
     {kDeletionIsNotForced, "operator-stops-no-executor", "deletion", kForcedDeletion},
     {kDeletionIsNotForced, "no-run-is-forgotten", "remembered", kForcedDeletion},
@@ -391,15 +387,6 @@ const Exemption* FindExemptionOfHang(const StuckResource& resource) {
         row.cause.explains_hang != nullptr &&
         resource.world.truth.assumptions.Has(std::get<sim::Assumption>(row.ground));
     if (applies && row.cause.explains_hang(resource)) return &row;
-  }
-  return nullptr;
-}
-
-const Exemption* FindExemptionOfLoss(const sim::World& end) {
-  for (const Exemption& row : kExemptions) {
-    const bool applies = row.cause.explains_loss != nullptr &&
-                         end.truth.assumptions.Has(std::get<sim::Assumption>(row.ground));
-    if (applies && row.cause.explains_loss(end)) return &row;
   }
   return nullptr;
 }

@@ -35,12 +35,11 @@ struct StuckResource {
   const Recovery& facts;
 };
 
-// Exactly one of the functions is set.
+// Exactly one of the two functions is set.
 struct Cause {
   absl::string_view text;  // One sentence.
   bool (*explains)(const Case&) = nullptr;
   bool (*explains_hang)(const StuckResource&) = nullptr;
-  bool (*explains_loss)(const sim::World& end) = nullptr;
   // It follows from an earlier write, at which the window has been reported.
   bool is_consequence = false;
 };
@@ -61,9 +60,6 @@ const Exemption* FindExemption(absl::string_view property, absl::string_view cla
 
 // Returns the first row under which `resource` need not recover, or null.
 const Exemption* FindExemptionOfHang(const StuckResource& resource);
-
-// Returns the first row under which the run that ends in `end` may have lost a write, or null.
-const Exemption* FindExemptionOfLoss(const sim::World& end);
 
 // Returns the name of the guarantee that the window violates, or an empty string.
 absl::string_view GuaranteeBrokenBy(KnownWindow window);

@@ -349,7 +349,7 @@ std::vector<PropertyInfo> WriteInvariants() {
                      "nothing else on which recovery depends.",
        .check = "At each stored write, unless an outdated CRD prunes it.",
        .at_write = {WriteIsWhole}},
-      {.name = kStopLosesNoWrite,
+      {.name = "stop-loses-no-write",
        .level = Level::kInvariant,
        .kind = PropertyKind::kComparison,
        .risk = Risk::kUnforeseen,

@@ -393,7 +393,9 @@ TEST_F(WritesTest, NoWriteCatchesAnUnknownChange) {
   EXPECT_EQ(Status(Migration(), changed), "undeclared");
   PtahSchema verified = Schema();
   verified.mutable_status()->mutable_source()->set_verified(true);
-  EXPECT_EQ(Status(verified, Schema()), "verification-dropped");
+  PtahSchema unverified = verified;
+  unverified.mutable_status()->mutable_source()->set_verified(false);
+  EXPECT_EQ(Status(verified, unverified), "verification-dropped");
   EXPECT_EQ(Status(WithClaim(Migration(), operation::kHistory), Migration()), "history-recorded");
 }
 

@@ -43,8 +43,8 @@ class Sampler {
   };
   explicit Sampler(Options options)
       : options_(options),
-        what_ifs_({options.scenario, options.scenario_path, options.script_lines, options.webhook, options.timing,
-                   options.design}) {}
+        what_ifs_({options.scenario, options.scenario_path, options.script_lines, options.webhook,
+                   options.timing, options.design}) {}
 
   void OfPass(const PassRecord& record, engine::Run& run);
   // Checks the admission of the objects that an environment step created.
@@ -60,7 +60,9 @@ class Sampler {
 
   bool IsNew(const base::Hasher& kind, const engine::Run& run);
   // The specification describes only the current design. Under another, only scripts run.
-  bool HasSpecifiedDesign() const { return options_.design.name == lifecycle::dispatch::Design().name; }
+  bool HasSpecifiedDesign() const {
+    return options_.design.name == lifecycle::dispatch::Design().name;
+  }
   void CheckContent(const SentWrite& write, engine::Run& run);
   void VaryInputs(const PassRecord& record, const SentWrite& write, engine::Run& run);
   void RunWhatIfs(const SentWrite& write, engine::Run& run);

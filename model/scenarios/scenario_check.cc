@@ -424,9 +424,11 @@ class Validator {
       const Part part = whole_.Inside("what_if", what_if, i);
       RETURN_IF_ERROR(CheckDesigns(part, "designs", what_if.designs()));
       if (FindIn(Writes(), samples::SplitOnce(what_if.before()).first) == nullptr) {
-        return Expected(part.LineOf("before"),
-                        absl::StrCat("a durable write and its claim, such as \"job-created Apply\", "
-                                     "got \"", what_if.before(), "\""));
+        return Expected(
+            part.LineOf("before"),
+            absl::StrCat("a durable write and its claim, such as \"job-created Apply\", "
+                         "got \"",
+                         what_if.before(), "\""));
       }
       for (int at = 0; at < what_if.script_size(); ++at) {
         const absl::Status status =
@@ -478,7 +480,8 @@ class Validator {
 
 }  // namespace
 
-std::vector<std::vector<int>> LinesOfScripts(const Scenario& scenario, const ParseInfoTree& places) {
+std::vector<std::vector<int>> LinesOfScripts(const Scenario& scenario,
+                                             const ParseInfoTree& places) {
   std::vector<std::vector<int>> lines(scenario.what_if_size());
   for (int i = 0; i < scenario.what_if_size(); ++i) {
     const Part part = Part(scenario, &places, 1).Inside("what_if", scenario.what_if(i), i);

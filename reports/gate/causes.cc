@@ -23,7 +23,7 @@ using engine::TimelineStep;
 PlaceReport PlaceOf(const Event& event) {
   PlaceReport place;
   if (event.kind() == Event::RULE) {
-    place.set_what(absl::StrCat("follows the rule ", event.text()));
+    place.set_what(absl::StrCat("as part of the rule ", event.text()));
   } else if (event.kind() == Event::SCRIPT) {
     place.set_what(absl::StrCat("the script fails at `", event.text(), "`"));
   } else if (event.kind() == Event::READ || event.kind() == Event::END) {
@@ -33,7 +33,7 @@ PlaceReport PlaceOf(const Event& event) {
                                         : event.does());
   }
   place.set_source(event.source());
-  place.set_function(event.function());
+  place.set_function(event.function().substr(0, event.function().find('<')));
   return place;
 }
 
@@ -460,6 +460,9 @@ CauseReport CauseOf(const std::string& property, const std::string& message,
   for (PlaceReport& place : LocateViolation(timeline, property))
     *cause.add_where() = std::move(place);
   for (std::string& fault : FaultsIn(timeline)) cause.add_injected_faults(std::move(fault));
+  const std::optional<Position> reported = FirstViolationOf(property, timeline);
+  if (reported && timeline.steps(reported->step).violations(reported->violation).after_restart())
+    cause.add_injected_faults("the manager restarts (the run may also fail without that)");
   *cause.mutable_timeline() = timeline;
   AssignRoles(property, *cause.mutable_timeline());
   if (info.level != model::Level::kGuarantee) {

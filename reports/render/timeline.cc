@@ -75,7 +75,16 @@ bool IsMinor(const Event& event) {
 }
 
 // Describes a pass's writes and failed requests, and the statements of a script, in order.
-std::vector<std::string> ActionsOf(const google::protobuf::RepeatedPtrField<Event>& events) {
+// `pass` is a TimelineStep or a NextPass. A write with a violation is never left out.
+template <class Pass>
+std::vector<std::string> ActionsOf(const Pass& pass) {
+  const google::protobuf::RepeatedPtrField<Event>& events = pass.events();
+  const auto is_blamed = [&](const Event& event) {
+    return absl::c_any_of(pass.violations(), [&](const PropertyViolation& violation) {
+      const int at = violation.event();
+      return at >= 0 && at < events.size() && &events[at] == &event;
+    });
+  };
   const bool has_major_write = !std::all_of(events.begin(), events.end(), IsMinor);
   std::vector<std::string> actions;
   bool is_in_script = false;
@@ -89,7 +98,7 @@ std::vector<std::string> ActionsOf(const google::protobuf::RepeatedPtrField<Even
     if (event.writes().empty()) {
       if (event.response().empty() || HasExpectedError(event)) continue;
       action = absl::StrCat("gets an error for \"", event.text(), "\"");
-    } else if (has_major_write && IsMinor(event)) {
+    } else if (has_major_write && IsMinor(event) && !is_blamed(event)) {
       continue;
     }
     if (is_in_script) action = "so the manager " + action;
@@ -150,7 +159,7 @@ Row RowOf(const Timeline& timeline, const TimelineStep& step, int at, ShownViola
   row.at_ms = step.at_ms();
   row.who = step.who();
   row.about = step.about();
-  row.actions = step.about().empty() ? OwnActionOf(step) : ActionsOf(step.events());
+  row.actions = step.about().empty() ? OwnActionOf(step) : ActionsOf(step);
   for (const Event& event : step.events()) {
     if (event.kind() == Event::WARNING) row.tagged.push_back(kEventTag + event.text());
   }
@@ -328,7 +337,7 @@ std::string NextPassText(const NextPass& pass) {
           : absl::StrCat("; concludes ", absl::StrJoin(pass.concludes(), ", "));
   std::string text;
   if (pass.violations().empty()) {
-    const std::vector<std::string> actions = ActionsOf(pass.events());
+    const std::vector<std::string> actions = ActionsOf(pass);
     AddWrapped(
         absl::StrCat(pass.about(), ": ",
                      actions.empty() ? "changes nothing" : absl::StrJoin(actions, ", "), concludes),
@@ -413,7 +422,7 @@ std::string RestartText(const TimelineStep& step, const PropertyViolation& viola
   for (const NextPass& pass : step.next()) {
     const auto is_it = [&](const auto& one) { return one.property() == violation.property(); };
     if (absl::c_none_of(pass.violations(), is_it)) continue;
-    const std::vector<std::string> actions = ActionsOf(pass.events());
+    const std::vector<std::string> actions = ActionsOf(pass);
     return absl::StrCat("if the manager restarts here, ",
                         columns.about ? "for " + pass.about() + " " : "", "it ",
                         actions.empty() ? "changes nothing" : absl::StrJoin(actions, ", "));
@@ -425,7 +434,7 @@ Episode EpisodeOf(const TimelineStep& step, int at, const Columns& columns) {
   Episode episode;
   episode.first = episode.last = at;
   episode.subject = SubjectOf(step, columns);
-  episode.actions = step.about().empty() ? OwnActionOf(step) : ActionsOf(step.events());
+  episode.actions = step.about().empty() ? OwnActionOf(step) : ActionsOf(step);
   for (const std::string& fault : step.faults()) episode.tagged.push_back(kFaultTag + fault);
   std::vector<PropertyViolation> shown(step.violations().begin(), step.violations().end());
   std::erase_if(shown, [](const auto& one) { return one.role() == PropertyViolation::OTHER; });

@@ -48,12 +48,14 @@ TEST(DurableWritesTest, AnExceptionOfManyRowsAndTheirNotesAreBelowTheTable) {
   model::WriteTable table;
   ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(R"(sections {
       rows { id: "a" write: "A" covers: "an upgrade"
-             if_stopped { text: "If late, it drops." exception { any_of: "late" recovery: "it drops" } } }
+             if_stopped { text: "If late, it drops."
+                          exception { any_of: "late" recovery: "it drops" } } }
       rows { id: "b" write: "B"
              if_stopped { text: "If edited or late, it drops."
                           exception { any_of: ["edited", "late"] recovery: "it drops" } } }
       rows { id: "c" write: "C"
-             if_stopped { text: "If late, it drops." exception { any_of: "late" recovery: "it drops" } }
+             if_stopped { text: "If late, it drops."
+                          exception { any_of: "late" recovery: "it drops" } }
              if_stopped { text: "Otherwise, if new, it waits."
                           exception { any_of: "new" recovery: "it waits" otherwise: true } } }
       })",
@@ -98,6 +100,7 @@ void AddCompleteScenario(const std::string& family, GateReport& report) {
     row->set_stored(3);
     row->set_stops_before(2);
     row->set_stops_after(1);
+    row->set_compared(1);
   }
   for (const model::Named& rule : model::Rules()) {
     if (!rule.IsFor(family)) continue;
@@ -138,6 +141,16 @@ TEST(CoverageTest, AWriteHasToBeStoppedOnEitherSide) {
   ASSERT_EQ(coverage.problems_size(), 2);
   EXPECT_EQ(coverage.problems(0), "finalizer-added of a schema was never stopped before");
   EXPECT_EQ(coverage.problems(1), "claim-written of a schema was never stopped after");
+}
+
+TEST(CoverageTest, AWriteHasToBeCheckedForItsLoss) {
+  GateReport report = CompleteReport();
+  report.mutable_scenarios(0)->mutable_writes(0)->set_compared(0);
+  const CoverageReport coverage = CoverageOf(report);
+  ASSERT_EQ(coverage.problems_size(), 1);
+  EXPECT_TRUE(
+      absl::StartsWith(coverage.problems(0), "finalizer-added of a schema was never checked"))
+      << coverage.problems(0);
 }
 
 TEST(CoverageTest, ReachedByOneFamilyIsNotReachedByTheOther) {
