@@ -625,6 +625,29 @@ struct ComparedPass {
   sim::Family family;
 };
 
+// Whether the pass may have a write that the scenarios with `compare_ends` do not reach. A new
+// write that only sets a condition looks like one of the two writes that show a state.
+bool MayHaveNewWrite(const PassRecord& record) {
+  bool has_written_resource = false;
+  for (const SentWrite& write : record.writes) {
+    if (!write.stored) continue;
+    const bool only_shows =
+        write.writes == Write::kWaitingShown || write.writes == Write::kFailureShown;
+    const auto is_new_field = [](const api::FieldPath& path) {
+      return !path.IsUnder("status.conditions");
+    };
+    const std::vector<api::FieldPath> undeclared =
+        write.memo().Call<UndeclaredFields>(write.writes, write.request, write.before, write.after);
+    if (HasUnrecognized(write.writes) || (only_shows && has_written_resource) ||
+        absl::c_any_of(undeclared, is_new_field)) {
+      return true;
+    }
+    has_written_resource |= write.request.subresource == api::Subresource::kStatus &&
+                            write.request.key == record.trace.resource;
+  }
+  return false;
+}
+
 // Runs the search and builds the CheckResult.
 class Collector {
  public:
@@ -719,17 +742,19 @@ class Collector {
     };
     // The same pass without its fault has all its writes.
     if (record.trace.faulted && absl::c_none_of(record.writes, follows_a_fault)) return;
-    const bool takes_every_kind = options_.compare_ends || scenario_.scenario->compare_ends();
+    // A followed replanning offers no faults, and a resumed pass cannot be compared.
     const bool is_comparable =
         state.truth.replanning == sim::Replanning::kNotFollowed && !record.trace.resumed;
-    if (writes.empty() || !is_comparable || !(takes_every_kind || HasUnrecognized(writes))) return;
+    if (writes.empty() || !is_comparable) return;
     const ResourceView start = spec::ResourceAt(state, record.trace.resource);
     if (start.key == nullptr) return;
     base::Hasher kind;
     AddToKey(writes, kind);
     for (const SentWrite& write : record.writes) kind.Int(write.site.line);
     kind.Text(start.key->name).Text(*start.phase).Text(start.claim ? start.claim->type() : "");
-    if (takes_every_kind) kind.Int(start.meta->generation()).Int(state.truth.apply_claims);
+    kind.Int(start.meta->generation()).Int(state.truth.apply_claims);
+    const bool takes_every_kind = options_.compare_ends || scenario_.scenario->compare_ends();
+    if (!takes_every_kind && !MayHaveNewWrite(record)) return;
     if (!kinds_of_compared_passes_.insert(kind.Finish()).second) return;
     const std::tuple place(bench_.system().Key(state), step.id.process, step.id.work);
     if (places_of_compared_passes_.insert(place).second)
@@ -762,7 +787,9 @@ class Collector {
     OperatorSystem& system = bench_.system();
     const engine::Key128 key = system.Key(state);
     uint32_t node = 0;
-    while (explorer.nodes().KeyOf(node) != key) ++node;
+    while (node < explorer.nodes().size() && explorer.nodes().KeyOf(node) != key) ++node;
+    STOPGAP_CHECK(node < explorer.nodes().size(),
+                  "a compared pass starts in a state of the search");
     engine::Path path = explorer.PathTo(node);
     path.entries.push_back(PathOf(system, explorer.StateOf(node), {move}).entries.front());
     Violation& violation = result_.violations.emplace_back();

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/random.h"
 #include "engine/retake.h"
 #include "lifecycle/api/names.h"
@@ -124,7 +125,7 @@ bool Changes(const SentWrite& write, const FactPlace& place) {
   if (write.before == nullptr || write.after == nullptr) return true;
   return absl::c_any_of(api::Diff(*write.before->message, *write.after->message),
                         [&](const api::FieldPath& changed) {
-                          const std::string path = changed.ToString();
+                          const std::string path = MaskedText(changed.ToString());
                           return absl::StartsWith(place.path, path) ||
                                  (!place.path.empty() && changed.IsUnder(place.path));
                         });
@@ -138,9 +139,12 @@ bool IsAnnounced(const PassRecord& faulted, const FactPlace& place) {
       !sim::DeliversEvents(faulted.end, faulted.trace.resource.namespace_))
     return false;
   if (place.object.empty() || place.object == MaskedName(faulted.trace.resource)) return false;
-  const std::string name = place.object.substr(place.object.find('/') + 1);
+  const size_t begin = place.object.find('/') + 1;
+  const std::string name = place.object.substr(begin, place.object.find(' ') - begin);
   return absl::c_any_of(faulted.trace.warnings, [&](const std::string& warning) {
-    return absl::StrContains(MaskedText(warning), name.substr(0, name.find(' ')));
+    const std::vector<std::string> words =
+        absl::StrSplit(MaskedText(warning), absl::ByAnyChar(" /,;:\"()"));
+    return absl::c_linear_search(words, name);
   });
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "engine/schedule.h"
 #include "lifecycle/api/client.h"
 #include "lifecycle/api/migration.pb.h"
@@ -26,7 +27,10 @@ enum class Feature {
   kReceiptOnce,           // Only the pass that retires the Apply writes it: a crash bug.
   kReceiptInEveryPass,    // Any pass that finds it outdated writes it.
   kReceiptAtEachRefresh,  // That pass, and each one that claims a Resolve.
-  kOverwritesLastRun,     // Instead of a receipt, it renames the Job in status.lastRun.
+  kKeyForEachRun,         // Like the first, but the key ends in the Job's name.
+  kVersionOnce,        // Like the first, but the value is a date that stands for the last version.
+  kConditionOnce,      // Like the first, but it sets a condition.
+  kOverwritesLastRun,  // Instead of a receipt, it renames the Job in status.lastRun.
 };
 Feature feature = Feature::kReceiptOnce;
 
@@ -77,6 +81,18 @@ api::PassResult CallController(const Controller& controller, api::Env& env, api:
   if (feature == Feature::kOverwritesLastRun) {
     next.mutable_status()->mutable_last_run()->set_job_name("another");
     part = api::Subresource::kStatus;
+  } else if (feature == Feature::kConditionOnce) {
+    api::Condition& condition = *next.mutable_status()->add_conditions();
+    condition = next.status().conditions(0);
+    condition.set_type("HasApplied");
+    part = api::Subresource::kStatus;
+  } else if (feature == Feature::kKeyForEachRun) {
+    (*next.mutable_metadata()
+          ->mutable_annotations())["example.com/" + next.status().last_run().job_name()] =
+        "applied";
+  } else if (feature == Feature::kVersionOnce) {
+    (*next.mutable_metadata()->mutable_annotations())[kReceipt] =
+        absl::StrCat(20240100 + next.status().last_run().applied_versions(0));
   } else {
     (*next.mutable_metadata()->mutable_annotations())[kReceipt] =
         next.status().last_run().job_name();
@@ -134,6 +150,24 @@ TEST(NewWriteTest, AWriteThatAStopLosesIsAViolationThatNamesItsLine) {
 TEST(NewWriteTest, ALostUpdateOfAGeneratedNameIsAViolation) {
   ExpectViolation(CheckFeature(Feature::kReceiptOnce, Migration("earlier_releases: 1")),
                   "of migration/a different from status.lastRun.jobName");
+}
+
+TEST(NewWriteTest, ALostSecondKeyIsAViolation) {
+  const CheckResult result =
+      CheckFeature(Feature::kKeyForEachRun, Migration("earlier_releases: 1"));
+  ExpectViolation(result, R"(with "1 of this name" instead of "2 of this name")");
+  ASSERT_EQ(result.new_writes.size(), 1u);
+  EXPECT_EQ(*result.new_writes[0].fields.begin(),
+            "metadata.annotations[example.com/ptah-apply-a-*]");
+}
+
+TEST(NewWriteTest, ALostUpdateOfALongNumberIsAViolation) {
+  ExpectViolation(CheckFeature(Feature::kVersionOnce, Migration("earlier_releases: 1")),
+                  R"(with "20240101" instead of "20240102")");
+}
+
+TEST(NewWriteTest, ALostConditionIsAViolation) {
+  ExpectViolation(CheckFeature(Feature::kConditionOnce), "without status.conditions[HasApplied]");
 }
 
 TEST(NewWriteTest, AWriteThatTheNextRefreshRepeatsIsOnlyDelayed) {

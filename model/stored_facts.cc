@@ -44,13 +44,25 @@ size_t LengthOfTime(absl::string_view text) {
   return std::min(text.find_first_not_of("0123456789-T:.Z+"), text.size());
 }
 
+// Whether `word`, which may be a generated name, is rather a version or a count. A number with 10
+// or 13 digits is a Unix time, and one with 16 or more is a hash.
+bool IsPlainNumber(absl::string_view word) {
+  const bool is_time_or_hash = word.size() == 10 || word.size() == 13 || word.size() >= 16;
+  return !word.empty() && absl::c_all_of(word, absl::ascii_isdigit) && !is_time_or_hash;
+}
+
 // Replaces each time and generated name with "*", and appends the names to `names`, if given.
 std::string Masked(absl::string_view text, std::vector<std::string>* names = nullptr) {
   std::string masked;
   while (!text.empty()) {
     const absl::string_view name = text.substr(0, LengthOfGeneratedName(text));
+    if (IsPlainNumber(name)) {
+      absl::StrAppend(&masked, name);
+      text.remove_prefix(name.size());
+      continue;
+    }
     const size_t hidden = name.empty() ? LengthOfTime(text) : name.size();
-    // A long number is a time.
+    // Equal times are a coincidence.
     if (names != nullptr && !absl::c_all_of(name, absl::ascii_isdigit)) names->emplace_back(name);
     masked += hidden > 0 ? '*' : text.front();
     text.remove_prefix(std::max<size_t>(hidden, 1));
@@ -63,10 +75,16 @@ class FactCollector {
   void AddObject(const sim::StoredObject& object) {
     object_ = MaskedName(object.key);
     facts_.insert({.place = {object_, ""}});
+    ++counts_[{object_, ""}];
     AddFields(*object.message, "");
   }
 
   std::set<StoredFact> Take() && {
+    for (const auto& [place, count] : counts_) {
+      facts_.insert({.kind = StoredFact::Kind::kHasValue,
+                     .place = place,
+                     .value = absl::StrCat(count, " of this name")});
+    }
     for (const auto& [name, places] : places_of_name_) {
       for (auto one = places.begin(); one != places.end(); ++one) {
         for (auto other = std::next(one); other != places.end(); ++other)
@@ -93,8 +111,11 @@ class FactCollector {
     if (field.role != api::TIME_ROLE_UNSPECIFIED || field.is_shown_count) {
       facts_.insert({.place = {object_, path}});
     } else if (field.shape == api::Shape::kMap) {
-      for (const api::MapEntry& entry : api::SortedEntries(message, field))
-        AddValue(absl::StrCat(path, "[", Masked(*entry.key), "]"), *entry.value);
+      for (const api::MapEntry& entry : api::SortedEntries(message, field)) {
+        const std::string masked = absl::StrCat(path, "[", Masked(*entry.key), "]");
+        AddValue(masked, *entry.value);
+        ++counts_[{object_, masked}];
+      }
     } else if (field.shape == api::Shape::kMessage) {
       facts_.insert({.place = {object_, path}});
       AddFields(reflection.GetMessage(message, field.descriptor), path + ".");
@@ -155,6 +176,7 @@ class FactCollector {
 
   std::string object_;
   std::set<StoredFact> facts_;
+  std::map<FactPlace, int> counts_;  // Masking may give several objects or keys one name.
   std::map<std::string, std::set<FactPlace>> places_of_name_;
 };
 

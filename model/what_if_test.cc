@@ -66,6 +66,7 @@ TEST(WhatIfTest, AWrongStatementIsAViolationThatNamesIt) {
       {"pass; no writes", "it is write lease"},
       {"pass; writes == write lease", "it is write lease"},
       {"pass; has warnings; has claim", "`has claim`"},
+      {"pass; no job.spec.ttl_seconds_after_finished", "it is 300"},
       {"pass fails", "it succeeds"},
       {"on get job: fail 500 InternalError down; pass", "`pass`: down"},
       {"on get job: clear proof; pass fails", "no value to clear"},

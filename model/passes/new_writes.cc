@@ -30,9 +30,20 @@ std::vector<std::string> OutermostFields(const NewWrite& write) {
   return fields;
 }
 
+// Returns the path, with "*" for the end of a key that contains a hash or a UID.
+std::string PatternOf(const lifecycle::api::FieldPath& path) {
+  constexpr size_t kDigitsMin = 8;
+  const std::string text = path.ToString();
+  for (size_t at = text.find('['); at < text.size(); ++at) {
+    if (text.find_first_not_of("0123456789abcdef", at) >= at + kDigitsMin)
+      return text.substr(0, at) + "*]";
+  }
+  return text;
+}
+
 // Returns "applied-by" for "metadata.annotations[example.com/applied-by]" and "status.appliedBy".
 std::string LastWordsOf(absl::string_view path) {
-  absl::ConsumeSuffix(&path, "]");
+  path = path.substr(0, path.find_last_not_of("]*-./[") + 1);
   path.remove_prefix(path.find_last_of("./[") + 1);
   std::string words;
   for (size_t at = 0; at < path.size(); ++at) {
@@ -57,7 +68,7 @@ NewWrite NewWriteOf(const SentWrite& write) {
                     .migration = !is_of_schema};
   for (const api::FieldPath& path :
        UndeclaredFields(write.writes, write.request, write.before, write.after)) {
-    added.fields.insert(path.ToString());
+    added.fields.insert(PatternOf(path));
   }
   // Any write may update the conditions, so they would not identify this one.
   if (added.fields.size() > 1) added.fields.erase("status.conditions");

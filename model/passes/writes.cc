@@ -780,7 +780,10 @@ struct Declared {
     return kinds.contains(request.key.kind) && creates == (request.verb == Verb::kCreate);
   }
   bool Has(const FieldPath& path) const {
-    return absl::c_any_of(fields, [&](absl::string_view field) { return path.IsUnder(field); });
+    return absl::c_any_of(fields, [&](absl::string_view field) {
+      const bool is_prefix_of_keys = absl::ConsumeSuffix(&field, "*]");
+      return is_prefix_of_keys ? absl::StartsWith(path.ToString(), field) : path.IsUnder(field);
+    });
   }
 };
 
@@ -980,7 +983,7 @@ std::vector<FieldPath> UndeclaredFields(const WriteSet& writes, const Request& r
   std::vector<FieldPath> paths = PathsOutside(writes, UpdatedPaths(request, before, after));
   std::erase_if(paths, [&](const FieldPath& path) {
     return absl::c_any_of(Declarations(), [&](const Declared& declared) {
-      return declared.IsAbout(request) && declared.Has(path);
+      return writes.Has(declared.write) && declared.Has(path);
     });
   });
   return paths;

@@ -47,8 +47,11 @@ bool IsDetail(const std::string& path, const std::string& expected, const std::s
     return was == now;
   }
   if (absl::EndsWith(path, ".message")) return expected.empty();
-  return absl::EndsWith(path, ".reason") || path == "status.next_reconciliation_time_ms" ||
-         path == "claim.retry_not_before_ms" || path == "job.spec.ttl_seconds_after_finished";
+  // The length of a delay is a detail, but whether there is one is not.
+  const bool is_delay = path == "status.next_reconciliation_time_ms" ||
+                        path == "claim.retry_not_before_ms" ||
+                        path == "job.spec.ttl_seconds_after_finished";
+  return absl::EndsWith(path, ".reason") || (is_delay && !expected.empty());
 }
 
 // Where a script is declared.
