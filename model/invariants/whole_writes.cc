@@ -295,7 +295,12 @@ bool HasValueAt(const google::protobuf::Message& object, const api::FieldPath& p
 // Whether the write's change at `path`, which is none of its fields, damages a record. Adding a
 // field to a record does not, but adding a whole record or a part of a spec does.
 bool DamagesRecord(const SentWrite& write, const api::FieldPath& path) {
-  if (write.before == nullptr || !IsInRecord(write.before, path)) return false;
+  if (write.before == nullptr) return false;
+  // A label or annotation may be a user's. Only a write of its own may remove one.
+  const bool removes_entry =
+      path.map_key && write.after != nullptr && !HasValueAt(*write.after->message, path);
+  if (removes_entry && !HasUnrecognized(write.writes)) return true;
+  if (!IsInRecord(write.before, path)) return false;
   const bool is_whole_record = ViewOf(write.before).key != nullptr &&
                                std::ranges::count(kStatusRecords, path.ToString()) > 0;
   return is_whole_record || path.RootName() == "spec" || HasValueAt(*write.before->message, path);
