@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"time"
 
 	"k8s.io/client-go/rest"
 )
@@ -29,7 +30,11 @@ func (t adminTransport) RoundTrip(q *http.Request) (*http.Response, error) {
 func (s *Server) connect() {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(s.options.Authority.Certificate)
-	admin := adminTransport{s, &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true, DisableCompression: true}}
+	// HTTP/2 would pass each request through several more goroutines on both sides. The server closes a connection
+	// that is idle for 90 s, and a write that was sent just then could not be repeated.
+	admin := adminTransport{s, &http.Transport{
+		TLSClientConfig: &tls.Config{RootCAs: roots}, DisableCompression: true, MaxIdleConnsPerHost: 32, IdleConnTimeout: time.Minute,
+	}}
 	s.Client = &http.Client{Transport: admin}
 	s.Config = &rest.Config{Host: URL, Transport: admin, QPS: -1}
 }

@@ -14,6 +14,7 @@ import (
 	"runtime"
 	"strings"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -27,6 +28,10 @@ const (
 	hiddenVariable  = "STOPGAP_HIDDEN"
 	setUpFailed     = 125 // exit code of a child that could not set up its namespaces
 )
+
+// timerSlack is how late the sandbox's real timers may fire. Go's monitor thread would otherwise wake up every
+// 20 microseconds, which takes a tenth of the sandbox's time.
+const timerSlack = 500 * time.Microsecond
 
 // Hostname is that of an isolated sandbox. It is fixed, because it is part of a leader's identity.
 const Hostname = "localhost"
@@ -60,6 +65,7 @@ func PrivateDir() string { return os.Getenv(privateVariable) }
 func Reexec(dir string) int {
 	runtime.LockOSThread() // the kernel kills the child when this thread ends
 	unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+	unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(timerSlack), 0, 0, 0) // the child inherits it
 	private, err := os.MkdirTemp(dir, "sandbox")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "sandbox:", err)

@@ -3,6 +3,7 @@ package kubelet
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -31,13 +32,22 @@ func (k *Kubelet) useHost(program *lockstep.Program, root *rootfs.Spec, spec con
 		Project: root.Project, WorkingDirectory: p.WorkingDirectory, Words: p.commandLine(nil, nil), Variables: p.Variables, Homes: k.Homes,
 	}
 	dir, err := writeUserDir(spec)
-	root.Mounts = append(outsideWritable(host.Mounts(), p.Files), rootfs.Mount{Source: dir, Target: userDir})
+	root.Mounts = append(outsideWritable(k.mountsOf(host), p.Files), rootfs.Mount{Source: dir, Target: userDir})
 	program.Environment = append(userVariables(userDir), "TMPDIR=/tmp")
 	program.Directory = root.Project
 	if spec.workingDirectory != "" {
 		enterWorkingDirectory(program, spec)
 	}
 	return err
+}
+
+// mountsOf remembers the result for the campaign, because finding it takes hundreds of system calls.
+func (k *Kubelet) mountsOf(program rootfs.HostProgram) []rootfs.Mount {
+	key := fmt.Sprintf("%#v", program)
+	if k.hostMounts[key] == nil {
+		k.hostMounts[key] = program.Mounts()
+	}
+	return slices.Clone(k.hostMounts[key])
 }
 
 // outsideWritable removes the mounts that would cover a part of one of the writable paths in files.

@@ -76,6 +76,8 @@ type Kubelet struct {
 	shell       *shellContainer // nil until a shell command needs it
 	shellStarts int             // names its directory
 
+	hostMounts map[string][]rootfs.Mount // see mountsOf
+
 	version          uint64 // counts the changes of the reports
 	followed         uint64 // the Store's version at the last Sync
 	changedAt        time.Time
@@ -89,7 +91,9 @@ type Kubelet struct {
 
 // New returns a kubelet without Pods. Call Reset and Attach before any other method.
 func New(config Config) *Kubelet {
-	return &Kubelet{Config: config, used: map[string]bool{}, usedByController: map[string]bool{}, isDirty: true}
+	return &Kubelet{
+		Config: config, hostMounts: map[string][]rootfs.Mount{}, used: map[string]bool{}, usedByController: map[string]bool{}, isDirty: true,
+	}
 }
 
 // Attach begins a run. The Pods of the last one go on, unless Reset has been called. Its Replicas end.

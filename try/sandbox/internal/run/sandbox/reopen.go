@@ -1,6 +1,8 @@
 package sandbox
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -10,10 +12,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"stopgap.dev/sandbox/internal/cluster/apiserver"
 	"stopgap.dev/sandbox/internal/cluster/storage"
 	"stopgap.dev/sandbox/internal/cluster/webhooks"
 	"stopgap.dev/sandbox/internal/observe/invariant"
 	"stopgap.dev/sandbox/internal/protocol"
+	"stopgap.dev/sandbox/internal/run/manifest"
 	"stopgap.dev/sandbox/internal/run/workload"
 )
 
@@ -48,6 +52,7 @@ type baseline struct {
 func (s *sandbox) saveBaseline(q *protocol.OpenRequest) {
 	s.baseline = baseline{settings: controlPlaneSettingsOf(q), time: s.world.Now(), variables: os.Environ()}
 	s.baseline.contents, s.baseline.revision = s.server.Storage.Contents()
+	s.isStorageNew = true
 }
 
 // isReusable reports whether only runs have happened in this sandbox, and it still works.
@@ -100,8 +105,8 @@ func haveSameInstallation(a, b *protocol.OpenRequest) bool {
 	return proto.Equal(a, b)
 }
 
-// returnToBaseline undoes the last campaign. Its error is errUsed if the sandbox
-// cannot serve q.
+// returnToBaseline undoes the last campaign, except in the storage; see resetStorage. Its error is errUsed if
+// the sandbox cannot serve q.
 func (s *sandbox) returnToBaseline(q *protocol.OpenRequest) error {
 	if controlPlaneSettingsOf(q) != s.baseline.settings || !s.isReusable() {
 		return errUsed
@@ -115,13 +120,50 @@ func (s *sandbox) returnToBaseline(q *protocol.OpenRequest) error {
 		name, value, _ := strings.Cut(variable, "=")
 		os.Setenv(name, value)
 	}
-	err := errors.Join(
-		s.network.ForgetCampaign(),
-		s.useNamespace("default"),
-		s.server.Restore(s.baseline.contents, s.baseline.revision),
-	)
-	if err != nil {
+	if err := errors.Join(s.network.ForgetCampaign(), s.useNamespace("default")); err != nil {
 		return fmt.Errorf("undoing the last campaign: %w", err)
 	}
 	return nil
+}
+
+// definitions is the storage with only a campaign's CRDs. Workloads usually have the same ones, and the API
+// server takes longer to remove and create them than the rest of the set-up.
+type definitions struct {
+	manifests []byte // in JSON
+	contents  storage.Contents
+	revision  int64
+	kinds     *apiserver.Kinds
+}
+
+// resetStorage leaves only the API server's own objects and the CRDs of input, and returns the served kinds.
+func (s *sandbox) resetStorage(input *manifest.Input) (*apiserver.Kinds, error) {
+	manifests, err := json.Marshal(input.CRDObjects())
+	if err != nil {
+		return nil, fmt.Errorf("encoding the CRDs: %w", err)
+	}
+	if last := s.definitions; bytes.Equal(manifests, last.manifests) {
+		if err := s.server.Restore(last.contents, last.revision); err != nil {
+			return nil, fmt.Errorf("undoing the last campaign: %w", err)
+		}
+		return last.kinds, workload.AwaitDefined(s.server.Request, last.kinds, input.CRDs)
+	}
+	if !s.isStorageNew {
+		if err := s.server.Restore(s.baseline.contents, s.baseline.revision); err != nil {
+			return nil, fmt.Errorf("undoing the last campaign: %w", err)
+		}
+	}
+	s.isStorageNew = false
+	kinds, err := apiserver.NewKinds(s.server.Config)
+	if err != nil {
+		return nil, fmt.Errorf("reading API discovery: %w", err)
+	}
+	if err := workload.Define(s.server.Request, kinds, input.CRDs); err != nil {
+		return nil, err
+	}
+	if err := s.upstream.Normalize(); err != nil {
+		return nil, fmt.Errorf("normalizing the API server's own objects: %w", err)
+	}
+	s.definitions = definitions{manifests: manifests, kinds: kinds}
+	s.definitions.contents, s.definitions.revision = s.server.Storage.Contents()
+	return kinds, nil
 }

@@ -72,6 +72,8 @@ type sandbox struct {
 
 	// What campaigns leave behind; see returnToBaseline.
 	baseline      baseline
+	definitions   definitions
+	isStorageNew  bool // no campaign has written to it
 	hasServedHost bool // after a pause or a recording
 
 	campaign

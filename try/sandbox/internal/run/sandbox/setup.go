@@ -77,10 +77,6 @@ func (s *sandbox) reportOpened(q *protocol.OpenRequest) {
 
 func (u *setUp) readInput() (err error) {
 	s := u.sandbox
-	if s.kinds, err = apiserver.NewKinds(s.server.Config); err != nil {
-		return fmt.Errorf("reading API discovery: %w", err)
-	}
-	s.proxy.Kinds = s.kinds
 	if s.snapshots, err = snapshot.NewStore(s.dir, s.server); err != nil {
 		return fmt.Errorf("creating the snapshot directory: %w", err)
 	}
@@ -109,15 +105,13 @@ func (u *setUp) prepareController() (err error) {
 	return nil
 }
 
-// defineKinds creates the CRDs, and compiles the expressions, which may name them.
+// defineKinds leaves only the CRDs in the cluster, and compiles the expressions, which may name them.
 func (u *setUp) defineKinds() (err error) {
 	s := u.sandbox
-	if err := workload.Define(s.server.Request, s.kinds, s.input.CRDs); err != nil {
+	if s.kinds, err = s.resetStorage(s.input); err != nil {
 		return err
 	}
-	if err := s.upstream.Normalize(); err != nil {
-		return fmt.Errorf("normalizing the API server's own objects: %w", err)
-	}
+	s.proxy.Kinds = s.kinds
 	s.checks, err = invariant.NewChecks(u.campaign, s.kinds)
 	return err
 }

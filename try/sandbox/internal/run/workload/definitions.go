@@ -28,6 +28,11 @@ func Define(api API, kinds *apiserver.Kinds, definitions []*manifest.Manifest) e
 			return err
 		}
 	}
+	return AwaitDefined(api, kinds, definitions)
+}
+
+// AwaitDefined is like Define for CRDs that are stored already.
+func AwaitDefined(api API, kinds *apiserver.Kinds, definitions []*manifest.Manifest) error {
 	for _, m := range definitions {
 		for _, resource := range servedResources(m.Object) {
 			if err := awaitServed(api, m, resource); err != nil {
