@@ -8,8 +8,8 @@ responds with those members.
 """
 
 import os
-import threading
 
+import threads
 import wire
 
 os.chdir(os.environ["STUB_DIR"])
@@ -56,8 +56,8 @@ def serve_members(connection, address):
 
 def accept_members(connections):
     for accepted in connections:
-        threading.Thread(target=serve_members, args=accepted).start()
+        threads.start(serve_members, *accepted)
 
 
-threading.Thread(target=accept_members, args=[wire.listen(6379)]).start()
+threads.start(accept_members, wire.listen(6379))
 wire.serve_http(3000, respond)

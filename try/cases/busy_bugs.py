@@ -1,9 +1,9 @@
 """Controllers whose bug needs the memory of a running process, a new list or a failed read."""
 
 import os
-import threading
 import time
 
+import threads
 from common import FIXED, PROCESS_ID, case, memory, owned_by, pod_spec
 from kube import (TRANSIENT_ERRORS, Retry, cache, call, create, delete, ensure, get, is_terminating,
                   list_objects, name_of, patch, path, set_status, uid_of, watch)
@@ -33,7 +33,7 @@ def clear_copies():
                 failed.add(source)
 
 
-@case(start=lambda: threading.Thread(target=clear_copies, daemon=True).start())
+@case(start=lambda: threads.start(clear_copies))
 def late_delete(app):
     """The retried deletion hits the copy of the next App with that name. See kcp-dev/kcp#643."""
     if memory.get("copied") == uid_of(app):
@@ -101,7 +101,7 @@ def stand_by():
         if not FIXED and "announced" not in memory:
             memory["announced"] = create("ConfigMap", "standby-")
         time.sleep(1)
-    threading.Thread(target=renew, daemon=True).start()
+    threads.start(renew)
 
 
 @case(start=stand_by)
@@ -148,7 +148,7 @@ def remove_routes():
         version = None
 
 
-@case(start=lambda: threading.Thread(target=remove_routes, daemon=True).start())
+@case(start=lambda: threads.start(remove_routes))
 def ignores_tombstone(app):
     """Misses a deletion that client-go would report as DeletedFinalStateUnknown."""
     ensure("ConfigMap", "route")

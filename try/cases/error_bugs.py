@@ -1,8 +1,8 @@
 """Controllers that mishandle one kind of error, another writer, or the loss of their Lease."""
 
-import threading
 import time
 
+import threads
 from common import FIXED, case, memory, take_lease
 from kube import (TRANSIENT_ERRORS, Retry, cache, call, create, ensure, get, name_of, patch,
                   set_status, wake)
@@ -85,7 +85,7 @@ def elect(on_election, campaigns_again):
                 return
 
     memory["leads"] = take_lease()
-    threading.Thread(target=campaign, daemon=True).start()
+    threads.start(campaign)
 
 
 def accept(app):

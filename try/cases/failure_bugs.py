@@ -2,10 +2,10 @@
 
 import _socket
 import os
-import threading
 import time
 
 import kube
+import threads
 from common import (CLAIM, FIXED, add_finalizer, case, is_ready, job_spec, keep_pod, memory,
                     owned_by, pod_spec, workload_spec)
 from kube import (TRANSIENT_ERRORS, call, create, delete, ensure, get, is_terminating, list_objects,
@@ -313,8 +313,8 @@ def gone_is_done(app):
 
 
 def watch_pods():
-    is_filled = threading.Event()
-    threading.Thread(target=kube.inform, args=("Pod", is_filled), daemon=True).start()
+    is_filled = threads.Event()
+    threads.start(kube.inform, "Pod", is_filled)
     is_filled.wait(None if FIXED else 1)
 
 

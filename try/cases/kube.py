@@ -1,10 +1,10 @@
 """A minimal controller library: requests, informer caches, and one worker with retries."""
 
 import os
-import threading
 import time
 
 import renaming
+import threads
 import wire
 
 GROUPS = {
@@ -16,7 +16,7 @@ with open(os.environ["KUBECONFIG"]) as config:
     SERVER = config.read().partition('"https://')[2].partition('"')[0]
 
 cache = {}  # Kind -> name -> object.
-wake = threading.Event()
+wake = threads.Event()
 
 
 class Retry(Exception):
@@ -157,9 +157,9 @@ def run(reconcile, kinds, first_delay):
     `reconcile` may return the seconds until its next call, like RequeueAfter in controller-runtime.
     After an error, it is retried in `first_delay` seconds or more.
     """
-    listed = {kind: threading.Event() for kind in ("App", *kinds)}
+    listed = {kind: threads.Event() for kind in ("App", *kinds)}
     for pair in listed.items():
-        threading.Thread(target=inform, args=pair, daemon=True).start()
+        threads.start(inform, *pair)
     for event in listed.values():
         event.wait()
     delay = None

@@ -2,10 +2,10 @@
 
 import os
 import sys
-import threading
 import time
 
 import kube
+import threads
 from common import (CLAIM, CLOUD, FIXED, PROCESS_ID, add_finalizer, case, digest, encoded, is_ready,
                     job_spec, keep_pod, log_damage, memory, pod_spec, take_lease, timestamp,
                     workload_spec)
@@ -211,7 +211,7 @@ def deposed_leader(app):
         while not take_lease():
             time.sleep(1)
         memory["elected"] = True
-        threading.Thread(target=renew, daemon=True).start()
+        threads.start(renew)
     prefix = name_of(app) + "-"
     if not any(name_of(item).startswith(prefix) for item in list_objects("ConfigMap")):
         create("ConfigMap", prefix)

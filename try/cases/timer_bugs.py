@@ -1,10 +1,10 @@
 """Controllers with bugs that appear or disappear only as time passes."""
 
 import os
-import threading
 import time
 
 import kube
+import threads
 import wire
 from common import CLAIM, FIXED, PROCESS_ID, back_up_once, case, memory, timestamp
 from kube import ensure, get, name_of, patch, set_status
@@ -81,7 +81,7 @@ def configmap_lock(app):
         while not take_lock():
             time.sleep(LOCK_SECONDS / 3)
         memory["elected"] = True
-        threading.Thread(target=renew, daemon=True).start()
+        threads.start(renew)
     back_up_once(app)
 
 

@@ -1,7 +1,8 @@
 """A webhook server that admits every request."""
 
 import os
-import threading
+
+import threads
 
 
 def serve():
@@ -24,4 +25,4 @@ def serve():
     context.load_cert_chain(f"{directory}/tls.crt", f"{directory}/tls.key")
     server = http.server.HTTPServer(("127.0.0.1", 9443), Admit)
     server.socket = context.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, args=[None], daemon=True).start()
+    threads.start(server.serve_forever, None)
