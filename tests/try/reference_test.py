@@ -25,9 +25,19 @@ PASSWORD = "correct-horse-battery"
 LOGIN = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"},
          "stringData": {"key": PASSWORD}}
 
+# Defines `report STATUS` for the Task. kubectl takes ten times as long to start as curl.
+REPORTING = """
+server=$(grep -o 'https://[0-9.:]*' "$KUBECONFIG")
+url=http://${server#https://}/apis/example.dev/v1/namespaces/default/tasks/backup
+report() {
+  curl -sS -o /dev/null -X PATCH -H 'Content-Type: application/merge-patch+json' \\
+    -d "{\\"status\\": $1}" "$url/status"
+}
+"""
+
 # Creates a Deployment with the Pod in $POD, and gives its Task the status STATUS.
-DEPLOYING = """
-task=$(kubectl get task backup -o 'jsonpath={.metadata.uid}')
+DEPLOYING = REPORTING + """
+task=$(curl -sS "$url?pretty=false" | grep -o '"uid":"[^"]*"' | cut -d '"' -f 4)
 owner="{apiVersion: example.dev/v1, kind: Task, name: backup, uid: $task}"
 kubectl create --validate=false -f - <<END
 apiVersion: v1
@@ -44,15 +54,14 @@ items:
 - {apiVersion: v1, kind: Secret, metadata: {name: made}, stringData: {key: PASSWORD}}
 END
 echo using PASSWORD
-kubectl patch task backup --subresource=status --type=merge -p '{"status": STATUS}'
+report 'STATUS'
 exec sleep infinity
 """.replace("PASSWORD", PASSWORD)
 WAITING = DEPLOYING.replace(
     "STATUS", '{"phase": "Pending", "conditions": [{"type": "Ready", "status": "False"}]}')
 
 # Counts for longer than a periodic change would be followed, and only then ends its Task.
-COUNTING = """
-report() { kubectl patch task backup --subresource=status --type=merge -p "{\\"status\\": $1}"; }
+COUNTING = REPORTING + """
 for count in $(seq 40); do
   report '{"phase": "Pending", "job": "'$count'"}'
   sleep 60
