@@ -122,6 +122,13 @@ def compiled_cases():
     subprocess.run(["/usr/bin/python3", "-m", "compileall", "-q", TREE / "try/cases"], check=True)
 
 
+@pytest.fixture(scope="session")
+def compiled_kopf():
+    """Otherwise each start of kopf compiles it, because a run discards the files that it writes."""
+    subprocess.run(["/usr/bin/python3", "-m", "compileall", "-q", TREE / ".stopgap/kopf"],
+                   check=True)
+
+
 @pytest.fixture
 def host(directory):
     return fake_host.Host(directory)

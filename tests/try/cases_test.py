@@ -21,7 +21,12 @@ pytestmark = [
     pytest.mark.installs("kubernetes")]
 
 CASES = TREE / "try/cases"
-each_case = pytest.mark.parametrize("case", table.CASES, ids=lambda case: case.name)
+# The two forms of a controller make the same requests until a fault. They run in one worker, whose
+# sandbox then remembers the responses.
+each_case = pytest.mark.parametrize("case", [
+    pytest.param(case, id=case.name,
+                 marks=pytest.mark.xdist_group(case.name.removesuffix("-fixed")))
+    for case in table.CASES])
 
 
 def deny_ptrace():
@@ -47,17 +52,12 @@ def renamed(case, directory):
 def narrowed(case):
     """Returns a case without the faults that it is not about, unless it selects its own.
 
-    A bug that a crash exposes gets only crashes, as does its fixed version. Only the cases named
-    fine-* get the slowest faults without asking for them.
+    A bug gets only the faults that expose it, as does its fixed version. The cases named fine-*
+    look for false alarms, and so get the default faults.
     """
     if case.name.startswith("fine-") or any("faults" in one for one in case.settings):
         return case
-    if case.short:
-        faults = table.only(*case.short)
-    elif case.trigger.startswith("crashes"):
-        faults = table.only("crash", "downtime")
-    else:
-        faults = table.only("no-api-outage", "no-nodes")
+    faults = table.only(*(case.short or ("crash", "downtime")))
     return dataclasses.replace(case, settings=(*case.settings, faults))
 
 

@@ -1,7 +1,8 @@
 """Checks that a campaign gives the same reports, however it is executed.
 
-Each campaign runs with one worker, with two workers on a loaded machine, and in two shards. Its
-first finding is then replayed. The nightly tier does so ten times, and with all runs.
+Each campaign runs with one worker in a new sandbox. In sandboxes that earlier campaigns may have
+used, it then runs with two workers on a loaded machine and in two shards, and its first finding is
+replayed. The nightly tier does so ten times, and with all runs.
 """
 
 import contextlib
@@ -11,10 +12,11 @@ import sys
 
 import pytest
 
-from support import TREE, try_setup
+from support import TREE, shared_sandboxes, try_setup
 from support.programs import running
 
-pytestmark = [pytest.mark.usefixtures("sandbox"), pytest.mark.installs("full-test")]
+pytestmark = [
+    pytest.mark.usefixtures("shared_sandbox", "compiled_kopf"), pytest.mark.installs("full-test")]
 
 EXAMPLES = TREE / "examples/controllers"
 
@@ -39,15 +41,15 @@ class Campaign:
     def __init__(self, program, directory, is_whole):
         self.program, self.directory, self.is_whole = program, directory, is_whole
 
-    def stopgap(self, *arguments):
+    def stopgap(self, *arguments, env=None):
         return subprocess.run(
-            [self.program, *arguments], cwd=self.directory, text=True, check=False,
+            [self.program, *arguments], cwd=self.directory, env=env, text=True, check=False,
             capture_output=True)
 
-    def reports(self, *command):
+    def reports(self, *command, env=None):
         """Runs a command in an empty directory, and returns its output and its files."""
         subprocess.run(["rm", "-rf", self.directory / "schedules"], check=True)
-        run = self.stopgap(*command, "--junit=junit.xml", "--html=report.html")
+        run = self.stopgap(*command, "--junit=junit.xml", "--html=report.html", env=env)
         assert run.returncode == 1, run.stdout + run.stderr
         assert "not deterministic" not in run.stdout
         files = [self.directory / "junit.xml", *self.directory.glob("schedules/1/*")]
@@ -59,7 +61,7 @@ class Campaign:
             "crds": [str(EXAMPLES / "crds.yaml")],
             "apply": [str(EXAMPLES / "scripts.yaml"), str(EXAMPLES / "task.yaml")]}, *settings)
         campaign = ["try", config, *([] if self.is_whole else [shortcut])]
-        first = self.reports(*campaign, "--parallel=1")
+        first = self.reports(*campaign, "--parallel=1", env=shared_sandboxes.unshared())
         for _ in range(5 if self.is_whole else 1):
             with load():
                 assert self.reports(*campaign, "--parallel=2") == first

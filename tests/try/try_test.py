@@ -1,8 +1,8 @@
 """Runs `stopgap try` on the example controllers, with and without their bugs.
 
 With the bug, the report must have the title below and list the expected fault among its triggers.
-Without the bug, the controller must pass with all faults. An interpreted controller takes seconds
-to start, so outside the nightly tier it gets only the kind of fault that exposes its bug.
+Without the bug, the controller must pass. Outside the nightly tier, both forms get only the kinds
+of fault that expose the bug, and one fixed controller gets all faults.
 """
 
 import collections
@@ -16,7 +16,8 @@ import pytest
 
 from support import TREE, try_setup
 
-pytestmark = [pytest.mark.usefixtures("shared_sandbox"), pytest.mark.installs("full-test")]
+pytestmark = [
+    pytest.mark.usefixtures("shared_sandbox", "compiled_kopf"), pytest.mark.installs("full-test")]
 
 EXAMPLES = os.path.join(TREE, "examples/controllers")
 BUILT = os.path.join(TREE, ".stopgap")
@@ -31,7 +32,7 @@ CRASH = "crashes after"
 HAS_CHILD = {"expect": ["objects.exists(o, o.kind in ['ConfigMap', 'Job', 'Pod'] && "
                         "o.metadata.name.startsWith('backup'))"]}
 # Loading the system's certificates takes a fifth of each start of kopf.
-NO_CERTIFICATES = {"env": ["SSL_CERT_FILE=/dev/null"]}
+KOPF = {"env": ["SSL_CERT_FILE=/dev/null", f"PYTHONPATH={BUILT}/kopf"]}
 KOPF_BUG = {"rules": [{
     "match": {"check": ["state"], "fault": [
         {"kind": ["lost-response"], "verb": "patch", "object": "Task default/backup"}]},
@@ -41,27 +42,27 @@ KOPF_BUG = {"rules": [{
 Example = collections.namedtuple(
     "Example", "command workload title trigger bug_arguments bug_variables")
 
-# Controller, settings, expected bug title and the fault that exposes it.
+# Controller, settings, expected bug title, the trigger that exposes it and its kinds of fault.
 IN_GO = (
-    ("random-name", {}, TWICE, CRASH),
-    ("forgotten-error", {}, "Missing ConfigMap default/backup", "the request"),
-    ("retried-create", {}, TWICE, "the response to"),
+    ("random-name", {}, TWICE, CRASH, ["crash"]),
+    ("forgotten-error", {}, "Missing ConfigMap default/backup", "the request", ["lost-request"]),
+    ("retried-create", {}, TWICE, "the response to", ["lost-response"]),
     ("stale-cache", {}, "Task default/backup: status.phase is Cancelled instead of Done",
-     "are delayed"),
-    ("stale-start", {}, TWICE, "on a cluster without streaming lists"),
+     "are delayed", ["delayed-watch"]),
+    ("stale-start", {}, TWICE, "on a cluster without streaming lists", ["stale-state"]),
     ("exists-is-enough", CHANGED, "ConfigMap default/backup: data.command is ",
-     "while the controller is down"),
-    ("unreported", CHANGED, "Task default/backup: ", CRASH),
-    ("early-release", DELETED, "Extra ConfigMap scripts/backup", CRASH),
-    ("noted-too-early", {}, "sh -c save --all", CRASH),
-    ("left-to-others", {}, "Missing ConfigMap default/backup", "; then "),
+     "while the controller is down", ["crash", "early-step"]),
+    ("unreported", CHANGED, "Task default/backup: ", CRASH, ["crash"]),
+    ("early-release", DELETED, "Extra ConfigMap scripts/backup", CRASH, ["crash"]),
+    ("noted-too-early", {}, "sh -c save --all", CRASH, ["crash"]),
+    ("left-to-others", {}, "Missing ConfigMap default/backup", "; then ", ["restarts"]),
 )
-# The same, plus the command, the variable that enables the bug and the kind of that fault.
+# The same, plus the command and the variable that enables the bug.
 OTHERS = (
-    ("left-behind", {**DELETED, **KOPF_BUG, **NO_CERTIFICATES}, "Extra ConfigMap scripts/backup",
-     CRASH, ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER", "crash"),
+    ("left-behind", {**DELETED, **KOPF_BUG, **KOPF}, "Extra ConfigMap scripts/backup",
+     CRASH, ["crash"], ["/usr/bin/python3", "left_behind.py"], "NO_FINALIZER"),
     ("missed-events", {}, "Task default/backup: ", "watch on Job is disconnected",
-     ["/usr/bin/node", "missed_events.js"], "LISTS_ONCE", "disconnected-watch"),
+     ["disconnected-watch"], ["/usr/bin/node", "missed_events.js"], "LISTS_ONCE"),
 )
 
 
@@ -70,15 +71,14 @@ def try_controller(try_program, command, workload, **variables):
 
     Other tests use the remaining cores, so a second sandbox would only add its start.
     """
-    environment = dict(os.environ, PYTHONPATH=os.path.join(BUILT, "kopf"), **variables)
     with tempfile.TemporaryDirectory() as directory:
         report = os.path.join(directory, "report.json")
         run = subprocess.run(
             [try_program, "try", "--parallel=1", "--crds", "crds.yaml", "--apply", "scripts.yaml",
-             "--apply", "task.yaml", *[f"--env={name}" for name in variables],
+             "--apply", "task.yaml", *[f"--env={name}={value}" for name, value in variables.items()],
              try_setup.write_config(directory, HAS_CHILD, workload),
              "--schedule-dir", directory, "--verbose", "--json", report, "--", *command],
-            cwd=EXAMPLES, env=environment, text=True, check=False,
+            cwd=EXAMPLES, text=True, check=False,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         try:
             with open(report, encoding="utf-8") as file:
@@ -87,16 +87,23 @@ def try_controller(try_program, command, workload, **variables):
             return run.returncode, {"causes": []}, run.stdout
 
 
+def in_both_tiers(name, example, faults):
+    """Both forms of a controller run in one worker, whose sandbox remembers the responses."""
+    return [pytest.param(example._replace(workload={**example.workload, "faults": faults}),
+                         id=name, marks=pytest.mark.xdist_group(name)),
+            pytest.param(example, id=f"{name}-all-faults", marks=pytest.mark.nightly(stage="try"))]
+
+
 def examples():
     """Yields an Example for each controller and tier."""
-    for name, workload, title, trigger in IN_GO:
-        yield pytest.param(Example([CONTROLLERS, name], workload, title, trigger,
-                                   bug_arguments=["--with-bug"], bug_variables={}), id=name)
-    for name, workload, title, trigger, command, variable, fault in OTHERS:
+    for name, workload, title, trigger, faults in IN_GO:
+        example = Example([CONTROLLERS, name], workload, title, trigger,
+                          bug_arguments=["--with-bug"], bug_variables={})
+        yield from in_both_tiers(name, example, faults)
+    for name, workload, title, trigger, faults, command, variable in OTHERS:
         example = Example(command, workload, title, trigger,
                           bug_arguments=[], bug_variables={variable: "1"})
-        yield pytest.param(example._replace(workload={**workload, "faults": [fault]}), id=name)
-        yield pytest.param(example, id=f"{name}-all-faults", marks=pytest.mark.nightly(stage="try"))
+        yield from in_both_tiers(name, example, faults)
 
 
 @pytest.mark.parametrize("example", list(examples()))
@@ -107,9 +114,8 @@ def test_fixed_is_clean(try_program, example):
 
 @pytest.mark.parametrize("example", list(examples()))
 def test_is_found(try_program, example):
-    faults = {"faults": ["crash"]} if example.trigger == CRASH else {}
     code, report, output = try_controller(try_program, example.command + example.bug_arguments,
-                                          example.workload | faults, **example.bug_variables)
+                                          example.workload, **example.bug_variables)
     assert code == 1, output
     traces = [trace for bug in report["causes"] if example.title in bug["title"]
               for trace in bug["seen_in"]]

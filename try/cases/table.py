@@ -16,7 +16,7 @@ class Case:
     settings: tuple  # Dictionaries with the keys of stopgap.yaml.
     finding: str = ""  # Pattern for the only bug's title or differences. If empty, the case passes.
     trigger: str = ""  # Pattern for the faults that expose the bug, or did so before its fix.
-    short: tuple = ()  # The kinds of fault in the full tier, if the trigger is no crash.
+    short: tuple = ()  # The kinds of fault in the full tier, unless they are crashes.
     output: str = ""  # Pattern for the printed report.
     deny_ptrace: bool = False
     replays: bool = False  # Whether to replay the finding, exactly and by its triggers.
@@ -146,7 +146,8 @@ CASES = (
     Case("not-imitated", campaign("success-policy", only("downtime"), variant="fixed"),
          output=r"not imitated: .*Job spec.successPolicy; set `cluster-controllers: \[real]`"),
     *bug("password-emptied", "Secret shop/login.*password", 'crashes after "create Secret'),
-    *bug("job-twice", "Job shop/step", "App are delayed|stale state"),
+    *bug("job-twice", "Job shop/step", "App are delayed|stale state",
+         short=("stale-state", "delayed-watch")),
     *bug("cloud-leak", "(?i)external", "crashes", cloud("sequential")),
     *bug("folder-twice", "external.*folders", 'crashes after "POST Service shop/web /folders',
          APP, output="(?s)^(?!.*wrote no file)"),
@@ -155,7 +156,7 @@ CASES = (
          {"install": {"manifests": ["objects/operator_with_volume.yaml"]},
           "service-account": "none", "faults": ["crash"]}),
     *bug("crash-loop", "crash loop", 'crashes after "create ConfigMap shop/request'),
-    *bug("deposed-leader", "ConfigMap shop/main-", "paused"),
+    *bug("deposed-leader", "ConfigMap shop/main-", "paused", short=("leaders",)),
     *bug("marks-late", "Job shop/step.*more than once", 'crashes after "create Job',
          PRUNED, UNKNOWN, output="focused on 1 of"),
     fine("fine-version"),
@@ -166,7 +167,7 @@ CASES = (
     *bug("claim-idle", CLAIM_DELETED, "stale state", RECREATE, output=CLAIM_LEAKED,
          short=("stale-state",)),
     *bug("namespace-stuck", "shop(/main)? is stuck in deletion", "controller is down",
-         {"steps": [{"delete": "Namespace/shop"}]}),
+         {"steps": [{"delete": "Namespace/shop"}]}, short=("crash", "early-step")),
     *bug("two-down", r"Pod shop/db-\* has an outage", 'crashes after "delete Pod shop/db-0',
          CHANGE),
     Case("with-invariant", campaign("two-down", CHANGE, {"invariant": [ONE_POD_DOWN]},
@@ -197,13 +198,14 @@ CASES = (
     *bug("digest-diverges", "Secret shop/login.*ConfigMap shop/users", "crashes"),
     *bug("version-copied", "ConfigMap shop/reload.*data.source",
          'crashes after "patch ConfigMap shop/settings', CHANGE),
-    *bug("read-error", "Secret shop/login.*password", "reads of Secret"),
+    *bug("read-error", "Secret shop/login.*password", "reads of Secret", short=("failed-read",)),
     *bug("default-password", "Secret shop/login.*password", 'crashes after "create ServiceAccount'),
     *bug("random-ids", "(?i)external", "crashes", cloud("random"), controller="cloud-leak"),
     *bug("pod-effect", "Job shop/step", "App are delayed|stale state", cloud("sequential"),
          {"pod-stub": f"{CURL}ran -X POST -o /dev/null"}, controller="job-twice",
          short=("stale-state", "delayed-watch")),
-    *bug("folder-retried", "external.*folders", 'response.*"POST Service shop/web /folders', APP),
+    *bug("folder-retried", "external.*folders", 'response.*"POST Service shop/web /folders', APP,
+         short=("lost-response",)),
     *bug("joins-twice", "external.*db-0", "crashes after.*external state", APP,
          output="(?s)^(?!.*heals late)"),
     *bug("joins-at-start", "external", "crashes after.*external state", APP,
@@ -268,11 +270,14 @@ CASES = (
     *bug("created-once", "ConfigMap shop/.* is missing", "crashes", only("crash")),
     *bug("healed-by-timer", "Missing ConfigMap shop/connection", "is temporarily rejected",
          only("lost-request", "rejected-write")),
-    *bug("response-fails", "SchedulingFailure", "is lost"),
-    *bug("cloud-4xx", "status.severity", "PUT Service.*HTTP 403", APP),
-    *bug("conflict-dropped", "ConfigMap shop/settings data.image", "another writer", CHANGE),
-    *bug("own-write-cache", "ConfigMap shop/slice", "another actor deletes", CHANGE),
-    fine("never-repairs"),
+    *bug("response-fails", "SchedulingFailure", "is lost", short=("api",)),
+    *bug("cloud-4xx", "status.severity", "PUT Service.*HTTP 403", APP,
+         short=("rejected-write",)),
+    *bug("conflict-dropped", "ConfigMap shop/settings data.image", "another writer", CHANGE,
+         short=("conflict",)),
+    *bug("own-write-cache", "ConfigMap shop/slice", "another actor deletes", CHANGE,
+         short=("deleted-child",)),
+    Case("never-repairs", campaign("never-repairs"), short=("deleted-child", "undone-write")),
     Case("must-repair", campaign("never-repairs", only("deleted-child"),
                                  rule("fail", check=["state"], when=["never-repaired"])),
          "ConfigMap shop/settings is missing", "another actor deletes"),
