@@ -36,9 +36,30 @@ rules:
     reason: The fault may have caused the outage. The deletions of Pods are checked by themselves.
 
   # Faults of the cluster.
-  - match: {when: [fault-effect]}
+  - match: {when: [by-fault]}
     action: ignore
-    reason: It is the fault's own effect, or a part of one repair of that.
+    reason: It is the fault's own effect.
+  - match: {when: [only-victims, successor]}
+    action: ignore
+    reason: It is a part of one repair of the fault.
+  - match: {when: [owns-pods]}
+    action: ignore
+    reason: The deletions of its Pods are checked by themselves.
+  - match: {when: [undone-step]}
+    action: ignore
+    reason: A step that is taken back may have its effects in both directions, and leave its work.
+  - match: {when: [built-in-rollout]}
+    action: ignore
+    reason: A built-in workload rolls by its own rules.
+  - match: {check: [terminating], when: [still-wanted]}
+    action: ignore
+    reason: A finalizer may protect an input that another sample uses.
+  - match: {check: [terminating, crash-loop, no-convergence], fault: [{kind: [deleted-inputs]}]}
+    action: fail
+    reason: A deletion must end without the user's inputs, and so needs a working controller.
+  - match: {fault: [{kind: [deleted-inputs]}]}
+    action: ignore
+    reason: Without its inputs, the controller need not do the work of the reference run.
   - match: {when: [reported-failure]}
     action: ignore
     reason: After a fault of its Pod, one-off work has ended with the condition Failed.
@@ -57,17 +78,38 @@ rules:
   - match: {check: [effects], when: [names-pod], fault: *pod-faults}
     action: ignore
     reason: The work for a Pod is undone and done again when Pods fail.
+  - match: {check: [deleted], when: [with-owner]}
+    action: warn
+    reason: A repair may replace the failed Pod's owner, but a replacement was starting already.
   - match:
       check: [deleted]
-      when: [unclear]
+      when: [bystander, new-status, other-sample]
       object: [Pod, Service, ConfigMap, PodDisruptionBudget, Lease, Node, external]
     action: warn
     reason: The fault has not hit it, but a repair may restart or withdraw it.
   - match:
       check: [state, recovery, availability, repeated, omitted, kept, blocked, verify]
-      when: [unclear]
+      when: [new-status, other-sample]
     action: warn
-    reason: The facts do not show whether this is intended. A rule of yours can decide.
+    reason: It may follow from a failure that a status reports. A rule of yours can decide.
+  - match: {when: [cancelled]}
+    action: warn
+    reason: A repair may cancel and repeat work that the fault has not hit.
+  - match: {when: [surplus, new-pods, rolled-back]}
+    action: warn
+    reason: A repair may keep a further object. A rule of yours can decide.
+  - match: {when: [same-content, similar-work]}
+    action: warn
+    reason: An object with an unrelated name may be the replacement. A rule of yours can decide.
+  - match: {when: [same-program]}
+    action: warn
+    reason: Pods that run the same program need not depend on each other.
+  - match: {when: [partition]}
+    action: warn
+    reason: The controller may hold the rollout back on purpose.
+  - match: {check: [early-success]}
+    action: warn
+    reason: Success need not depend on every Pod. A rule of yours can decide.
   - match:
       check: [missing, omitted]
       object: [Pod, ReplicaSet, Node, PersistentVolume, Endpoints, EndpointSlice, command, call]

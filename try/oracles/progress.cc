@@ -160,7 +160,7 @@ Differences CheckRuns(const History& history, const RunRecord& reference, Snapsh
         violated[key] =
             earlier.contains(key) ? earlier.at(key) : absl::c_linear_search(fault_effects, &write);
         differences.push_back(ViolationAt(write.step(), violation, snapshots));
-        if (violated[key]) differences.back().when = {Qualifier::kFaultEffect};
+        if (violated[key]) differences.back().when = {Qualifier::kByFault};
       }
       CheckNotDeposed(write, snapshots, differences);
     }

@@ -364,7 +364,8 @@ Differences Recovery::Qualified(Differences differences, bool is_cleanup) const 
       const bool is_demanded = one.kind != kField || one.when.contains(Qualifier::kLost) ||
                                one.when.contains(Qualifier::kOutdated);
       if (is_reported) one.when.insert(Qualifier::kReportedFailure);
-      if (!is_reported && is_demanded) one.when.insert(Qualifier::kUnclear);
+      if (!is_reported && is_demanded)
+        one.when.insert(states_failure_ ? Qualifier::kOtherSample : Qualifier::kNewStatus);
       if (IsUnrecovered(one) && !states_failure_)
         one.found =
             OneLine(absl::StrCat(one.found, "; no condition is Failed, but only this run has ",
@@ -379,13 +380,7 @@ Differences Recovery::Qualified(Differences differences, bool is_cleanup) const 
 
 Differences Recovery::CheckEvents() const {
   Differences differences = CheckRuns(history_, reference_, snapshots_, EffectsOfFault(pods_));
-  if (ActionOf(fault_).removes_inputs) {  // A controller that cannot run finishes no deletion.
-    for (Difference& one : differences) {
-      if (one.kind != kCrashLoop && one.kind != kNoConvergence)
-        one.when.insert(Qualifier::kFaultEffect);
-    }
-    return differences;
-  }
+  if (ActionOf(fault_).removes_inputs) return differences;
   Append(CheckAvailability(history_, reference_, snapshots_), differences);
   for (Difference one : CheckBeforeRecovery()) {
     one.step = StepOf(fault_);
@@ -466,7 +461,7 @@ Differences Recovery::CheckEffects(Stage expected, const Stage& stage) const {
       if (same != nullptr) {
         one = *same;
       } else {
-        one.when.insert(Qualifier::kFaultEffect);
+        one.when.insert(Qualifier::kUndoneStep);
       }
     }
   }
@@ -482,8 +477,8 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
   if (ActionOf(fault_).removes_inputs) {
     const bool has_sample = absl::c_any_of(expected.view->objects(), IsSample);
     for (Difference& one : differences) {
-      const bool may_be_in_use = has_sample && expected.state->Find(one.object) != nullptr;
-      if (one.kind != kTerminating || may_be_in_use) one.when.insert(Qualifier::kFaultEffect);
+      if (has_sample && expected.state->Find(one.object) != nullptr)
+        one.when.insert(Qualifier::kStillWanted);
     }
     return differences;
   }
@@ -500,8 +495,8 @@ Differences Recovery::CheckObjects(const Stage& expected, const Stage& stage) co
     const Differences beyond = CompareStates(*undone->state, *stage.state);
     for (Difference& one : differences) {
       if (one.kind != kExtra) continue;
-      one.when.insert(FindAlike(beyond, one) == nullptr ? Qualifier::kFaultEffect
-                                                        : Qualifier::kUnclear);
+      one.when.insert(Qualifier::kRolledBack);
+      if (FindAlike(beyond, one) == nullptr) one.when.insert(Qualifier::kUndoneStep);
     }
   }
   return differences;
@@ -572,7 +567,7 @@ Differences Recovery::CheckFailedWork(const Stage& expected, const Stage& stage)
     });
     if (retry != pods_.lives().end()) {
       absl::StrAppend(&one.found, ", but ", TitleOf(retry->family), " may have done its work");
-      one.when = {Qualifier::kUnclear};
+      one.when = {Qualifier::kSimilarWork};
     }
     return {one};
   }

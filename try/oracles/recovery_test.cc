@@ -63,9 +63,11 @@ class Cluster {
   }
 
   // Creates a Pod that is not ready yet, and lets time pass.
-  void CreatePod(const std::string& name, int64_t wait_ms, const std::string& image = "db") {
+  void CreatePod(const std::string& name, int64_t wait_ms, const std::string& image = "db",
+                 const std::string& owner = "App/main") {
     Put("Pod/" + name,
-        absl::StrCat("'spec':{'restartPolicy':'Always','containers':[{'image':'", image, "'}]}"));
+        absl::StrCat("'spec':{'restartPolicy':'Always','containers':[{'image':'", image, "'}]}"),
+        WriteRecord::CONTROLLER, owner);
     now_ms_ += wait_ms;
   }
 
@@ -341,6 +343,25 @@ TEST_F(RecoveryTest, AStartingReplacementMayGoIfItIsOutdated) {
     c.Delete("Pod/db-0", kBuiltIn);
     c.CreatePod("db-0", /*wait_ms=*/5'000, /*image=*/c.has_bug() ? "db" : "older");
     c.ReplacePod("db-0");
+  });
+}
+
+TEST_F(RecoveryTest, AStartingReplacementThatGoesWithTheVictimsOwnerIsAWarning) {
+  Expect("warning: Pod db-0 is deleted needlessly", eviction_, [](Cluster& c) {
+    const auto install = [&] {
+      c.Put("Group/db", "");
+      c.CreatePod("db-0", /*wait_ms=*/20'000, "db", "Group/db");
+      c.StartPod("db-0", "Group/db");
+      c.Put("App/main", kReady);
+      c.Converge();
+    };
+    install();
+    if (!c.Hit("db-0")) return;
+    c.Delete("Pod/db-0", kBuiltIn);
+    if (c.has_bug()) c.CreatePod("db-0", /*wait_ms=*/5'000, "db", "Group/db");
+    c.Delete("Group/db");
+    if (c.has_bug()) c.Delete("Pod/db-0", kBuiltIn);
+    install();
   });
 }
 

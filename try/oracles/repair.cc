@@ -95,7 +95,7 @@ void PairEntries(Differences& differences) {
       return one.kind == kExtra && IsAboutEntry(one) && one.when.empty() &&
              PlaceOfAddress(one.field) == PlaceOfAddress(missing.field);
     });
-    if (extra != differences.end()) missing.when = extra->when = {Qualifier::kFaultEffect};
+    if (extra != differences.end()) missing.when = extra->when = {Qualifier::kSuccessor};
   }
 }
 
@@ -163,16 +163,20 @@ bool Repair::IsStoppedWhileStarting(const Life& pod) const {
   const size_t deleted = pod.deleted.value();
   const std::optional<int64_t> start_up_ms = StartUpMsOf(pod.lineage, usual_);
   if (!start_up_ms || run_.MsAt(deleted) - run_.MsAt(pod.created) > *start_up_ms) return false;
-  const bool goes_with_hit_owner = absl::c_any_of(pod.owners, [&](const Object* owner) {
-    const Life& life = run_.LifeOf(*owner);
-    return IsHit(life) && life.deleted && *life.deleted <= deleted;
-  });
   const bool is_superseded =
       run_.states()[pod.created]->steps_done != run_.states()[deleted]->steps_done ||
       absl::c_none_of(stage_.state->objects, [&](const auto& entry) {
         return LineageOf(*entry.second) == pod.lineage && HaveSameContent(*entry.second, *pod.last);
       });
-  return !goes_with_hit_owner && !is_superseded;
+  return !is_superseded;
+}
+
+// Returns whether a deleted object has an owner that owns a victim too, and that is deleted first.
+bool Repair::GoesWithHitOwner(const Life& life) const {
+  return absl::c_any_of(life.owners, [&](const Object* one) {
+    const Life& owner = run_.LifeOf(*one);
+    return IsHit(owner) && owner.deleted && *owner.deleted <= life.deleted.value();
+  });
 }
 
 bool Repair::RunsPods(const Subject& family) const {
@@ -207,6 +211,7 @@ std::optional<Qualifier> Repair::OfStoppedPods(const Life& example) const {
   int64_t allowed = CountInLineage(Effect::Type::kDeletion, example.lineage, expected_, usual_);
   int64_t healthy = 0, replacements = 0;
   int64_t hit = 0, recovered = 0;
+  int64_t with_owner = 0;    // Starting replacements that go with a victim's owner.
   bool is_involved = false;  // Whether the example's family has one of the replacements or victims.
   for (const Life& life : run_.lives()) {
     if (life.lineage != example.lineage) continue;
@@ -224,6 +229,10 @@ std::optional<Qualifier> Repair::OfStoppedPods(const Life& example) const {
       const bool was_ready =
           absl::c_any_of(before.WithDependents(*before.FindUid(life.last->uid)), is_ready);
       if (!was_ready && !IsStoppedWhileStarting(life)) continue;
+      if (!was_ready && GoesWithHitOwner(life)) {
+        ++with_owner;
+        continue;
+      }
       ++healthy;
       if (is_new) ++replacements;
       is_involved |= is_new && life.family == example.family;
@@ -231,15 +240,15 @@ std::optional<Qualifier> Repair::OfStoppedPods(const Life& example) const {
   }
   allowed = std::max<int64_t>(allowed, 0) + recovered;
   if (hit > 0 && replacements > allowed && is_involved) return std::nullopt;
-  // The Pods of an owner are judged by themselves.
-  return healthy > allowed && example.last->kind == "Pod" ? Qualifier::kUnclear
-                                                          : Qualifier::kFaultEffect;
+  if (healthy + with_owner <= allowed) return Qualifier::kOnlyVictims;
+  if (healthy <= allowed) return Qualifier::kWithOwner;
+  return example.last->kind == "Pod" ? Qualifier::kBystander : Qualifier::kOwnsPods;
 }
 
 std::optional<Qualifier> Repair::OfDeletion(const Difference& one) const {
   if (one.object.kind == "PersistentVolumeClaim")
     return HasOtherCopy(one.object) ? std::optional(Qualifier::kKeptData) : std::nullopt;
-  if (one.object == ExternalState()) return Qualifier::kUnclear;
+  if (one.object == ExternalState()) return Qualifier::kBystander;
   std::vector<const Life*> deleted;
   for (const Life& life : run_.lives()) {
     if (life.family == one.object && IsDeletedInStage(life) && *life.deleted > run_.fault_begin())
@@ -252,12 +261,12 @@ std::optional<Qualifier> Repair::OfDeletion(const Difference& one) const {
     return Qualifier::kUnrelated;
   if (RunsPods(one.object)) return OfStoppedPods(*deleted[0]);
   if (absl::c_all_of(deleted, [&](const Life* life) { return IsHit(*life); }))
-    return Qualifier::kFaultEffect;
+    return Qualifier::kOnlyVictims;
   // An object that has outlasted a convergence point is not deleted "again" by a later step.
   const bool is_again = stage_.before->FindUid(deleted.back()->last->uid) == nullptr &&
                         new_ones > expected_.Count({Effect::Type::kDeletion, one.object}).all;
   if (is_again || one.when.contains(Qualifier::kUnfinished)) return std::nullopt;
-  return Qualifier::kUnclear;
+  return Qualifier::kBystander;
 }
 
 // A generated value goes with a victim that owns it. That of an undisturbed Pod must stay.
@@ -269,7 +278,7 @@ std::optional<Qualifier> Repair::OfReplacedValue(const Difference& one) const {
       allowed += std::ssize(life.last->symbols.at(one.field));
   }
   if (stage_.Count({Effect::Type::kValueLoss, one.object, one.field}).all <= allowed)
-    return Qualifier::kFaultEffect;
+    return Qualifier::kOnlyVictims;
   return run_.NamesChangedPod(one, stage_.last) ? std::optional(Qualifier::kNamesPod)
                                                 : std::nullopt;
 }
@@ -291,9 +300,9 @@ std::optional<Qualifier> Repair::OfRepeatedWork(const Difference& one) const {
   int64_t allowed = 0, count = 0;
   STOPGAP_CHECK(absl::SimpleAtoi(one.expected, &allowed) && absl::SimpleAtoi(one.found, &count),
                 "repeated work has no counts");
-  if (count <= allowed + ended) return Qualifier::kFaultEffect;
+  if (count <= allowed + ended) return Qualifier::kOnlyVictims;
   if (run_.NamesVictim(one)) return VictimsKeepData() ? Qualifier::kKeptData : Qualifier::kNamesPod;
-  if (count <= allowed + ended + cancelled) return Qualifier::kUnclear;
+  if (count <= allowed + ended + cancelled) return Qualifier::kCancelled;
   return std::nullopt;
 }
 
@@ -347,7 +356,7 @@ void Repair::QualifyEffect(Difference& one) const {
     if (qualifier) one.when.insert(*qualifier);
   };
   if ((one.kind == kOmitted || one.kind == kKept) && IsDoneBySuccessor(one))
-    add(Qualifier::kFaultEffect);
+    add(Qualifier::kSuccessor);
   if (run_.victims().empty()) return;
   if (one.kind == kDeleted) {
     const std::optional<Qualifier> qualifier = OfDeletion(one);
@@ -379,7 +388,7 @@ std::optional<Qualifier> Repair::OfExtraObject(const Difference& one) const {
   }
   const bool serves = absl::c_any_of(stage_.state->WithDependents(object),
                                      [](const Object* part) { return IsReadyPod(*part); });
-  if (!usual_.Has(lineage)) return serves ? Qualifier::kUnclear : Qualifier::kUnrelated;
+  if (!usual_.Has(lineage)) return serves ? Qualifier::kNewPods : Qualifier::kUnrelated;
   if (run_.victims().empty()) return std::nullopt;
   // Generated names do not tell the remains of a victim from their successor, so they are counted.
   int64_t surplus = 0;
@@ -391,7 +400,7 @@ std::optional<Qualifier> Repair::OfExtraObject(const Difference& one) const {
     const bool has_ended = other->kind == "Job" || other->Text("status.phase") == "Failed";
     if (!has_ended || !IsHit(life)) ++surplus;
   }
-  return surplus <= 0 ? Qualifier::kFaultEffect : Qualifier::kUnclear;
+  return surplus <= 0 ? Qualifier::kOnlyVictims : Qualifier::kSurplus;
 }
 
 std::optional<Qualifier> Repair::OfExtraEntry(const Difference& one) const {
@@ -408,7 +417,7 @@ void Repair::QualifyExistence(Differences& differences) const {
   for (Difference& one : differences) {
     if ((one.kind != kMissing && one.kind != kExtra) || !one.when.empty()) continue;
     if (const auto partner = succession.PartnerOf(one.object)) {
-      one.when = {partner->is_certain ? Qualifier::kFaultEffect : Qualifier::kUnclear};
+      one.when = {partner->is_certain ? Qualifier::kSuccessor : Qualifier::kSameContent};
       one.found = TitleOf(partner->object) +
                   (one.kind == kMissing ? " may have replaced it" : " may be its predecessor");
     } else if (one.kind == kExtra) {

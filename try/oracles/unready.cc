@@ -124,7 +124,7 @@ Differences CheckPeers(const Peers& peers, const PodHistory& run, const PodHisto
          .found = absl::StrCat("stopping ", TitleOf(pod->family), " leaves ", ready,
                                " ready; the reference run keeps at least ", least)});
     if (is_plain && (workload_goes_on || IsSucceededInAdvance(*pod, run)))
-      differences.back().when = {Qualifier::kFaultEffect};
+      differences.back().when = {Qualifier::kBuiltInRollout};
   }
   return differences;
 }
@@ -229,7 +229,7 @@ Differences CheckHealthyPodsStay(const PodHistory& run, const PodHistory& usual,
   }
   Differences differences;
   for (const Peers& peers : possible) Append(CheckPeers(peers, run, usual, step), differences);
-  for (Difference& one : differences) one.when.insert(Qualifier::kUnclear);
+  for (Difference& one : differences) one.when.insert(Qualifier::kSameProgram);
   for (const Peers& peers : certain) Append(CheckPeers(peers, run, usual, step), differences);
   return differences;
 }
@@ -241,7 +241,7 @@ Differences CheckVictimsAreReplaced(const PodHistory& run, const Stage& step) {
     const bool remains = !victim->deleted || *victim->deleted > run.fault_end().value();
     if (!remains || !IsReplacedIn(step, *victim)) continue;
     if (const Object* owner = RollingOwnerOf(*victim, run))
-      when.insert(IsHeldBack(*owner) ? Qualifier::kUnclear : Qualifier::kFaultEffect);
+      when.insert(IsHeldBack(*owner) ? Qualifier::kPartition : Qualifier::kBuiltInRollout);
     differences.push_back({.kind = kStuckRollout,
                            .object = victim->last->stem,
                            .found = absl::StrCat("the step waits for ", TitleOf(victim->family),
@@ -277,8 +277,7 @@ Differences CheckSuccessWaits(const PodHistory& run, const Stage& step) {
         {.kind = kEarlySuccess,
          .object = subject,
          .found = absl::StrCat("it has ", absl::StrJoin(evidence, ", ", print), ", but ",
-                               TitleOf(unready->family), " is not ready"),
-         .when = {Qualifier::kUnclear}});
+                               TitleOf(unready->family), " is not ready")});
   }
   return differences;
 }
