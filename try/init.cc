@@ -237,8 +237,7 @@ void Examine(Session& session, const Output& output, Attempt& attempt) {
   const Reference reference = ProbeReference(session);
   const absl::Status& status = reference.status;
   ClearProgress();
-  const Environment redactor = output.Redactor();
-  attempt.problem = redactor.Redact(std::string(status.message()));
+  attempt.problem = output.ProblemOf(reference);
   if (!status.ok()) output.WarnAtLength(std::string(status.message()));
   output.WarnOfUnreachable(reference);
   const RunRecord* run = reference.run;
@@ -247,10 +246,7 @@ void Examine(Session& session, const Output& output, Attempt& attempt) {
     return write.by() == WriteRecord::CONTROLLER && IsSignificant(write);
   });
   attempt.has_started = has_written || run->end == RunRecord::End::kConverged;
-  if (status.ok()) {
-    for (const std::string& line : MissingEvidence(reference.success))
-      attempt.unproven.push_back(redactor.Redact(line));
-  }
+  if (status.ok()) attempt.unproven = output.MissingEvidenceOf(reference);
   PrintDiagnosis(reference, session.snapshots(), output, /*has_worked=*/attempt.Works());
   if (!attempt.Works()) attempt.stub = MissingStubOf(*run, session.snapshots().Get(run->snapshot));
   if (!attempt.unproven.empty() && CanAsk())

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "base/command.h"
 #include "base/files.h"
 #include "base/status_macros.h"
@@ -26,10 +27,11 @@ absl::Status PauseAt(uint32_t step, const History& history, Session& session,
     return base::UsageError("cannot create a directory in /dev/shm or /tmp");
   const std::string file = directory.name() + "/kubeconfig";
   RETURN_IF_ERROR(base::WriteFile(file, kubeconfig));
+  output.Print(absl::StrCat("\nPaused after step ", step, " (", steps[step].actor, ": ",
+                            steps[step].label,
+                            "). No controller is running. In another terminal:\n\n"));
   std::printf(
-      "\nPaused after step %u (%s: %s). No controller is running. In another terminal:\n\n"
       "    export KUBECONFIG=%s\n    kubectl get all --all-namespaces\n\nPress Ctrl-C to stop.\n",
-      step, steps[step].actor.c_str(), output.Redactor().Redact(steps[step].label).c_str(),
       file.c_str());
   std::fflush(stdout);
   while (!session.was_interrupted()) poll(nullptr, 0, /*timeout=*/200);

@@ -41,26 +41,6 @@ absl::StatusOr<RunResult> RepeatExactly(const ReplaySettings& settings, Session&
   return run;
 }
 
-// If every request and response is the same as in the recording, so is the finding.
-Result ResultOfRepetition(const RunResult& run, const ScheduleFile& file, Session& session,
-                          const Output& output) {
-  Result result = reports::NewResult(reports::kTryCommand);
-  result.set_revision(base::Revision());
-  result.mutable_campaign()->set_virtual_clock(true);
-  result.mutable_campaign()->add_limits("reproduced exactly");
-  reports::Check& check = *result.add_checks();
-  check.set_group(reports::kControllerGroup);
-  check.set_name(Describe(run.history));
-  check.set_status(reports::Check::passed);
-  reports::CauseReport finding = file.schedule.finding();
-  finding.set_number(1);
-  finding.add_seen_in(check.name());
-  *finding.mutable_timeline() = TimelineOf(run, session.snapshots());
-  *result.add_causes() = finding;
-  output.Redactor().RedactFields(result);
-  return result;
-}
-
 // Returns the file for --save-regression, or "" without that flag.
 absl::StatusOr<std::string> RegressionFileFor(const ReplayOptions& options,
                                               const std::vector<WrittenSchedule>& files) {
@@ -117,8 +97,8 @@ class ReplayCommand {
     const bool is_warning =
         settings_.only_schedule->schedule.finding().severity() == reports::CauseReport::warning;
     if (!run.ok() || is_warning || !options_.test.outputs.html.empty()) return std::nullopt;
-    return Finish({ResultOfRepetition(*run, *settings_.only_schedule, session, output)}, *run,
-                  session, output);
+    return Finish({output.ResultOfRepetition(*run, settings_.only_schedule->schedule.finding())},
+                  *run, session, output);
   }
 
   static Exploration Follow(const Reference& reference, Session& session) {
@@ -130,12 +110,9 @@ class ReplayCommand {
 
   // Also adds the triggers that have passed to the regression.
   Result Collect(const ReplayGroup& group, const SearchView& search, const Output& output) {
-    const Environment redactor = output.Redactor();
     for (const SavedTrigger& saved : search.exploration.triggers) {
-      if (saved.report.outcome() != TriggerReport::gone) continue;
-      schedule::Trigger& kept = *regression_.add_triggers();
-      kept = RedactedTrigger(saved.trigger, search.session.campaign());
-      kept.set_faults(redactor.Redact(kept.faults()));
+      if (saved.report.outcome() == TriggerReport::gone)
+        *regression_.add_triggers() = output.RegressionOf(saved.trigger);
     }
     Result result = tester_.Collect(search, output, /*schedules=*/{});
     if (!group.difference.empty()) result.mutable_campaign()->add_limits(group.difference);

@@ -205,11 +205,12 @@ absl::StatusOr<std::unique_ptr<Tester::Trial>> Tester::Begin(const config::Workl
   settings.announce = [this, &trial](const RunResult& bug) { Announce(bug, trial); };
   settings.id_of = [&trial, known = std::map<Root, std::string>()](const Root& root) mutable {
     std::string& id = known[root];
-    if (id.empty()) id = RedactedIdOf(root, trial.output->Redactor());
+    if (id.empty()) id = trial.output->IdOfRoot(root);
     return id;
   };
   settings.suspect = [this, &trial](const std::string& title) {
-    WarnOnce("unconfirmed: " + trial.output->Redactor().Redact(title));
+    ClearProgress();
+    trial.output->WarnOnce("unconfirmed: " + title, warned_);
   };
   settings.pool.on_progress = [this, &trial] {
     ShowProgress(trial.prefix + ProgressOf(*trial.session, RemainingMsExcept(trial)));
@@ -239,11 +240,7 @@ void Tester::Announce(const RunResult& bug, Trial& trial) {
   const Exploration alone = {.results = {bug}, .causes = {{.results = {0}, .roots = bug.roots}}};
   const std::string replay =
       save_bug_ ? save_bug_({*trial.session, trial.reference, alone}, *trial.output) : "";
-  // The command has Stopgap's own path, which must stay as it is.
-  const std::string line = trial.output->Redactor().Redact(
-      absl::StrCat("found: ", TitleOf(bug.Leading()), ", when ", Describe(bug.history)));
-  base::Warn(
-      absl::StrCat(trial.prefix, line, replay.empty() ? "" : "; saved until the report: ", replay));
+  trial.output->WarnOfBug(trial.prefix, bug, replay);
 }
 
 // Prints how the reference runs have ended, and ends the trial unless they can be reported.
@@ -272,7 +269,7 @@ void Tester::ReportReference(const config::Workload& workload, Trial& trial) {
     WarnOnce(absl::StrCat("skipped ", skipped.file(), ": ", skipped.reason()));
   }
   if (!status.ok()) {
-    const std::string message = output.Redactor().Redact(std::string(status.message()));
+    const std::string message = output.ProblemOf(trial.reference);
     // Not Warn: the message may include several lines of the controller's output.
     std::fprintf(stderr, "stopgap: %s%s\n", trial.prefix.c_str(),
                  reports::Printable(project_.file().Locate(workload.entry, message)).c_str());
@@ -375,11 +372,9 @@ absl::StatusOr<std::vector<Result>> Tester::TestAll(Reporter report) {
 
 Result Tester::Collect(const SearchView& search, const Output& output,
                        const std::vector<std::string>& schedules) const {
-  const Environment redactor = output.Redactor();
-  Result result =
-      ResultOf(search, schedules, InputFile(project_.file(), search.session.campaign()), redactor);
-  if (!project_.bundle().note.empty()) result.add_notes(project_.bundle().note);
-  redactor.RedactFields(result);
+  Result result = output.ResultOfSearch(search, schedules,
+                                        InputFile(project_.file(), search.session.campaign()),
+                                        project_.bundle().note);
   result.set_workload(search.session.campaign().name());
   if (shard_) DescribeShard(search, output.environment(), *result.mutable_shard() = *shard_);
   return result;
@@ -389,8 +384,7 @@ std::string Tester::Save(const SearchView& search, const Output& output,
                          const std::string& title) const {
   output.WarnOfUnreachable(search.reference);
   if (options_.schedule_dir.empty()) return "";
-  const SavedReference saved =
-      SaveReference(options_.schedule_dir, search, output.Redactor(), title);
+  const SavedReference saved = output.Save(options_.schedule_dir, search, title);
   if (!saved.paths.empty()) base::Warn("saved " + saved.paths);
   return saved.page;
 }
@@ -414,9 +408,7 @@ std::vector<std::string> ExpectationsToConfirm(const Reference& reference, Sessi
                                                const Output& output) {
   std::vector<std::string> expectations = ProposeExpectations(reference, session);
   ClearProgress();
-  const Environment redactor = output.Redactor();
-  std::erase_if(expectations, [&](const std::string& one) { return redactor.Redact(one) != one; });
-  return expectations;
+  return output.WithoutSecrets(std::move(expectations));
 }
 
 void ClearProgress() {

@@ -44,19 +44,18 @@ std::string ScheduleTextOf(const SearchView& search, const Cause& cause, const O
   schedule::Schedule schedule = RecordedScheduleOf(
       run.history, *search.reference.run, search.session.pool(), search.session.snapshots());
   schedule.set_harm(HarmIdOf(run.Leading(), search.session));
-  HideSecrets(output.Redactor(), *schedule.mutable_runs());
   config::Campaign& campaign = *schedule.mutable_campaign();
   campaign = search.session.campaign();
   *schedule.mutable_arguments() = ArgumentsOf(options);
   RemoveKnownBugs(campaign);  // A replay shows them too.
-  return FormatSchedule(std::move(schedule), output.environment());
+  return output.TextOfSchedule(std::move(schedule));
 }
 
 // Returns the complete schedule of the only cause of a search.
 std::string ScheduleOfOnlyBug(const SearchView& search, const Output& output,
                               const TryOptions& options) {
   const Cause& cause = search.exploration.causes.at(0);
-  reports::CauseReport finding = DescriptionOf(search, cause, output.Redactor());
+  reports::CauseReport finding = output.FindingOf(search, cause);
   finding.set_schedule(ScheduleTextOf(search, cause, output, options));
   AddFindingToSchedule(finding);
   return finding.schedule();

@@ -70,21 +70,12 @@ std::vector<std::string> LoggedErrorsOf(const RunRecord& run) {
 
 void PrintDiagnosis(const Reference& reference, const SnapshotStore& snapshots,
                     const Output& output, bool has_worked) {
-  constexpr size_t kListedMax = 3;
   const RunRecord* run = reference.run;
   if (run == nullptr || run->end == RunRecord::End::kError) return;
   output.Warn(CreationsText(*run));
   if (has_worked) return;
-  // A line is redacted first, because shortening it may cut a secret.
-  const Environment redactor = output.Redactor();
-  const auto print = [&](const std::string& label, const std::vector<std::string>& lines) {
-    for (size_t at = 0; at < std::min(lines.size(), kListedMax); ++at)
-      base::Warn(absl::StrCat(label, ": ", OneLine(redactor.Redact(lines[at]))));
-    if (lines.size() > kListedMax)
-      base::Warn("and " + reports::Plural(lines.size() - kListedMax, "more " + label));
-  };
-  print("Warning Event", WarningEventsOf(*run, snapshots));
-  print("logged error", LoggedErrorsOf(*run));
+  output.WarnOfEach("Warning Event", WarningEventsOf(*run, snapshots));
+  output.WarnOfEach("logged error", LoggedErrorsOf(*run));
 }
 
 }  // namespace try_

@@ -1,5 +1,6 @@
 #include "try/results/output.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <set>
 #include <vector>
@@ -12,10 +13,13 @@
 #include "base/command.h"
 #include "reports/render/colour.h"
 #include "reports/render/timeline.h"
+#include "reports/result.h"
 #include "try/results/inner_values.h"
+#include "try/results/result.h"
 #include "try/results/schedule_file.h"
-#include "try/search/schedule.h"
+#include "try/results/shard.h"
 #include "try/search/timeline.h"
+#include "try/state/text.h"
 
 namespace try_ {
 namespace {
@@ -76,8 +80,32 @@ Environment Output::Redactor() const { return WithSecretsOf(session_, environmen
 
 void Output::Warn(const std::string& line) const { base::Warn(Redactor().Redact(line)); }
 
+void Output::WarnOnce(const std::string& line, std::set<std::string>& printed) const {
+  const std::string shown = Redactor().Redact(line);
+  if (printed.insert(shown).second) base::Warn(shown);
+}
+
 void Output::WarnAtLength(const std::string& message) const {
   std::fprintf(stderr, "stopgap: %s\n", reports::Printable(Redactor().Redact(message)).c_str());
+}
+
+// A line is redacted first, because shortening it may cut a secret.
+void Output::WarnOfEach(const std::string& label, const std::vector<std::string>& lines) const {
+  constexpr size_t kListedMax = 3;
+  const Environment redactor = Redactor();
+  for (size_t at = 0; at < std::min(lines.size(), kListedMax); ++at)
+    base::Warn(absl::StrCat(label, ": ", OneLine(redactor.Redact(lines[at]))));
+  if (lines.size() > kListedMax)
+    base::Warn("and " + reports::Plural(lines.size() - kListedMax, "more " + label));
+}
+
+// The command has Stopgap's own path, which must stay as it is.
+void Output::WarnOfBug(const std::string& prefix, const RunResult& bug,
+                       const std::string& replay) const {
+  const std::string line = Redactor().Redact(
+      absl::StrCat("found: ", TitleOf(bug.Leading()), ", when ", Describe(bug.history)));
+  base::Warn(
+      absl::StrCat(prefix, line, replay.empty() ? "" : "; saved until the report: ", replay));
 }
 
 void Output::WarnOfUnreachable(const Reference& reference) const {
@@ -94,6 +122,76 @@ void Output::PrintHistory(const RunResult& run) const {
   for (const std::string& line : LastOutput(run))
     reports::Print("     | " + redactor.Redact(line) + "\n");
   std::puts("");
+}
+
+std::string Output::ProblemOf(const Reference& reference) const {
+  return Redactor().Redact(std::string(reference.status.message()));
+}
+
+std::vector<std::string> Output::MissingEvidenceOf(const Reference& reference) const {
+  const Environment redactor = Redactor();
+  std::vector<std::string> lines;
+  for (const std::string& line : MissingEvidence(reference.success))
+    lines.push_back(redactor.Redact(line));
+  return lines;
+}
+
+std::string Output::IdOfRoot(const Root& root) const { return RedactedIdOf(root, Redactor()); }
+
+reports::CauseReport Output::FindingOf(const SearchView& search, const Cause& cause) const {
+  return DescriptionOf(search, cause, Redactor());
+}
+
+reports::Result Output::ResultOfSearch(const SearchView& search,
+                                       const std::vector<std::string>& schedules,
+                                       const std::string& input_file,
+                                       const std::string& note) const {
+  const Environment redactor = Redactor();
+  reports::Result result = ResultOf(search, schedules, input_file, redactor);
+  if (!note.empty()) result.add_notes(note);
+  redactor.RedactFields(result);
+  return result;
+}
+
+// If every request and response is the same as in the recording, so is the finding.
+reports::Result Output::ResultOfRepetition(const RunResult& run,
+                                           reports::CauseReport finding) const {
+  reports::Result result = reports::NewResult(reports::kTryCommand);
+  result.set_revision(base::Revision());
+  result.mutable_campaign()->set_virtual_clock(true);
+  result.mutable_campaign()->add_limits("reproduced exactly");
+  reports::Check& check = *result.add_checks();
+  check.set_group(reports::kControllerGroup);
+  check.set_name(Describe(run.history));
+  check.set_status(reports::Check::passed);
+  finding.set_number(1);
+  finding.add_seen_in(check.name());
+  *finding.mutable_timeline() = TimelineOf(run, session_.snapshots());
+  *result.add_causes() = finding;
+  Redactor().RedactFields(result);
+  return result;
+}
+
+std::string Output::TextOfSchedule(schedule::Schedule schedule) const {
+  HideSecrets(Redactor(), *schedule.mutable_runs());
+  return FormatSchedule(std::move(schedule), environment_);
+}
+
+schedule::Trigger Output::RegressionOf(const schedule::Trigger& trigger) const {
+  schedule::Trigger kept = RedactedTrigger(trigger, session_.campaign());
+  kept.set_faults(Redactor().Redact(kept.faults()));
+  return kept;
+}
+
+std::vector<std::string> Output::WithoutSecrets(std::vector<std::string> texts) const {
+  const Environment redactor = Redactor();
+  std::erase_if(texts, [&](const std::string& one) { return redactor.Redact(one) != one; });
+  return texts;
+}
+
+SavedReference Output::Save(const std::string& schedule_dir, const SearchView& search,
+                            const std::string& title) const {
+  return SaveReference(schedule_dir, search, Redactor(), title);
 }
 
 }  // namespace try_

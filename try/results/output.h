@@ -1,14 +1,19 @@
-// Prints about one workload. It hides the inherited values and the Secrets of the session's quoted
-// runs, so its callers need not. See: docs/try/findings.md#secrets
+// Prints about one workload, and makes the parts of its reports. It hides the inherited values and
+// the Secrets of the session's quoted runs, so its callers need not.
+// See: docs/try/findings.md#secrets
 
 #ifndef TRY_RESULTS_OUTPUT_H_
 #define TRY_RESULTS_OUTPUT_H_
 
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "try/results/environment.h"
+#include "try/results/evidence.h"
 #include "try/search/reference.h"
+#include "try/search/schedule.h"
 
 namespace try_ {
 
@@ -18,24 +23,58 @@ class Output {
   Output(Session& session, Environment environment)
       : session_(session), environment_(std::move(environment)) {}
 
-  // Prints one line to standard error.
+  // These print to standard error.
+
+  // Prints one line.
   void Warn(const std::string& line) const;
+  // The same, unless `printed` has that line. Adds it there.
+  void WarnOnce(const std::string& line, std::set<std::string>& printed) const;
   // The same for a message that may include several lines of the controller's output.
   void WarnAtLength(const std::string& message) const;
+  // Prints "LABEL: LINE" for the first few lines, each shortened, and counts the others.
+  void WarnOfEach(const std::string& label, const std::vector<std::string>& lines) const;
+  // Prints a bug that the search has just found, and the command that replays it, if there is one.
+  void WarnOfBug(const std::string& prefix, const RunResult& bug, const std::string& replay) const;
   // Prints the hosts and ports that the controller could not reach, if any.
   void WarnOfUnreachable(const Reference& reference) const;
 
   // These print to standard output.
+
   void Print(const std::string& text) const;
   void PrintHistory(const RunResult& run) const;  // Its timeline and its last output.
 
-  // Returns the environment that hides the secrets of the runs so far, for reports and files.
-  Environment Redactor() const;
+  // These return the parts of reports and files.
+
+  // The message of the reference's status, and its lines of MissingEvidence.
+  std::string ProblemOf(const Reference& reference) const;
+  std::vector<std::string> MissingEvidenceOf(const Reference& reference) const;
+  // The id does not depend on the hidden values.
+  std::string IdOfRoot(const Root& root) const;
+  // See DescriptionOf and ResultOf in result.h. `note` may be empty.
+  reports::CauseReport FindingOf(const SearchView& search, const Cause& cause) const;
+  reports::Result ResultOfSearch(const SearchView& search,
+                                 const std::vector<std::string>& schedules = {},
+                                 const std::string& input_file = "",
+                                 const std::string& note = "") const;
+  // The result of a replay in which `run` has repeated the recording of `finding` exactly.
+  reports::Result ResultOfRepetition(const RunResult& run, reports::CauseReport finding) const;
+  // The text of a schedule file, and a trigger as a regression stores it.
+  std::string TextOfSchedule(schedule::Schedule schedule) const;
+  schedule::Trigger RegressionOf(const schedule::Trigger& trigger) const;
+  // Returns the texts without those that contain a hidden value.
+  std::vector<std::string> WithoutSecrets(std::vector<std::string> texts) const;
+
+  // See SaveReference in evidence.h.
+  SavedReference Save(const std::string& schedule_dir, const SearchView& search,
+                      const std::string& title) const;
 
   // It hides only inherited values, which a schedule must be able to expand again.
   const Environment& environment() const { return environment_; }
 
  private:
+  // Returns the environment that hides the secrets of the runs so far.
+  Environment Redactor() const;
+
   Session& session_;
   const Environment environment_;
 };

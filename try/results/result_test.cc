@@ -39,9 +39,7 @@ class SearchResultTest : public testing::Test {
     ASSERT_EQ(search.Begin().ok(), error_.empty() || error_ == "silent");
     interrupted_ = interrupt;
     if (search.reference.status.ok()) search.Explore();
-    const Environment redactor = Output(search.session, Environment({})).Redactor();
-    result_ = ResultOf(search.view(), {}, "", redactor);
-    redactor.RedactFields(result_);
+    result_ = Output(search.session, Environment({})).ResultOfSearch(search.view());
     Conclude(result_);
     text_ = reports::RenderTerminal(result_);
   }
