@@ -28,6 +28,7 @@ Faults PlanRejections(const PlanInput& input) {
       codes = {kCodes[turn++ % kCodes.size()]};
     }
     fault.set_max_rejections(kRejectionsMax);
+    fault.set_outlasts_pods(true);
     for (const uint32_t code : codes) faults.emplace_back(fault).set_code(code);
   }
   return faults;

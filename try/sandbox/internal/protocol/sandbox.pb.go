@@ -1687,9 +1687,12 @@ type Fault struct {
 	// Postpones another actor's write from the trigger until the system would have converged.
 	AtConvergence bool   `protobuf:"varint,11,opt,name=at_convergence,json=atConvergence,proto3" json:"at_convergence,omitempty"`
 	MaxRejections uint32 `protobuf:"varint,12,opt,name=max_rejections,json=maxRejections,proto3" json:"max_rejections,omitempty"`
-	Pod           string `protobuf:"bytes,13,opt,name=pod,proto3" json:"pod,omitempty"`                            // NAMESPACE/NAME, in which "*" matches any text.
-	PodIndex      uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
-	Container     string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of that Pod's RunningPod.containers.
+	// The rejections go on while a Pod starts or terminates, with up to `max_rejections` between two
+	// idle points of the controller.
+	OutlastsPods bool   `protobuf:"varint,17,opt,name=outlasts_pods,json=outlastsPods,proto3" json:"outlasts_pods,omitempty"`
+	Pod          string `protobuf:"bytes,13,opt,name=pod,proto3" json:"pod,omitempty"`                            // NAMESPACE/NAME, in which "*" matches any text.
+	PodIndex     uint32 `protobuf:"varint,14,opt,name=pod_index,json=podIndex,proto3" json:"pod_index,omitempty"` // Among the Converged.running_pods that match, from 0.
+	Container    string `protobuf:"bytes,15,opt,name=container,proto3" json:"container,omitempty"`                // One of that Pod's RunningPod.containers.
 	// A fault of the cluster that the same run injects earlier. Its trigger has no write, and it has
 	// no background of its own.
 	Background    *Fault `protobuf:"bytes,16,opt,name=background,proto3" json:"background,omitempty"`
@@ -1809,6 +1812,13 @@ func (x *Fault) GetMaxRejections() uint32 {
 		return x.MaxRejections
 	}
 	return 0
+}
+
+func (x *Fault) GetOutlastsPods() bool {
+	if x != nil {
+		return x.OutlastsPods
+	}
+	return false
 }
 
 func (x *Fault) GetPod() string {
@@ -5870,7 +5880,7 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"occurrence\x18\t \x01(\rR\n" +
 	"occurrence\x12\x18\n" +
 	"\achanges\x18\n" +
-	" \x01(\tR\achanges\"\x85\x04\n" +
+	" \x01(\tR\achanges\"\xaa\x04\n" +
 	"\x05Fault\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x120\n" +
 	"\atrigger\x18\x02 \x01(\v2\x16.try_.protocol.TriggerR\atrigger\x12\x1d\n" +
@@ -5886,7 +5896,8 @@ const file_try_sandbox_sandbox_proto_rawDesc = "" +
 	"\x11refuses_streaming\x18\n" +
 	" \x01(\bR\x10refusesStreaming\x12%\n" +
 	"\x0eat_convergence\x18\v \x01(\bR\ratConvergence\x12%\n" +
-	"\x0emax_rejections\x18\f \x01(\rR\rmaxRejections\x12\x10\n" +
+	"\x0emax_rejections\x18\f \x01(\rR\rmaxRejections\x12#\n" +
+	"\routlasts_pods\x18\x11 \x01(\bR\foutlastsPods\x12\x10\n" +
 	"\x03pod\x18\r \x01(\tR\x03pod\x12\x1b\n" +
 	"\tpod_index\x18\x0e \x01(\rR\bpodIndex\x12\x1c\n" +
 	"\tcontainer\x18\x0f \x01(\tR\tcontainer\x124\n" +

@@ -12,16 +12,20 @@ import (
 
 // rejectedWrite rejects a write with Fault.code (403, 429 or 500). It also rejects the later writes to the same
 // kind and subresource, up to Fault.max_rejections in all, and for a short time after the controller is idle.
-// It then goes on while a Pod starts or terminates, because that Pod's event would make up for a missing retry.
+// With Fault.outlasts_pods, it then goes on while a Pod starts or terminates, because that Pod's event would make up
+// for a missing retry.
 type rejectedWrite struct {
 	base
-	kind string
+	kind string // empty before the trigger, and once the fault is over
 	// A rejected status update would cause the retry that a controller omits for its other write.
 	subresource string
-	left        uint32
-	until       time.Time // zero until the controller has been idle
-	limit       time.Time // the end of the wait for Pods
-	awaitsPod   bool      // at the last idle point, so it still holds while the controller handles that Pod's event
+	rejections  uint32
+	// The rejections since the last idle point have the same limit, because no Pod can start while a controller
+	// retries without a pause.
+	sinceIdle uint32
+	until     time.Time // zero until the controller has been idle
+	limit     time.Time // the end of the wait for Pods
+	awaitsPod bool      // at the last idle point, so it still holds while the controller handles that Pod's event
 }
 
 // rejectionWhileIdle is that time. A timer that is left over from an earlier reconcile would otherwise make
@@ -44,39 +48,39 @@ var rejectionMessages = map[int32]string{
 	http.StatusInternalServerError: "%s: an error on the server has prevented the request from succeeding",
 }
 
-func (a *rejectedWrite) inject(w *proxy.Write) {
-	a.kind, a.subresource = w.GroupKind(), w.Subresource
-	a.left = max(1, a.fault.MaxRejections)
-}
+func (a *rejectedWrite) inject(w *proxy.Write) { a.kind, a.subresource = w.GroupKind(), w.Subresource }
+
+func (a *rejectedWrite) maxRejections() uint32 { return max(1, a.fault.MaxRejections) }
 
 func (a *rejectedWrite) beforeWrite(w *proxy.Write) {
-	isSameResource := w.GroupKind() == a.kind && w.Subresource == a.subresource && !w.IsLock
-	if a.left == 0 || a.hasExpired() || !isSameResource {
+	isSameResource := a.kind != "" && w.GroupKind() == a.kind && w.Subresource == a.subresource && !w.IsLock
+	if !isSameResource || !a.lasts() || a.sinceIdle == a.maxRejections() {
 		return
 	}
-	a.left--
+	a.rejections++
+	a.sinceIdle++
 	w.Faulted, w.Code = true, int32(a.fault.Code)
 	subject := fmt.Sprintf("%s %q", w.Resource, w.Name)
 	w.Error = proxy.APIError(w.Code, reasons[w.Code], fmt.Sprintf(rejectionMessages[w.Code], subject))
 }
 
-func (a *rejectedWrite) hasExpired() bool {
-	end := a.until
-	if a.awaitsPod {
-		end = a.limit
-	}
-	return !end.IsZero() && !a.World.Now().Before(end)
+func (a *rejectedWrite) lasts() bool {
+	now := a.World.Now()
+	isWithinUsualTime := a.rejections < a.maxRejections() && (a.until.IsZero() || now.Before(a.until))
+	return isWithinUsualTime || (a.awaitsPod && now.Before(a.limit))
 }
 
 func (a *rejectedWrite) afterShortTimers() {
-	if a.hasExpired() {
-		a.left = 0 // a later Pod must not bring the fault back
+	isFirstIdlePoint := a.until.IsZero()
+	if !isFirstIdlePoint && !a.lasts() {
+		a.kind = "" // a later Pod must not bring the fault back
 	}
-	if a.left == 0 {
+	if a.kind == "" {
 		return
 	}
-	a.awaitsPod = a.BuiltIn.IsPending() || a.BuiltIn.AwaitsPod()
-	if !a.until.IsZero() {
+	a.sinceIdle = 0
+	a.awaitsPod = a.fault.OutlastsPods && (a.BuiltIn.IsPending() || a.BuiltIn.AwaitsPod())
+	if !isFirstIdlePoint {
 		return
 	}
 	now := a.World.Now()
@@ -85,5 +89,7 @@ func (a *rejectedWrite) afterShortTimers() {
 		a.until = now.Add(min(rejectionWhileIdle, a.Horizon/4))
 		a.limit = now.Add(min(rejectionWhilePodsChange, a.Horizon/4))
 	}
-	a.Disturb()
+	if a.lasts() {
+		a.Disturb()
+	}
 }
