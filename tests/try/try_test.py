@@ -49,7 +49,8 @@ IN_GO = (
     ("retried-create", {}, TWICE, "the response to", ["lost-response"]),
     ("stale-cache", {}, "Task default/backup: status.phase is Cancelled instead of Done",
      "are delayed", ["delayed-watch"]),
-    ("stale-start", {}, TWICE, "on a cluster without streaming lists", ["stale-state"]),
+    # No stale state is planned for the fixed form, and a campaign needs some fault.
+    ("stale-start", {}, TWICE, "on a cluster without streaming lists", ["crash", "stale-state"]),
     ("exists-is-enough", CHANGED, "ConfigMap default/backup: data.command is ",
      "while the controller is down", ["crash", "early-step"]),
     ("unreported", CHANGED, "Task default/backup: ", CRASH, ["crash"]),
