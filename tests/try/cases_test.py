@@ -67,7 +67,7 @@ def run_case(program, case, directory, *flags):
     result.unlink(missing_ok=True)
     probes = {"env": ["PROBE=1"]} if case.has_probes else {}
     run = subprocess.run(
-        [program, "try", "--parallel=1", "--verbose", *flags, "--json", result,
+        [program, "try", "--parallel=1", "--verbose", *case.flags, *flags, "--json", result,
          "--schedule-dir", directory, try_setup.write_config(directory, *case.settings, probes)],
         cwd=CASES, text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
         env=shared_sandboxes.unshared() if case.deny_ptrace else None,

@@ -50,18 +50,32 @@ def awaits_lost_pod(app):
     return None
 
 
+def ensure_service(app):
+    """Unless FIXED, only logs a failure."""
+    if get("Service", "db"):
+        return
+    try:
+        create("Service", "db", owned_by(app), spec={"clusterIP": "None"})
+    except Retry as error:
+        if FIXED:
+            raise
+        log_damage(True, f"no Service: {error}")
+
+
 @case("Pod")
 def logs_and_forgets(app):
     """Only logs a failure to create its Service. The event of the ready Pod hides a short one."""
     pod = keep_pod("db", owned_by(app), spec=pod_spec())
-    if not get("Service", "db"):
-        try:
-            create("Service", "db", owned_by(app), spec={"clusterIP": "None"})
-        except Retry as error:
-            if FIXED:
-                raise
-            log_damage(True, f"no Service: {error}")
+    ensure_service(app)
     set_status(app, phase="Ready" if is_ready(pod) else "Waiting")
+
+
+@case("Pod")
+def forgets_in_a_group(app):
+    """Like logs_and_forgets, with Pods whose events cause more than ten attempts."""
+    pods = [keep_pod(f"db-{number}", owned_by(app), spec=pod_spec()) for number in range(4)]
+    ensure_service(app)
+    set_status(app, phase="Ready" if all(map(is_ready, pods)) else "Waiting")
 
 
 @case("Pod")

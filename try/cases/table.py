@@ -18,6 +18,7 @@ class Case:
     trigger: str = ""  # Pattern for the faults that expose the bug, or did so before its fix.
     short: tuple = ()  # The kinds of fault in the full tier, unless they are crashes.
     output: str = ""  # Pattern for the printed report.
+    flags: tuple = ()  # Of `stopgap try`, for the options that are no settings.
     deny_ptrace: bool = False
     replays: bool = False  # Whether to replay the finding, exactly and by its triggers.
     id: str = ""  # Of the bug. Users keep ids in their rules, so it must not change.
@@ -349,6 +350,11 @@ CASES = (
          only("deleted-child")),
     *bug("logs-and-forgets", "Missing Service shop/db", '"create Service shop/db" is temporarily',
          only("rejected-write"), has_probes=True),
+    # The first turn of this fault must go to the Service.
+    Case("logs-and-forgets-at-once", campaign("logs-and-forgets", only("rejected-write")),
+         "Missing Service shop/db", has_probes=True, flags=("--max-runs=1",)),
+    *bug("forgets-in-a-group", "Missing Service shop/db", '"create Service shop/db" is temporarily',
+         only("rejected-write"), {"focus": ["Service: true"]}, has_probes=True),
     *bug("awaits-pending-pod", "after a rollback", "db-0 never starts", CHANGE,
          only("broken-rollout")),
     *bug("unready-is-final", "after Pods were unready", "is unready after the first convergence",

@@ -101,6 +101,22 @@ bool IsLastOfStep(const RunRecord& run, size_t index) {
   });
 }
 
+// Returns whether a Pod is about to start or to go when the write is made. The Pod's event hides
+// the loss of a single request.
+bool PrecedesEventOfPod(const RunRecord& run, size_t index) {
+  return index > 0 &&
+         (run.writes[index - 1].awaits_pod() || run.writes[index - 1].cluster_pending());
+}
+
+// Returns whether a controller that drops the error of the write is unlikely to repeat it in time.
+// Rejections that outlast the Pods have few turns. They leave the status, which nearly each
+// reconcile writes again, to the faults that lose one request.
+bool MayStayLost(const Fault& fault, const RunRecord& run, size_t index) {
+  if (!fault.outlasts_pods()) return IsLastOfStep(run, index);
+  return run.writes[index].subresource() != "status" &&
+         (IsLastOfStep(run, index) || PrecedesEventOfPod(run, index));
+}
+
 // Returns whether the write is the controller's first change after an effect outside the cluster.
 // It probably records that effect, so a controller that sees it fail may repeat the effect.
 bool FollowsOutsideEffect(const RunRecord& run, size_t index) {
@@ -167,7 +183,7 @@ RatedRun RatingOf(const PlannedRun& run, std::optional<size_t> target, const Seg
   } else if (target && !action.fails_cluster) {
     RateByWrite(reference, *target, snapshots, rated);
     const bool loses_write = action.fails_write && !action.hides_success;
-    if (loses_write && IsLastOfStep(*reference.record, *target)) rated.risk = Risk::kHighest;
+    if (loses_write && MayStayLost(fault, *reference.record, *target)) rated.risk = Risk::kHighest;
     if (action.fails_write && FollowsOutsideEffect(*reference.record, *target))
       rated.risk = Risk::kHighest;
   }

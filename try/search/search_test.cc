@@ -346,9 +346,11 @@ TEST_F(SearchTest, CrashesAtEachWriteOfAGroupButLosesOnlyItsFirstAndLast) {
   FakeOptions options = Options("many");
   Explore(options);
   EXPECT_EQ(count(ActionOf(Fault())), 5);
-  EXPECT_THAT(Injected(kLostRequest),
-              ElementsAre(HasSubstr("Task"),  // Nothing follows that would hide a dropped error.
-                          HasSubstr("default/1"), HasSubstr("Job"), HasSubstr("default/5")));
+  ASSERT_THAT(Injected(kLostRequest),
+              testing::UnorderedElementsAre(HasSubstr("Task"), HasSubstr("Job"),
+                                            HasSubstr("default/1"), HasSubstr("default/5")));
+  // Nothing follows that write that would hide a dropped error.
+  EXPECT_THAT(Injected(kLostRequest)[0], HasSubstr("Task"));
   CampaignIn(options).set_thorough(true);
   Explore(options);
   EXPECT_EQ(count(kLostRequest), 3 * 5);  // Alone, and after each of two API outages.
