@@ -47,6 +47,13 @@ TEST(ExecutionOrderTest, EachCellOfThePodTableRunsBeforeAnyKindRunsAgain) {
                                             "failed-pod 0 down", "stale-state 0 b"));
 }
 
+TEST(ExecutionOrderTest, ARejectionReachesASecondStepBeforeOtherKindsRunAgain) {
+  const RatedPlan plan = {At("stale-state", 0, "a"), At("stale-state", 0, "b"),
+                          At("rejected-write", 0, "c"), At("rejected-write", 1, "d")};
+  EXPECT_THAT(First(3, {plan}),
+              ElementsAre("stale-state 0 a", "rejected-write 1 d", "rejected-write 0 c"));
+}
+
 TEST(ExecutionOrderTest, TakesStepsInTurn) {
   const RatedPlan plan = {At("crash", 0, "a", Risk::kHigh), At("crash", 0, "b", Risk::kHigh),
                           At("crash", 1, "c"), At("crash", 2, "d")};

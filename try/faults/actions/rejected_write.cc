@@ -46,6 +46,7 @@ const FaultAction kRejectedWrite = {
     .description = "$write is temporarily rejected$code",
     .plan = PlanRejections,
     .omission = OmittedRejections,
+    .turns = 4,
     .ends_at_convergence = true,
     .fails_write = true,
     .has_code = true,
