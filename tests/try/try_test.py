@@ -76,7 +76,8 @@ def try_controller(try_program, command, workload, **variables):
         report = os.path.join(directory, "report.json")
         run = subprocess.run(
             [try_program, "try", "--parallel=1", "--crds", "crds.yaml", "--apply", "scripts.yaml",
-             "--apply", "task.yaml", *[f"--env={name}={value}" for name, value in variables.items()],
+             "--apply", "task.yaml",
+             *[f"--env={name}={value}" for name, value in variables.items()],
              try_setup.write_config(directory, HAS_CHILD, workload),
              "--schedule-dir", directory, "--verbose", "--json", report, "--", *command],
             cwd=EXAMPLES, text=True, check=False,
