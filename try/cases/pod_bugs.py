@@ -71,6 +71,19 @@ def logs_and_forgets(app):
 
 
 @case("Pod")
+def backs_off(app):
+    """Is correct. Each failure in a row doubles its delay from 5 ms, as in client-go."""
+    pods = [keep_pod(f"db-{number}", owned_by(app), spec=pod_spec()) for number in range(4)]
+    try:
+        set_status(app, phase="Ready" if all(map(is_ready, pods)) else "Waiting")
+    except Retry:
+        memory["failures"] = memory.get("failures", 0) + 1
+        return 0.005 * 2 ** (memory["failures"] - 1)
+    memory["failures"] = 0
+    return None
+
+
+@case("Pod")
 def forgets_in_a_group(app):
     """Like logs_and_forgets, with Pods whose events cause more than ten attempts."""
     pods = [keep_pod(f"db-{number}", owned_by(app), spec=pod_spec()) for number in range(4)]

@@ -355,6 +355,8 @@ CASES = (
          "Missing Service shop/db", has_probes=True, flags=("--max-runs=1",)),
     *bug("forgets-in-a-group", "Missing Service shop/db", '"create Service shop/db" is temporarily',
          only("rejected-write"), {"focus": ["Service: true"]}, has_probes=True),
+    Case("backs-off", campaign("backs-off", only("rejected-write"), {"focus": ["App: true"]}),
+         has_probes=True, output="(?s)^(?!.*heals late)"),
     *bug("awaits-pending-pod", "after a rollback", "db-0 never starts", CHANGE,
          only("broken-rollout")),
     *bug("unready-is-final", "after Pods were unready", "is unready after the first convergence",

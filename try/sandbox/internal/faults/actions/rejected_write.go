@@ -25,6 +25,7 @@ type rejectedWrite struct {
 	sinceIdle uint32
 	until     time.Time // zero until the controller has been idle
 	limit     time.Time // the end of the wait for Pods
+	last      time.Time // of the latest rejection
 	awaitsPod bool      // at the last idle point, so it still holds while the controller handles that Pod's event
 }
 
@@ -35,6 +36,12 @@ const rejectionWhileIdle = 15 * time.Second
 // rejectionWhilePodsChange is the longest time, for Pods that keep changing. It covers the replacement of two Pods
 // in a row.
 const rejectionWhilePodsChange = 75 * time.Second
+
+// backOff returns how long a correct controller waits after this many failures in a row. It is the default of
+// client-go's work queue.
+func backOff(failures uint32) time.Duration {
+	return 5 * time.Millisecond << (min(max(failures, 1), 30) - 1)
+}
 
 var reasons = map[int32]metav1.StatusReason{
 	http.StatusForbidden:           metav1.StatusReasonForbidden,
@@ -59,6 +66,7 @@ func (a *rejectedWrite) beforeWrite(w *proxy.Write) {
 	}
 	a.rejections++
 	a.sinceIdle++
+	a.last = a.World.Now()
 	w.Faulted, w.Code = true, int32(a.fault.Code)
 	subject := fmt.Sprintf("%s %q", w.Resource, w.Name)
 	w.Error = proxy.APIError(w.Code, reasons[w.Code], fmt.Sprintf(rejectionMessages[w.Code], subject))
@@ -67,7 +75,14 @@ func (a *rejectedWrite) beforeWrite(w *proxy.Write) {
 func (a *rejectedWrite) lasts() bool {
 	now := a.World.Now()
 	isWithinUsualTime := a.rejections < a.maxRejections() && (a.until.IsZero() || now.Before(a.until))
-	return isWithinUsualTime || (a.awaitsPod && now.Before(a.limit))
+	// Each event of a Pod causes another attempt, which doubles the back-off. The retry must stay within the horizon.
+	leavesTimeToRetry := backOff(a.rejections+1) <= a.Horizon/2
+	return isWithinUsualTime || (a.awaitsPod && now.Before(a.limit) && leavesTimeToRetry)
+}
+
+// The back-off after the usual number of rejections is too short to need an excuse.
+func (a *rejectedWrite) excusesDelay() bool {
+	return a.rejections > a.maxRejections() && a.World.Now().Before(a.last.Add(backOff(a.rejections)))
 }
 
 func (a *rejectedWrite) afterShortTimers() {
