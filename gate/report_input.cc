@@ -61,6 +61,7 @@ absl::StatusOr<GateInput> ExploreInput(const ExploreOptions& options) {
   ASSIGN_OR_RETURN(request.scenarios, ScenariosNamed(options.scenarios));
   ASSIGN_OR_RETURN(request.options.design, model::DesignByName(options.design));
   request.options.follow_replanning = true;
+  request.options.compare_ends = !options.scenarios.empty();
   request.parallel = options.parallel;
   request.quiet = options.quiet;
   GateInput input;

@@ -66,8 +66,8 @@ TEST(TableTest, CheckNamesOnlyTheRowThatWasEdited) {
       absl::StrReplaceAll(SourceOf("docs/gate/durable-writes.md"), {{"a late create", "a while"}});
   std::filesystem::remove_all(copy);
   ASSERT_TRUE(base::WriteFile(copy + "/docs/gate/durable-writes.md", edited).ok());
-  ASSERT_TRUE(
-      base::WriteFile(copy + "/docs/gate/all-writes.md", SourceOf("docs/gate/all-writes.md")).ok());
+  for (const std::string page : {"docs/gate/all-writes.md", "docs/lifecycle/writes.md"})
+    ASSERT_TRUE(base::WriteFile(copy + "/" + page, SourceOf(page)).ok());
   std::filesystem::create_symlink(std::filesystem::absolute("scenarios"), copy + "/scenarios");
 
   TableOptions options;

@@ -111,13 +111,20 @@ std::string DifferenceText(const FactDifference& difference, const std::set<Stor
       return absl::StrCat("with ", place, difference.is_missing ? " different from " : " equal to ",
                           PlaceText(fact.other));
     case StoredFact::Kind::kHasValue:
+    case StoredFact::Kind::kHasCount:
       break;
   }
+  const bool is_count = fact.kind == StoredFact::Kind::kHasCount;
+  const auto shown = [&](const StoredFact& one) {
+    return is_count ? one.value : "\"" + one.value + "\"";
+  };
+  const std::string where = (is_count ? " of " : " in ") + place;
   const auto actual = facts.lower_bound({.kind = fact.kind, .place = fact.place});
-  if (!difference.is_missing || actual == facts.end() || actual->place != fact.place)
-    return absl::StrCat(difference.is_missing ? "without" : "with", " \"", fact.value, "\" in ",
-                        place);
-  return absl::StrCat("with \"", actual->value, "\" instead of \"", fact.value, "\" in ", place);
+  const bool has_another =
+      actual != facts.end() && actual->kind == fact.kind && actual->place == fact.place;
+  if (difference.is_missing && has_another)
+    return absl::StrCat("with ", shown(*actual), " instead of ", shown(fact), where);
+  return absl::StrCat(difference.is_missing ? "without " : "with ", shown(fact), where);
 }
 
 bool Changes(const SentWrite& write, const FactPlace& place) {

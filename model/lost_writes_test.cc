@@ -155,7 +155,8 @@ TEST(NewWriteTest, ALostUpdateOfAGeneratedNameIsAViolation) {
 TEST(NewWriteTest, ALostSecondKeyIsAViolation) {
   const CheckResult result =
       CheckFeature(Feature::kKeyForEachRun, Migration("earlier_releases: 1"));
-  ExpectViolation(result, R"(with "1 of this name" instead of "2 of this name")");
+  ExpectViolation(result,
+                  "with 1 instead of 2 of metadata.annotations[example.com/ptah-apply-a-*]");
   ASSERT_EQ(result.new_writes.size(), 1u);
   EXPECT_EQ(*result.new_writes[0].fields.begin(),
             "metadata.annotations[example.com/ptah-apply-a-*]");

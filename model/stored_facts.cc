@@ -81,9 +81,8 @@ class FactCollector {
 
   std::set<StoredFact> Take() && {
     for (const auto& [place, count] : counts_) {
-      facts_.insert({.kind = StoredFact::Kind::kHasValue,
-                     .place = place,
-                     .value = absl::StrCat(count, " of this name")});
+      facts_.insert(
+          {.kind = StoredFact::Kind::kHasCount, .place = place, .value = absl::StrCat(count)});
     }
     for (const auto& [name, places] : places_of_name_) {
       for (auto one = places.begin(); one != places.end(); ++one) {
@@ -140,9 +139,7 @@ class FactCollector {
       facts_.insert({.place = {object_, selected}});
       AddFields(element, selected + ".");
     }
-    facts_.insert({.kind = StoredFact::Kind::kHasValue,
-                   .place = {object_, path},
-                   .value = absl::StrCat("a list of ", size)});
+    counts_[{object_, path}] += size;
   }
 
   void AddValue(const std::string& path, const std::string& value) {

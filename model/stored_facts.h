@@ -25,6 +25,7 @@ struct StoredFact {
   enum class Kind {
     kExists,
     kHasValue,    // Times and generated names are masked in `value`.
+    kHasCount,    // `value` is the length of a list, or the number of objects or keys of this name.
     kSharesName,  // `place` and `other` contain the same generated name, digest or UID.
   };
   Kind kind = Kind::kExists;

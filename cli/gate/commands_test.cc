@@ -461,7 +461,8 @@ TEST(WitnessTest, SeveralGoalsAreReachedInOneRun) {
                        "--schedule-dir", directory}),
               base::kExitOk);
   });
-  const size_t lost = shown.find("lose the node"), deleted = shown.find("delete migration/a");
+  const size_t lost = shown.find("becomes unreachable");
+  const size_t deleted = shown.find("a user deletes migration/a");
   EXPECT_NE(lost, std::string::npos) << shown;
   EXPECT_TRUE(deleted != std::string::npos && deleted > lost) << shown;
   const std::string never = Printed([&] {
@@ -495,7 +496,7 @@ TEST(WitnessTest, AWriteThatAStopPreventsIsNotReached) {
                        "--schedule-dir", Temporary("prevented")}),
               base::kExitOk);
   });
-  EXPECT_THAT(shown, testing::HasSubstr("stops right after it spends"));
+  EXPECT_THAT(shown, testing::HasSubstr("crashes right after it spends"));
 }
 
 TEST(WitnessTest, ReportsUnreachableGoals) {
