@@ -47,9 +47,11 @@ def test_a_failed_script_shows_its_own_run(gate):
 
 
 def test_the_verdict_counts_the_scripts_of_other_designs(gate):
-    gate.report(1, "gate --quick --design newer " + scenario_with_script(gate, "no claim"))
+    scenario = scenario_with_script(gate, "no claim")
+    assert "verdict: unreadable" in gate.report(1, "gate --quick --design newer " + scenario)
     scenario = scenario_with_script(gate, "no claim", 'designs: "current"')
-    printed = " ".join(gate.report(0, "gate --quick --design newer " + scenario).split())
+    printed = " ".join(gate.report(1, "gate --quick --design newer " + scenario).split())
+    assert "verdict: holes" in printed  # Those of that design, and no violation by the script.
     assert "1 what-if script for other designs" in printed
 
 

@@ -150,4 +150,4 @@ def test_each_invariant_holds_for_the_operator_and_can_fail(steps):
 
 def test_every_row_of_the_table_has_a_workload():
     table = (TREE / "docs/gate/durable-writes.md").read_text()
-    assert re.findall(r"<sub>row `(\w+)`", table) == list(example.ROWS)
+    assert re.findall(r"^\d+\. `(\w+)`", table, re.MULTILINE) == list(example.ROWS)
