@@ -87,7 +87,8 @@ def test_every_report_lists_what_is_excused(gate):
                        *(f"--{name}={name}" for name in formats))
     for text in (printed, *((gate.directory / name).read_text() for name in formats)):
         assert re.search(r"operator-stops-no-executor in \d+ cases, by namespace-out", text)
-    assert re.search(r"stops running SQL\s+depends on [^(]*namespace-outlives-its-runs\s+\(\d+\s+exc",
+    assert re.search(r"stops running SQL\s+depends on [^(]*"
+                     r"namespace-outlives-its-runs\s+\(\d+\s+exc",
                      (gate.directory / "summary").read_text())
     assert '"excused":' in (gate.directory / "html").read_text()
 

@@ -134,7 +134,8 @@ def test_a_time_limit_that_is_not_reached_turns_no_check_off(gate):
 def test_quick_counts_the_regressions_that_it_leaves_out(gate):
     plant_regression(gate)
     printed = gate.report(0, "gate --quick --verbose", gate.directory)
-    assert re.search(r"skipped: +the faults at [1-9]\d* steps; 2 regressions; [1-9]\d table", printed)
+    assert re.search(r"skipped: +the faults at [1-9]\d* steps; 2 regressions; [1-9]\d table",
+                     printed)
 
 
 def test_a_failed_regression_is_reported_like_any_violation(gate):
@@ -194,7 +195,8 @@ def test_a_violation_tells_its_story_on_one_screen(gate):
     assert len(printed.splitlines()) <= 35, printed
     assert run.stderr.count(" violates ") == 1, run.stderr
     assert not re.search("[0-9a-f]{8}|job/|pod/|delete-job|also fails", printed), printed
-    assert re.search(r"^  where +step 3 creates the Job: lifecycle/dispatch/driver.cc", printed, re.M)
+    assert re.search(r"^  where +step 3 creates the Job: lifecycle/dispatch/driver.cc",
+                     printed, re.MULTILINE)
     trace = printed[printed.index("what happens"):printed.index("verdict:")]
     assert re.findall("(FAULT|FIRST SIGN|VIOLATION)  (.{20})", trace) == [
         ("FAULT", "the manager crashes "), ("FIRST SIGN", "schema/a: the manage"),
