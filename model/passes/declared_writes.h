@@ -16,8 +16,8 @@ struct WriteDeclaration {
   absl::string_view kinds;  // Separated by spaces: "PtahSchema PtahMigration".
   bool creates = false;     // It creates the object. Otherwise it updates one.
   // JSON paths, separated by spaces: "status.note metadata.annotations[example.com/receipt]". A
-  // request is this write if it changes a field at or below one of them, and no recognized write
-  // accounts for that field. A create must set such a field, unless there are none.
+  // request is this write if it changes a field at or below one of them, and is no recognized
+  // write. A create must set such a field, unless there are none. A key may end in "*".
   absl::string_view fields = {};
   absl::string_view title;  // A short noun phrase for tables: "audit receipt".
   absl::string_view does;   // A verb phrase for traces: "writes the audit receipt".
