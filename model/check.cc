@@ -598,11 +598,49 @@ engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& op
   return schedule;
 }
 
+namespace {
+
+// Returns the last step's first violation of `property`, or null.
+const engine::PropertyViolation* ViolationAtTheEnd(const engine::Timeline& timeline,
+                                                   Property property) {
+  if (timeline.steps().empty()) return nullptr;
+  for (const engine::PropertyViolation& violation : timeline.steps().rbegin()->violations()) {
+    if (violation.property() == InfoOf(property).name) return &violation;
+  }
+  return nullptr;
+}
+
+// The search tries a restart in every state, so it meets most bugs first in a restarted manager.
+// Returns `path`, which ends in `last`, with a pass of the running manager that violates `property`
+// too. Returns nullopt if there is no such pass.
+std::optional<engine::Path> WithoutTheRestart(OperatorSystem& system, const engine::Path& path,
+                                              const sim::World& last, Property property) {
+  std::vector<OperatorSystem::Step> steps;
+  system.Steps(last, steps);
+  for (const OperatorSystem::Step& step : steps) {
+    if (!step.pass) continue;
+    engine::Path longer = path;
+    longer.entries.push_back(PathOf(system, last, {{.step = step}}).entries.front());
+    const engine::Timeline timeline = TimelineOf(engine::Replay(system, longer));
+    const engine::PropertyViolation* violation = ViolationAtTheEnd(timeline, property);
+    const bool is_in_the_pass = violation != nullptr && violation->event() >= 0;
+    if (is_in_the_pass) return longer;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
 void AddSchedule(const LoadedScenario& scenario, const CheckOptions& options,
                  OperatorSystem& system, const engine::Path& path, Violation& violation) {
   const std::string violates = absl::StrCat(InfoOf(violation.property).name, ": ", violation.text);
   const engine::Replayed<sim::World> replayed = engine::Replay(system, path);
   ReplayDescription description = DescribeReplay(system, replayed, violates);
+  const auto* shown = ViolationAtTheEnd(description.timeline, violation.property);
+  if (shown != nullptr && shown->after_restart()) {
+    if (const auto longer = WithoutTheRestart(system, path, *replayed.last(), violation.property))
+      return AddSchedule(scenario, options, system, *longer, violation);
+  }
   description.names.Shorten(description.timeline);
   violation.timeline = std::move(description.timeline);
   violation.text = description.names.Shorten(violation.text);

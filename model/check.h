@@ -197,7 +197,8 @@ engine::Schedule Recorded(const LoadedScenario& scenario, const CheckOptions& op
                           std::string violates);
 
 // Replays `path`, which leads to `violation`, and fills in its schedule and timeline. Gives its
-// text the timeline's short names.
+// text the timeline's short names. If a restarted manager commits the violation and the running one
+// does too, the schedule ends with that pass.
 void AddSchedule(const LoadedScenario& scenario, const CheckOptions& options,
                  OperatorSystem& system, const engine::Path& path, Violation& violation);
 

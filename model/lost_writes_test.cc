@@ -191,5 +191,13 @@ TEST(NewWriteTest, AWriteThatOverwritesARecordIsAViolation) {
       "writes-are-whole: migration/a: the write undeclared changes status.lastRun.jobName");
 }
 
+TEST(NewWriteTest, TheTraceOfABugThatNeedsNoFaultHasNoRestart) {
+  const CheckResult result = CheckFeature(Feature::kOverwritesLastRun);
+  ASSERT_FALSE(result.violations.empty());
+  const engine::TimelineStep& last = *result.violations[0].timeline.steps().rbegin();
+  EXPECT_EQ(last.who(), "manager");
+  EXPECT_FALSE(last.violations(0).after_restart()) << last.DebugString();
+}
+
 }  // namespace
 }  // namespace model

@@ -204,14 +204,19 @@ std::vector<PlaceReport> PlacesAt(const engine::Timeline& timeline, Position at)
   return PlacesOf(step.events(), step.events_size());
 }
 
+// A violation of the run itself comes before one that only a restart would cause.
 std::optional<Position> FirstViolationOf(const std::string& property,
                                          const engine::Timeline& timeline) {
+  std::optional<Position> after_restart;
   for (int step = 0; step < timeline.steps_size(); ++step) {
     for (int at = 0; at < timeline.steps(step).violations_size(); ++at) {
-      if (timeline.steps(step).violations(at).property() == property) return Position{step, at};
+      const PropertyViolation& violation = timeline.steps(step).violations(at);
+      if (violation.property() != property) continue;
+      if (!violation.after_restart()) return Position{step, at};
+      if (!after_restart) after_restart = Position{step, at};
     }
   }
-  return std::nullopt;
+  return after_restart;
 }
 
 // Returns the first invariant that fails on the way to a harm, which is usually closer to the bug.
@@ -462,7 +467,7 @@ CauseReport CauseOf(const std::string& property, const std::string& message,
   for (std::string& fault : FaultsIn(timeline)) cause.add_injected_faults(std::move(fault));
   const std::optional<Position> reported = FirstViolationOf(property, timeline);
   if (reported && timeline.steps(reported->step).violations(reported->violation).after_restart())
-    cause.add_injected_faults("the manager restarts (the run may also fail without that)");
+    cause.add_injected_faults("the manager restarts");
   *cause.mutable_timeline() = timeline;
   AssignRoles(property, *cause.mutable_timeline());
   if (info.level != model::Level::kGuarantee) {
