@@ -293,7 +293,7 @@ std::span<const Guarantee> Guarantees() {
                     "its deletion stops {id}, which is running SQL"}}},
 
       {.name = "no-run-is-forgotten",
-       .headline = "every run is recorded or announced",
+       .headline = "every run of SQL is recorded, or a Warning Event reports its loss",
        .sentence = "The resource names every run that may have written to a database, until the "
                    "run is settled or a Warning Event has announced its loss.",
        .clauses = {{"remembered", IsRemembered,

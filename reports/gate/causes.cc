@@ -23,7 +23,7 @@ using engine::TimelineStep;
 PlaceReport PlaceOf(const Event& event) {
   PlaceReport place;
   if (event.kind() == Event::RULE) {
-    place.set_what(absl::StrCat("as part of the rule ", event.text()));
+    place.set_what(absl::StrCat("the last rule that it followed is ", event.text()));
   } else if (event.kind() == Event::SCRIPT) {
     place.set_what(absl::StrCat("the script fails at `", event.text(), "`"));
   } else if (event.kind() == Event::READ || event.kind() == Event::END) {

@@ -521,15 +521,15 @@ std::string GuaranteesText(const GateReport& report, GateTextOptions options) {
     absl::StrAppendFormat(&text, "  %-11s%s\n", "changed",
                           Plural(report.changes_size(), "detail") + " of the conventions");
   if (!is_decided) return text;
-  absl::StrAppendFormat(&text, "  %-11s%d invariants", "hold",
+  absl::StrAppendFormat(&text, "  %-11s%d internal invariants", "hold",
                         CountOfLevel(report, "invariant", &PropertyReport::premises));
-  if (report.changes().empty())
-    absl::StrAppend(
-        &text, ", ",
-        Plural(CountOfLevel(report, "convention", &PropertyReport::premises), "convention"));
+  if (report.changes().empty()) {
+    const size_t conventions = CountOfLevel(report, "convention", &PropertyReport::premises);
+    absl::StrAppend(&text, ", ", Plural(conventions, "convention"), " (such as delays)");
+  }
   if (!report.admitted().empty()) text += ", outside the admitted windows";
   if (!report.regressions().empty())
-    absl::StrAppend(&text, " and ", Plural(CountRegressions(report, kHolds), "saved regression"));
+    absl::StrAppend(&text, " and ", Plural(CountRegressions(report, kHolds), "regression test"));
   return text + "\n";
 }
 

@@ -544,6 +544,10 @@ std::string ShortTimelineText(const Timeline& timeline) {
               hang.property().empty() ? kOthersMax : kOthersOfAHangMax, text);
   if (!hang.property().empty()) {
     const int first = timeline.steps_size() + hang.steps_skipped();
+    if (hang.steps_skipped() > 0) {
+      AddSentence(timeline.steps_size(), first - 1, "(the run goes on without faults)",
+                  /*has_numbers=*/true, text);
+    }
     AddEpisodes(EpisodesOf(hang.stem(), first, columns), kOthersOfAHangMax, text);
     const std::vector<Episode> loop = EpisodesOf(hang.loop(), first + hang.stem_size(), columns);
     AddSentence(

@@ -108,7 +108,7 @@ def test_shards_divide_the_regressions(gate):
 def test_a_merge_that_lacks_a_regression_is_incomplete(gate):
     run_shard(gate, 1, code=0)
     run_shard(gate, 2, code=0)
-    assert "and 1 saved regression" in gate.report(0, "merge 1 2", gate.directory)
+    assert "and 1 regression test" in gate.report(0, "merge 1 2", gate.directory)
     plant_regression(gate)
     assert "planted.schedule: no shard has replayed" in gate.report(3, "merge 1 2", gate.directory)
     run_shard(gate, 2, code=1)
@@ -167,7 +167,7 @@ def test_a_changed_convention_is_no_violation_and_ends_nothing(gate):
     assert printed.count("CHANGED") == 1, printed
     assert "VIOLAT" not in printed
     for line in ("was +7", "now +2", "edit scenarios/schema/schema-always.textproto",
-                 "verdict: changed", "holds +no SQL is applied twice", "1 saved regression",
+                 "verdict: changed", "holds +no SQL is applied twice", "1 regression test",
                  "searched: +2 scenarios.* up to 2 faults"):
         assert re.search(line, printed)
     assert re.findall('<failure type="(.*?)"', (gate.directory / "r.xml").read_text()) == [
