@@ -13,6 +13,7 @@
 #include "model/scenarios/assumptions.h"
 #include "model/scenarios/scenario.h"
 #include "model/scenarios/scenario.pb.h"
+#include "reports/render/terms.h"
 #include "reports/render/timeline.h"
 #include "reports/tables/definitions.h"
 
@@ -95,12 +96,21 @@ absl::StatusOr<std::string> Explanation(const std::string& name) {
     return ScenarioExplanation(loaded);
   }
   std::vector<reports::DefinedName> defined = reports::DefinedNames();
+  for (const reports::Term& term : reports::Terms()) {
+    defined.push_back({.name = std::string(term.name),
+                       .kind = "a term",
+                       .definition = std::string(term.meaning),
+                       .page = "lifecycle/concepts.md"});
+  }
+  // A term may also be the name of a field.
+  std::vector<std::string> meanings;
   for (reports::DefinedName& one : defined) {
     if (one.name != name) continue;
     one.details.push_back({"scenarios", ScenariosWithGoal(name, directory, known)});
     one.details.push_back({"docs", "docs/" + one.page});
-    return Formatted(one);
+    meanings.push_back(Formatted(one));
   }
+  if (!meanings.empty()) return absl::StrJoin(meanings, "\n");
   for (const reports::DefinedName& one : defined) known.push_back(one.name);
   known.push_back(kAllAssumptions);
   const std::vector<std::string> nearest = base::NearestTo(name, known);

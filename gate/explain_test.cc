@@ -12,6 +12,7 @@
 #include "model/properties/properties.h"
 #include "model/scenarios/assumptions.h"
 #include "model/scenarios/rules.h"
+#include "reports/render/terms.h"
 #include "reports/result.h"
 
 namespace gate {
@@ -42,6 +43,11 @@ TEST(ExplainTest, DefinesEveryNameThatAReportCanPrint) {
   for (const absl::string_view name : names) {
     EXPECT_THAT(ExplanationOrError(name), testing::StartsWith(absl::StrCat(name, ": a")));
   }
+}
+
+TEST(ExplainTest, DefinesEveryTerm) {
+  for (const reports::Term& term : reports::Terms())
+    EXPECT_THAT(ExplanationOrError(term.name), testing::HasSubstr(std::string(term.meaning)));
 }
 
 TEST(ExplainTest, PrintsKindDefinitionAndDetails) {

@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "reports/render/details.h"
 #include "reports/render/terminal.h"
+#include "reports/render/terms.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
 
@@ -172,6 +173,25 @@ std::string OtherViolations(const Result& result, GateTextOptions options) {
   return items.empty() ? "" : ShortList("", items, options) + "\n";
 }
 
+// Defines the first few terms of a violation's story, and names the others.
+std::string TermsText(const std::string& story) {
+  constexpr size_t kDefinedMax = 4;
+  const std::vector<Term> terms = TermsIn(story);
+  std::string text;
+  std::vector<absl::string_view> others;
+  for (size_t at = 0; at < terms.size(); ++at) {
+    if (at >= kDefinedMax) {
+      others.push_back(terms[at].name);
+      continue;
+    }
+    absl::StrAppendFormat(&text, "%7s  %s: %s\n", at == 0 ? "terms" : "", terms[at].name,
+                          terms[at].meaning);
+  }
+  if (others.empty()) return text;
+  return absl::StrFormat("%s%9s`stopgap explain TERM` defines %s\n", text, "",
+                         absl::StrJoin(others, ", "));
+}
+
 std::string ViolationsText(const Result& result, GateTextOptions options) {
   std::string text;
   for (const CauseReport& cause : result.causes()) {
@@ -180,8 +200,9 @@ std::string ViolationsText(const Result& result, GateTextOptions options) {
       absl::StrAppend(&text, CauseText(tag, cause, DetailsOf(cause)), "\n",
                       TimelineText(cause.timeline()));
     } else if (cause.number() == 1) {
-      absl::StrAppend(&text, CauseText(tag, cause, MainDetailsOf(cause)), "\n",
-                      ShortTimelineText(cause.timeline()));
+      const std::string story = absl::StrCat(CauseText(tag, cause, MainDetailsOf(cause)), "\n",
+                                             ShortTimelineText(cause.timeline()));
+      absl::StrAppend(&text, story, TermsText(story));
     }
   }
   return text.empty() ? ""

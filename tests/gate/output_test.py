@@ -192,7 +192,7 @@ def test_a_violation_tells_its_story_on_one_screen(gate):
     command = "gate schema-job-deleted --exchange mark,create"
     run = gate.call(*command.split(), STOPGAP_CALLED="./stopgap")
     printed = run.stdout
-    assert len(printed.splitlines()) <= 35, printed
+    assert len(printed.splitlines()) <= 36, printed
     assert run.stderr.count(" violates ") == 1, run.stderr
     assert not re.search("[0-9a-f]{8}|job/|pod/|delete-job|also fails", printed), printed
     assert re.search(r"^  where +step 3 creates the Job: lifecycle/dispatch/driver.cc",
