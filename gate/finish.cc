@@ -137,6 +137,7 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   SaveSchedules(options.schedule_dir, report);
 
   reports::Result result = reports::ResultOf(report);
+  for (std::string& note : reports::NotesOnLimits(report)) result.add_notes(std::move(note));
   result.set_revision(base::Revision());
   if (shard) (*result.mutable_shard() = *options.shard).set_interrupted(report.interrupted());
   reports::Print(reports::GateText(result, {.verbose = options.verbose}));

@@ -699,8 +699,11 @@ class Collector {
       explorer.FinishCutRunsWith(std::bind_front(&CutRuns::Finish, &cut_runs));
     bench_.system().SkipRepeatedProbes(!options_.all_probes);
     bench_.system().Observe(options_.observer);
-    if (bench_.system().MayCompareEnds())
+    if (bench_.system().MayCompareEnds()) {
+      result_.compares_only_new_writes =
+          !options_.compare_ends && !scenario_.scenario->compare_ends();
       bench_.system().VisitPasses(std::bind_front(&Collector::SelectPass, this));
+    }
     engine::Exploration exploration = explorer.Explore();
     bench_.system().VisitPasses(nullptr);
     bench_.system().Observe(nullptr);
@@ -791,8 +794,7 @@ class Collector {
     for (const SentWrite& write : record.writes) kind.Int(write.site.line);
     kind.Text(start.key->name).Text(*start.phase).Text(start.claim ? start.claim->type() : "");
     kind.Int(start.meta->generation()).Int(state.truth.apply_claims);
-    const bool takes_every_kind = options_.compare_ends || scenario_.scenario->compare_ends();
-    if (!takes_every_kind && !MayHaveNewWrite(record)) return;
+    if (result_.compares_only_new_writes && !MayHaveNewWrite(record)) return;
     if (!kinds_of_compared_passes_.insert(kind.Finish()).second) return;
     const std::tuple place(bench_.system().Key(state), step.id.process, step.id.work);
     if (places_of_compared_passes_.insert(place).second)

@@ -37,7 +37,7 @@ std::string ShortList(const std::string& prefix, const Items& items, GateTextOpt
   constexpr size_t kItemsShown = 3;
   std::string text;
   size_t count = 0;
-  for (const std::string& item : items) {
+  for (const absl::string_view item : items) {
     if (++count <= kItemsShown || options.verbose) absl::StrAppend(&text, prefix, item, "\n");
   }
   if (count > kItemsShown && !options.verbose)
@@ -367,9 +367,33 @@ std::vector<std::string> UnreachedCounts(const GateReport& report) {
   return unreached;
 }
 
-// Says what a pass does not cover.
-std::string LeftOutText(const GateReport& report) {
-  std::vector<std::string> parts = {"faults that are not simulated"};
+// What no search checks, and what the lifecycle does not repair. See: docs/gate/limits.md.
+constexpr const char* kLimitsOfEverySearch[] = {
+    "RBAC is not checked: the simulated manager may write any kind",
+    "only simulated faults are injected; for example, the database keeps every commit",
+    "some uses have no scenario, such as three resources, or suspending a release that fails",
+    "a lost write is not seen if it stores only a time, a duration or a condition's reason",
+    "a lost write is not seen in a Job with a TTL, in a paused pass or after a scenario's end",
+    "a lost update of a generated name is seen only if another field holds that name",
+    "a schema whose Apply fails without a readable error applies again without a pause",
+    "a schema that waits for a new approval no longer shows the error of its last Apply",
+    "a schema whose applied artifact cannot be parsed keeps its Lease until a user acts",
+};
+
+// Says where the search has not looked for lost writes. Empty if it has looked everywhere.
+std::string UncomparedText(const GateReport& report) {
+  std::vector<std::string> parts;
+  if (const uint64_t runs = SumOver(report, &ScenarioReport::ends_not_compared); runs > 0)
+    parts.push_back(Plural(runs, "run") + " that cannot be compared");
+  const size_t scenarios = absl::c_count_if(
+      report.scenarios(), [](const ScenarioReport& one) { return one.compares_only_new_writes(); });
+  if (scenarios > 0) parts.push_back(Plural(scenarios, "scenario") + " unless the write is new");
+  return parts.empty() ? "" : "lost writes in " + absl::StrJoin(parts, ", and in ");
+}
+
+// Lists what this search has left out, beyond kLimitsOfEverySearch.
+std::vector<std::string> GapsOfSearch(const GateReport& report) {
+  std::vector<std::string> parts;
   const bool is_bounded = absl::c_any_of(
       report.scenarios(), [](const ScenarioReport& one) { return one.has_faults_max(); });
   if (IsSwarm(report)) {
@@ -381,12 +405,19 @@ std::string LeftOutText(const GateReport& report) {
   }
   if (const uint64_t cut = SumOver(report, &ScenarioReport::runs_cut); cut > 0)
     parts.push_back("the end of " + Plural(cut, "long run"));
-  if (const uint64_t runs = SumOver(report, &ScenarioReport::ends_not_compared); runs > 0)
-    parts.push_back("lost writes in " + Plural(runs, "run") + " that cannot be compared");
+  if (const std::string uncompared = UncomparedText(report); !uncompared.empty())
+    parts.push_back(uncompared);
   if (!report.checks_left_out().empty())
     parts.push_back("checking " + absl::StrJoin(report.checks_left_out(), ", "));
   if (const std::vector<std::string> counts = UnreachedCounts(report); !counts.empty())
     parts.push_back(absl::StrJoin(counts, ", ") + ", which no run reached");
+  return parts;
+}
+
+// Says what a pass does not cover.
+std::string LeftOutText(const GateReport& report) {
+  std::vector<std::string> parts = GapsOfSearch(report);
+  parts.push_back(absl::StrCat(std::size(kLimitsOfEverySearch), " known limits, such as RBAC"));
   return SummaryLine("left out", absl::StrJoin(parts, "; ") + " (see --verbose)");
 }
 
@@ -423,8 +454,8 @@ std::string SearchDetails(const GateReport& report) {
       ShortList("unreached rule: ", UnreachedItems(report.coverage().rules(), IsFollowed), kAll),
       ShortList("unreached property: ", UnreachedProperties(report), kAll),
       ShortList("unreached goal: ", SkippedGoals(report), kAll),
-      ShortList("excused: ", excused, kAll), report.quick() ? SkippedText(report) : "",
-      BoundsText(report),
+      ShortList("excused: ", excused, kAll), ShortList("limit: ", kLimitsOfEverySearch, kAll),
+      report.quick() ? SkippedText(report) : "", BoundsText(report),
       SummaryLine(
           "executed",
           absl::StrCat(SumOver(report, &ScenarioReport::passes), " passes, ",
@@ -492,6 +523,13 @@ std::string DroppedText(const Result& result) {
 }
 
 }  // namespace
+
+std::vector<std::string> NotesOnLimits(const GateReport& report) {
+  std::vector<std::string> notes;
+  for (const std::string& gap : GapsOfSearch(report)) notes.push_back("left out: " + gap);
+  for (const char* limit : kLimitsOfEverySearch) notes.push_back(absl::StrCat("limit: ", limit));
+  return notes;
+}
 
 std::string ChangeText(const ChangeReport& change) {
   std::string declaration;

@@ -7,6 +7,7 @@
 #define REPORTS_RENDER_GATE_TEXT_H_
 
 #include <string>
+#include <vector>
 
 #include "reports/result.pb.h"
 
@@ -28,6 +29,9 @@ std::string GuaranteesText(const GateReport& report, GateTextOptions options);
 // Returns the verdict, the guarantees and the extent of the search, in about 15 lines if the
 // current design passes. The gravest violation and its trace precede them.
 std::string GateText(const Result& result, GateTextOptions options = {});
+
+// Returns a note for each item of the verdict's `left out` line, for the other formats.
+std::vector<std::string> NotesOnLimits(const GateReport& report);
 
 // Returns the lines of one changed convention.
 std::string ChangeText(const ChangeReport& change);

@@ -28,11 +28,11 @@ def quick_gate_in_readme():
 
 
 def assert_is_a_summary_of_a_quick_gate(printed):
-    assert len(printed.splitlines()) <= 18, printed
+    assert len(printed.splitlines()) <= 19, printed
     assert max(map(len, printed.splitlines())) <= 100, printed
     for line in (r"searched: \d+ scenarios",
                  r"left out: .*most combinations of faults; the end of \d+ long runs; "
-                 r"checking the regressions, the durable-write table.* \d+ of \d+ lifecycle rules",
+                 r".*checking the regressions, the durable-write table.* \d+ of \d+ lifecycle rules",
                  r"assumes: .* \d+ assumptions, such as .* `stopgap explain assumptions`"):
         assert re.search(line, " ".join(printed.split())), printed
     assert not re.search(r"\*|excused|clocks-agree", printed), printed
@@ -64,6 +64,15 @@ def test_a_quick_result_never_passes_for_a_complete_one(gate):
     gate.report(2, "report promises --from json")
     gate.report(2, "gate --quick --drop-assumption job-runs-once")
     assert "only one shard" in gate.report(0, "gate schema-always --shard 2/2 --json s")
+
+
+def test_every_report_lists_what_was_not_checked(gate):
+    shutil.copy(next(TREE.glob("scenarios/*/schema-never.textproto")), gate.directory / "scenarios")
+    printed = gate.report(0, "gate --quick --verbose --json json --html html", gate.directory)
+    files = [(gate.directory / name).read_text() for name in ("json", "html")]
+    for report in (" ".join(printed.split()), *files):
+        assert re.search(r"in \d scenarios? unless the write is new", report), report
+        assert "limit: RBAC is not checked" in report
 
 
 def test_only_a_checked_guarantee_holds(gate):
