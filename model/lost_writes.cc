@@ -24,6 +24,8 @@ constexpr int kComparedStepsMax = 3000;
 // Order 0 always takes the first step, so that runs soon meet in equal states. A difference counts
 // only if the runs without the fault have it in these further, random orders too.
 constexpr uint64_t kRandomOrders = 8;
+// The resolution of stored times. So short a delay changes a duration, but hardly any decision.
+constexpr int64_t kShortDelayMs = 1000;
 
 // Lists the crash points of a pass, and takes none.
 class OrdinalsOfStops final : public engine::CrashSink<sim::World> {
@@ -285,6 +287,26 @@ LostWrites::Course LostWrites::AfterARefresh(Course course, const OnPass& on_pas
   return {later->end, course.had_unknown_outcome || later->had_unknown_outcome};
 }
 
+// Returns the places whose value changes if the run without the fault is delayed, before or after
+// its pass. Such a value measures time, and any fault may delay a run.
+std::set<FactPlace> LostWrites::PlacesOfDurations(const sim::World& before,
+                                                  const sim::World& after) {
+  // The key of a state omits the times that are only shown, so no remembered course will do.
+  const OnPass anew = [](const PassRecord&) {};
+  std::set<FactPlace> places;
+  for (sim::World state : {before, after}) {
+    const End* prompt = Follow(state, /*order=*/0, anew).end;
+    state.now_ms += kShortDelayMs;
+    const End* delayed = Follow(state, /*order=*/0, anew).end;
+    if (prompt == nullptr || delayed == nullptr || prompt->outcome != delayed->outcome) continue;
+    for (const StoredFact& fact : delayed->facts) {
+      if (fact.kind == StoredFact::Kind::kHasValue && !prompt->facts.contains(fact))
+        places.insert(fact.place);
+    }
+  }
+  return places;
+}
+
 // Returns the first write to one of the `places` in the run without the fault. A write that no
 // check knows by name is the likelier cause, so it takes precedence.
 std::optional<engine::Event> LostWrites::WriteOf(const TakenPass& reference,
@@ -353,6 +375,11 @@ EndComparison LostWrites::Compare(const sim::World& state, const Move& move,
     return IsAnnounced(failed, one.fact.place) || IsAnnounced(failed, one.fact.other);
   };
   std::erase_if(differences, is_announced);
+  if (differences.empty()) return {kNotComparable};
+  const std::set<FactPlace> durations = PlacesOfDurations(state, reference_pass.next);
+  std::erase_if(differences, [&](const FactDifference& one) {
+    return one.fact.kind == StoredFact::Kind::kHasValue && durations.contains(one.fact.place);
+  });
   if (differences.empty()) return {kNotComparable};
 
   const StoredFact& fact = differences.front().fact;

@@ -1,4 +1,4 @@
-// Checks stop-loses-no-write, which knows no feature of the lifecycle: if a run with a stop or a
+// Checks stop-loses-no-write, which needs no knowledge of the write: if a run with a stop or a
 // failed request ends with the same outcome as the runs without that fault, it leaves the same
 // stored facts.
 //
@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,8 +27,8 @@ namespace model {
 struct EndComparison {
   enum class Kind {
     kSame,
-    // The outcomes differ, a run does not end, the pass has paused, or its Warning about a failed
-    // request names the object that differs.
+    // The outcomes differ, a run does not end, the pass has paused, only durations differ, or a
+    // Warning about the failed request names the object that differs.
     kNotComparable,
     kLost,
   };
@@ -72,6 +73,7 @@ class LostWrites {
   sim::World Take(const sim::World& state, const OperatorSystem::Step& step, const OnPass& on_pass);
   Course Follow(sim::World state, uint64_t order, const OnPass& on_pass = nullptr);
   Course AfterARefresh(Course course, const OnPass& on_pass = nullptr);
+  std::set<FactPlace> PlacesOfDurations(const sim::World& before, const sim::World& after);
   std::optional<engine::Event> WriteOf(const TakenPass& reference,
                                        const std::vector<FactPlace>& places);
 

@@ -28,8 +28,10 @@ enum class Feature {
   kReceiptInEveryPass,    // Any pass that finds it outdated writes it.
   kReceiptAtEachRefresh,  // That pass, and each one that claims a Resolve.
   kKeyForEachRun,         // Like the first, but the key ends in the Job's name.
-  kVersionOnce,        // Like the first, but the value is a date that stands for the last version.
-  kConditionOnce,      // Like the first, but it sets a condition.
+  kVersionOnce,    // Like the first, but the value is a date that stands for the last version.
+  kConditionOnce,  // Like the first, but it sets a condition.
+  kDurationOnce,   // Like the first, but the value is the time that the run took.
+  kDurationInEveryPass,
   kOverwritesLastRun,  // Instead of a receipt, it renames the Job in status.lastRun.
 };
 Feature feature = Feature::kReceiptOnce;
@@ -64,6 +66,7 @@ bool IsFeatureDue(const api::PtahMigrationStatus& before, const api::PtahMigrati
   const bool refreshes =
       !before.has_active_operation() && after.active_operation().type() == api::operation::kResolve;
   return retires_apply || feature == Feature::kReceiptInEveryPass ||
+         feature == Feature::kDurationInEveryPass ||
          (feature == Feature::kReceiptAtEachRefresh && refreshes);
 }
 
@@ -90,6 +93,10 @@ api::PassResult CallController(const Controller& controller, api::Env& env, api:
     (*next.mutable_metadata()
           ->mutable_annotations())["example.com/" + next.status().last_run().job_name()] =
         "applied";
+  } else if (feature == Feature::kDurationOnce || feature == Feature::kDurationInEveryPass) {
+    const api::RunRecord& run = next.status().last_run();
+    (*next.mutable_metadata()->mutable_annotations())["example.com/took"] =
+        absl::StrCat(run.finished_at_ms() - run.started_at_ms(), " ms");
   } else if (feature == Feature::kVersionOnce) {
     (*next.mutable_metadata()->mutable_annotations())[kReceipt] =
         absl::StrCat(20240100 + next.status().last_run().applied_versions(0));
@@ -169,6 +176,22 @@ TEST(NewWriteTest, ALostUpdateOfALongNumberIsAViolation) {
 
 TEST(NewWriteTest, ALostConditionIsAViolation) {
   ExpectViolation(CheckFeature(Feature::kConditionOnce), "without status.conditions[HasApplied]");
+}
+
+// Its Apply waits for a Lease to expire, and a crash starts that wait again.
+TEST(NewWriteTest, ADurationThatAFaultLengthensIsNotLost) {
+  const LoadedScenario scenario =
+      LoadNamedScenario("scenarios", "migration-release-after-a-repair").value();
+  feature = Feature::kDurationInEveryPass;
+  CheckOptions options;
+  options.faults_max = 0;
+  options.compare_ends = true;
+  EXPECT_EQ(ViolationsText(Check(scenario, options).value()), "");
+}
+
+TEST(NewWriteTest, AMissingDurationIsAViolation) {
+  ExpectViolation(CheckFeature(Feature::kDurationOnce),
+                  "without metadata.annotations[example.com/took]");
 }
 
 TEST(NewWriteTest, AWriteThatTheNextRefreshRepeatsIsOnlyDelayed) {
