@@ -14,6 +14,7 @@
 #include "lifecycle/api/migration.pb.h"
 #include "lifecycle/api/names.h"
 #include "model/check.h"
+#include "model/passes/declared_writes.h"
 #include "model/passes/operator_calls.h"
 
 namespace model {
@@ -28,6 +29,7 @@ enum class Feature {
   kReceiptInEveryPass,    // Any pass that finds it outdated writes it.
   kReceiptAtEachRefresh,  // That pass, and each one that claims a Resolve.
   kKeyForEachRun,         // Like the first, but the key ends in the Job's name.
+  kDeclaredKeyForEachRun,
   kVersionOnce,    // Like the first, but the value is a date that stands for the last version.
   kConditionOnce,  // Like the first, but it sets a condition.
   kDurationOnce,   // Like the first, but the value is the time that the run took.
@@ -35,6 +37,7 @@ enum class Feature {
   kOverwritesLastRun,  // Instead of a receipt, it renames the Job in status.lastRun.
 };
 Feature feature = Feature::kReceiptOnce;
+const char* declared_kinds = "PtahMigration";
 
 // Keeps the first and the last version of the migration that a pass sees.
 class MigrationWatcher final : public api::Env {
@@ -72,6 +75,17 @@ bool IsFeatureDue(const api::PtahMigrationStatus& before, const api::PtahMigrati
 
 }  // namespace
 
+// Replaces declared_writes.cc, which the linker then leaves out.
+std::vector<WriteDeclaration> DeclaredWrites() {
+  return {{.name = "run-listed",
+           .kinds = declared_kinds,
+           .fields = "metadata.annotations[declared.example.com/ptah-apply-*]",
+           .title = "list of runs",
+           .does = "lists the run",
+           .definition = "Adds an annotation for each run.",
+           .schema = false}};
+}
+
 // Replaces the weak definition.
 api::PassResult CallController(const Controller& controller, api::Env& env, api::Memory& memory) {
   MigrationWatcher watcher(env);
@@ -97,6 +111,9 @@ api::PassResult CallController(const Controller& controller, api::Env& env, api:
     const api::RunRecord& run = next.status().last_run();
     (*next.mutable_metadata()->mutable_annotations())["example.com/took"] =
         absl::StrCat(run.finished_at_ms() - run.started_at_ms(), " ms");
+  } else if (feature == Feature::kDeclaredKeyForEachRun) {
+    const std::string key = "declared.example.com/" + next.status().last_run().job_name();
+    (*next.mutable_metadata()->mutable_annotations())[key] = "applied";
   } else if (feature == Feature::kVersionOnce) {
     (*next.mutable_metadata()->mutable_annotations())[kReceipt] =
         absl::StrCat(20240100 + next.status().last_run().applied_versions(0));
@@ -167,6 +184,21 @@ TEST(NewWriteTest, ALostSecondKeyIsAViolation) {
   ASSERT_EQ(result.new_writes.size(), 1u);
   EXPECT_EQ(*result.new_writes[0].fields.begin(),
             "metadata.annotations[example.com/ptah-apply-a-*]");
+}
+
+TEST(NewWriteTest, ADeclaredKeyWithAGeneratedPartIsNotNewAndIsStillChecked) {
+  const CheckResult result = CheckFeature(Feature::kDeclaredKeyForEachRun);
+  EXPECT_EQ(result.new_writes.size(), 0u);
+  ExpectViolation(result, "without metadata.annotations[declared.example.com/ptah-apply-a-*]");
+}
+
+TEST(NewWriteTest, AnInvalidDeclarationIsNamed) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");  // A new process parses the declarations anew.
+  const auto declare_a_misspelt_kind = [] {
+    declared_kinds = "PtahMigraton";
+    AllWrites();
+  };
+  EXPECT_DEATH(declare_a_misspelt_kind(), R"("run-listed": expected a kind .*got "PtahMigraton")");
 }
 
 TEST(NewWriteTest, ALostUpdateOfALongNumberIsAViolation) {
