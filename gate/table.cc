@@ -230,6 +230,8 @@ void CheckTable(int parallel, const std::function<bool()>& keep_going,
   const absl::StatusOr<WriteTable> table = model::DeriveTable(request, *graphs);
   if (!table.ok()) return report.add_stale(std::string(table.status().message()));
   for (const std::string& message : table->counterexamples()) report.add_table_problems(message);
+  for (const std::string& property : table->violated())
+    report.add_table_problems(absl::StrCat("a run of the table violates ", property));
   for (std::string& stale : StaleRowsOf(kApplyPage, reports::ApplyTableMarkdown(*table)))
     report.add_stale(std::move(stale));
   if (std::string drift = DriftFrom(kListPage, reports::ListOfWritesMarkdown(), "table");
