@@ -26,7 +26,6 @@
 #include "gate/workers.h"
 #include "model/passes/prepare.h"
 #include "model/properties/properties.h"
-#include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/table/table.h"
 #include "reports/gate/summarize.h"
@@ -98,41 +97,15 @@ absl::Status NoneNamed(const std::string& glob, const std::vector<std::string>& 
                    nearest.empty() ? "" : "; similar names: ", absl::StrJoin(nearest, ", ")));
 }
 
-// Expands a glob to scenario names, or to pair names if it contains "+".
+// Returns the names that `glob` matches. Errors: InvalidArgument if there is none.
 absl::StatusOr<std::vector<std::string>> NamesOf(const std::string& glob,
                                                  const std::vector<std::string>& all) {
   std::vector<std::string> names;
-  const std::vector<std::string> parts = absl::StrSplit(glob, model::kPairSeparator);
-  for (const std::string& part : parts) {
-    std::vector<std::string> longer;
-    for (const std::string& name : all) {
-      if (!model::MatchesGlob(part, name)) continue;
-      if (names.empty()) longer.push_back(name);
-      for (const std::string& before : names) {
-        longer.push_back(absl::StrCat(before, std::string(1, model::kPairSeparator), name));
-      }
-    }
-    if (longer.empty()) return NoneNamed(part, all);
-    names = std::move(longer);
+  for (const std::string& name : all) {
+    if (model::MatchesGlob(glob, name)) names.push_back(name);
   }
+  if (names.empty()) return NoneNamed(glob, all);
   return names;
-}
-
-// Appends the compatible pairs. If there are none, returns the first pair's error.
-absl::Status LoadPairs(const std::string& directory, const std::vector<std::string>& names,
-                       std::vector<model::LoadedScenario>& scenarios) {
-  absl::Status first;
-  bool any = names.empty();
-  for (const std::string& name : names) {
-    auto loaded = model::LoadScenarios(directory, {name});
-    if (!loaded.ok()) {
-      first.Update(loaded.status());
-      continue;
-    }
-    any = true;
-    scenarios.push_back(std::move(loaded->front()));
-  }
-  return any ? absl::OkStatus() : first;
 }
 
 absl::StatusOr<model::LoadedScenario> LoadScenarioOf(const engine::Schedule& schedule) {
@@ -252,7 +225,6 @@ absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
   ASSIGN_OR_RETURN(const std::vector<std::string> all, model::ScenarioNames(directory));
   if (globs.empty()) return model::LoadScenarios(directory, all);
   std::set<std::string> named;
-  std::vector<std::string> pairs;
   std::vector<model::LoadedScenario> files;
   for (const std::string& glob : globs) {
     if (absl::EndsWith(glob, ".textproto")) {
@@ -260,17 +232,12 @@ absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
       continue;
     }
     ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesOf(glob, all));
-    if (absl::StrContains(glob, model::kPairSeparator)) {
-      pairs.insert(pairs.end(), names.begin(), names.end());
-    } else {
-      named.insert(names.begin(), names.end());
-    }
+    named.insert(names.begin(), names.end());
   }
   std::vector<std::string> in_order;
   std::copy_if(all.begin(), all.end(), std::back_inserter(in_order),
                [&](const std::string& name) { return named.count(name) > 0; });
   ASSIGN_OR_RETURN(auto scenarios, model::LoadScenarios(directory, in_order));
-  RETURN_IF_ERROR(LoadPairs(directory, pairs, scenarios));
   for (model::LoadedScenario& file : files) {
     const bool is_new = named.insert(file.name).second;
     if (!is_new) return base::UsageError("two of the scenarios are named ", file.name);

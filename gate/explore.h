@@ -63,10 +63,9 @@ std::vector<reports::ScenarioReport> ExploreAll(const ExploreRequest& request);
 std::set<std::string> LastFailedScenarios(const std::string& schedule_dir);
 
 // Loads the scenarios whose names match any of `globs`, or all if there are none. Other files are
-// not parsed, so an invalid one has no effect. A glob with "+", such as schema-rival+schema-job-*,
-// selects every compatible pair, and an argument that ends in ".textproto" is the path of a
-// scenario file. Errors: InvalidArgument if a glob matches nothing or a selected
-// scenario is invalid.
+// not parsed, so an invalid one has no effect. An argument that ends in ".textproto" is the path of
+// a scenario file. Errors: InvalidArgument if a glob matches nothing or a selected scenario is
+// invalid.
 absl::StatusOr<std::vector<model::LoadedScenario>> ScenariosNamed(
     const std::vector<std::string>& globs);
 

@@ -81,21 +81,6 @@ TEST(ScenariosTest, EveryGlobMustMatch) {
   EXPECT_FALSE(ScenariosNamed({"a", "z"}).ok());
 }
 
-TEST(ScenariosTest, PlusSelectsCompatiblePairs) {
-  const TemporaryRoot tree("pairs");
-  tree.Add("a", "family: SCHEMA\n");
-  tree.Add("b1", "family: SCHEMA\n");
-  tree.Add("b2", "family: MIGRATION\nfiles { version: 1 }\n");
-  tree.Add("b3", "family: SCHEMA\n");
-  const auto pairs = ScenariosNamed({"a+b*", "b1"});
-  ASSERT_TRUE(pairs.ok()) << pairs.status();
-  std::vector<std::string> names;
-  for (const model::LoadedScenario& pair : *pairs) names.push_back(pair.name);
-  EXPECT_EQ(names, (std::vector<std::string>{"b1", "a+b1", "a+b3"}));
-  EXPECT_TRUE(absl::StrContains(ScenariosNamed({"a+b2"}).status().message(), "two of migrations"));
-  EXPECT_TRUE(absl::StrContains(ScenariosNamed({"a+c"}).status().message(), "\"c\""));
-}
-
 TEST(ScenariosTest, NewOnesComeFirstAndThenTheSmallestAsMeasured) {
   const TemporaryRoot tree("order");
   for (const char* name : {"a", "b", "c"}) tree.Add(name, "family: SCHEMA\n");

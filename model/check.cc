@@ -25,7 +25,6 @@
 #include "model/passes/releases.h"
 #include "model/properties/excuses.h"
 #include "model/samples/sampler.h"
-#include "model/scenarios/pairs.h"
 #include "model/scenarios/relevant_mutations.h"
 #include "model/scenarios/rules.h"
 #include "model/scenarios/scenario.pb.h"
@@ -65,9 +64,8 @@ class WithoutDeletions final : public api::Admission {
 std::vector<std::string> AskedGoals(const LoadedScenario& loaded) {
   const Scenario& scenario = *loaded.scenario;
   std::vector<std::string> goals(scenario.reaches().begin(), scenario.reaches().end());
-  // A scenario with several operations must reach the last one. A generated pair need not.
-  const bool is_pair = absl::StrContains(loaded.name, kPairSeparator);
-  if (scenario.operations() > 1 && !is_pair) goals.emplace_back(kLastOperation);
+  // A scenario with several operations must reach the last one.
+  if (scenario.operations() > 1) goals.emplace_back(kLastOperation);
   return goals;
 }
 

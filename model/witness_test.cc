@@ -8,13 +8,12 @@
 namespace model {
 namespace {
 
-TEST(WitnessTest, APairOfScenariosReachesOnlyTheGoalsThatItCan) {
-  const LoadedScenario pair =
-      LoadNamedScenario("scenarios", "schema-always+schema-job-deleted").value();
+TEST(WitnessTest, AScenarioReachesOnlyTheGoalsThatItCan) {
+  const LoadedScenario scenario = LoadNamedScenario("scenarios", "schema-job-deleted").value();
   CheckOptions options;
   options.faults_max = 0;
-  EXPECT_TRUE(FindWitness(pair, options, {"write proof-settled"}).value().schedule.has_value());
-  EXPECT_FALSE(FindWitness(pair, options, {"write proof-waived"}).value().schedule.has_value());
+  EXPECT_TRUE(FindWitness(scenario, options, {"write proof-settled"}).value().schedule.has_value());
+  EXPECT_FALSE(FindWitness(scenario, options, {"write proof-waived"}).value().schedule.has_value());
 }
 
 }  // namespace

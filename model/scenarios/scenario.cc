@@ -16,7 +16,6 @@
 #include "base/status_macros.h"
 #include "engine/text_errors.h"
 #include "model/scenarios/assumptions.h"
-#include "model/scenarios/pairs.h"
 #include "model/scenarios/scenario.pb.h"
 #include "model/scenarios/scenario_check.h"
 
@@ -51,11 +50,6 @@ absl::StatusOr<LoadedScenario> LoadIndexed(const std::string& directory, const F
   if (const size_t at = name.rfind(kDropSeparator); at != absl::string_view::npos) {
     ASSIGN_OR_RETURN(const auto base, LoadIndexed(directory, index, name.substr(0, at)));
     return WithoutAssumption(base, name.substr(at + 1));
-  }
-  if (const size_t at = name.find(kPairSeparator); at != absl::string_view::npos) {
-    ASSIGN_OR_RETURN(const auto first, LoadIndexed(directory, index, name.substr(0, at)));
-    ASSIGN_OR_RETURN(const auto second, LoadIndexed(directory, index, name.substr(at + 1)));
-    return CombineScenarios(first, second);
   }
   const std::string file = absl::StrCat(name, kExtension);
   if (const size_t count = index.count(file); count != 1) {

@@ -43,9 +43,8 @@ std::string FormatScenario(const Scenario& scenario);
 // Loads a file. Errors: as ParseScenario, or InvalidArgument if it is unreadable or exceeds 1 MiB.
 absl::StatusOr<LoadedScenario> LoadScenario(const std::string& file);
 
-// Loads NAME.textproto from `directory` or a subdirectory. "A+B" loads the pair of A and B
-// (pairs.h), and "A~X" loads A without assumption X (assumptions.h).
-// Errors: as LoadScenario; InvalidArgument unless exactly one file has the name.
+// Loads NAME.textproto from `directory` or a subdirectory. "A~X" loads A without assumption X
+// (assumptions.h). Errors: as LoadScenario; InvalidArgument unless exactly one file has the name.
 absl::StatusOr<LoadedScenario> LoadNamedScenario(const std::string& directory,
                                                  absl::string_view name);
 

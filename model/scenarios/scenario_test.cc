@@ -333,17 +333,6 @@ TEST_F(ScenarioDirectoryTest, ReportsEveryDuplicateAndMissingName) {
   EXPECT_FALSE(LoadNamedScenario(directory_ + "/none", "nested").ok());
 }
 
-TEST_F(ScenarioDirectoryTest, LoadsAPairAcrossDirectories) {
-  const auto pair = LoadNamedScenario(directory_, "top+nested");
-  ASSERT_TRUE(pair.ok()) << pair.status();
-  EXPECT_EQ(pair->name, "top+nested");
-  EXPECT_EQ(pair->scenario->policy(), "Always");
-  EXPECT_TRUE(pair->scenario->world().kill_pods());
-  for (const char* name : {"top+none", "none+top", "top+", "+"}) {
-    EXPECT_FALSE(LoadNamedScenario(directory_, name).ok()) << name;
-  }
-}
-
 TEST(GlobTest, MatchesWildcards) {
   EXPECT_TRUE(MatchesGlob("schema-*", "schema-always"));
   EXPECT_TRUE(MatchesGlob("*a*a?s", "schema-always"));
