@@ -115,7 +115,6 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
     check.faults_max = engine::kNoLimit;
     check.states_max = kExhaustiveStates;
     check.merge_checks_max = kExhaustiveMergeChecks;
-    check.watch_growth = true;
   }
 
   if (options.states_max) check.states_max = options.states_max;

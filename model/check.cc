@@ -114,8 +114,7 @@ struct Workbench::Tools {
              .vary_in_search = scenario->vary_inputs() || options.faults_max == engine::kNoLimit,
              .agreed = options.memo ? &caches->agreed : nullptr}),
         actors(server, RulesOf(*scenario)),
-        goals(AskedGoals(loaded)),
-        growth(digest) {}
+        goals(AskedGoals(loaded)) {}
 
   const std::shared_ptr<const Scenario> scenario;
   const lifecycle::dispatch::Design design;
@@ -132,7 +131,6 @@ struct Workbench::Tools {
   Comparer comparer;
   sim::Actors actors;
   const Goals goals;
-  Growth growth;
   sim::World initial;
   std::optional<samples::Sampler> sampler;
   std::optional<OperatorSystem> system;
@@ -151,7 +149,6 @@ const Goals& Workbench::goals() const { return parts_->goals; }
 const samples::WhatIfs* Workbench::what_ifs() const {
   return parts_->sampler ? &parts_->sampler->what_ifs() : nullptr;
 }
-const Growth& Workbench::growth() const { return parts_->growth; }
 
 namespace {
 
@@ -226,7 +223,6 @@ absl::StatusOr<std::unique_ptr<Workbench>> Workbench::Make(const LoadedScenario&
           .probe = options.probe,
           .compare_ends = options.design.name == current.name && !options.search_only,
           .comparer = options.search_only ? nullptr : &parts->comparer,
-          .growth = options.watch_growth ? &parts->growth : nullptr,
           .sampler = parts->sampler ? &*parts->sampler : nullptr,
           .memos = {&parts->caches->setup_passes, &parts->caches->passes}});
   return std::unique_ptr<Workbench>(new Workbench(std::move(parts)));
@@ -736,9 +732,6 @@ class Collector {
     // Another violation usually loses writes too, and its runs may not end.
     if (result_.violations.empty() && result_.ended != engine::Ended::kInterrupted)
       CompareEnds(explorer);
-    if (options_.watch_growth && !engine::IsComplete(result_.ended)) {
-      result_.grows = bench_.growth().Describe();
-    }
     // Must come last: it re-executes steps, which would inflate the counts above.
     if (is_deterministic)
       result_.merge_checks = engine::CompareMergedStates(bench_.system(), explorer);

@@ -76,7 +76,6 @@ struct CheckOptions {
                    // Inject only a sample of the faults, until this many states are explored and
                    // the scenario's goals are reached; see engine::Budget.
   std::optional<uint64_t> state_budget;
-  bool watch_growth = false;  // Fill CheckResult::grows if a limit is reached.
   // Shared with other checks of the same `design` and `journal`. If null, the check has its own.
   std::shared_ptr<Caches> caches;
   // Also run the probes that repeat a step; see OperatorSystem::SkipRepeatedProbes.
@@ -133,7 +132,6 @@ struct CheckResult {
   Scenario::Combine combine = Scenario::EVERYWHERE;
   engine::Statistics statistics;
   uint64_t merge_checks = 0;              // Merged states verified.
-  std::string grows;                      // The result of Growth::Describe(); see watch_growth.
   uint64_t ends_not_compared = 0;         // See EndComparison::Kind::kNotComparable.
   bool compares_only_new_writes = false;  // See Scenario::compare_ends.
   uint32_t longest_recovery_steps = 0;
@@ -179,7 +177,6 @@ class Workbench {
   const sim::ApiServer& server() const;
   const Comparer& comparer() const;
   const Goals& goals() const;
-  const Growth& growth() const;
   const samples::WhatIfs* what_ifs() const;  // Null with CheckOptions::search_only.
 
  private:

@@ -404,7 +404,6 @@ engine::StateStatus OperatorSystem::Check(const State& state, engine::Visit& vis
   Findings findings(visit);
   CheckState(state, findings, runner_.concessions());
   ReachPhases(state, visit);
-  if (options_.growth != nullptr && visit.node() != engine::kNoNode) options_.growth->See(state);
   const bool ended = HasEnded(state, options_.operations, options_.readings);
   if (options_.probe) {
     const Probe probe = ProbeState(state, visit);

@@ -22,7 +22,6 @@
 #include "engine/run.h"
 #include "engine/system.h"
 #include "model/coverage.h"
-#include "model/growth.h"
 #include "model/invariants/compare.h"
 #include "model/passes/memo.h"
 #include "model/passes/pass.h"
@@ -97,7 +96,6 @@ class OperatorSystem {
     // Lost writes may be checked (lost_writes.h). The windows of other designs lose some by design.
     bool compare_ends = false;
     Comparer* comparer = nullptr;  // Checks comparison properties. Optional; not owned.
-    Growth* growth = nullptr;      // Optional; not owned.
     // Checks single steps against the specification. Optional; not owned.
     samples::Sampler* sampler = nullptr;
     std::vector<PassMemo*> memos = {};  // Asked for nondeterminism. Not owned.

@@ -155,7 +155,7 @@ TEST(GateTest, ExhaustiveListsGrowingScenarios) {
     EXPECT_EQ(Gate({"migration-always", "--quiet", "--exhaustive", "--states-max", "50"}),
               base::kExitOk);
   });
-  EXPECT_TRUE(absl::StrContains(limited, "  migration-always is still growing at 50 states: "))
+  EXPECT_TRUE(absl::StrContains(limited, "  migration-always is still growing at 50 states\n"))
       << limited;
 }
 

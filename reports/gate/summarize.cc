@@ -350,7 +350,6 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   AddWindows(result, report);
   AddCounted(result.verdicts, *report.mutable_verdicts());
   report.set_merge_checks(result.merge_checks);
-  report.set_grows(result.grows);
   AddRules(result, report);
   AddRecords(result, report);
   return report;

@@ -464,7 +464,7 @@ std::string SearchDetails(const GateReport& report) {
       report.canary().caught() ? CanaryText(report.canary()) : "", "\n");
 }
 
-// Counts the fully explored scenarios and names the part of the state that grows in the others.
+// Counts the fully explored scenarios and names the others.
 std::string ExhaustiveSummary(const GateReport& report) {
   int exhausted = 0;
   std::string unfinished;
@@ -473,7 +473,7 @@ std::string ExhaustiveSummary(const GateReport& report) {
       exhausted += scenario.verdict() == kReadable ? 1 : 0;
     } else if (scenario.error().empty()) {
       absl::StrAppend(&unfinished, "  ", scenario.scenario(), " is still growing at ",
-                      scenario.states(), " states: ", scenario.grows(), "\n");
+                      scenario.states(), " states\n");
     }
   }
   return absl::StrCat("exhaustive: ", exhausted, " of ", report.scenarios_size(),
