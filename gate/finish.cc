@@ -63,9 +63,13 @@ void CheckFullRun(reports::GateReport& report) {
   }
 }
 
-// Adds coverage, which needs the journal. Gaps are errors only in a run of all scenarios.
+bool HasWalks(const reports::GateReport& report) {
+  return absl::c_any_of(report.scenarios(), [](const auto& one) { return one.has_walks(); });
+}
+
+// Adds coverage, which walks do not record. Gaps are errors only in a run of all scenarios.
 void AddCoverage(reports::GateReport& report) {
-  if (report.no_journal()) return;
+  if (HasWalks(report)) return;
   *report.mutable_coverage() = reports::CoverageOf(report);
   if (!report.whole()) report.mutable_coverage()->clear_problems();
 }
@@ -76,15 +80,13 @@ void AddChecksLeftOut(reports::GateReport& report) {
   if (report.filtered() || report.quick()) report.add_checks_left_out("the regressions");
   if (!report.whole()) report.add_checks_left_out("the durable-write table");
   if (!report.whole()) report.add_checks_left_out("the generated pages");
-  if (!report.whole() || report.no_journal()) report.add_checks_left_out("coverage");
+  if (!report.whole()) report.add_checks_left_out("coverage");
   const bool has_other_design =
       absl::c_any_of(report.scenarios(), [](const reports::ScenarioReport& scenario) {
         return scenario.error().empty() && scenario.design() != reports::kCurrentDesign;
       });
   if (has_other_design) report.add_checks_left_out("the content of writes");
-  const auto is_swarm = [](const reports::ScenarioReport& one) { return one.has_walks(); };
-  if (has_other_design || absl::c_any_of(report.scenarios(), is_swarm))
-    report.add_checks_left_out("lost writes");
+  if (has_other_design || HasWalks(report)) report.add_checks_left_out("lost writes");
 }
 
 // Replays the text of a schedule. Errors: the schedule or its scenario is invalid.

@@ -72,10 +72,7 @@ bool HasOtherDesign(const GateOptions& options) {
 // Returns the flags that affect the search, in a canonical form. Shards must agree on them.
 std::string SearchFlags(const GateOptions& options) {
   std::vector<std::string> flags;
-  if (options.exact) flags.push_back("--exact");
   if (options.no_memo) flags.push_back("--no-memo");
-  if (options.all_probes) flags.push_back("--all-probes");
-  if (options.no_journal) flags.push_back("--no-journal");
   if (!options.stop_at.empty()) flags.push_back("--stop-at=" + options.stop_at);
   if (options.exhaustive) flags.push_back("--exhaustive");
   if (options.swarm)
@@ -101,10 +98,7 @@ absl::StatusOr<model::CheckOptions> CheckOptionsFor(const GateOptions& options) 
     check.stop_at = model::PropertyByName(options.stop_at);
     if (!check.stop_at) return base::UsageError("--stop-at: unknown property ", options.stop_at);
   }
-  check.exact = options.exact;
   check.memo = !options.no_memo;
-  check.all_probes = options.all_probes;
-  check.journal = !options.no_journal;
   check.faults_max = options.faults_max;
   if (options.quick) check.state_budget = kQuickStates;
   if (options.fail_fast) check.stop_at_level = model::Level::kInvariant;
@@ -173,7 +167,6 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   const Scope scope = ScopeOf(options);
   report.set_exhaustive(options.exhaustive);
   report.set_quick(options.quick);
-  report.set_no_journal(options.no_journal || options.swarm);
   report.set_filtered(scope == Scope::kSelection || scope == Scope::kSwarm);
   report.set_whole(scope == Scope::kFull);
   request.observe_table = report.whole();

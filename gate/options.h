@@ -41,10 +41,7 @@ struct GateOptions {
   std::string drop_assumption;
   std::string schedule_dir = reports::kDefaultScheduleDir;
   reports::OutputFiles outputs;
-  bool exact = false;
   bool no_memo = false;
-  bool all_probes = false;
-  bool no_journal = false;
   std::string stop_at;  // The name of a property.
 };
 

@@ -709,7 +709,6 @@ class Collector {
     result_.design = options_.design.name;
     for (const std::string& name : scenario_.scenario->dropped_assumptions())
       result_.dropped_assumptions.push_back(name);
-    result_.exact = options_.exact;
     result_.ended = exploration.ended;
     result_.statistics = exploration.statistics;
     result_.longest_recovery_steps = exploration.recovery.longest_steps;

@@ -125,7 +125,6 @@ struct CheckResult {
   std::string family;  // "schema" or "migration".
   std::string design;
   std::vector<std::string> dropped_assumptions;
-  bool exact = false;
   engine::Ended ended = engine::Ended::kExhaustive;
   std::optional<uint32_t> faults_max;
   bool extra_crash = false;  // One crash was allowed in addition to `faults_max`.

@@ -89,23 +89,6 @@ TEST(GateTest, ExhaustiveExcludesFaultsMax) {
                                 "--exhaustive"));
 }
 
-// Removes the coverage, which depends on the journal.
-std::string WithoutReached(const std::string& printed) {
-  return printed.substr(0, printed.find("left out: ")) + printed.substr(printed.find("assumes: "));
-}
-
-TEST(GateTest, PrintsTheSameBytesWithTheJournalOff) {
-  const auto run = [](bool journal) {
-    std::vector<std::string> arguments = {"schema-always", "--quiet", "--faults-max", "1"};
-    if (!journal) arguments.push_back("--no-journal");
-    return Printed([&] { EXPECT_EQ(Gate(arguments), base::kExitOk); });
-  };
-  const std::string with_journal = run(true);
-  EXPECT_TRUE(absl::StrContains(with_journal, "lifecycle")) << with_journal;
-  const std::string without_journal = run(false);
-  EXPECT_EQ(WithoutReached(with_journal), WithoutReached(without_journal));
-}
-
 TEST(GateTest, AddsACrashToTheScenariosOwnBound) {
   const auto shows = [](const std::string& flag, absl::string_view bound) {
     return absl::StrContains(

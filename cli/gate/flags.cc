@@ -88,14 +88,8 @@ void AddGate(const Parser& parser, Invocation& parsed) {
   AddOutputs(command, options.outputs, options.schedule_dir);
 
   command.StartHiddenGroup();
-  command.AddSwitch(
-      "--exact", options.exact,
-      "Do not canonicalize states; practical only for small scenarios with --faults-max 1");
   command.AddSwitch("--no-memo", options.no_memo,
                     "Explore the scenarios without reusing memoized results");
-  command.AddSwitch("--all-probes", options.all_probes, "Also run the probes that repeat a step");
-  command.AddSwitch("--no-journal", options.no_journal,
-                    "Do not record which rules each pass follows");
   command.AddText("--stop-at", "PROPERTY", options.stop_at,
                   "End the search of each scenario at its first violation of this invariant");
 }

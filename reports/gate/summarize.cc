@@ -296,7 +296,6 @@ ScenarioReport Summarize(const model::CheckResult& result) {
   report.set_family(result.family);
   report.set_design(result.design);
   for (const std::string& name : result.dropped_assumptions) report.add_dropped_assumptions(name);
-  report.set_exact(result.exact);
   report.set_verdict(VerdictOf(result));
   report.set_covers(CoverageText(result));
   report.set_durable_writes(CountOfWrites(result));
