@@ -161,7 +161,7 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   ASSIGN_OR_RETURN(request.options, CheckOptionsFor(options));
   request.parallel = options.explore.parallel;
   request.quiet = options.explore.quiet;
-  request.deadline = absl::Now() + options.timeout;
+  request.deadline = absl::Now() + options.time_budget;
   request.first = LastFailedScenarios(options.schedule_dir);
 
   const Scope scope = ScopeOf(options);

@@ -35,7 +35,7 @@ struct GateOptions {
   std::optional<uint32_t> faults_max;
   bool quick = false;
   std::optional<uint64_t> states_max;
-  absl::Duration timeout = absl::InfiniteDuration();
+  absl::Duration time_budget = absl::InfiniteDuration();
   std::string exchange;  // Two dispatch steps: "mark,create".
   std::string shard;     // "K/N".
   std::string drop_assumption;

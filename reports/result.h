@@ -33,7 +33,7 @@ inline constexpr char kHolds[] = "holds";
 inline constexpr char kViolated[] = "violated";
 inline constexpr char kDiverged[] = "diverged";  // The code no longer offers the recorded steps.
 
-// The ScenarioReport.error of a scenario that --timeout left out.
+// The ScenarioReport.error of a scenario that --time-budget left out.
 inline constexpr char kNotStartedInTime[] = "not started within the time limit";
 
 // Values of Result.command.

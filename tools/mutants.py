@@ -185,7 +185,7 @@ def report_of(variant, check, arguments):
 
 
 def search(variant, check, states_max, stop_at):
-    limits = ["--timeout", f"{SECONDS_MAX}s"]
+    limits = ["--time-budget", f"{SECONDS_MAX}s"]
     limits += ["--states-max", str(states_max)] if states_max else []
     limits += ["--stop-at", stop_at] if stop_at else []
     with tempfile.TemporaryDirectory() as directory:
@@ -316,7 +316,7 @@ def is_caught_by_quick(variant, entry):
         for check in checks_of(entry):
             report = report_of(variant, check, [
                 "gate", check.name, "--quick", "--fail-fast", "--quiet", "--parallel", "1",
-                "--timeout", f"{SECONDS_MAX}s", "--schedule-dir", directory])
+                "--time-budget", f"{SECONDS_MAX}s", "--schedule-dir", directory])
             if report and (report["causes"] or report["gate"]["changes"]):
                 return True
     return False

@@ -59,7 +59,7 @@ void AddGate(const Parser& parser, Invocation& parsed) {
       .Excludes("--faults-max");
   command.AddNumber("--states-max", options.states_max, 0, 1'000'000'000,
                     "Explore at most N states per scenario (default: set by the scenario)");
-  command.AddDuration("--timeout", options.timeout, absl::ZeroDuration(), absl::Hours(300),
+  command.AddDuration("--time-budget", options.time_budget, absl::ZeroDuration(), absl::Hours(300),
                       "Time limit for the regressions and the search together, such as 10m");
   command
       .AddNumber("--swarm", options.swarm, 1, 100'000'000,

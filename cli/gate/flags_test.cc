@@ -40,7 +40,7 @@ TEST(FlagsTest, ExplainsInvalidInput) {
       {"gates", "did you mean gate?"},
       {"gate --paralel 2", "did you mean --parallel?"},
       {"gate --parallel 1 --parallel 2", "--parallel"},
-      {"gate --timeout 30", "such as 30s"},
+      {"gate --time-budget 30", "such as 30s"},
       {"gate --json --quiet", "expected a value"},
       {"package", "unknown command"},
       {"replay file --objects", "--step"},

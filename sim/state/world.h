@@ -161,7 +161,7 @@ struct Environment {
 struct World : Cluster, Environment {};
 
 struct DigestOptions {
-  // Disables state reduction (--exact): uses absolute times and original versions. For
+  // Disables state reduction: uses absolute times and original versions. For
   // cross-checking small scenarios.
   bool exact = false;
   // The age of a log read failure is clamped to this value.

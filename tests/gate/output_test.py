@@ -127,16 +127,17 @@ def test_a_merge_that_lacks_a_regression_is_incomplete(gate):
 def test_no_work_starts_after_the_time_limit(gate):
     assert (
         "verdict: undecided; 2 of 2 scenarios not started within the time limit; "
-        "1 regression not replayed" in gate.report(3, "gate --timeout 0s", gate.directory))
+        "1 regression not replayed" in gate.report(3, "gate --time-budget 0s", gate.directory))
 
 
 def test_an_exhaustive_search_that_times_out_is_no_pass(gate):
-    assert "verdict: undecided" in gate.report(3, "gate schema-edited --exhaustive --timeout 1s")
+    printed = gate.report(3, "gate schema-edited --exhaustive --time-budget 1s")
+    assert "verdict: undecided" in printed
 
 
 def test_a_time_limit_that_is_not_reached_turns_no_check_off(gate):
     # The two scenarios of the small checkout do not reach every rule.
-    assert gate.report(1, "gate --timeout 1h", gate.directory) == gate.report(
+    assert gate.report(1, "gate --time-budget 1h", gate.directory) == gate.report(
         1, "gate", gate.directory)
 
 

@@ -52,8 +52,9 @@ def test_a_failure_is_shrunk_to_a_schedule_that_contains_its_scenario(gate):
 
 def test_a_time_limit_ends_the_swarm_and_is_reported(gate):
     assert re.search(
-        r"only \d+ of 100000 walks were made", gate.report(0, "gate --swarm 100000 --timeout 2s"))
-    assert "no walk ended" in gate.report(3, "gate --swarm 10 --timeout 0s")
+        r"only \d+ of 100000 walks were made",
+        gate.report(0, "gate --swarm 100000 --time-budget 2s"))
+    assert "no walk ended" in gate.report(3, "gate --swarm 10 --time-budget 0s")
 
 
 def test_options_of_the_search_are_refused(gate):
