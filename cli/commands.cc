@@ -27,8 +27,6 @@ constexpr CommandDefinition kCommands[] = {
     {"table", Program::kGate, "Print how the lifecycle recovers from a crash at each write"},
     {"witness", Program::kGate, "Show the shortest run of a scenario that reaches a goal"},
     {"explain", Program::kGate, "Define a name that the gate's reports use"},
-    {"report", Program::kGate, "Print coverage and other reports from the gate's results",
-     /*is_for_maintainers=*/true},
     {"init", Program::kTry, "Write stopgap.yaml for the operator in this directory"},
     {"check", Program::kTry, "Run your controller without faults, and show what `try` would do"},
     {"record", Program::kTry, "Turn an existing test into a workload"},
@@ -36,7 +34,6 @@ constexpr CommandDefinition kCommands[] = {
 };
 
 const char* HeadingOf(const CommandDefinition& command) {
-  if (command.is_for_maintainers) return "";
   return command.program == Program::kTry ? kTryHeading : kGateHeading;
 }
 

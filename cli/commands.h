@@ -30,7 +30,6 @@ struct CommandDefinition {
   const char* name;
   Program program;
   const char* summary;
-  bool is_for_maintainers = false;  // If so, --help omits it.
 };
 
 // Returns them in the order of --help.

@@ -26,19 +26,24 @@ void AddDefinitions(reports::Result& result) {
   }
 }
 
-std::string DriftFrom(const std::string& name, const std::string& text,
-                      const std::string& command) {
+std::string DriftFrom(const std::string& name, const std::string& text) {
   if (SourceOf("docs/" + name) == text) return "";
-  return absl::StrCat("docs/", name, " is out of date; run ./stopgap ", command, " --write");
+  return absl::StrCat("docs/", name, " is out of date; run ./stopgap gate --quick --write");
 }
 
 std::vector<std::string> StaleReferencePages() {
   std::vector<std::string> stale;
   for (const auto& [name, text] : reports::ReferencePages()) {
-    std::string drift = DriftFrom(name, text, "report reference");
+    std::string drift = DriftFrom(name, text);
     if (!drift.empty()) stale.push_back(std::move(drift));
   }
   return stale;
+}
+
+absl::Status WriteReferencePages() {
+  for (const auto& [name, text] : reports::ReferencePages())
+    RETURN_IF_ERROR(base::WriteFile(DocPath(name), text));
+  return absl::OkStatus();
 }
 
 }  // namespace gate

@@ -21,12 +21,14 @@ std::string SourceOf(const std::string& file);
 // Appends the definitions of the rules and writes to `result`, for the HTML report.
 void AddDefinitions(reports::Result& result);
 
-// Returns an empty string if docs/NAME equals `text`, and otherwise a message that suggests
-// `./stopgap COMMAND --write`.
-std::string DriftFrom(const std::string& name, const std::string& text, const std::string& command);
+// Returns an empty string if docs/NAME equals `text`, and otherwise a message with the remedy.
+std::string DriftFrom(const std::string& name, const std::string& text);
 
 // Returns a message for each page of reports::ReferencePages() that is out of date.
 std::vector<std::string> StaleReferencePages();
+
+// Regenerates those pages. Errors: those of writing a file.
+absl::Status WriteReferencePages();
 
 }  // namespace gate
 

@@ -1,17 +1,19 @@
 #include "gate/finish.h"
 
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/command.h"
+#include "base/files.h"
 #include "base/status_macros.h"
 #include "engine/schedule.h"
 #include "gate/documents.h"
 #include "gate/explore.h"
+#include "gate/order.h"
 #include "gate/regressions.h"
-#include "gate/report_input.h"
 #include "gate/swarm.h"
 #include "gate/table.h"
 #include "gate/verdict.h"
@@ -25,6 +27,7 @@
 #include "reports/render/schedule_directory.h"
 #include "reports/result.h"
 #include "reports/tables/coverage.h"
+#include "reports/tables/promises.h"
 #include "reports/tables/properties.h"
 #include "reports/tables/safety_state.h"
 
@@ -54,9 +57,6 @@ void CheckFullRun(reports::GateReport& report) {
   for (std::string& problem : reports::SafetyStateProblems(report)) {
     report.add_record_problems(std::move(problem));
   }
-  std::string drift =
-      DriftFrom("gate/safety-state.md", reports::SafetyStateTable(), "report safety-state");
-  if (!drift.empty()) report.add_stale(std::move(drift));
   // A property whose unit test is missing is unchecked.
   for (std::string& property : reports::UnprovedProperties(SourceOf)) {
     report.add_vacuous(std::move(property));
@@ -71,7 +71,9 @@ bool HasWalks(const reports::GateReport& report) {
 void AddCoverage(reports::GateReport& report) {
   if (HasWalks(report)) return;
   *report.mutable_coverage() = reports::CoverageOf(report);
-  if (!report.whole()) report.mutable_coverage()->clear_problems();
+  if (!report.whole()) return report.mutable_coverage()->clear_problems();
+  for (std::string& problem : reports::UnprovedPromises(report, SourceOf))
+    report.mutable_coverage()->add_problems(std::move(problem));
 }
 
 // Lists the checks of a full gate that the run has not made.
@@ -110,6 +112,19 @@ reports::Result WithHtmlDetails(reports::Result result) {
   return result;
 }
 
+// Returns InvalidArgument unless `report` has exactly the scenarios in scenarios/.
+absl::Status CheckHasEveryScenario(const reports::GateReport& report) {
+  ASSIGN_OR_RETURN(const std::vector<model::LoadedScenario> scenarios, ScenariosNamed({}));
+  std::set<std::string> names;
+  for (const reports::ScenarioReport& found : report.scenarios()) names.insert(found.scenario());
+  for (const model::LoadedScenario& scenario : scenarios) {
+    if (names.erase(scenario.name) == 0)
+      return base::UsageError("there is no result for the scenario ", scenario.name);
+  }
+  if (!names.empty()) return base::UsageError(*names.begin(), " is not in scenarios/");
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 int FinishGate(const FinishOptions& options, reports::GateReport report) {
@@ -128,7 +143,6 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   }
   AddCoverage(report);
   AddChecksLeftOut(report);
-  if (report.quick() && !report.filtered()) report.set_sentences_skipped(SentencesOfTable());
   const int code = Conclude(report);
   // `merge` needs the trace of every violation, and GatherCauses discards most of them.
   std::optional<reports::GateReport> shard;
@@ -142,6 +156,9 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   for (std::string& note : reports::NotesOnLimits(report)) result.add_notes(std::move(note));
   result.set_revision(base::Revision());
   if (shard) (*result.mutable_shard() = *options.shard).set_interrupted(report.interrupted());
+  if (options.verbose) reports::Print("\n" + reports::PropertiesText(report));
+  if (options.verbose && report.has_coverage())
+    reports::Print("\n" + reports::CoverageText(report.coverage()));
   reports::Print(reports::GateText(result, {.verbose = options.verbose}));
   if (shard) {
     *result.mutable_gate() = *std::move(shard);
@@ -150,7 +167,13 @@ int FinishGate(const FinishOptions& options, reports::GateReport report) {
   }
   const reports::Result page =
       options.outputs.html.empty() ? reports::Result() : WithHtmlDetails(result);
-  return base::FinalExitCode(code, reports::WriteOutputs(options.outputs, result, &page));
+  bool is_written = reports::WriteOutputs(options.outputs, result, &page);
+  if (options.writes_order && report.whole()) {
+    const absl::Status order = base::WriteFile(OrderPath(), OrderText(report));
+    if (!order.ok()) base::Warn(order.message());
+    is_written &= order.ok();
+  }
+  return base::FinalExitCode(code, is_written);
 }
 
 absl::StatusOr<int> FinishMerged(const reports::MergeOptions& options, reports::GateReport merged) {

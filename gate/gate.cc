@@ -18,6 +18,7 @@
 #include "gate/follow_up.h"
 #include "gate/regressions.h"
 #include "gate/swarm.h"
+#include "gate/table.h"
 #include "model/scenarios/assumptions.h"
 #include "reports/gate/summarize.h"
 #include "reports/merge.h"
@@ -161,7 +162,6 @@ absl::StatusOr<ExploreRequest> PlanSearch(const GateOptions& options, reports::G
   ASSIGN_OR_RETURN(request.options, CheckOptionsFor(options));
   request.parallel = options.explore.parallel;
   request.quiet = options.explore.quiet;
-  request.deadline = absl::Now() + options.time_budget;
   request.first = LastFailedScenarios(options.schedule_dir);
 
   const Scope scope = ScopeOf(options);
@@ -269,6 +269,15 @@ void ExploreScenarios(const GateOptions& options, ExploreRequest& request,
   if (report.skipped() > 0) report.set_whole(false);
 }
 
+// Returns the exit code of the table's own search.
+absl::StatusOr<int> WritePages(const GateOptions& options) {
+  if (!options.explore.quiet) std::fputs("stopgap: regenerating the pages in docs/\n", stderr);
+  RETURN_IF_ERROR(WriteReferencePages());
+  TableOptions table;
+  table.write = true;
+  return RunTable(table);
+}
+
 }  // namespace
 
 absl::StatusOr<int> RunGate(const GateOptions& options) {
@@ -277,6 +286,11 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
   ASSIGN_OR_RETURN(ExploreRequest request, PlanSearch(options, report, shard));
   RETURN_IF_ERROR(PlanRegressions(report, shard));
   RETURN_IF_ERROR(CheckGateFiles(options));
+  if (options.write) {
+    ASSIGN_OR_RETURN(const int code, WritePages(options));
+    if (code != base::kExitOk) return code;
+  }
+  request.deadline = absl::Now() + options.time_budget;
   request.interrupted = base::InstallInterruptHandler();
   ReplayRegressions(request, report);
   if (options.swarm) {
@@ -294,6 +308,7 @@ absl::StatusOr<int> RunGate(const GateOptions& options) {
                      .outputs = options.outputs,
                      .shard = shard,
                      .verbose = options.verbose,
+                     .writes_order = options.write,
                      .parallel = request.parallel,
                      .keep_going = [&] { return !request.IsInterrupted(); }},
                     std::move(report));

@@ -28,6 +28,7 @@ struct ExploreOptions {
 struct GateOptions {
   ExploreOptions explore;
   bool verbose = false;
+  bool write = false;  // Regenerate the pages before the search.
   bool fail_fast = false;
   bool exhaustive = false;
   std::optional<uint32_t> swarm;  // The number of random walks, which replace the scenarios.
@@ -68,27 +69,13 @@ struct TableOptions {
   bool all = false;
   std::string example;  // The id of a row.
   std::string format = "markdown";
-  bool write = false;
+  bool write = false;  // Set by `gate --write`.
   bool check = false;
   std::string schedule_dir = reports::kDefaultScheduleDir;
 };
 
-// Options of the `report` commands that are generated from one gate run.
-struct ReportOptions {
-  enum class Kind { kCoverage, kSafetyState, kPromises, kOrder };
-  Kind kind = Kind::kCoverage;
-  ExploreOptions explore;
-  std::string from;  // The output of `gate --json`, to read instead of exploring.
-  bool write = false;
-  std::string json;
-};
-
 struct ExplainOptions {
   std::vector<std::string> words;  // The name. Some verdicts have several words.
-};
-
-struct ReferenceOptions {
-  bool write = false;
 };
 
 }  // namespace gate

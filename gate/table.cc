@@ -23,7 +23,6 @@
 #include "reports/render/schedule_directory.h"
 #include "reports/render/timeline.h"
 #include "reports/result.h"
-#include "reports/tables/definitions.h"
 #include "reports/tables/durable_writes.h"
 
 namespace gate {
@@ -33,14 +32,13 @@ using model::WriteTable;
 
 constexpr char kApplyPage[] = "gate/durable-writes.md";
 constexpr char kFurtherPage[] = "gate/all-writes.md";
-constexpr char kListPage[] = "lifecycle/writes.md";
 
 model::TableRequest RequestForTable() {
   return {.scenario_directory = absl::StrCat(base::Root(), "/scenarios")};
 }
 
 std::vector<std::string> StaleRowsOf(const std::string& page, const std::string& now) {
-  const std::string drift = DriftFrom(page, now, "table");
+  const std::string drift = DriftFrom(page, now);
   if (drift.empty()) return {};
   std::vector<std::string> messages = {drift};
   for (std::string& line : reports::ChangedLines(base::ReadFile(DocPath(page)).value_or(""), now))
@@ -52,8 +50,7 @@ absl::StatusOr<int> CheckOrWritePages(const TableOptions& options, const WriteTa
   bool stale = false;
   for (const auto& [page, text] :
        {std::pair{kApplyPage, reports::ApplyTableMarkdown(table)},
-        {kFurtherPage, reports::FurtherTablesMarkdown(table, {.counts = false})},
-        {kListPage, reports::ListOfWritesMarkdown()}}) {
+        {kFurtherPage, reports::FurtherTablesMarkdown(table, {.counts = false})}}) {
     if (options.write) RETURN_IF_ERROR(base::WriteFile(DocPath(page), text));
     for (const std::string& message : StaleRowsOf(page, text)) {
       std::printf("STALE: %s\n", message.c_str());
@@ -208,10 +205,6 @@ absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGra
   return base::kExitFailed;
 }
 
-uint32_t SentencesOfTable() {
-  return reports::CountSentences(base::ReadFile(DocPath(kApplyPage)).value_or(""));
-}
-
 void CheckTable(int parallel, const std::function<bool()>& keep_going,
                 reports::GateReport& report) {
   model::TableRequest request = RequestForTable();
@@ -234,9 +227,6 @@ void CheckTable(int parallel, const std::function<bool()>& keep_going,
     report.add_table_problems(absl::StrCat("a run of the table violates ", property));
   for (std::string& stale : StaleRowsOf(kApplyPage, reports::ApplyTableMarkdown(*table)))
     report.add_stale(std::move(stale));
-  if (std::string drift = DriftFrom(kListPage, reports::ListOfWritesMarkdown(), "table");
-      !drift.empty())
-    report.add_stale(std::move(drift));
 }
 
 }  // namespace gate

@@ -3,7 +3,6 @@
 #ifndef GATE_TABLE_H_
 #define GATE_TABLE_H_
 
-#include <cstdint>
 #include <functional>
 #include <set>
 #include <string>
@@ -34,9 +33,6 @@ absl::StatusOr<int> ShowTable(const TableOptions& options, const model::TableGra
 // sentence, and the rows in which the checked-in page differs. Marks the report as interrupted
 // instead if `keep_going` is set and returns false.
 void CheckTable(int parallel, const std::function<bool()>& keep_going, reports::GateReport& report);
-
-// Returns the number of sentences in the checked-in table, all of which CheckTable() checks.
-uint32_t SentencesOfTable();
 
 }  // namespace gate
 

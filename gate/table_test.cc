@@ -66,8 +66,8 @@ TEST(TableTest, CheckNamesOnlyTheRowThatWasEdited) {
       absl::StrReplaceAll(SourceOf("docs/gate/durable-writes.md"), {{"a late create", "a while"}});
   std::filesystem::remove_all(copy);
   ASSERT_TRUE(base::WriteFile(copy + "/docs/gate/durable-writes.md", edited).ok());
-  for (const std::string page : {"docs/gate/all-writes.md", "docs/lifecycle/writes.md"})
-    ASSERT_TRUE(base::WriteFile(copy + "/" + page, SourceOf(page)).ok());
+  const std::string page = "docs/gate/all-writes.md";
+  ASSERT_TRUE(base::WriteFile(copy + "/" + page, SourceOf(page)).ok());
   std::filesystem::create_symlink(std::filesystem::absolute("scenarios"), copy + "/scenarios");
 
   TableOptions options;
@@ -80,7 +80,7 @@ TEST(TableTest, CheckNamesOnlyTheRowThatWasEdited) {
   const std::vector<std::string> lines = absl::StrSplit(output, '\n', absl::SkipEmpty());
   EXPECT_THAT(lines, ElementsAre(HasSubstr("durable-writes.md is out of date"),
                                  HasSubstr("now: | `dispatchStarted`")))
-      << "if the change is intended, run ./stopgap table --write";
+      << "if the change is intended, run ./stopgap gate --quick --write";
 }
 
 TEST(TableTest, EveryRowHasExamplesThatStopAndRecover) {

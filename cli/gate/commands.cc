@@ -9,7 +9,6 @@
 #include "gate/explain.h"
 #include "gate/finish.h"
 #include "gate/gate.h"
-#include "gate/report.h"
 #include "gate/table.h"
 #include "gate/witness.h"
 
@@ -24,10 +23,6 @@ struct Dispatcher {
     return gate::RunWitness(options);
   }
   ExitCode operator()(const gate::TableOptions& options) const { return gate::RunTable(options); }
-  ExitCode operator()(const gate::ReportOptions& options) const { return gate::RunReport(options); }
-  ExitCode operator()(const gate::ReferenceOptions& options) const {
-    return gate::RunReference(options);
-  }
   ExitCode operator()(const gate::ExplainOptions& options) const {
     return gate::RunExplain(options);
   }

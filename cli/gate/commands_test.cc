@@ -42,9 +42,6 @@ const auto Gate = Command({"gate"});
 const auto Merge = Command({"merge"});
 const auto Replay = Command({"replay"});
 const auto Witness = Command({"witness"});
-const auto Coverage = Command({"report", "coverage"});
-const auto SafetyState = Command({"report", "safety-state"});
-const auto Promises = Command({"report", "promises"});
 
 std::string Printed(const std::function<void()>& run) {
   testing::internal::CaptureStdout();
@@ -145,7 +142,7 @@ TEST(GateTest, ExhaustiveListsGrowingScenarios) {
 TEST(CoverageTest, ListsWritesAndRulesOfTheScenariosAskedFor) {
   const std::string file = Temporary("coverage.json");
   const std::string printed = Printed([&] {
-    EXPECT_EQ(Coverage({"--scenario", "schema-always", "--quiet", "--json", file}), base::kExitOk);
+    EXPECT_EQ(Gate({"--verbose", "schema-always", "--quiet", "--json", file}), base::kExitOk);
   });
   for (const char* text :
        {"apply-succeeded", "look-up-the-job", "mark-the-dispatch", "exempt: ", "\nreached: "}) {
@@ -154,25 +151,12 @@ TEST(CoverageTest, ListsWritesAndRulesOfTheScenariosAskedFor) {
   EXPECT_TRUE(absl::StrContains(*base::ReadFile(file), "\"stops_before\""));
 }
 
-TEST(CoverageTest, RejectsInvalidArguments) {
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Coverage({"--write"}); }), "unknown option"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Coverage({"surplus"}); }), "surplus"));
-}
-
 TEST(ParallelTest, MustBeFrom1To64) {
-  for (const auto& command : {Gate, Coverage}) {
-    for (const char* jobs : {"0", "65", "5000"}) {
-      EXPECT_EQ(
-          ErrorOf([&] { return command({"--parallel", jobs}); }),
-          absl::StrCat("stopgap: --parallel: expected an integer from 1 to 64, got ", jobs, "\n"));
-    }
+  for (const char* jobs : {"0", "65", "5000"}) {
+    EXPECT_EQ(
+        ErrorOf([&] { return Gate({"--parallel", jobs}); }),
+        absl::StrCat("stopgap: --parallel: expected an integer from 1 to 64, got ", jobs, "\n"));
   }
-}
-
-TEST(SafetyStateTest, PrintsTheTableThatIsCheckedIn) {
-  const std::string printed = Printed(
-      [] { EXPECT_EQ(SafetyState({"--scenario", "migration-always", "--quiet"}), base::kExitOk); });
-  EXPECT_EQ(gate::DriftFrom("gate/safety-state.md", printed, "safety-state"), "");
 }
 
 TEST(ExplainCommandTest, ConnectsScenariosWithTheirGoals) {
@@ -187,29 +171,7 @@ TEST(ExplainCommandTest, ConnectsScenariosWithTheirGoals) {
 }
 
 TEST(ReferenceTest, TheCheckedInPagesAreUpToDate) {
-  EXPECT_EQ(RunCommand({"report", "reference"}), base::kExitOk);
-}
-
-TEST(PromisesTest, NamesTheScenariosThatProveAPromise) {
-  const std::string printed = Printed(
-      [] { EXPECT_EQ(Promises({"--scenario", "migration-always", "--quiet"}), base::kExitOk); });
-  EXPECT_TRUE(absl::StrContains(printed, "one-job-per-claim in every scenario of the family"))
-      << printed;
-}
-
-TEST(GateInputTest, SavedResultsMatchExploration) {
-  const std::string file = Temporary("found.json");
-  Printed([&] { EXPECT_EQ(Gate({"migration-always", "--quiet", "--json", file}), base::kExitOk); });
-  for (const auto& command : {Coverage, SafetyState, Promises}) {
-    const std::string read = Printed([&] { EXPECT_EQ(command({"--from", file}), base::kExitOk); });
-    const std::string explored = Printed(
-        [&] { EXPECT_EQ(command({"--scenario", "migration-always", "--quiet"}), base::kExitOk); });
-    EXPECT_EQ(read, explored);
-  }
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return SafetyState({"--from", file, "--write"}); }),
-                                "all current scenarios"));
-  EXPECT_TRUE(absl::StrContains(
-      ErrorOf([&] { return Coverage({"--from", file, "--parallel", "1"}); }), "--parallel"));
+  EXPECT_EQ(gate::StaleReferencePages(), std::vector<std::string>());
 }
 
 // Runs the gate on schema-always and returns the path of its JSON result.
@@ -301,44 +263,24 @@ TEST_F(MergeShardsTest, RejectsAMissingShardOrScenario) {
   EXPECT_THAT(Rejection({one_, two_}), HasSubstr("no result for the scenario migration-"));
 }
 
-TEST(GateInputTest, RejectsAnExchangedDesign) {
-  const std::string file = FoundWith("exchanged.json", {"--exchange", "mark,create"});
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }),
-                                "exchange mark,create"));
+TEST(MergeTest, DoesNotOverwriteItsInput) {
+  EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Merge({"one.json", "--json", "one.json"}); }),
+                                "overwritten"));
 }
 
-TEST(GateInputTest, WarnsAboutLimits) {
-  const std::string file = FoundWith("limited.json", {"--states-max", "5"});
-  testing::internal::CaptureStderr();
-  Printed([&] { EXPECT_EQ(Coverage({"--from", file}), base::kExitIncomplete); });
-  EXPECT_TRUE(absl::StrContains(testing::internal::GetCapturedStderr(), "a limit was reached"));
-}
-
-TEST(GateInputTest, DoesNotOverwriteItsInput) {
-  EXPECT_TRUE(absl::StrContains(
-      ErrorOf([] { return Coverage({"--from", "one.json", "--json", "one.json"}); }),
-      "overwritten"));
-}
-
-TEST(GateInputTest, RejectsInvalidFiles) {
+TEST(MergeTest, RejectsInvalidFiles) {
   const std::string file = Temporary("other.json");
   ASSERT_TRUE(base::WriteFile(file, "{\"scenarios\": 5}").ok());
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }), file));
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Merge({file}); }), file));
   ASSERT_TRUE(base::WriteFile(file, "{\"scenarios\": [\x01").ok());
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }), "expected"));
-  EXPECT_TRUE(absl::StrContains(ErrorOf([] { return Coverage({"--from", testing::TempDir()}); }),
-                                "a directory"));
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Merge({file}); }), "expected"));
+  EXPECT_TRUE(
+      absl::StrContains(ErrorOf([] { return Merge({testing::TempDir()}); }), "a directory"));
   ASSERT_TRUE(base::WriteFile(file, "{}").ok());
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }), "no version"));
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Merge({file}); }), "no version"));
   ASSERT_TRUE(base::WriteFile(file, "{\"version\": 99, \"new\": true}").ok());
-  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Coverage({"--from", file}); }),
+  EXPECT_TRUE(absl::StrContains(ErrorOf([&] { return Merge({file}); }),
                                 "the report has version 99, but this build reads version"));
-}
-
-TEST(SafetyStateTest, WriteExcludesScenario) {
-  const std::string message =
-      ErrorOf([] { return SafetyState({"--write", "--scenario", "schema-always"}); });
-  EXPECT_TRUE(absl::StrContains(message, "excludes")) << message;
 }
 
 TEST(GateTest, ChecksOutputPathsFirst) {

@@ -44,7 +44,11 @@ void AddGate(const Parser& parser, Invocation& parsed) {
       .Excludes("--shard");
   command.AddSwitch(
       "--verbose", options.verbose,
-      "Also list every scenario, bound and unreached rule, and the trace of every violation");
+      "Also list every scenario, the coverage, the limits and the trace of every violation");
+  command
+      .AddSwitch("--write", options.write,
+                 "First regenerate the tables and reference pages in docs/")
+      .Excludes("--shard");
 
   command.StartGroup("Search");
   command.AddSwitch("--exhaustive", options.exhaustive,
@@ -79,11 +83,13 @@ void AddGate(const Parser& parser, Invocation& parsed) {
           "lease-is-not-removed. Checks the scenarios that depend on it, unless others are named")
       .Excludes("--swarm")
       .Excludes("--quick");
-  command.AddText(
-      "--exchange", "A,B", options.exchange,
-      "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "
-      "Steps: authorize, lease, stage, snapshot, consume, mark, create, confirm, record");
-  AddDesign(command, options.explore.design).Excludes("--exchange");
+  command
+      .AddText(
+          "--exchange", "A,B", options.exchange,
+          "Swap two Job dispatch steps to test whether their order matters, such as mark,create. "
+          "Steps: authorize, lease, stage, snapshot, consume, mark, create, confirm, record")
+      .Excludes("--write");
+  AddDesign(command, options.explore.design).Excludes("--exchange").Excludes("--write");
 
   AddOutputs(command, options.outputs, options.schedule_dir);
 
@@ -111,26 +117,6 @@ void AddWitness(const Parser& parser, Invocation& parsed) {
   AddScheduleDir(command, options.schedule_dir);
 }
 
-gate::ReportOptions& AddReportFlags(const Command& command, gate::ReportOptions::Kind kind,
-                                    Invocation& parsed) {
-  auto& options = command.Bind<gate::ReportOptions>(parsed);
-  options.kind = kind;
-  command.AddList("--scenario", "GLOB", options.explore.scenarios,
-                  "Explore only matching scenarios, and skip the checks that need all of them");
-  AddWorkerFlags(command, options.explore);
-  command
-      .AddText("--from", "FILE", options.from,
-               "Read the output of `stopgap gate --json` instead of exploring the scenarios")
-      .Excludes("--scenario")
-      .Excludes("--parallel");
-  return options;
-}
-
-Flag AddWrite(const Command& command, gate::ReportOptions& options, const std::string& document) {
-  return command.AddSwitch("--write", options.write, "Update " + document + " instead of printing")
-      .Excludes("--scenario");
-}
-
 void AddTable(const Parser& parser, Invocation& parsed) {
   const Command command = AddCommand(
       parser, "table",
@@ -151,68 +137,15 @@ void AddTable(const Parser& parser, Invocation& parsed) {
   AddScheduleDir(command, options.schedule_dir);
   const Flag check = command.AddSwitch("--check", options.check,
                                        "Only verify that the tables in docs/ are up to date");
-  const Flag write =
-      command.AddSwitch("--write", options.write, "Update the tables in docs/ instead of printing");
-  write.Excludes("--check");
   for (const char* flag : {"--all", "--format", "--example", "--design"}) {
     check.Excludes(flag);
-    write.Excludes(flag);
   }
-}
-
-void AddReports(const Parser& parser, Invocation& parsed) {
-  using Kind = gate::ReportOptions::Kind;
-  constexpr char kExitCodes[] =
-      "Exit codes: 0 success; 1 a check failed; 2 invalid input; 3 a limit was reached.";
-  const Command command = AddCommand(parser, "report");
-
-  const Command coverage = command.AddCommand(
-      {.name = "coverage",
-       .summary = "Count how often each property, write and rule was exercised",
-       .paragraphs = {"Fails if a property is violated, or if a durable write or lifecycle rule is "
-                      "never reached and model/scenarios/rules.cc does not exempt it.",
-                      kExitCodes}});
-  coverage.AddText("--json", "FILE", AddReportFlags(coverage, Kind::kCoverage, parsed).json,
-                   "Also write the write and rule counts as JSON");
-
-  const Command safety = command.AddCommand(
-      {.name = "safety-state",
-       .summary = "List the status fields that crash recovery depends on",
-       .paragraphs = {"Fails unless each field is written by its own resource family (schema or "
-                      "migration) and by no other.",
-                      kExitCodes}});
-  AddWrite(safety, AddReportFlags(safety, Kind::kSafetyState, parsed), "docs/gate/safety-state.md");
-
-  const Command promises = command.AddCommand(
-      {.name = "promises",
-       .summary = "List each promise of the pages with the properties and tests that check it",
-       .paragraphs = {"Fails if a property is violated or never exercised, or if a cited test does "
-                      "not exist. Use ./tools/test --full to run the tests.",
-                      kExitCodes}});
-  AddReportFlags(promises, Kind::kPromises, parsed);
-
-  const Command order =
-      command.AddCommand({.name = "order",
-                          .summary = "List the scenarios by measured size, smallest first",
-                          .paragraphs = {"The gate reads scenarios/order.txt to start with the "
-                                         "largest, or under --fail-fast with the smallest.",
-                                         kExitCodes}});
-  AddWrite(order, AddReportFlags(order, Kind::kOrder, parsed), "scenarios/order.txt");
-
-  const Command reference = command.AddCommand(
-      {.name = "reference",
-       .summary = "Check the pages that define properties, assumptions, rules and writes",
-       .paragraphs = {
-           "The pages are generated from the declarations in model/. No scenario is explored.",
-           "Exit codes: 0 the pages are up to date; 2 invalid input; 4 a page is out of date."}});
-  reference.AddSwitch("--write", reference.Bind<gate::ReferenceOptions>(parsed).write,
-                      "Update the pages in docs/");
 }
 
 void AddExplain(const Parser& parser, Invocation& parsed) {
   const Command command = AddCommand(parser, "explain", {"Exit codes: 0 success; 2 unknown name."});
   command.AddArguments("NAME", command.Bind<gate::ExplainOptions>(parsed).words,
-                       "A property, assumption, durable write, rule, verdict or scenario");
+                       "A term, property, assumption, durable write, rule, verdict or scenario");
 }
 
 }  // namespace
@@ -220,8 +153,7 @@ void AddExplain(const Parser& parser, Invocation& parsed) {
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments) {
   Parser parser;
   Invocation parsed;
-  for (const auto add : {AddGate, AddTable, AddWitness, AddExplain, AddReports})
-    add(parser, parsed);
+  for (const auto add : {AddGate, AddTable, AddWitness, AddExplain}) add(parser, parsed);
   std::optional<ReplayFlags> replay;
   std::optional<reports::MergeOptions> merge;
   AddReplay(parser, replay);

@@ -14,8 +14,7 @@
 namespace cli::gate_program {
 
 using Invocation = std::variant<HelpText, ReplayFlags, reports::MergeOptions, gate::GateOptions,
-                                gate::WitnessOptions, gate::TableOptions, gate::ReportOptions,
-                                gate::ReferenceOptions, gate::ExplainOptions>;
+                                gate::WitnessOptions, gate::TableOptions, gate::ExplainOptions>;
 
 // Parses the arguments after the program name. Errors: as Parser::Parse.
 absl::StatusOr<Invocation> ParseCommandLine(const std::vector<std::string>& arguments);

@@ -26,9 +26,6 @@ Options ParseAs(const std::string& line) {
 }
 
 TEST(FlagsTest, ScenariosAreRepeatable) {
-  EXPECT_THAT(
-      ParseAs<gate::ReportOptions>("report coverage --scenario c --scenario=a").explore.scenarios,
-      ElementsAre("c", "a"));
   EXPECT_THAT(ParseAs<gate::GateOptions>("gate a --quiet table").explore.scenarios,
               ElementsAre("a", "table"));
 }
@@ -36,7 +33,7 @@ TEST(FlagsTest, ScenariosAreRepeatable) {
 TEST(FlagsTest, ExplainsInvalidInput) {
   const std::pair<const char*, const char*> cases[] = {
       {"", "expected a command"},
-      {"report", "coverage"},
+      {"gate --write --design older", "excludes"},
       {"gates", "did you mean gate?"},
       {"gate --paralel 2", "did you mean --parallel?"},
       {"gate --parallel 1 --parallel 2", "--parallel"},

@@ -437,8 +437,7 @@ std::string SkippedText(const GateReport& report) {
   std::string skipped =
       "the faults at " + Plural(SumOver(report, &ScenarioReport::steps_skipped), "step");
   if (!report.filtered()) {
-    absl::StrAppend(&skipped, "; ", Plural(report.regressions_skipped(), "regression"), "; ",
-                    Plural(report.sentences_skipped(), "table sentence"));
+    absl::StrAppend(&skipped, "; ", Plural(report.regressions_skipped(), "regression"));
   }
   return SummaryLine("skipped", skipped);
 }

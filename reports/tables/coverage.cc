@@ -175,9 +175,6 @@ std::string CoverageText(const CoverageReport& coverage) {
     absl::StrAppend(&text, ItemText(item, false, width));
   }
   absl::StrAppend(&text, "\n");
-  for (const std::string& problem : coverage.problems()) {
-    absl::StrAppend(&text, "UNREACHED: ", problem, "\n");
-  }
   return absl::StrCat(text, "reached: ", CoverageSummary(coverage), "\n");
 }
 

@@ -14,7 +14,7 @@ namespace reports {
 // reached if any sub-rule is. A write also needs a stop before it and a stop after it.
 CoverageReport CoverageOf(const GateReport& report);
 
-// Formats coverage for a terminal: one line per write and rule, then the problems and a summary.
+// Formats coverage for a terminal: one line per write and rule, then a summary.
 std::string CoverageText(const CoverageReport& coverage);
 }  // namespace reports
 

@@ -19,6 +19,8 @@
 #include "model/scenarios/rules.h"
 #include "reports/gate/summarize.h"
 #include "reports/result.h"
+#include "reports/tables/promises.h"
+#include "reports/tables/safety_state.h"
 
 namespace reports {
 namespace {
@@ -28,7 +30,6 @@ struct ReferencePage {
   const char* title;
   const char* sources;
   const char* introduction;
-  const char* command = "report reference";  // With --write, it generates the page.
 };
 
 constexpr ReferencePage kPropertiesPage = {
@@ -59,8 +60,17 @@ constexpr ReferencePage kWritesReferencePage = {
     "These are all the changes that the controllers store. One request can match several entries. "
     "Paths outside `metadata` and `spec` are relative to `status`. "
     "The [durable-write table](../gate/durable-writes.md) shows the recovery from a crash at "
-    "each.",
-    "table"};
+    "each."};
+constexpr ReferencePage kSafetyStatePage = {
+    "gate/safety-state.md", "Safety state", "`model/safety_records.cc`",
+    "Recovery from a crash depends on these records. A full gate fails unless each is written by "
+    "the families that have it, and by no other."};
+constexpr ReferencePage kPromisesPage = {
+    "gate/promises.md", "Promises", "`reports/tables/promises.cc`",
+    "These are the promises of Ptah's page \"Execution guarantees\". A full gate fails unless each "
+    "[property](properties.md) of a row is exercised in that family and holds, and each test "
+    "exists. "
+    "`./tools/test --full` runs the tests."};
 
 // Returns the details that have a text.
 std::vector<DefinedName::Detail> DetailsOf(
@@ -249,7 +259,7 @@ void DefineWindows(std::vector<DefinedName>& names) {
 std::string ReferenceText(const ReferencePage& page, const std::vector<DefinedName>& names) {
   std::string text =
       absl::StrCat("# ", page.title, "\n\n", page.introduction, "\n\nGenerated from ", page.sources,
-                   " by `./stopgap ", page.command, " --write`.\n");
+                   " by `./stopgap gate --write`.\n");
   std::string topic;
   for (const DefinedName& one : names) {
     if (one.page != page.path) continue;
@@ -295,15 +305,16 @@ std::vector<DefinedName> DefinedNames() {
   return names;
 }
 
-std::string ListOfWritesMarkdown() { return ReferenceText(kWritesReferencePage, DefinedNames()); }
-
 std::map<std::string, std::string> ReferencePages() {
   const std::vector<DefinedName> names = DefinedNames();
   std::map<std::string, std::string> pages;
-  for (const ReferencePage& page : {kPropertiesPage, kAssumptionsPage, kRulesPage}) {
+  for (const ReferencePage& page :
+       {kPropertiesPage, kAssumptionsPage, kRulesPage, kWritesReferencePage}) {
     pages[page.path] = ReferenceText(page, names);
   }
   pages[kExemptionsPage.path] = ReferenceText(kExemptionsPage, {}) + ExemptionsTable();
+  pages[kSafetyStatePage.path] = ReferenceText(kSafetyStatePage, {}) + "\n" + SafetyStateTable();
+  pages[kPromisesPage.path] = ReferenceText(kPromisesPage, {}) + "\n" + PromisesTable();
   return pages;
 }
 

@@ -28,10 +28,7 @@ struct DefinedName {
 // fields, in the order of their pages.
 std::vector<DefinedName> DefinedNames();
 
-// Returns docs/lifecycle/writes.md, which `stopgap table --write` generates with the tables.
-std::string ListOfWritesMarkdown();
-
-// Returns the Markdown of each other generated reference page, by its path relative to docs/.
+// Returns the Markdown of each generated page that needs no search, by its path relative to docs/.
 std::map<std::string, std::string> ReferencePages();
 
 }  // namespace reports

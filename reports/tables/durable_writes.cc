@@ -291,14 +291,6 @@ std::string ApplyTableMarkdown(const WriteTable& table) {
       "` replays the cases of a row. `--all` adds the other writes and the assumptions.\n");
 }
 
-uint32_t CountSentences(absl::string_view markdown) {
-  uint32_t count = 0;
-  for (const absl::string_view line : absl::StrSplit(markdown, '\n')) {
-    if (absl::StartsWith(line, "|")) count += static_cast<uint32_t>(absl::c_count(line, '.'));
-  }
-  return count;
-}
-
 std::string FurtherTablesMarkdown(const WriteTable& table, FurtherTablesOptions options) {
   std::string text = "# All durable writes\n";
   for (int at = 1; at < table.sections_size(); ++at) {

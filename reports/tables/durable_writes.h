@@ -17,9 +17,6 @@ namespace reports {
 // exception that many rows share.
 std::string ApplyTableMarkdown(const model::WriteTable& table);
 
-// Returns the number of sentences in the cells of `markdown`, a result of ApplyTableMarkdown().
-uint32_t CountSentences(absl::string_view markdown);
-
 struct FurtherTablesOptions {
   bool counts = true;  // They depend on how states are merged, so the checked-in page has none.
 };

@@ -4,7 +4,7 @@
 // Evidence is a property whose premise was reached without a violation in the gate run, or a unit
 // test. Tests are only checked to exist; they are not run here.
 //
-// See: docs/gate/properties.md.
+// See: docs/gate/promises.md.
 
 #ifndef REPORTS_TABLES_PROMISES_H_
 #define REPORTS_TABLES_PROMISES_H_
@@ -40,14 +40,12 @@ struct Promise {
 // Returns all rows, ordered by promise number with the schema row first.
 const std::vector<Promise>& Promises();
 
-struct PromisesReport {
-  std::string table;                  // Markdown.
-  std::vector<std::string> problems;  // One message per piece of missing evidence.
-};
+// Returns the rows as Markdown.
+std::string PromisesTable();
 
-// Returns the table, with a problem for each property that is unchecked, vacuous or violated in
-// `report` and for each missing test. `read` supplies the test sources.
-PromisesReport PromisesOf(const GateReport& report, const ReadSource& read);
+// Returns a message for each property of a promise that is unchecked, vacuous or violated in
+// `report`, and for each missing test. `read` supplies the test sources.
+std::vector<std::string> UnprovedPromises(const GateReport& report, const ReadSource& read);
 
 }  // namespace reports
 

@@ -10,7 +10,6 @@ namespace {
 struct PropertyResults {
   std::vector<std::string> held_in;
   std::vector<std::string> violated_in;
-  size_t scenarios = 0;  // Total for the family.
 };
 
 PropertyResults ResultsOf(absl::string_view property, absl::string_view family,
@@ -18,7 +17,6 @@ PropertyResults ResultsOf(absl::string_view property, absl::string_view family,
   PropertyResults results;
   for (const ScenarioReport& scenario : report.scenarios()) {
     if (scenario.family() != std::string(family)) continue;
-    ++results.scenarios;
     for (const PropertyReport& one : scenario.properties()) {
       if (one.name() != std::string(property) || one.premises() == 0) continue;
       (one.violations() > 0 ? results.violated_in : results.held_in).push_back(scenario.scenario());
@@ -38,57 +36,51 @@ std::string NameOf(const Promise& promise) {
   return absl::StrCat("promise ", promise.number, " of a ", promise.family);
 }
 
-// Returns the table text for `property`. Appends to `problems` if it was not checked, was violated
-// or held only vacuously.
-std::string PropertyText(const char* property, const Promise& promise, const GateReport& report,
-                         std::vector<std::string>& problems) {
-  const auto fail = [&](absl::string_view why) {
-    problems.push_back(absl::StrCat(NameOf(promise), ": ", property, " ", why));
-    return absl::StrCat(property, " ", why);
-  };
-  if (!IsChecked(property, report)) return fail("is not checked");
-  const PropertyResults results = ResultsOf(property, promise.family, report);
-  if (!results.violated_in.empty()) {
-    return fail(absl::StrCat("was violated in ", absl::StrJoin(results.violated_in, ", ")));
-  }
-  if (results.held_in.empty()) return fail("never had anything to check");
-  if (results.held_in.size() == results.scenarios) {
-    return absl::StrCat(property, " in every scenario of the family");
-  }
-  return absl::StrCat(property, " in ", absl::StrJoin(results.held_in, ", "));
+// Returns why `property` is no evidence for a promise of `family`, or "" if it is.
+std::string WhyNoEvidence(const char* property, const char* family, const GateReport& report) {
+  if (!IsChecked(property, report)) return "is not checked";
+  const PropertyResults results = ResultsOf(property, family, report);
+  if (!results.violated_in.empty())
+    return "was violated in " + absl::StrJoin(results.violated_in, ", ");
+  return results.held_in.empty() ? "never had anything to check" : "";
 }
 
-std::string TestText(const NamedTest& test, const Promise& promise, const ReadSource& read,
-                     PromisesReport& result) {
-  const std::string name = absl::StrCat(test.suite, ".", test.name);
-  const std::string place = absl::StrCat(name, " in ", test.file);
-  if (!HoldsTest(read(test.file), test.suite, test.name)) {
-    result.problems.push_back(absl::StrCat(NameOf(promise), ": there is no test ", place));
-    return absl::StrCat("MISSING: ", place);
-  }
-  return test.upstream[0] == '\0' ? place : absl::StrCat(place, " (for ", test.upstream, ")");
+std::string TestText(const NamedTest& test) {
+  return absl::StrCat(test.suite, ".", test.name, " in ", test.file);
 }
 
 }  // namespace
 
-PromisesReport PromisesOf(const GateReport& report, const ReadSource& read) {
-  PromisesReport result;
-  result.table =
+std::string PromisesTable() {
+  std::string table =
       "| # | Promise | Family | Enforced in | Durable state | On failure | Evidence |\n"
       "| --- | --- | --- | --- | --- | --- | --- |\n";
   for (const Promise& promise : Promises()) {
-    std::vector<std::string> proofs;
-    for (const char* property : promise.properties) {
-      proofs.push_back(PropertyText(property, promise, report, result.problems));
-    }
+    std::vector<std::string> proofs(promise.properties.begin(), promise.properties.end());
     for (const NamedTest& test : promise.tests) {
-      proofs.push_back(TestText(test, promise, read, result));
+      proofs.push_back(TestText(test));
+      if (test.upstream[0] != '\0') absl::StrAppend(&proofs.back(), " (for ", test.upstream, ")");
     }
-    absl::StrAppend(&result.table, "| ", promise.number, " | ", promise.text, " | ", promise.family,
-                    " | ", promise.enforced, " | ", promise.state, " | ", promise.failure, " | ",
+    absl::StrAppend(&table, "| ", promise.number, " | ", promise.text, " | ", promise.family, " | ",
+                    promise.enforced, " | ", promise.state, " | ", promise.failure, " | ",
                     absl::StrJoin(proofs, "<br>"), " |\n");
   }
-  return result;
+  return table;
+}
+
+std::vector<std::string> UnprovedPromises(const GateReport& report, const ReadSource& read) {
+  std::vector<std::string> problems;
+  for (const Promise& promise : Promises()) {
+    for (const char* property : promise.properties) {
+      const std::string why = WhyNoEvidence(property, promise.family, report);
+      if (!why.empty()) problems.push_back(absl::StrCat(NameOf(promise), ": ", property, " ", why));
+    }
+    for (const NamedTest& test : promise.tests) {
+      if (!HoldsTest(read(test.file), test.suite, test.name))
+        problems.push_back(absl::StrCat(NameOf(promise), ": there is no test ", TestText(test)));
+    }
+  }
+  return problems;
 }
 
 }  // namespace reports

@@ -61,7 +61,6 @@ def test_a_quick_result_never_passes_for_a_complete_one(gate):
     gate.report(0, "gate --quick schema-always " + " ".join(f"--{f} {f}" for f in formats))
     for name in formats:
         assert "quick search" in (gate.directory / name).read_text(), name
-    gate.report(2, "report promises --from json")
     gate.report(2, "gate --quick --drop-assumption job-runs-once")
     assert "only one shard" in gate.report(0, "gate schema-always --shard 2/2 --json s")
 
@@ -144,8 +143,7 @@ def test_a_time_limit_that_is_not_reached_turns_no_check_off(gate):
 def test_quick_counts_the_regressions_that_it_leaves_out(gate):
     plant_regression(gate)
     printed = gate.report(0, "gate --quick --verbose", gate.directory)
-    assert re.search(r"skipped: +the faults at [1-9]\d* steps; 2 regressions; [1-9]\d table",
-                     printed)
+    assert re.search(r"skipped: +the faults at [1-9]\d* steps; 2 regressions", printed)
 
 
 def test_a_failed_regression_is_reported_like_any_violation(gate):

@@ -47,7 +47,7 @@ def assert_runs(stopgap, program, *arguments):
 def test_the_command_chooses_the_program(stopgap):
     for command in ("init", "check", "record", "try"):
         assert_runs(stopgap, "try", command, "--help")
-    for command in ("gate", "table", "witness", "explain", "report"):
+    for command in ("gate", "table", "witness", "explain"):
         assert_runs(stopgap, "gate", command, "--help")
 
 
@@ -93,12 +93,12 @@ def test_help_needs_no_program(stopgap):
         assert stopgap.run(*arguments).returncode == 0, arguments
 
 
-def test_every_listed_command_exists_and_those_of_maintainers_are_hidden(stopgap, real_programs):
+def test_every_listed_command_exists(stopgap, real_programs):
     listed = re.findall(r"^  ([a-z]+)  ", stopgap.run("--help").stdout, re.MULTILINE)
     assert listed == [
         "gate", "table", "witness", "explain", "init", "check", "record", "try", "replay",
         "merge"]
-    for command in (*listed, "report"):
+    for command in listed:
         run = stopgap.run(command, "--help", **real_programs)
         assert f"Usage: stopgap {command} " in run.stdout, run.stderr
 
