@@ -314,6 +314,7 @@ void WriteIsWhole(const CheckContext& context, Findings& findings) {
     wrong = MissingFieldOf(write.writes, write.before, write.after, *context.trace.concessions);
   if (write.request.verb == api::Verb::kDelete)
     wrong = "deletes " + api::ShortName(write.request.key);
+  if (!wrong.empty()) wrong = "the manager makes the write " + wrong;
   const auto damaged =
       std::ranges::find_if(context.undeclared, std::bind_front(DamagesRecord, std::cref(write)));
   if (wrong.empty() && damaged != context.undeclared.end()) {

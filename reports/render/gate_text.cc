@@ -417,7 +417,8 @@ std::vector<std::string> GapsOfSearch(const GateReport& report) {
 // Says what a pass does not cover.
 std::string LeftOutText(const GateReport& report) {
   std::vector<std::string> parts = GapsOfSearch(report);
-  parts.push_back(absl::StrCat(std::size(kLimitsOfEverySearch), " known limits, such as RBAC"));
+  parts.push_back(absl::StrCat(std::size(kLimitsOfEverySearch),
+                               " known limits, such as faults that are not simulated"));
   return SummaryLine("left out", absl::StrJoin(parts, "; ") + " (see --verbose)");
 }
 
